@@ -10,11 +10,11 @@ public sealed class DaemonSettingsTests
     private const string DockerSocket = "/var/run/docker.sock";
 
     [Test]
-    public async Task Limits_reach_containers_and_the_stock_client_finds_the_engine_as_long_as_it_runs()
+    public async Task Limits_reach_containers_metrics_are_served_and_the_stock_client_finds_the_engine_as_long_as_it_runs()
     {
         await using var lab = await LabHarness.SwarmAsync(1, "settings");
         await File.WriteAllTextAsync(
-            Path.Combine(lab.Folder, "node1", "etc", "daemon.json"), """{"default-ulimits": {"nofile": {"Name": "nofile", "Soft": 100, "Hard": 200}}}""");
+            Path.Combine(lab.Folder, "node1", "etc", "daemon.json"), """{"default-ulimits": {"nofile": {"Name": "nofile", "Soft": 100, "Hard": 200}}, "metrics-addr": ":9323"}""");
         Assert.That((await lab.OnAsync("node1", "readlink", DockerSocket)).Ok().Text, Is.EqualTo(lab.Socket("node1")));
         (await lab.LabAsync(30, "stop", "node1")).Ok();
         Assert.That((await lab.OnAsync("node1", "ls", "-l", DockerSocket)).ExitCode, Is.Not.Zero);
@@ -27,5 +27,11 @@ public sealed class DaemonSettingsTests
         await lab.ServeAsync("node1", "limits", "1/1", "busybox", "sh", "-c", "ulimit -Sn; ulimit -Hn; exec sleep 1000");
         var container = (await lab.OnAsync("node1", "swarm", "ps", "-q")).Ok().Text;
         Assert.That((await lab.OnAsync("node1", "swarm", "logs", container)).Ok().Lines, Is.EqualTo(new[] { "100", "200" }));
+
+        Assert.That((await lab.OnAsync("outside", "curl", "-sSf", "http://10.77.0.11:9323/metrics")).Ok().Lines, Is.SupersetOf(new[]
+        {
+            "swarm_manager_leader{} 1", "swarm_manager_nodes{state=\"ready\"} 1", "swarm_manager_nodes{state=\"down\"} 0", "swarm_manager_services_total{} 1",
+            "swarm_manager_tasks_total{state=\"running\"} 1", "engine_daemon_container_states_containers{state=\"running\"} 1",
+        }));
     }
 }

@@ -21,18 +21,9 @@ public sealed record ApiAddress(string Text, EndPoint EndPoint)
             return new ApiAddress(text, new UnixDomainSocketEndPoint(text["unix://".Length..]));
         }
 
-        if (text.StartsWith("tcp://", StringComparison.Ordinal))
+        if (text.StartsWith("tcp://", StringComparison.Ordinal) && ParseEndPoint(text["tcp://".Length..].TrimEnd('/')) is { } endPoint)
         {
-            var address = text["tcp://".Length..].TrimEnd('/');
-            if (address.StartsWith(':'))
-            {
-                address = "0.0.0.0" + address;
-            }
-
-            if (IPEndPoint.TryParse(address.Replace("localhost", "127.0.0.1", StringComparison.Ordinal), out var endPoint))
-            {
-                return new ApiAddress(text, endPoint.Port == 0 ? new IPEndPoint(endPoint.Address, PlainPort) : endPoint);
-            }
+            return new ApiAddress(text, endPoint.Port == 0 ? new IPEndPoint(endPoint.Address, PlainPort) : endPoint);
         }
 
         throw new FormatException($"\"{text}\" is no address to answer at: unix:///PATH and tcp://ADDRESS:PORT are");
@@ -40,4 +31,8 @@ public sealed record ApiAddress(string Text, EndPoint EndPoint)
 
     /// <inheritdoc />
     public override string ToString() => Text;
+
+    /// <summary>Reads <c>[ADDRESS][:PORT]</c>: without an address all of IPv4, without a port 0. Null when it is none.</summary>
+    internal static IPEndPoint? ParseEndPoint(string text) =>
+        IPEndPoint.TryParse(text.StartsWith(':') ? "0.0.0.0" + text : text.Replace("localhost", "127.0.0.1", StringComparison.Ordinal), out var endPoint) ? endPoint : null;
 }

@@ -41,6 +41,9 @@ public sealed record DaemonOptions
     /// <summary>Whether anybody who reaches a TCP address may control this host.</summary>
     public bool AllowsUnauthenticatedTcp { get; init; }
 
+    /// <summary>Where Prometheus finds <c>/metrics</c>; null = nowhere.</summary>
+    public IPEndPoint? MetricsAddr { get; init; }
+
     /// <summary>Group that may use the sockets; null = <c>swarmnet</c> where there is one.</summary>
     public string? Group { get; init; }
 

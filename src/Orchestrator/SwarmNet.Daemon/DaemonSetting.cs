@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Gateway;
@@ -41,6 +42,7 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
             (o, on) => on ? o : throw new FormatException("containers always go on while the daemon is stopped: only true is possible")),
         Text("log-driver", "string", "Log driver of containers that name none: json-file, local, none, syslog, journald, gelf or fluentd (default \"json-file\")", (o, v) => o with { LogDriver = Driver(v, o.LogDriver) }),
         List("log-opts", "map", "Its options, such as max-size=10m", (o, v) => o with { LogDriver = With(o.LogDriver, v) }) with { Flag = "log-opt" },
+        Text("metrics-addr", "string", "Serve metrics for Prometheus at ADDRESS:PORT, to anybody who reaches it", (o, v) => o with { MetricsAddr = v.Length == 0 ? null : EndPoint(v) }),
         List("node-generic-resources", "list", "What this host has for --generic-resource: GPU=UUID1 (a thing of that name) or SSD=2 (a number)",
             (o, v) => o with { GenericResources = [.. o.GenericResources, Resource(v)] }) with { Flag = "node-generic-resource" },
         List("registry-mirrors", "list", "Copies of Docker Hub that are asked before it: https://HOST[:PORT]", (o, v) => o with { Registries = o.Registries.WithMirror(v) })
@@ -83,6 +85,9 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         "auto" => DockerSocket.HasOtherEngine(DockerSocket.DefaultPath) ? EngineKind.Docker : EngineKind.Own,
         _ => throw new FormatException($"it is own, docker or auto, not \"{name}\""),
     };
+
+    private static IPEndPoint EndPoint(string text) =>
+        ApiAddress.ParseEndPoint(text) is { Port: > 0 } endPoint ? endPoint : throw new FormatException($"it takes an address and a port, such as 127.0.0.1:9323, not \"{text}\"");
 
     private static string Folder(string path) => Path.IsPathRooted(path) ? Path.TrimEndingDirectorySeparator(path) : throw new FormatException($"it takes an absolute path, not \"{path}\"");
 

@@ -24,6 +24,13 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         var events = new EventLog();
         await engine.ResumeAsync(events, cancellationToken);
         var node = Own(new SwarmNode(current, engine, events, loggers));
+        var description = Describe();
+        if (Options.MetricsAddr is { } metrics)
+        {
+            Own(new NodeMetrics(node, engine.Containers, description));
+            Own(await MetricsServer.StartAsync(metrics, cancellationToken));
+        }
+
         await node.ResumeAsync(cancellationToken);
         var tls = Options.Tls.ServerOptions();
         Own(await EngineApiServer.StartAsync(
@@ -33,7 +40,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
                 Listeners = [.. Options.Hosts.Select(host => new ApiListener(host.EndPoint, host.IsTcp ? tls : null))],
                 SocketGroup = SocketGroup.Find(Options.Group, File.Exists("/etc/group") ? File.ReadLines("/etc/group") : []),
                 Node = node,
-                Engine = Describe(),
+                Engine = description,
                 Events = events,
                 Logs = () => node.Logs,
                 Loggers = loggers,

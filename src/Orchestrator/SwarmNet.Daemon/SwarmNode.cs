@@ -50,6 +50,9 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
 
     public SwarmManager? Manager => _place.Manager.Current;
 
+    /// <summary>Null outside a swarm.</summary>
+    public PeerIdentity? Identity => _place.Member?.Security.Certificate.Identity;
+
     public RequestDelegate? ForwardedApi
     {
         get => _place.ForwardedApi;
