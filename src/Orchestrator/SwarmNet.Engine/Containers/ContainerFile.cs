@@ -76,20 +76,6 @@ internal sealed record ContainerFile
     public bool IsStopped { get; init; }
 }
 
-/// <summary>A line of Docker's json-file log format.</summary>
-internal sealed record JsonLogLine
-{
-    [JsonPropertyName("log")]
-    public string Log { get; init; } = "";
-
-    [JsonPropertyName("stream")]
-    public string Stream { get; init; } = "";
-
-    [JsonPropertyName("time")]
-    public string Time { get; init; } = "";
-}
-
 /// <summary>Serializers made at build time.</summary>
 [JsonSerializable(typeof(ContainerFile))]
-[JsonSerializable(typeof(JsonLogLine))]
 internal sealed partial class ContainerFileJson : JsonSerializerContext;

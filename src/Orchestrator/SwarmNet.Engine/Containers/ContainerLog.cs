@@ -1,8 +1,7 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text;
-using System.Text.Json;
 using Microsoft.Win32.SafeHandles;
 using SwarmNet.Linux;
 
@@ -132,6 +131,7 @@ internal sealed class ContainerLog : IDisposable
     {
         // What is written from now on has a notification of its own: a container that never stops writing holds up nobody.
         Volatile.Write(ref _pending, 0);
+        var lines = new ArrayBufferWriter<byte>();
         foreach (var stream in _streams)
         {
             long end;
@@ -140,7 +140,7 @@ internal sealed class ContainerLog : IDisposable
                 end = _isDisposed ? 0 : stream.Measure(KeptBytes);
             }
 
-            while (TryMove(stream, end, isLast))
+            while (TryMove(stream, end, isLast, lines))
             {
             }
         }
@@ -264,16 +264,16 @@ internal sealed class ContainerLog : IDisposable
 
     internal string PathOf(int number) => Path.Combine(_container.LogFolder, number.ToString("D8", CultureInfo.InvariantCulture) + ".json");
 
-    private bool TryMove(RawStream stream, long end, bool isLast)
+    private bool TryMove(RawStream stream, long end, bool isLast, ArrayBufferWriter<byte> lines)
     {
         lock (_gate)
         {
-            return !_isDisposed && stream.Offset < end && Move(stream, end, isLast);
+            return !_isDisposed && stream.Offset < end && Move(stream, end, isLast, lines);
         }
     }
 
     /// <summary>Moves up to 64 KiB of whole lines that lie before <paramref name="end"/>; false when there was nothing to move.</summary>
-    private bool Move(RawStream stream, long end, bool isLast)
+    private bool Move(RawStream stream, long end, bool isLast, ArrayBufferWriter<byte> lines)
     {
         var buffer = new byte[Math.Min(MoveBytes, end - stream.Offset)];
         var rest = buffer.AsSpan(0, RandomAccess.Read(stream.Handle!, buffer, stream.Offset));
@@ -287,8 +287,8 @@ internal sealed class ContainerLog : IDisposable
             (next, isLast) = (Math.Min(afterHole ?? end, end), true);
         }
 
-        var time = _time.GetUtcNow();
-        using var lines = new MemoryStream();
+        var suffix = JsonLogLine.Suffix(stream.Name, _time.GetUtcNow());
+        lines.ResetWrittenCount();
         while (rest.Length > 0)
         {
             var length = rest.IndexOf((byte)'\n') + 1;
@@ -305,9 +305,7 @@ internal sealed class ContainerLog : IDisposable
 
             if (_limits.IsKept)
             {
-                var line = new JsonLogLine { Log = Encoding.UTF8.GetString(rest[..length]), Stream = stream.Name, Time = Rfc3339(time) };
-                lines.Write(JsonSerializer.SerializeToUtf8Bytes(line, ContainerFileJson.Default.JsonLogLine));
-                lines.WriteByte((byte)'\n');
+                JsonLogLine.Write(lines, rest[..length], suffix);
             }
 
             rest = rest[length..];
@@ -318,7 +316,7 @@ internal sealed class ContainerLog : IDisposable
             return false;
         }
 
-        Append(lines.GetBuffer().AsSpan(0, (int)lines.Length));
+        Append(lines.WrittenSpan);
         stream.Offset = next;
         Store();
         stream.Punch(PunchBytes, KeptFor(stream));
@@ -348,8 +346,6 @@ internal sealed class ContainerLog : IDisposable
 
         return kept;
     }
-
-    private static string Rfc3339(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'00Z'", CultureInfo.InvariantCulture);
 
     private void Append(ReadOnlySpan<byte> lines)
     {

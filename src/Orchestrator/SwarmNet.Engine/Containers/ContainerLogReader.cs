@@ -1,7 +1,3 @@
-using System.Globalization;
-using System.Text;
-using System.Text.Json;
-
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>Reads a log from its oldest line on, while it grows and its oldest files are taken away.</summary>
@@ -38,7 +34,7 @@ internal sealed class ContainerLogReader : IDisposable
             if (line.IndexOf((byte)'\n') is var end and >= 0)
             {
                 (_start, _count) = (_start + end + 1, _count - end - 1);
-                if (TryParse(line[..end], out entry))
+                if (JsonLogLine.TryParse(line[..end], out entry))
                 {
                     return true;
                 }
@@ -55,28 +51,6 @@ internal sealed class ContainerLogReader : IDisposable
     }
 
     public void Dispose() => _file?.Dispose();
-
-    private static bool TryParse(ReadOnlySpan<byte> json, out ContainerLogEntry entry)
-    {
-        entry = default;
-        try
-        {
-            if (JsonSerializer.Deserialize(json, ContainerFileJson.Default.JsonLogLine) is not { } line)
-            {
-                return false;
-            }
-
-            entry = new ContainerLogEntry(
-                line.Stream == "stderr",
-                DateTimeOffset.Parse(line.Time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal),
-                Encoding.UTF8.GetBytes(line.Log));
-            return true;
-        }
-        catch (Exception e) when (e is JsonException or FormatException)
-        {
-            return false;
-        }
-    }
 
     // More bytes of this file up to where the writer stands, or the next file.
     private bool Fill()

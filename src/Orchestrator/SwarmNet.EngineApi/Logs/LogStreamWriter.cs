@@ -9,6 +9,8 @@ namespace SwarmNet.EngineApi.Logs;
 /// <summary>Writes log lines as an answer's body: framed, or raw where the container has a terminal.</summary>
 internal sealed class LogStreamWriter(Stream body, LogQuery query, bool isFramed)
 {
+    private const int BatchBytes = 32 << 10;
+
     private readonly ArrayBufferWriter<byte> buffer = new(4096);
 
     /// <summary>The media type of the answer; old clients were never told one.</summary>
@@ -19,66 +21,74 @@ internal sealed class LogStreamWriter(Stream body, LogQuery query, bool isFramed
         _ => null,
     };
 
-    /// <summary>Writes one line.</summary>
+    /// <summary>
+    /// Sends all lines, each by <paramref name="write"/>, which calls <see cref="Write"/>. Those that are at hand go out together; none waits for a later one. A failure of
+    /// the source is told in the body, as the status has gone out.
+    /// </summary>
+    public async Task CopyAsync<T>(IAsyncEnumerable<T> source, Action<T> write, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var lines = source.GetAsyncEnumerator(cancellationToken);
+            while (await NextAsync(lines.MoveNextAsync(), cancellationToken))
+            {
+                write(lines.Current);
+            }
+        }
+        catch (Exception error) when (error is not OperationCanceledException)
+        {
+            WriteFrame(LogFrame.SystemError, $"Error grabbing logs: {error.Message}\n", []);
+        }
+
+        await FlushAsync(cancellationToken);
+    }
+
+    /// <summary>Adds one line.</summary>
     /// <param name="stream">1 output, 2 error.</param>
     /// <param name="time">When the program wrote it.</param>
     /// <param name="attributes">Details, shown on request.</param>
     /// <param name="line">The bytes, with the line feed that the program wrote.</param>
-    /// <param name="cancellationToken">Stops writing.</param>
-    public Task WriteAsync(
-        byte stream,
-        Timestamp? time,
-        IEnumerable<KeyValuePair<string, string>> attributes,
-        ReadOnlyMemory<byte> line,
-        CancellationToken cancellationToken)
+    public void Write(byte stream, Timestamp? time, IEnumerable<KeyValuePair<string, string>> attributes, ReadOnlySpan<byte> line)
     {
-        buffer.ResetWrittenCount();
-        if (isFramed)
-        {
-            buffer.GetSpan(LogFrame.HeaderBytes);
-            buffer.Advance(LogFrame.HeaderBytes);
-        }
-
-        if (query.Timestamps)
-        {
-            Append(GoTime.FormatFixed(time) + " ");
-        }
-
+        var prefix = query.Timestamps ? GoTime.FormatFixed(time) + " " : "";
         if (query.Details)
         {
-            Append(string.Join(',', attributes.OrderBy(entry => entry.Key, StringComparer.Ordinal)
-                .Select(entry => $"{Uri.EscapeDataString(entry.Key)}={Uri.EscapeDataString(entry.Value)}")) + " ");
+            prefix += string.Join(',', attributes.OrderBy(entry => entry.Key, StringComparer.Ordinal)
+                .Select(entry => $"{Uri.EscapeDataString(entry.Key)}={Uri.EscapeDataString(entry.Value)}")) + " ";
         }
 
-        buffer.Write(line.Span);
-        return FinishAsync(stream, cancellationToken);
+        WriteFrame(stream, prefix, line);
     }
 
-    /// <summary>Tells of a failure after the status has gone out.</summary>
-    public Task WriteErrorAsync(string message, CancellationToken cancellationToken)
+    private async ValueTask<bool> NextAsync(ValueTask<bool> next, CancellationToken cancellationToken)
     {
-        buffer.ResetWrittenCount();
+        if (next.IsCompleted && buffer.WrittenCount < BatchBytes)
+        {
+            return await next;
+        }
+
+        // Both to their end: a source cannot be disposed of while it is asked.
+        var hasNext = next.AsTask();
+        await Task.WhenAll(hasNext, FlushAsync(cancellationToken));
+        return await hasNext;
+    }
+
+    private void WriteFrame(byte stream, string prefix, ReadOnlySpan<byte> line)
+    {
         if (isFramed)
         {
-            buffer.GetSpan(LogFrame.HeaderBytes);
+            LogFrame.WriteHeader(buffer.GetSpan(LogFrame.HeaderBytes), stream, Encoding.UTF8.GetByteCount(prefix) + line.Length);
             buffer.Advance(LogFrame.HeaderBytes);
         }
 
-        Append($"Error grabbing logs: {message}\n");
-        return FinishAsync(LogFrame.SystemError, cancellationToken);
+        Encoding.UTF8.GetBytes(prefix, buffer);
+        buffer.Write(line);
     }
 
-    private async Task FinishAsync(byte stream, CancellationToken cancellationToken)
+    private async Task FlushAsync(CancellationToken cancellationToken)
     {
-        var chunk = System.Runtime.InteropServices.MemoryMarshal.AsMemory(buffer.WrittenMemory);
-        if (isFramed)
-        {
-            LogFrame.WriteHeader(chunk.Span, stream, chunk.Length - LogFrame.HeaderBytes);
-        }
-
-        await body.WriteAsync(chunk, cancellationToken);
+        await body.WriteAsync(buffer.WrittenMemory, cancellationToken);
+        buffer.ResetWrittenCount();
         await body.FlushAsync(cancellationToken);
     }
-
-    private void Append(string text) => Encoding.UTF8.GetBytes(text, buffer);
 }

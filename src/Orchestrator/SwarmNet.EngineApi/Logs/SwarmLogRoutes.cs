@@ -32,18 +32,10 @@ internal sealed class SwarmLogRoutes(Func<ClusterAccess> cluster, Func<ILogSourc
         var logs = source() ?? throw new ApiException(503, SwarmTexts.Starting);
         var body = await request.StartStreamAsync(LogStreamWriter.ContentType(request.Version, !isTerminal));
         var writer = new LogStreamWriter(body, query, !isTerminal);
-        try
-        {
-            await foreach (var message in logs.SubscribeAsync(selector, query.ToOptions(), request.Aborted))
-            {
-                var stream = message.Stream == LogStream.Stderr ? LogFrame.Stderr : LogFrame.Stdout;
-                await writer.WriteAsync(stream, message.Timestamp, Attributes(message), message.Data.Memory, request.Aborted);
-            }
-        }
-        catch (Exception error) when (error is not OperationCanceledException)
-        {
-            await writer.WriteErrorAsync(error.Message, request.Aborted);
-        }
+        await writer.CopyAsync(
+            logs.SubscribeAsync(selector, query.ToOptions(), request.Aborted),
+            message => writer.Write(message.Stream == LogStream.Stderr ? LogFrame.Stderr : LogFrame.Stdout, message.Timestamp, Attributes(message), message.Data.Span),
+            request.Aborted);
     }
 
     private static IEnumerable<KeyValuePair<string, string>> Attributes(LogMessage message)

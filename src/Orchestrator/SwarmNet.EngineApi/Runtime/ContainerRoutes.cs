@@ -113,23 +113,10 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
         var body = await request.StartStreamAsync(LogStreamWriter.ContentType(request.Version, isFramed));
         var writer = new LogStreamWriter(body, query, isFramed);
         var until = query.Until?.ToDateTimeOffset() ?? DateTimeOffset.MaxValue;
-        try
-        {
-            await foreach (var line in lines)
-            {
-                if (line.Time > until)
-                {
-                    break;
-                }
-
-                await writer.WriteAsync(
-                    line.IsError ? LogFrame.Stderr : LogFrame.Stdout, Timestamp.FromDateTimeOffset(line.Time), attributes, line.Line, request.Aborted);
-            }
-        }
-        catch (Exception error) when (error is not OperationCanceledException)
-        {
-            await writer.WriteErrorAsync(error.Message, request.Aborted);
-        }
+        await writer.CopyAsync(
+            lines.TakeWhile(line => line.Time <= until),
+            line => writer.Write(line.IsError ? LogFrame.Stderr : LogFrame.Stdout, Timestamp.FromDateTimeOffset(line.Time), attributes, line.Line.Span),
+            request.Aborted);
     }
 
     private async Task StopAsync(ApiRequest request)
