@@ -81,6 +81,7 @@ internal sealed class Membership : IAsyncDisposable
             var database = Own(OpenTasks(current.AtStart, loggers));
             var worker = Own(new Worker(executor, database, logger: loggers.CreateLogger<Worker>())
             {
+                AssignmentsHandler = network.UseServiceNames,
                 SessionMessageHandler = async (message, token) =>
                 {
                     await network.UseKeysAsync(message.NetworkBootstrapKeys, token);

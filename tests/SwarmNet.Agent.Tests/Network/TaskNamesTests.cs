@@ -68,14 +68,20 @@ public sealed class TaskNamesTests
         starting.ServiceAnnotations = new Annotations { Name = "db" };
         await network.CreateSandboxAsync(starting, "c2", default);
         await UntilAsync("db");
+
+        // A third one never had a task: only the manager knows of it.
+        network.UseServiceNames(new AssignmentsMessage { ServiceNames = { ["open"] = new NameList { Names = { "queue" } } } });
+        await UntilAsync("queue");
         upstream.Received.Clear();
-        foreach (var name in new[] { "web", "db", "tasks.web", "db.open", "77.1.55.10.in-addr.arpa" })
+        foreach (var name in new[] { "web", "db", "tasks.web", "db.open", "queue", "tasks.queue", "77.1.55.10.in-addr.arpa" })
         {
             var type = name.EndsWith(".arpa") ? QueryType.PTR : QueryType.A;
             Assert.That((await AskAsync(folder, "client", DnsTransport.Udp, name, type)).Answers, Is.Empty, name);
         }
 
         Assert.That(upstream.Received, Is.Empty);
+        network.UseServiceNames(new AssignmentsMessage { Type = AssignmentsMessage.Types.Type.Complete });
+        await UntilAsync("queue", "192.0.2.66");
         await network.ResetAsync(default);
 
         Task UntilAsync(string name, params string[] addresses) => Eventually.UntilAsync(

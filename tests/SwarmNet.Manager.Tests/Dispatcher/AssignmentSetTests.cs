@@ -99,6 +99,47 @@ public sealed class AssignmentSetTests
         Assert.That(Told(new AssignmentSet("n1").Next(_view)), Is.EqualTo(new[] { "UPDATE task t1" }));
     }
 
+    [Test]
+    public void A_node_knows_the_services_on_the_networks_of_its_tasks_and_no_others()
+    {
+        var set = new AssignmentSet("n1");
+        Put(Service("db", "back", "store"));
+        Put(Service("cache", "back", "store"));
+        Put(Service("secret", "other"));
+        Put(On("back", Task("t1")));
+        Assert.That(Names(set.Next(_view)), Is.EqualTo("back: cache db store"));
+
+        Put(Service("db", "back", "store"));
+        Put(Service("more", "other"));
+        Assert.That(set.Next(_view), Is.Null);
+        _view = _view.Remove(new Service { Id = "db" });
+        Assert.That(Names(set.Next(_view)), Is.EqualTo("back: cache store"), "an alias stays while one service has it");
+        Put(On("back", Task("t1", TaskState.Complete)));
+        Assert.That(Names(set.Next(_view)), Is.EqualTo("back: "));
+    }
+
+    [Test]
+    public void The_names_of_one_network_are_bounded()
+    {
+        Put(Service("db", "back", [new string('a', 254), .. Enumerable.Range(0, AssignmentSet.MaxServiceNames).Select(i => $"n{i}")]));
+        Put(On("back", Task("t1")));
+        Assert.That(new AssignmentSet("n1").Next(_view)!.ServiceNames["back"].Names, Has.Count.EqualTo(AssignmentSet.MaxServiceNames).And.None.StartsWith("a"));
+    }
+
+    internal static Service Service(string name, string network, params string[] aliases) => new()
+    {
+        Id = name,
+        Spec = new ServiceSpec { Annotations = new() { Name = name }, Task = new() { Networks = { new NetworkAttachmentConfig { Target = network, Aliases = { aliases } } } } },
+    };
+
+    internal static SwarmTask On(string network, SwarmTask task)
+    {
+        task.Networks.Add(new NetworkAttachment { Network = new Network { Id = network } });
+        return task;
+    }
+
+    private static string Names(AssignmentsMessage? message) => string.Join("; ", message!.ServiceNames.Select(network => $"{network.Key}: {string.Join(' ', network.Value.Names)}"));
+
     private void Put(Google.Protobuf.IMessage value) => _view = _view.Set(value);
 
     private static SwarmTask Task(string id, TaskState state = TaskState.Assigned, TaskState desired = TaskState.Running, string node = "n1")

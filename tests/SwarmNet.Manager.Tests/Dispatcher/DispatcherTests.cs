@@ -184,7 +184,7 @@ public sealed class DispatcherTests
     {
         await using var manager = await TestManager.StartAsync();
         using var node = await manager.AddNodeAsync("node1");
-        await manager.CreateAsync(Task("t0"));
+        await manager.CreateAsync(AssignmentSetTests.On("back", Task("t0")));
         using var session = new DispatcherClient(node).Session(Hello(), cancellationToken: cancellationToken);
         var id = (await session.ReadAsync(cancellationToken))!.SessionId;
         using var assignments = new DispatcherClient(node).Assignments(new AssignmentsRequest { SessionId = id }, cancellationToken: cancellationToken);
@@ -197,6 +197,8 @@ public sealed class DispatcherTests
         await manager.UpdateAsync(manager.Store.View.Tasks.Get("t7")!, task => task.DesiredState = TaskState.Shutdown);
         var stop = (await assignments.ReadAsync(cancellationToken))!;
         Assert.That((stop.Changes.Single().Assignment.Task.Id, stop.Changes.Single().Assignment.Task.DesiredState), Is.EqualTo(("t7", TaskState.Shutdown)));
+        await manager.CreateAsync(AssignmentSetTests.Service("db", "back"));
+        Assert.That((await assignments.ReadAsync(cancellationToken))!.ServiceNames["back"].Names, Is.EqualTo(new[] { "db" }));
     }
 
     [Test]

@@ -60,8 +60,8 @@ public sealed class NetworkNames
 
     /// <summary>The names as a resolver serves them.</summary>
     /// <param name="network">What it is called, and its subnets.</param>
-    /// <param name="lapsed">Further names that are its own, without an address.</param>
-    internal ZoneNetwork ToZone(OverlayParameters network, IEnumerable<string> lapsed)
+    /// <param name="reserved">Further names that are its own, without an address.</param>
+    internal ZoneNetwork ToZone(OverlayParameters network, IEnumerable<string> reserved)
     {
         var zone = new ZoneNetwork(network.Name);
         foreach (var (name, addresses) in _names)
@@ -70,7 +70,7 @@ public sealed class NetworkNames
             addresses.ForEach(address => zone.Add(name, address));
         }
 
-        foreach (var name in lapsed)
+        foreach (var name in reserved)
         {
             zone.Add(name);
         }

@@ -8,6 +8,11 @@ namespace SwarmNet.Agent.Network;
 // What the tables say becomes what the kernel does. By level: each pass looks at a whole network. Callers hold the gate.
 public sealed partial class NodeNetwork
 {
+    private readonly ServiceNames _serviceNames = new();
+
+    /// <summary>Takes the names of services from a manager's message: no name server outside is asked for them. Messages come in order, one at a time.</summary>
+    public void UseServiceNames(Protocol.AssignmentsMessage message) => _serviceNames.Apply(message).ForEach(_refresh.Request);
+
     private async Task RefreshAsync(string networkId, CancellationToken cancellationToken)
     {
         await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -42,7 +47,7 @@ public sealed partial class NodeNetwork
         }
 
         network.Overlay.SetPeers([.. peers.SelectMany(ToPeers)]);
-        network.Zone = network.Names.ToZone(network.Parameters, network.LapsedNames.Names);
+        network.Zone = network.Names.ToZone(network.Parameters, network.LapsedNames.Names.Concat(_serviceNames.On(id)));
         foreach (var sandbox in _sandboxes.Values)
         {
             if (sandbox.Endpoints.Any(e => e.NetworkId == id))

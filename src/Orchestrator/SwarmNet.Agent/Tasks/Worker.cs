@@ -45,6 +45,9 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
     /// <summary>Takes each session message: the node network reads the node object and the gossip keys from it.</summary>
     public Func<SessionMessage, CancellationToken, ValueTask>? SessionMessageHandler { get; set; }
 
+    /// <summary>Takes each message of assignments before its tasks start: the node network reads the names of services from it.</summary>
+    public Action<AssignmentsMessage>? AssignmentsHandler { get; set; }
+
     /// <inheritdoc />
     public IReadOnlyCollection<KeyValuePair<string, TaskStatus>> TaskStatuses =>
         [.. _managers.Select(m => KeyValuePair.Create(m.Key, m.Value.Status))];
@@ -98,6 +101,7 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
                 throw new InvalidOperationException("The worker is not running: start it before the session.");
             }
 
+            AssignmentsHandler?.Invoke(message);
             _dependencies.Apply(message);
             await ApplyTasksAsync(message);
         }

@@ -11,16 +11,24 @@ namespace SwarmNet.Manager.Dispatcher;
 /// <param name="nodeId">The node.</param>
 internal sealed class AssignmentSet(string nodeId)
 {
+    /// <summary>So many names of one network are told; further ones a node learns with their first task.</summary>
+    public const int MaxServiceNames = 4096;
+
+    // RFC 1035 §2.3.4: nobody can ask for a longer one.
+    private const int MaxNameLength = 253;
+
     private readonly Dictionary<string, SwarmTask> _tasks = new(StringComparer.Ordinal);
     private readonly HashSet<string> _secrets = new(StringComparer.Ordinal);
     private readonly HashSet<string> _configs = new(StringComparer.Ordinal);
+    private Dictionary<string, IReadOnlyDictionary<string, int>> _serviceNames = [];
     private long _sequence;
 
     /// <summary>The next message: COMPLETE at first (also when empty), then INCREMENTAL, or null when nothing has changed for the node.</summary>
     public AssignmentsMessage? Next(StoreView view)
     {
         var changes = Compare(view);
-        if (_sequence > 0 && changes.Count == 0)
+        var names = CompareServiceNames(view);
+        if (_sequence > 0 && changes.Count == 0 && names.Count == 0)
         {
             return null;
         }
@@ -32,7 +40,19 @@ internal sealed class AssignmentSet(string nodeId)
             ResultsIn = (++_sequence).ToString(CultureInfo.InvariantCulture),
         };
         message.Changes.AddRange(changes);
+        message.ServiceNames.Add(names);
         return message;
+    }
+
+    /// <summary>Of the networks that the node has a task on which is not finished, and of no others.</summary>
+    private Dictionary<string, NameList> CompareServiceNames(StoreView view)
+    {
+        var sent = _serviceNames;
+        _serviceNames = _tasks.Values.Where(task => task.Status.State <= TaskState.Running).SelectMany(task => task.Networks).Select(attachment => attachment.Network.Id)
+            .Distinct().Where(id => view.ServiceNames.On(id).Count > 0).ToDictionary(id => id, view.ServiceNames.On);
+        return sent.Keys.Union(_serviceNames.Keys).Where(id => sent.GetValueOrDefault(id) != _serviceNames.GetValueOrDefault(id)).ToDictionary(
+            id => id,
+            id => new NameList { Names = { _serviceNames.GetValueOrDefault(id)?.Keys.Where(name => name.Length <= MaxNameLength).Take(MaxServiceNames) ?? [] } });
     }
 
     /// <summary>Secrets and configs first, so that a task never waits for them; what is no longer needed last.</summary>

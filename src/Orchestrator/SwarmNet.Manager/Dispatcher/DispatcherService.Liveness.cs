@@ -16,7 +16,8 @@ internal sealed partial class DispatcherService
     /// </summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        var changes = _store.Watch(change => change.Kind == StoreEventKind.Resync || change.Subject is Node or Cluster or SwarmTask or Secret or Config);
+        var changes = _store.Watch(change => change.Kind == StoreEventKind.Resync || change.Subject is Node or Cluster or SwarmTask or Secret or Config
+            || ServiceNameIndex.Differ(change.Before as Service, change.After as Service));
         foreach (var node in _store.View.Nodes.All)
         {
             if (node.Status?.State != NodeState.Down)
@@ -103,7 +104,7 @@ internal sealed partial class DispatcherService
                 _sessionSignals.RaiseAll();
                 break;
             default:
-                // Secrets and configs (a task may have waited for one), and Resync.
+                // Secrets and configs (a task may have waited for one), names of services, and Resync.
                 _assignmentSignals.RaiseAll();
                 if (change.Kind == StoreEventKind.Resync)
                 {

@@ -39,6 +39,8 @@ public sealed record StoreView
     /// <summary>The cluster object; null before the swarm exists.</summary>
     public Cluster? Cluster => Clusters.FindByName("default");
 
+    internal ServiceNameIndex ServiceNames { get; private init; } = ServiceNameIndex.Empty;
+
     private TaskIndex<string> ByService { get; init; } = TaskIndex<string>.Empty;
 
     private TaskIndex<string> ByNode { get; init; } = TaskIndex<string>.Empty;
@@ -104,7 +106,7 @@ public sealed record StoreView
     {
         SwarmTask task => SetTask(task),
         Node node => this with { Nodes = Nodes.Set(node) },
-        Service service => this with { Services = Services.Set(service) },
+        Service service => this with { Services = Services.Set(service), ServiceNames = ServiceNames.Change(Services.Get(service.Id), service) },
         Network network => this with { Networks = Networks.Set(network) },
         Cluster cluster => this with { Clusters = Clusters.Set(cluster) },
         Secret secret => this with { Secrets = Secrets.Set(secret) },
@@ -116,7 +118,7 @@ public sealed record StoreView
     {
         SwarmTask task => RemoveTask(task.Id),
         Node node => this with { Nodes = Nodes.Remove(node.Id) },
-        Service service => this with { Services = Services.Remove(service.Id) },
+        Service service => this with { Services = Services.Remove(service.Id), ServiceNames = ServiceNames.Change(Services.Get(service.Id), null) },
         Network network => this with { Networks = Networks.Remove(network.Id) },
         Cluster cluster => this with { Clusters = Clusters.Remove(cluster.Id) },
         Secret secret => this with { Secrets = Secrets.Remove(secret.Id) },

@@ -1,0 +1,24 @@
+using System.Collections.Immutable;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Agent.Network;
+
+/// <summary>
+/// The names of the services on this node's networks, as the manager tells them. Gossip knows only those that have a task: without these, a program that starts before
+/// its database would ask the world for <c>db</c>. One writer; any thread reads.
+/// </summary>
+internal sealed class ServiceNames
+{
+    private volatile ImmutableDictionary<string, NameList> _networks = ImmutableDictionary<string, NameList>.Empty;
+
+    /// <summary>Each name, also with <c>tasks.</c> before it.</summary>
+    public IEnumerable<string> On(string networkId) => (_networks.GetValueOrDefault(networkId)?.Names ?? []).SelectMany(name => new[] { name, "tasks." + name });
+
+    /// <summary>Takes a message up; the ids of the networks that it concerns.</summary>
+    public List<string> Apply(AssignmentsMessage message)
+    {
+        var changed = message.ServiceNames.Keys.Union(message.Type == AssignmentsMessage.Types.Type.Complete ? _networks.Keys : []).ToList();
+        _networks = _networks.RemoveRange(changed).AddRange(message.ServiceNames.Where(network => network.Value.Names.Count > 0));
+        return changed;
+    }
+}
