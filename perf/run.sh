@@ -8,7 +8,7 @@ list() {
     echo "usage: perf/run.sh NAME"
     echo "  control-plane   ours and a stock engine's swarm of three hosts each, driven by the same code over the same API: one table"
     echo "  footprint       the same two: memory idle, in use and after it, size, start of the command line"
-    echo "  engine          single containers of the same two: start, exec, output"
+    echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, latency, failover, partition); trials=N"
     echo "  allocations     [--accept] bytes allocated per operation of all code benchmarks, against perf/allocations.txt: fails when one is more"
@@ -24,7 +24,7 @@ build() { [ -n "$built" ] || dotnet build "$1" -c Release -v q -nologo >&2 || ex
 packages() { [ -n "$smoke" ] || scripts/install-packages.sh "$@" || exit 1; }
 
 control_plane() { # control_plane swarm|footprint|engine|all
-    packages crun busybox-static docker.io iproute2 curl procps jq
+    packages crun busybox-static docker.io docker-registry iproute2 curl procps jq
     command -v docker >/dev/null || { echo "control-plane needs the stock docker CLI" >&2; exit 1; }
     build perf/SwarmNet.Perf.ControlPlane
     swarm=$PWD/artifacts/swarm/swarm
@@ -116,7 +116,7 @@ smoke() {
         has "dataplane stock" dockerd docker && words+=(stock)
     fi
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
-    has control-plane dockerd docker crun busybox curl jq && try control-plane control_plane all
+    has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
     exit $failed
 }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using static SwarmNet.Perf.ControlPlane.Measurements;
 
 namespace SwarmNet.Perf.ControlPlane;
 
@@ -11,54 +12,60 @@ internal static class Containers
 
     public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] All =
     [
-        ("run and exec", 0.5, true, RunAsync),
-        ("containers at once", 0.5, true, TogetherAsync),
+        ("run", 1 / 3.0, true, RunAsync),
+        ("containers at once", 1 / 3.0, true, TogetherAsync),
+        ("memory of containers", 1, true, MemoryAsync),
+        ("exec", 1, true, ExecAsync),
+        ("pull", 1, true, Transfers.PullAsync),
+        ("cp", 1, true, Transfers.CopyAsync),
         ("lines of output", 1, false, LogAsync),
     ];
 
-    private static async Task<Figure[]> RunAsync(Engine engine)
+    private static async Task<Figure[]> RunAsync(Engine engine) =>
+        [new($"docker run --rm busybox true (median of {Runs})", 1000 * await MedianSecondsAsync(Runs, $"{engine.Docker} run --rm busybox true"), "ms")];
+
+    private static async Task<Figure[]> ExecAsync(Engine engine)
     {
-        var docker = $"docker -H unix://{engine.Target.Socket}";
-        var run = await MedianAsync($"{docker} run --rm busybox true");
-        await Measurements.ShellAsync($"{docker} run -d --name perf busybox sleep 1000 >/dev/null");
-        var exec = await MedianAsync($"{docker} exec perf true");
-        await Measurements.ShellAsync($"{docker} rm -f perf >/dev/null");
-        return [new Figure($"docker run --rm busybox true (median of {Runs})", run, "ms"), new Figure($"docker exec perf true (median of {Runs})", exec, "ms")];
+        await StartAsync(engine, 1);
+        var seconds = await MedianSecondsAsync(Runs, $"{engine.Docker} exec perf1 true");
+        await RemoveAsync(engine, 1);
+        return [new($"docker exec true (median of {Runs})", 1000 * seconds, "ms")];
     }
 
     private static async Task<Figure[]> TogetherAsync(Engine engine)
     {
-        var docker = $"docker -H unix://{engine.Target.Socket}";
         var clock = Stopwatch.StartNew();
-        await Task.WhenAll(Enumerable.Range(0, Together).Select(i => Measurements.ShellAsync($"{docker} run -d --name perf{i} busybox sleep 1000 >/dev/null")));
-        var started = clock.Elapsed.TotalSeconds;
-        await Measurements.ShellAsync($"{docker} rm -f {string.Join(' ', Enumerable.Range(0, Together).Select(i => $"perf{i}"))} >/dev/null");
-        return [new Figure($"{Together} containers started at once", started, "s")];
+        await StartAsync(engine, Together);
+        var seconds = clock.Elapsed.TotalSeconds;
+        await RemoveAsync(engine, Together);
+        return [new($"{Together} containers started at once", seconds, "s")];
     }
 
-    /// <summary>Until the container has ended and its last line is in the log.</summary>
+    /// <summary>What the daemons grow by, and what stands beside each container; not the container's own processes.</summary>
+    private static async Task<Figure[]> MemoryAsync(Engine engine)
+    {
+        var before = engine.MemoryKiB(managerOnly: true);
+        await StartAsync(engine, Together);
+        var grown = engine.MemoryKiB(managerOnly: true) - before;
+        await RemoveAsync(engine, Together);
+        return [new("memory per running container", grown / 1024.0 / Together, "MiB")];
+    }
+
+    /// <summary>Until the container has ended and its last line is in the log, which has room for all; then every line is counted.</summary>
     private static async Task<Figure[]> LogAsync(Engine engine)
     {
-        var docker = $"docker -H unix://{engine.Target.Socket}";
+        var docker = engine.Docker;
         var line = new string('x', 99);
-        await Measurements.ShellAsync($"{docker} create --name perf --log-opt max-size=20m --log-opt max-file=2 busybox sh -c 'yes {line} | head -c {LogMegabytes}000000' >/dev/null");
-        var clock = Stopwatch.StartNew();
-        await Measurements.ShellAsync($"{docker} start perf >/dev/null; {docker} wait perf >/dev/null; {docker} logs --tail 1 perf | grep -q {line}");
-        var seconds = clock.Elapsed.TotalSeconds;
-        await Measurements.ShellAsync($"{docker} rm -f perf >/dev/null");
-        return [new Figure($"{LogMegabytes} MB of lines written and kept", LogMegabytes / seconds, "MB/s")];
+        var lines = LogMegabytes * 1_000_000 / (line.Length + 1);
+        await ShellAsync($"{docker} create --name perf --log-opt max-size=100m --log-opt max-file=5 busybox sh -c 'yes {line} | head -n {lines - 1}; echo last'");
+        var written = await MedianSecondsAsync(1, $"{docker} start perf && {docker} wait perf && {docker} logs --tail 1 perf | grep -qx last");
+        var read = await MedianSecondsAsync(1, $"[ $({docker} logs perf | wc -l) = {lines} ]");
+        await ShellAsync($"{docker} rm perf");
+        return [new($"{LogMegabytes} MB of lines written, none lost", LogMegabytes / written, "MB/s"), new("the same, read by docker logs", LogMegabytes / read, "MB/s")];
     }
 
-    private static async Task<double> MedianAsync(string command)
-    {
-        var times = new List<double>();
-        for (var i = 0; i < Runs; i++)
-        {
-            var clock = Stopwatch.StartNew();
-            await Measurements.ShellAsync(command);
-            times.Add(clock.Elapsed.TotalMilliseconds);
-        }
+    private static Task StartAsync(Engine engine, int count) =>
+        Task.WhenAll(Enumerable.Range(1, count).Select(i => ShellAsync($"{engine.Docker} run -d --name perf{i} busybox sleep 1000")));
 
-        return times.Order().ElementAt(Runs / 2);
-    }
+    private static Task RemoveAsync(Engine engine, int count) => ShellAsync($"{engine.Docker} rm -f $(seq -f perf%g {count})");
 }

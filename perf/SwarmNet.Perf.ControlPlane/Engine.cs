@@ -43,6 +43,9 @@ internal sealed class Engine : IDisposable
 
     public EngineTarget Target => _target;
 
+    /// <summary>The stock client with its connection to this engine, for sh.</summary>
+    public string Docker => $"docker -H unix://{_target.Socket}";
+
     public async Task<string> CreateNetworkAsync(string name)
     {
         var created = await SendAsync(HttpMethod.Post, "networks/create", new JsonObject { ["Name"] = name, ["Driver"] = "overlay", ["CheckDuplicate"] = true });

@@ -129,15 +129,7 @@ internal static class Measurements
         var figures = new List<Figure>();
         foreach (var command in new[] { "version", "service ls", "service create --help" })
         {
-            var times = new List<double>();
-            for (var i = 0; i < runs; i++)
-            {
-                var clock = Stopwatch.StartNew();
-                await ShellAsync($"{engine.Target.Cli} {command}");
-                times.Add(clock.Elapsed.TotalMilliseconds);
-            }
-
-            figures.Add(new Figure($"command line: {command} (median of {runs})", times.Order().ElementAt(runs / 2), "ms"));
+            figures.Add(new Figure($"command line: {command} (median of {runs})", 1000 * await MedianSecondsAsync(runs, $"{engine.Target.Cli} {command}"), "ms"));
         }
 
         return [.. figures];
@@ -160,6 +152,21 @@ internal static class Measurements
                 t => (string)t["Status"]!["State"]! == "running" && (string)t["DesiredState"]! == "running" && (string?)t["NodeID"] != dead) == replicas,
             "tasks elsewhere");
         return [new Figure("worker killed to Down", down, "s"), new Figure("worker killed to its tasks Running elsewhere", clock.Elapsed.TotalSeconds, "s")];
+    }
+
+    /// <summary>How long a command takes; <paramref name="afterEach"/> is not timed.</summary>
+    public static async Task<double> MedianSecondsAsync(int runs, string command, string afterEach = "")
+    {
+        var times = new List<double>();
+        for (var i = 0; i < runs; i++)
+        {
+            var clock = Stopwatch.StartNew();
+            await ShellAsync(command);
+            times.Add(clock.Elapsed.TotalSeconds);
+            await ShellAsync(afterEach);
+        }
+
+        return times.Order().ElementAt(runs / 2);
     }
 
     public static async Task ShellAsync(string command)
