@@ -116,10 +116,10 @@ public class RaftTransportTests
     }
 
     [Test, CancelAfter(30_000)]
-    public async Task Heartbeats_do_not_wait_behind_a_large_entry(CancellationToken cancellationToken)
+    public async Task Neither_heartbeats_nor_a_stop_wait_behind_a_large_entry(CancellationToken cancellationToken)
     {
         StuckStream[] streams = [new(largestBytes: 1000), new(largestBytes: 1000)];
-        await using RaftTransport transport = TransportOn(streams, maxQueuedBytes: 8 << 20);
+        RaftTransport transport = TransportOn(streams, maxQueuedBytes: 8 << 20);
         await ConnectedAsync(transport, 2, cancellationToken);
         transport.Send(Append(1, 2, new byte[1 << 20]));
         transport.Flush();
@@ -132,6 +132,7 @@ public class RaftTransportTests
         }
 
         Assert.That(Written(streams), Is.LessThan(1 << 20), "the entry is not through");
+        await transport.DisposeAsync().AsTask().WaitAsync(cancellationToken);
     }
 
     [Test, CancelAfter(30_000)]

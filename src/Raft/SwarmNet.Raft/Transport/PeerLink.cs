@@ -182,8 +182,11 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
 
         _isConnected = true;
-        CancellationTokenSource timeout = new(Timeout.InfiniteTimeSpan, _options.TimeProvider);
+        using CancellationTokenSource timeout = new(Timeout.InfiniteTimeSpan, _options.TimeProvider);
         using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+
+        // A write that is stuck holds up no stop.
+        using CancellationTokenRegistration stop = _stopping.Token.Register(timeout.Cancel);
         Task end = WatchAsync(stream, ended);
         try
         {
@@ -220,7 +223,6 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
         finally
         {
-            timeout.Dispose();
             await ended.CancelAsync().ConfigureAwait(false);
             await end.ConfigureAwait(false);
         }
