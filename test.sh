@@ -71,7 +71,7 @@ run() { # run PROJECT...: one after the other; each one's output comes when it h
 guests() { # guests PROJECT...: the guest tests of all in one virtual machine; GuestRun waits for them
     local name
     tests/tools/vm-run.sh --timeout 2000 -- bash -c 'for name; do
-        until [[ $name != *.Cluster.Tests ]] || [ -e "$SWARMNET_BINARY" ]; do sleep 1; done
+        while [[ $name =~ Agent|Cluster && -n ${SWARMNET_SHIM:-} && ! -e $SWARMNET_SHIM ]]; do sleep 1; done
         DOTNET_TieredPGO=0 DOTNET_EnableDiagnostics=0 dotnet "tests/$name/bin/Release/net10.0/$name.dll" "$SWARMNET_GUEST_RESULTS/$name.jsonl" >"$SWARMNET_GUEST_RESULTS/$name.said" 2>&1
         echo "the guest tests ended with $?" >>"$SWARMNET_GUEST_RESULTS/$name.said"
         mv "$SWARMNET_GUEST_RESULTS/$name.said" "$SWARMNET_GUEST_RESULTS/$name.ended"
@@ -90,7 +90,8 @@ for project in tests/*.Tests; do
         [ $wanted = 1 ] || continue
     fi
     case $name in
-        *.Agent.Tests | *.Netlink.Tests | *.Overlay.Tests) guests+=("$name") ;;
+        *.Netlink.Tests | *.Overlay.Tests) guests=("$name" "${guests[@]}") ;;
+        *.Agent.Tests) guests+=("$name") ;; # last: its containers wait for the native file
         *.Cluster.Tests) [ $quick = 1 ] || swarms+=("$name") ;;
         *.Dns.Tests | *.Docs.Tests | *.EngineApi.Tests | *.Linux.Tests) kernel+=("$name") ;;
         *) others+=("$name") ;;
@@ -99,6 +100,7 @@ done
 publishing=
 if [ ${#swarms[@]} != 0 ]; then
     rm -f "$SWARMNET_BINARY"
+    export SWARMNET_SHIM=$SWARMNET_BINARY
     scripts/publish.sh --no-build </dev/null & # beside the first tests: it takes one processor
     publishing=$!
 fi

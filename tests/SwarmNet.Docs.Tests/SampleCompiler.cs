@@ -16,15 +16,17 @@ internal static class SampleCompiler
         global using global::System.Threading.Tasks;
         """;
 
+    // Once for all samples: the compiler keeps what it has read of each.
+    private static readonly MetadataReference[] s_references =
+        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(':').Select(path => MetadataReference.CreateFromFile(path))];
+
     internal static CSharpCompilation Compile(string code)
     {
         var parse = CSharpParseOptions.Default.WithLanguageVersion(LanguageVersion.Preview);
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(':')
-            .Select(path => MetadataReference.CreateFromFile(path));
         return CSharpCompilation.Create(
             "Sample",
             [CSharpSyntaxTree.ParseText(code, parse), CSharpSyntaxTree.ParseText(ImplicitUsings, parse)],
-            references,
+            s_references,
             new CSharpCompilationOptions(OutputKind.ConsoleApplication, allowUnsafe: true, nullableContextOptions: NullableContextOptions.Enable));
     }
 

@@ -208,7 +208,7 @@ internal sealed class TestNode : IAsyncDisposable
             RunFolder = _folder["run"],
             CgroupParent = _cgroup,
             Hostname = "node-one",
-            Shim = [Path.Combine(TestContext.CurrentContext.TestDirectory, "SwarmNet.Engine.Shim")],
+            Shim = [TestShim.Program],
         };
         Engine = new ContainerEngine(change?.Invoke(options) ?? options, _images);
         await Engine.ResumeAsync(CancellationToken.None);

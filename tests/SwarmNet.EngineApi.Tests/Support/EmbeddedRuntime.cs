@@ -34,7 +34,7 @@ internal abstract class EmbeddedRuntime
                 StateFolder = folder["state"],
                 RunFolder = folder["run"],
                 CgroupParent = $"swarmnet-api-{Environment.ProcessId}",
-                Shim = [Path.Combine(TestContext.CurrentContext.TestDirectory, "SwarmNet.Engine.Shim")],
+                Shim = [TestShim.Program],
             },
             images);
         Engine = await TestEngine.StartAsync(null, options => options with { Images = images, Containers = Containers, Volumes = Containers.Volumes });

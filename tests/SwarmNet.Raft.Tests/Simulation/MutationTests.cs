@@ -6,6 +6,19 @@ public class MutationTests
 {
     private const int MostSeeds = 3000;
 
+    /// <summary>
+    /// Bugs that one cluster of dozens or hundreds shows, and one that does: the search begins there. After a change of the simulator it goes on, which takes minutes:
+    /// then put the seed here that the test prints.
+    /// </summary>
+    private static readonly Dictionary<string, int> s_knownSeeds = new()
+    {
+        [nameof(RaftMutant.OldTermCommittedByCounting)] = 380430045,
+        [nameof(RaftMutant.ReadBeforeFirstCommit)] = 6356415,
+        [nameof(RaftMutant.SnapshotPieceOutOfOrder)] = 189921688,
+        [nameof(RaftMutant.StaleRequestAccepted)] = 802979796,
+        [nameof(RaftMutant.StaleResponseAccepted)] = 184776190,
+    };
+
     private static IEnumerable<string> CoreMutants => Enum.GetNames<RaftMutant>().Skip(1);
 
     private static IEnumerable<string> EdgeMutants => Enum.GetNames<EdgeMutant>().Skip(1);
@@ -23,7 +36,7 @@ public class MutationTests
 
     private static void Find(Func<int, SimulationOptions> options, string name)
     {
-        int first = TestSeed.Next();
+        int first = s_knownSeeds.TryGetValue(name, out int known) ? known : TestSeed.Next();
         for (int i = 0; i < MostSeeds; i++)
         {
             Simulator? simulator = null;
@@ -35,7 +48,7 @@ public class MutationTests
             }
             catch (SimulationFailure failure)
             {
-                TestContext.Out.WriteLine($"| {name} | {failure.Property} | {i + 1} | {simulator?.VirtualTime.TotalSeconds ?? 0:F0} s in |\n{failure.Message}");
+                TestContext.Out.WriteLine($"| {name} | {failure.Property} | {i + 1} | {simulator?.VirtualTime.TotalSeconds ?? 0:F0} s in | seed {first + i}\n{failure.Message}");
                 return;
             }
         }
