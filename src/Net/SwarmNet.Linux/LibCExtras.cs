@@ -36,6 +36,10 @@ public static unsafe partial class LibCExtras
     // linux/nsfs.h: the CLONE_NEW* value of a namespace descriptor.
     public const int NS_GET_NSTYPE = 0xb703;
 
+    // malloc.h: 1 when memory went back to the kernel, else 0.
+    [LibraryImport(libc)]
+    public static partial int malloc_trim(nuint pad);
+
     // net/if.h
     public const short IFF_UP = 1;
     public const short IFF_RUNNING = 0x40;

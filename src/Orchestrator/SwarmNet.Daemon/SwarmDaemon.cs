@@ -43,6 +43,7 @@ public static class SwarmDaemon
             .Configure<ConsoleLifetimeOptions>(console => console.SuppressStatusMessages = true)
             .AddSingleton(current)
             .AddHostedService<EngineService>()
+            .AddHostedService<MemoryTrimService>()
             .AddHostedService<ReloadService>();
         if (SystemdHelpers.IsSystemdService())
         {
