@@ -6,7 +6,7 @@ namespace SwarmNet.Cli.Tests;
 [TestFixture]
 internal sealed class UsageTests
 {
-    private static readonly string[] s_newFlags = ["--health-start-interval", "--oom-score-adj"];
+    private static readonly string[] s_newFlags = ["--health-start-interval", "--oom-score-adj", "--allow-privileged", "--privileged", "--device", "--device-add", "--device-rm"];
 
     public static IEnumerable<Transcript> Refusals() => Transcript.Read("00-usage-errors.txt")
         .Where(step => !step.Error.StartsWith("Error response from daemon", StringComparison.Ordinal)
@@ -24,7 +24,7 @@ internal sealed class UsageTests
         Assert.Multiple(() =>
         {
             Assert.That(result.Error, Is.EqualTo(step.Error));
-            Assert.That(WithoutExamples(result.Out), Is.EqualTo(step.Out));
+            Assert.That(WithoutExamples(WithoutNewFlags(result.Out)), Is.EqualTo(step.Out));
             Assert.That(result.ExitCode, Is.EqualTo(step.ExitCode));
         });
     }
@@ -170,10 +170,10 @@ internal sealed class UsageTests
         lines.RemoveAll(line => line.StartsWith("  doctor ", StringComparison.Ordinal));
         foreach (var flag in s_newFlags)
         {
-            var at = lines.FindIndex(line => line.Contains(flag, StringComparison.Ordinal));
+            var at = lines.FindIndex(line => line.StartsWith($"      {flag} ", StringComparison.Ordinal));
             if (at >= 0)
             {
-                lines.RemoveRange(at, 2);
+                lines.RemoveRange(at, 1 + lines.Skip(at + 1).TakeWhile(line => line.StartsWith("        ", StringComparison.Ordinal)).Count());
             }
         }
 

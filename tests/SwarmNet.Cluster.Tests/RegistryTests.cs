@@ -101,6 +101,25 @@ public sealed class RegistryTests
         await LabHarness.UntilAsync(async () => await DockerAsync("node3", "ps -q --filter name=web") is { Length: 12 } id && id != stopped, "another container takes the stopped one's place");
         await lab.ReplicasAsync("web", "3/3");
 
+        // Privileges and devices, once the swarm allows them. The stock client loses neither when it writes the swarm or the service.
+        const string Probe = $"service create -dq --name probe --restart-condition none --constraint node.hostname==node1 --device /dev/zero:/dev/given --with-registry-auth {Image} "
+            + "sh -c 'test -c /dev/given && echo granted$AGAIN'";
+        Assert.That((await lab.OnAsync("node1", "sh", "-c", $"{docker} {Probe}")).Error, Does.Contain("swarm update --allow-privileged"));
+        await DockerAsync("node1", "update --allow-privileged");
+        (await lab.DockerAsync("node1", "swarm", "update", "--task-history-limit", "4")).Ok();
+        await DockerAsync("node1", Probe);
+        (await lab.DockerAsync("node1", "service", "update", "--detach", "--env-add", "AGAIN=2", "probe")).Ok();
+        await ShowsAsync("service logs probe", "granted2");
+        await DockerAsync("node1", "service update --detach --device-add /dev/nope probe");
+        await ShowsAsync("service ps --no-trunc probe", "error gathering device information");
+
+        // Only what the engine was told: Docker 20.10 starts no privileged container where it lacks a capability itself, as inside of another container.
+        await DockerAsync("node1", "service update --detach --device-rm /dev/nope --privileged probe");
+        await ShowsAsync($"container inspect --format '{{{{.HostConfig.Privileged}}}}' $({docker} ps -aq --filter name=probe)", "true");
+
+        Task ShowsAsync(string line, string text) => LabHarness.UntilAsync(
+            async () => (await lab.OnAsync("node1", "sh", "-c", $"{docker} {line}")).Output.Contains(text, StringComparison.Ordinal), $"{line} shows {text}");
+
         async Task<string> DockerAsync(string node, string line) => (await lab.OnAsync(node, "sh", "-c", $"{docker} {line}")).Ok().Text;
     }
 

@@ -73,6 +73,8 @@ internal static class ContainerRequest
             DNSSearch = isOnHost ? Some(spec.DnsConfig?.Search) : null,
             DNSOptions = isOnHost ? Some(spec.DnsConfig?.Options) : null,
             GroupAdd = Some(spec.Groups),
+            Privileged = config.Host.Privileged,
+            Devices = [.. config.Host.Devices.Select(d => new DeviceMapping { PathOnHost = d.PathOnHost, PathInContainer = d.PathInContainer, CgroupPermissions = d.CgroupPermissions })],
             CapAdd = Some(spec.CapabilityAdd),
             CapDrop = Some(spec.CapabilityDrop),
             SecurityOpt = [.. SecurityOptions.Of(spec.Privileges)],

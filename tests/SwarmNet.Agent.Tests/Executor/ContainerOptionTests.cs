@@ -210,6 +210,36 @@ public class ContainerOptionTests
     }
 
     [Test]
+    public async Task Privileges_and_devices_come_from_the_service_and_never_from_its_image()
+    {
+        using var folder = new TemporaryFolder();
+        File.CreateSymbolicLink(folder["by-id"], "/dev/zero");
+        await using var node = await TestNode.StartAsync();
+        await node.Images.ImportAsync(
+            TestNode.BusyboxTar(), "busybox", null, ["LABEL swarmnet.privileged=true", "LABEL swarmnet.devices=/dev/zero:/dev/given"], null, CancellationToken.None);
+
+        Assert.That(await node.LogAsync(await RunAsync(TaskState.Complete)), Is.Empty);
+        Assert.That(await node.LogAsync(await RunAsync(TaskState.Complete, devices: folder["by-id"] + ":/dev/given:r")), Is.EqualTo("1:5\n"));
+        Assert.That(await node.LogAsync(await RunAsync(TaskState.Complete, "true", "/dev/zero:/dev/given")), Is.EqualTo("1:5\nmounted\n"));
+        var missing = await RunAsync(TaskState.Rejected, "true", "/dev/nope");
+        Assert.That((await node.ReachesAsync(missing, TaskState.Rejected)).Err, Does.EndWith("custom device \"/dev/nope\": no such file or directory"));
+
+        async Task<SwarmTask> RunAsync(TaskState end, string privileged = "false", string? devices = null)
+        {
+            var task = TestNode.Shell("stat -c %t:%T /dev/given; mount -t tmpfs none /tmp && echo mounted; true");
+            if (devices is not null)
+            {
+                task.Spec.Container.Labels[HostAccess.PrivilegedLabel] = privileged;
+                task.Spec.Container.Labels[HostAccess.DevicesLabel] = devices;
+            }
+
+            await node.AssignAsync(task);
+            await node.ReachesAsync(task, end);
+            return task;
+        }
+    }
+
+    [Test]
     public async Task The_first_process_is_an_init_when_asked_for()
     {
         await using var node = await TestNode.StartAsync();

@@ -130,6 +130,17 @@ public sealed class UpdateTests
     }
 
     [Test]
+    public void A_failing_update_does_not_roll_back_to_what_the_swarm_allows_no_more()
+    {
+        var id = Running(1, new UpdateConfig { FailureAction = UpdateConfig.Types.FailureAction.Rollback });
+        FailImage("busybox:bad");
+        _cluster.UpdateService(id, spec => spec.Task.Container.Labels[HostAccess.PrivilegedLabel] = "true");
+        _cluster.UpdateService(id, spec => spec.Task.Container = new ContainerSpec { Image = "busybox:bad" });
+        _cluster.AdvanceUntil(() => Status(id)?.State == State.UpdatePaused, TimeSpan.FromSeconds(20), "the update is paused");
+        Assert.That(Status(id)!.Message, Does.Contain("not rolled back").And.Contain("--allow-privileged"));
+    }
+
+    [Test]
     public void A_rollback_has_settings_of_its_own()
     {
         var id = Running(3, new UpdateConfig { FailureAction = UpdateConfig.Types.FailureAction.Rollback, Parallelism = 0 });

@@ -26,6 +26,19 @@ public sealed class PlacementTests
     }
 
     [Test]
+    public void A_task_with_devices_waits_for_a_node_that_grants_them([Values] bool isGlobal)
+    {
+        AddNodes("n1");
+        var spec = isGlobal ? Specs.Global("web") : Specs.Replicated("web", 1);
+        spec.Task.Container.Labels[HostAccess.DevicesLabel] = "/dev/fuse";
+        var id = Place(spec);
+        Assert.That(Errors(id).Single(), Does.Contain("privileged mode and devices not supported on 1 node"));
+        _cluster.UpdateNode("n1", node => node.Description.GrantsHostAccess = true);
+        _cluster.Advance(TimeSpan.FromSeconds(1));
+        Assert.That(_cluster.Running(id).Count(), Is.EqualTo(1));
+    }
+
+    [Test]
     public void Reasons_are_counted_most_frequent_first()
     {
         AddNodes("n1", "n2", "n3", "n4");

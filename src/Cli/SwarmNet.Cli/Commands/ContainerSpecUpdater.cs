@@ -22,7 +22,8 @@ internal sealed class ContainerSpecUpdater
 
     public void Apply()
     {
-        _container.Labels = _parts.Map(_container.Labels, "container-label-add", "container-label-rm")?.OrNull();
+        var labels = _parts.Map(_container.Labels, "container-label-add", "container-label-rm");
+        _container.Labels = HostAccessLabels.Apply(labels, _flags, _flags.List("device-add"), _flags.List("device-rm"));
         UpdateEnvironment();
         _container.Image = Text("image", _container.Image);
         _container.Dir = Text("workdir", _container.Dir);

@@ -116,7 +116,7 @@ internal sealed class ServiceSpecBuilder
         return new ContainerSpec
         {
             Image = _invocation.Args[0],
-            Labels = KeyValue.ToDictionary(_flags.List("container-label")).OrNull(),
+            Labels = HostAccessLabels.Apply(KeyValue.ToDictionary(_flags.List("container-label")), _flags, _flags.List("device"), []),
             Command = _flags.Changed("entrypoint") ? ShellWords.Split(_flags.Text("entrypoint")).ToListOrNull() : null,
             Args = _invocation.Args.Skip(1).ToListOrNull(),
             Hostname = _flags.Text("hostname").OrNull(),

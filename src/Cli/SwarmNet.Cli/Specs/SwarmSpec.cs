@@ -9,6 +9,11 @@ internal static class SwarmSpec
     /// <summary>What init sends: only what was asked for, zero elsewhere.</summary>
     public static Spec New(FlagSet flags)
     {
+        if (flags.IsSet("force-new-cluster") && flags.Changed("allow-privileged"))
+        {
+            throw new CliException("--force-new-cluster keeps the swarm's settings: change --allow-privileged afterwards, with 'swarm update'");
+        }
+
         var spec = new Spec { Orchestration = new(), Raft = new(), Dispatcher = new(), CAConfig = new(), TaskDefaults = new(), EncryptionConfig = new() };
         Merge(spec, flags);
         return spec;
@@ -36,6 +41,11 @@ internal static class SwarmSpec
         if (flags.Changed("max-snapshots"))
         {
             (spec.Raft ??= new()).KeepOldSnapshots = flags.UInt("max-snapshots");
+        }
+
+        if (flags.Changed("allow-privileged"))
+        {
+            (spec.Labels ??= new Dictionary<string, string>())[Protocol.HostAccess.PolicyLabel] = flags.IsSet("allow-privileged") ? "true" : "false";
         }
 
         if (flags.Changed("autolock"))

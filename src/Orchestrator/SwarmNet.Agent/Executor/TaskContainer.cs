@@ -48,6 +48,7 @@ internal static class TaskContainer
         spec.PullOptions = null;
         spec.Secrets.Clear();
         spec.Configs.Clear();
+        var access = HostAccess.Of(task.Spec.Container);
         return new ContainerConfig
         {
             Name = name,
@@ -56,7 +57,7 @@ internal static class TaskContainer
             LogDriver = task.LogDriver ?? task.Spec.LogDriver ?? new Driver(),
             Owner = task.Id,
             Files = dependencies,
-            Host = new HostOptions { NetworkMode = HostNetwork.IsOf(task) ? "host" : "default" },
+            Host = new HostOptions { NetworkMode = HostNetwork.IsOf(task) ? "host" : "default", Privileged = access.IsPrivileged, Devices = access.Devices },
         };
     }
 

@@ -179,7 +179,7 @@ internal sealed class ContainerMaker(ContainerEngineOptions options, ImageStore 
             HasSwapLimit = Cgroups.HasSwapLimit,
             IsCgroup2 = Cgroups.IsVersion2,
             Confinement = HostConfinement.Current,
-            Devices = [.. config.Host.Privileged ? OciDevice.All() : config.Host.Devices.SelectMany(OciDevice.Find)],
+            Devices = [.. config.Host.Devices.SelectMany(OciDevice.Find).UnionBy(config.Host.Privileged ? OciDevice.All() : [], device => device.Path)],
             DefaultUlimits = options.Ulimits,
         };
         File.WriteAllText(Path.Combine(container.Folder, "process.json"), bundle.Process([]).ToJsonString());

@@ -1,3 +1,5 @@
+using SwarmNet.Protocol;
+
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>What a container that people run can have beside what services can ask for; names as in Docker's <c>HostConfig</c>.</summary>
@@ -78,12 +80,6 @@ public sealed record HostOptions
         return new EndpointRequest();
     }
 }
-
-/// <summary>A device of the host in a container.</summary>
-/// <param name="PathOnHost">For example <c>/dev/fuse</c>.</param>
-/// <param name="PathInContainer">Where it is in the container.</param>
-/// <param name="CgroupPermissions">Of <c>r</c> (read), <c>w</c> (write) and <c>m</c> (make).</param>
-public sealed record HostDevice(string PathOnHost, string PathInContainer, string CgroupPermissions = "rwm");
 
 /// <summary>What is wanted of a container's end of a network.</summary>
 public sealed record EndpointRequest

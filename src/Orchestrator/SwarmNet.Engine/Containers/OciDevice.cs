@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using SwarmNet.Engine.Images;
 using SwarmNet.Linux;
+using SwarmNet.Protocol;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers;
@@ -15,6 +17,9 @@ namespace SwarmNet.Engine.Containers;
 /// <param name="Access">Of <c>r</c>, <c>w</c> and <c>m</c>.</param>
 internal sealed partial record OciDevice(string Path, string Type, long Major, long Minor, int Mode, string Access)
 {
+    /// <summary>As on the host, so that a user who is given its group (<c>dialout</c>, <c>video</c>) can open it.</summary>
+    public (uint User, uint Group) Owner { get; init; }
+
     /// <summary>What the host has at a path: a device, or all devices in a folder.</summary>
     /// <exception cref="ContainerException">Neither; Docker's text.</exception>
     public static IEnumerable<OciDevice> Find(HostDevice wanted)
@@ -25,8 +30,10 @@ internal sealed partial record OciDevice(string Path, string Type, long Major, l
                 .Select(file => Of(file, wanted.PathInContainer + file[wanted.PathOnHost.Length..], wanted.CgroupPermissions)).OfType<OciDevice>().ToList();
         }
 
-        return Of(wanted.PathOnHost, wanted.PathInContainer, wanted.CgroupPermissions) is { } one ? [one] : throw new ContainerException(
-            File.Exists(wanted.PathOnHost)
+        // The names that stay the same over reboots are links: /dev/serial/by-id, /dev/disk/by-uuid.
+        var source = ScopedPath.Resolve("/", wanted.PathOnHost, followLast: true);
+        return Of(source, wanted.PathInContainer, wanted.CgroupPermissions) is { } one ? [one] : throw new ContainerException(
+            File.Exists(source)
                 ? $"error gathering device information while adding custom device \"{wanted.PathOnHost}\": not a device node"
                 : $"error gathering device information while adding custom device \"{wanted.PathOnHost}\": no such file or directory");
     }
@@ -55,12 +62,12 @@ internal sealed partial record OciDevice(string Path, string Type, long Major, l
         ["major"] = Major,
         ["minor"] = Minor,
         ["fileMode"] = Mode,
-        ["uid"] = 0,
-        ["gid"] = 0,
+        ["uid"] = Owner.User,
+        ["gid"] = Owner.Group,
     };
 
     private static OciDevice? Of(string file, string path, string access) => FileNodes.TryGetStatus(file) is { } status && (S_ISCHR(status.stx_mode) || S_ISBLK(status.stx_mode))
-        ? new OciDevice(path, S_ISCHR(status.stx_mode) ? "c" : "b", status.stx_rdev_major, status.stx_rdev_minor, status.stx_mode & 0x1FF, access)
+        ? new OciDevice(path, S_ISCHR(status.stx_mode) ? "c" : "b", status.stx_rdev_major, status.stx_rdev_minor, status.stx_mode & 0x1FF, access) { Owner = (status.stx_uid, status.stx_gid) }
         : null;
 
     [GeneratedRegex(@"^([acb]) ([0-9]{1,9}|\*):([0-9]{1,9}|\*) ([rwm]{1,3})\z")]

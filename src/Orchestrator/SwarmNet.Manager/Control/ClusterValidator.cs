@@ -15,6 +15,7 @@ internal static class ClusterValidator
         }
 
         ServiceValidator.CheckNotNegative(spec.Dispatcher?.HeartbeatPeriod, "heartbeat time period cannot be a negative duration");
+        HostAccessPolicy.CheckCluster(spec);
 
         if (spec.CaConfig is { } ca)
         {

@@ -22,6 +22,7 @@ public sealed partial class ControlApi
                 var current = (id is null ? transaction.View.Cluster : transaction.View.Clusters.Get(id))
                     ?? throw Refuse.NotFound($"cluster {id} not found");
                 ClusterValidator.CheckChange(current.Spec, spec, rotation);
+                HostAccessPolicy.CheckChange(transaction.View, current.Spec, spec);
                 var cluster = AtVersion(current, version);
                 cluster.Spec = spec.Clone();
                 if (rotation.WorkerJoinToken)

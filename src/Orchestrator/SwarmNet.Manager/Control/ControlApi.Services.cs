@@ -140,6 +140,7 @@ public sealed partial class ControlApi
             }
         }
 
+        HostAccessPolicy.CheckService(view, spec);
         HostNetworkRules.Check(view, spec);
         PortConflicts.Check(view, spec.Endpoint, serviceId);
         if (NetworkRules.HasIngressPort(spec) && NetworkRules.FindIngress(view) is null)

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -82,7 +83,9 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
             batch.Add(
                 transaction =>
                 {
-                    var isCurrent = IsServiceCurrent(transaction.View);
+                    // A rollback may have been planned just before the policy was turned off.
+                    var isCurrent = IsServiceCurrent(transaction.View)
+                        && (HostAccessPolicy.Allows(transaction.View, service.Spec) || service.Spec.Equals(transaction.View.Services.Get(serviceId)!.Spec));
                     if (isCurrent)
                     {
                         transaction.Update(service.Clone());

@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -129,6 +130,10 @@ internal sealed class Updater
         if (_turns.IsRollback)
         {
             SetStatus(State.UpdateRollbackPaused, $"{(rollsBack ? "rollback" : "update")} paused {because}");
+        }
+        else if (rollsBack && _service.PreviousSpec is { } previous && !HostAccessPolicy.Allows(_view, previous))
+        {
+            SetStatus(State.UpdatePaused, $"update paused {because}, and not rolled back because {HostAccessPolicy.Refusal}");
         }
         else if (rollsBack && _service.PreviousSpec is not null)
         {

@@ -15,6 +15,9 @@ internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Fu
         new(task => node => HasPlugins(task, node), count => $"missing plugin on {Nodes(count)}"),
         new(Constraints, count => $"scheduling constraints not satisfied on {Nodes(count)}"),
         new(task => task.Spec.Placement is { Platforms.Count: > 0 } ? node => HasPlatform(task, node) : null, count => $"unsupported platform on {Nodes(count)}"),
+        new(
+            task => HostAccess.IsAskedBy(task.Spec) ? node => node.Node.Description?.GrantsHostAccess == true : null,
+            count => $"privileged mode and devices not supported on {Nodes(count)}"),
         new(HostPorts, count => $"host-mode port already in use on {Nodes(count)}"),
         new(task => task.Spec.Placement is { MaxReplicas: > 0 } ? node => IsBelowMaxReplicas(task, node) : null, _ => "max replicas per node limit exceed"),
     ];

@@ -25,6 +25,8 @@ internal static class FlagChecks
 
     public static void ContainerNetwork(string text) => Commands.ContainerNetwork.Parse(text);
 
+    public static void ServiceDevice(string text) => HostAccess.ParseDevice(text);
+
     public static void Ulimit(string text) => UlimitOption.Parse(text);
 
     public static void CommandLine(string text) => ShellWords.Split(text);

@@ -11,6 +11,7 @@ internal static class ServiceFlags
         flags.Add("config", "", FlagKind.List, "config", "Specify configurations to expose to the service", check: FlagChecks.Secret);
         flags.Add("constraint", "", FlagKind.List, "list", "Placement constraints", check: FlagChecks.Constraint);
         flags.Add("container-label", "", FlagKind.List, "list", "Container labels", check: FlagChecks.Label);
+        flags.Add("device", "", FlagKind.List, "list", "Add a host device (the swarm needs --allow-privileged)", check: FlagChecks.ServiceDevice);
         flags.Add("dns", "", FlagKind.List, "list", "Set custom DNS servers", check: FlagChecks.IpAddress);
         flags.Add("dns-option", "", FlagKind.List, "list", "Set DNS options");
         flags.Add("dns-search", "", FlagKind.List, "list", "Set custom DNS search domains");
@@ -79,6 +80,8 @@ internal static class ServiceFlags
         flags.Add("constraint-rm", "", FlagKind.List, "list", "Remove a constraint");
         flags.Add("container-label-add", "", FlagKind.List, "list", "Add or update a container label", check: FlagChecks.Label);
         flags.Add("container-label-rm", "", FlagKind.List, "list", "Remove a container label by its key");
+        flags.Add("device-add", "", FlagKind.List, "list", "Add or update a host device (the swarm needs --allow-privileged)", check: FlagChecks.ServiceDevice);
+        flags.Add("device-rm", "", FlagKind.List, "list", "Remove a host device by its path");
         flags.Add("dns-add", "", FlagKind.List, "list", "Add or update a custom DNS server", check: FlagChecks.IpAddress);
         flags.Add("dns-option-add", "", FlagKind.List, "list", "Add or update a DNS option");
         flags.Add("dns-option-rm", "", FlagKind.List, "list", "Remove a DNS option");
@@ -215,6 +218,7 @@ internal static class ServiceFlags
         flags.Add("log-opt", "", FlagKind.List, "list", "Logging driver options");
         flags.Add("max-concurrent", "", FlagKind.UInt, "uint", "Number of job tasks to run concurrently (default equal to --replicas)");
         flags.Bool("no-resolve-image", "", "Do not query the registry to resolve image digest and supported platforms");
+        flags.Bool("privileged", "", "Give extended privileges to the containers (the swarm needs --allow-privileged)");
         flags.Bool("quiet", "q", "Suppress progress output");
         flags.Add("replicas", "", FlagKind.UInt, "uint", "Number of tasks");
         flags.Add("replicas-max-per-node", "", FlagKind.UInt, "uint", "Maximum number of tasks per node (default 0 = unlimited)");

@@ -8,6 +8,7 @@ internal static class SwarmFlags
     public static void Init(FlagSet flags)
     {
         flags.Add("advertise-addr", "", FlagKind.Text, "string", "Advertised address (format: \"<ip|interface>[:port]\")");
+        flags.Bool("allow-privileged", "", "Allow services to be privileged and to have host devices");
         flags.Bool("autolock", "", "Enable manager autolocking (requiring an unlock key to start a stopped manager)");
         flags.Add(
             "availability", "", FlagKind.Text, "string",
@@ -82,6 +83,7 @@ internal static class SwarmFlags
 
     public static void Update(FlagSet flags)
     {
+        flags.Bool("allow-privileged", "", "Allow services to be privileged and to have host devices (true|false)");
         flags.Bool("autolock", "", "Change manager autolocking setting (true|false)");
         flags.Add(
             "cert-expiry", "", FlagKind.Duration, "duration",
