@@ -44,11 +44,30 @@ public sealed class RegistryTests
         await UpdatedAsync();
         Assert.That((await lab.OnAsync("node3", "swarm", "images", "--digests")).Ok().Text, Does.Contain(Registry + "/own/web"));
 
+        // For later: an image that the registry and one worker have, and one that only the manager has.
+        const string Rare = Registry + "/own/rare:3";
+        (await lab.OnAsync("node2", "swarm", "commit", (await lab.OnAsync("node2", "swarm", "create", "busybox")).Ok().Text, Rare)).Ok();
+        (await lab.OnAsync("node2", "env", "DOCKER_CONFIG=" + folder["docker"], LabHarness.Binary, "push", Rare)).Ok();
+        var rare = (await lab.OnAsync("node2", "swarm", "image", "inspect", "--format", "{{index .RepoDigests 0}}", Rare)).Ok().Text;
+        (await lab.OnAsync("node1", "swarm", "tag", "busybox", Registry + "/local")).Ok();
+
         // What is on a node needs no registry.
         (await lab.OnAsync("outside", "sh", "-c", $"kill $(cat {folder["registry.pid"]})")).Ok();
         (await lab.OnAsync("node1", "swarm", "service", "update", "--detach", "--force", "--update-delay", "0s", "web")).Ok();
         await UpdatedAsync();
         await lab.ReplicasAsync("web", "3/3");
+
+        // Nor does what is on another node: by digest on any, by tag on a manager.
+        foreach (var (name, image) in new[] { ("by-digest", rare), ("by-manager", Registry + "/local"), ("by-worker", Rare) })
+        {
+            (await ClientAsync("service", "create", "-dq", "--name", name, "--constraint", "node.hostname==node3", "--stop-signal", "KILL", image, "sleep", "1000")).Ok();
+        }
+
+        await lab.ReplicasAsync("by-digest", "1/1");
+        await lab.ReplicasAsync("by-manager", "1/1");
+        var error = "";
+        await LabHarness.UntilAsync(async () => (error = (await ClientAsync("service", "ps", "--no-trunc", "--format", "{{.Error}}", "by-worker")).Text).Length > 0, "the task fails");
+        Assert.That(error, Does.Match($"No such image: {Rare}: .*https://{Registry}/v2/.*refused.*; no manager offers it"));
 
         Task<CommandResult> ServiceAsync(string name, params string[] arguments) => ClientAsync(
             ["service", "create", "--quiet", "--detach", "--name", name, .. arguments, Image, "sh", "-c", "hostname >/tmp/index.html; exec httpd -f -h /tmp"]);

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
+using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.Overlay.Gateway;
@@ -29,6 +30,9 @@ internal abstract class HostEngine(HostEdge edge) : IAsyncDisposable
 
     /// <summary>Its networks of this host alone, as far as they serve the swarm's.</summary>
     public virtual IEnumerable<LocalNetwork> Networks => [];
+
+    /// <summary>Its images, for and from other nodes; null for an engine that cannot prove or verify them.</summary>
+    public virtual ImageExchange? Images => null;
 
     /// <summary>Opens the engine that the options name, and takes up the containers that run. Throws <see cref="FormatException"/> when it cannot be used.</summary>
     public static async Task<HostEngine> OpenAsync(CurrentOptions current, ILoggerFactory loggers, CancellationToken cancellationToken) =>

@@ -77,7 +77,8 @@ internal sealed class Membership : IAsyncDisposable
             var advertise = IPEndPoint.Parse(file.AdvertiseAddr).Address;
             var network = Own(NewNetwork(current.AtStart, engine, IPAddress.Parse(file.LocalAddr), loggers));
             var gossip = Own(new NodeGossip(network, GossipAddress(listen.Address, advertise), advertise, loggers));
-            var executor = Own(NewExecutor(current, engine, network));
+            var images = engine.Images is { } exchange ? new PeerImages(exchange) : null;
+            var executor = Own(NewExecutor(current, engine, network, images));
             var database = Own(OpenTasks(current.AtStart, loggers));
             var worker = Own(new Worker(executor, database, logger: loggers.CreateLogger<Worker>())
             {
@@ -102,6 +103,7 @@ internal sealed class Membership : IAsyncDisposable
                 Host = worker,
                 Managers = managers,
                 Logs = new TaskLogs(engine.Containers),
+                Images = images,
                 IsJoining = isJoining,
                 Loggers = loggers,
             }));
@@ -150,7 +152,7 @@ internal sealed class Membership : IAsyncDisposable
         engine.Edge,
         loggers.CreateLogger<NodeNetwork>());
 
-    private static ContainerExecutor NewExecutor(CurrentOptions current, HostEngine engine, NodeNetwork network) => new(
+    private static ContainerExecutor NewExecutor(CurrentOptions current, HostEngine engine, NodeNetwork network, PeerImages? images = null) => new(
         new ContainerExecutorOptions
         {
             RunFolder = current.AtStart.ExecRoot,
@@ -159,6 +161,7 @@ internal sealed class Membership : IAsyncDisposable
             Labels = () => current.Labels,
             EngineVersion = engine.Version,
             Plugins = engine.Plugins,
+            PeerImages = images,
         },
         engine.Containers,
         network);

@@ -35,6 +35,8 @@ internal sealed class OwnHostEngine : HostEngine
 
     public override IEnumerable<LocalNetwork> Networks => _networks.List();
 
+    public override ImageExchange Images => new(_images);
+
     /// <summary>Opens what is in the daemon's folders.</summary>
     public static OwnHostEngine Open(CurrentOptions current, ILoggerFactory loggers)
     {

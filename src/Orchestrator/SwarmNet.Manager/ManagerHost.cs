@@ -9,6 +9,7 @@ using SwarmNet.Manager.Attachments;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Health;
+using SwarmNet.Manager.Images;
 using SwarmNet.Manager.Logs;
 using SwarmNet.Manager.Raft;
 
@@ -39,6 +40,7 @@ internal static class ManagerHost
             .AddSingleton(new ResourceAllocatorService(options.Store))
             .AddSingleton(new MembershipService(options.Store, options.Certificate))
             .AddTransient(_ => term().Dispatcher)
+            .AddTransient(_ => term().Images)
             .AddTransient(_ => term().Logs);
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
         {
@@ -62,6 +64,7 @@ internal static class ManagerHost
         app.MapGrpcService<MembershipService>();
         app.MapGrpcService<DispatcherService>();
         app.MapGrpcService<LogBrokerService>();
+        app.MapGrpcService<ImageBrokerService>();
     }
 
     private static void Limit(KestrelServerOptions options)

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Dispatcher;
+using SwarmNet.Manager.Images;
 using SwarmNet.Manager.Logs;
 
 namespace SwarmNet.Manager;
@@ -13,11 +14,14 @@ internal sealed class ManagerTerm : IDisposable
     {
         Dispatcher = new DispatcherService(options.Store, options.Certificate().Identity.NodeId, options.Time, options.Random, logger, _ended.Token);
         Logs = new LogBrokerService(options.Store, _ended.Token);
+        Images = new ImageBrokerService(options.Store, options.Time, _ended.Token);
     }
 
     public DispatcherService Dispatcher { get; }
 
     public LogBrokerService Logs { get; }
+
+    public ImageBrokerService Images { get; }
 
     /// <summary>Starts the dispatcher's term. Throws <see cref="Store.StoreException"/> when this manager leads no more.</summary>
     public static async Task<ManagerTerm> StartAsync(ManagerEndpointOptions options, ILogger logger, CancellationToken cancellationToken)

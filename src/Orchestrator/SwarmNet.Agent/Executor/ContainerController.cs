@@ -40,7 +40,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         {
             // What an earlier try left.
             await DeleteAsync(cancellationToken);
-            var image = await executor.ImageAsync(_task.Spec.Container, cancellationToken);
+            var image = await executor.ImageAsync(_task, cancellationToken);
             _id = (await _engine.CreateAsync(TaskContainer.ConfigOf(_task, executor.Describe(), executor.Dependencies), image, cancellationToken)).Id;
             await JoinNetworkAsync(_id, cancellationToken);
         }

@@ -78,16 +78,36 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
     }
 
     /// <summary>The id of a task's image, which is pulled where it is missing.</summary>
-    internal async Task<string> ImageAsync(ContainerSpec spec, CancellationToken cancellationToken)
+    internal async Task<string> ImageAsync(SwarmTask task, CancellationToken cancellationToken)
     {
         try
         {
-            return await Engine.EnsureImageAsync(spec.Image, spec.PullOptions?.RegistryAuth ?? "", cancellationToken);
+            return await PullOrTakeAsync(task, cancellationToken);
         }
         catch (ImageException e)
         {
-            var missing = $"No such image: {ImageStore.Familiar(spec.Image)}";
+            var missing = $"No such image: {ImageStore.Familiar(task.Spec.Container.Image)}";
             throw new TaskException(e.Message.StartsWith(missing, StringComparison.Ordinal) ? e.Message : $"{missing}: {e.Message}");
+        }
+    }
+
+    // A registry that says it has no such image is believed: it may have been withdrawn.
+    private async Task<string> PullOrTakeAsync(SwarmTask task, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Engine.EnsureImageAsync(task.Spec.Container.Image, task.Spec.Container.PullOptions?.RegistryAuth ?? "", cancellationToken);
+        }
+        catch (ImageException registry) when (registry.Error is ImageError.Unreachable or ImageError.Unauthorized or ImageError.Refused && Options.PeerImages is { } peers)
+        {
+            try
+            {
+                return await peers.TakeAsync(task, cancellationToken);
+            }
+            catch (ImageException nodes)
+            {
+                throw new ImageException(registry.Error, $"{registry.Message}; {nodes.Message}", nodes);
+            }
         }
     }
 

@@ -1,3 +1,4 @@
+using SwarmNet.Agent.Session;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Executor;
@@ -13,6 +14,9 @@ public sealed record ContainerExecutorOptions
 
     /// <summary>Between leaving service discovery and the stop signal, for tasks that have networks. Docker waits 2 s.</summary>
     public TimeSpan DrainDelay { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Where images come from when their registry is away or refuses; null for nowhere.</summary>
+    public PeerImages? PeerImages { get; init; }
 
     /// <summary>What this node reports as engine version.</summary>
     public string EngineVersion { get; init; } = "";

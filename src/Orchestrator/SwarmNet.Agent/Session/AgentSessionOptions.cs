@@ -21,6 +21,9 @@ public sealed class AgentSessionOptions
     /// <summary>Where logs are read; null publishes nothing.</summary>
     public ILogSource? Logs { get; init; }
 
+    /// <summary>Images from and for other nodes; null for none.</summary>
+    public PeerImages? Images { get; init; }
+
     /// <summary>The node is joining: when the first manager's certificate is not good, give up instead of trying on.</summary>
     public bool IsJoining { get; init; }
 

@@ -8,7 +8,7 @@ namespace SwarmNet.Agent.Session;
 
 /// <summary>
 /// One session with one manager, from registration to its end: the session stream and, beside it on the same connection, heartbeats,
-/// assignments, status reports and log subscriptions. Whichever of them fails ends all.
+/// assignments, status reports, log subscriptions and requests for images. Whichever of them fails ends all.
 /// </summary>
 internal sealed partial class SessionConnection : IDisposable
 {
@@ -17,6 +17,8 @@ internal sealed partial class SessionConnection : IDisposable
     private static readonly TimeSpan s_descriptionPeriod = TimeSpan.FromSeconds(20);
 
     private readonly GrpcChannel _channel;
+    private readonly GrpcChannel _bulk;
+    private readonly PeerImages? _images;
     private readonly Dispatcher.DispatcherClient _dispatcher;
     private readonly IAgentHost _host;
     private readonly StatusQueue _statuses;
@@ -32,6 +34,7 @@ internal sealed partial class SessionConnection : IDisposable
         IAgentHost host,
         StatusQueue statuses,
         ILogSource? logs,
+        PeerImages? images,
         TimeProvider time,
         ILogger logger,
         Func<SessionMessage, CancellationToken, ValueTask> onMessage)
@@ -40,6 +43,7 @@ internal sealed partial class SessionConnection : IDisposable
 
         // Assignments carry secrets and configs: whatever fits, as a stock agent takes it.
         _channel = SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate, maxResponseBytes: int.MaxValue);
+        (_images, _bulk) = (images, SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate));
         _dispatcher = new Dispatcher.DispatcherClient(_channel);
         _logs = new LogPublisher(new LogBroker.LogBrokerClient(_channel), certificate.Identity.NodeId, logs, logger);
     }
@@ -68,6 +72,8 @@ internal sealed partial class SessionConnection : IDisposable
 
         Task[] parts =
         [
+            // Before the assignments, whose tasks may need it.
+            _images?.RunAsync(new ImageBrokerLink(new(_channel), new(_bulk)), ending.Token) ?? Task.Delay(Timeout.Infinite, ending.Token),
             ReadMessagesAsync(messages, ending.Token),
             HeartbeatAsync(ending.Token),
             AssignmentsAsync(ending.Token),
@@ -81,7 +87,11 @@ internal sealed partial class SessionConnection : IDisposable
         await ended;
     }
 
-    public void Dispose() => _channel.Dispose();
+    public void Dispose()
+    {
+        _channel.Dispose();
+        _bulk.Dispose();
+    }
 
     private NodeDescription Describe()
     {

@@ -169,7 +169,8 @@ public sealed partial class ImageStore
         string.IsNullOrEmpty(repository) ? null : ParseTag(string.IsNullOrEmpty(tag) ? repository : $"{repository}:{tag}");
 
     /// <summary>Registers an image whose layers came one by one; null when one is not there any more.</summary>
-    internal async Task<ImageRecord?> AddPulledAsync(byte[] configJson, ImageReference name, string repoDigest, CancellationToken cancellationToken)
+    /// <remarks><paramref name="manifests"/> lead from what the name stands for to the configuration. Without any the image gets no name.</remarks>
+    internal async Task<ImageRecord?> AddPulledAsync(byte[] configJson, ImageReference name, IReadOnlyList<byte[]> manifests, CancellationToken cancellationToken)
     {
         await _writing.WaitAsync(cancellationToken);
         try
@@ -179,7 +180,8 @@ public sealed partial class ImageStore
                 return null;
             }
 
-            var id = Add(configJson, name.Digest is null ? [name] : [], repoDigest);
+            Manifests.Add(Digest(configJson), manifests);
+            var id = manifests.Count == 0 ? Add(configJson, [], null) : Add(configJson, name.Digest is null ? [name] : [], $"{name.Repository}@{Digest(manifests[0])}");
             Happened?.Invoke(new ImageEvent("pull", name.ToString(), name.Repository));
             return _images[id];
         }
@@ -190,13 +192,14 @@ public sealed partial class ImageStore
     }
 
     /// <summary>Gives an image one more name by content, that of a registry which has it now.</summary>
-    internal async Task AddDigestAsync(string id, string repoDigest, CancellationToken cancellationToken)
+    internal async Task AddDigestAsync(string id, string repoDigest, byte[] manifest, CancellationToken cancellationToken)
     {
         await _writing.WaitAsync(cancellationToken);
         try
         {
             if (_images.TryGetValue(id, out var image) && !image.RepoDigests.Contains(repoDigest))
             {
+                Manifests.Add(id, [manifest]);
                 Save(_images.SetItem(id, image with { RepoDigests = [.. image.RepoDigests, repoDigest] }));
             }
         }

@@ -91,6 +91,7 @@ public sealed partial class ImageStore
         removed.AddRange(image.RepoDigests.Select(digest => new RemovedImage(digest, null)));
         Save(_images.Remove(image.Id));
         File.Delete(ConfigPath(image.Id));
+        Manifests.Remove(image.Id);
         removed.Add(new RemovedImage(null, image.Id));
         var used = _images.Values.SelectMany(i => i.Config.RootFs.DiffIds).ToHashSet(StringComparer.Ordinal);
         foreach (var layer in image.Config.RootFs.DiffIds.Where(l => !used.Contains(l)).Distinct(StringComparer.Ordinal))

@@ -8,7 +8,7 @@ using SwarmNet.Linux;
 namespace SwarmNet.Engine.Images;
 
 /// <summary>
-/// Images in a folder: configuration documents under <c>images/configs</c>, names in <c>images/repositories.json</c>, unpacked
+/// Images in a folder: configuration documents under <c>images/configs</c>, registries' manifests under <c>images/manifests</c>, names in <c>images/repositories.json</c>, unpacked
 /// layers under <c>layers/</c>. One process at a time. Readers see snapshots; writers wait for each other.
 /// </summary>
 public sealed partial class ImageStore : IImageStore, IDisposable
@@ -20,6 +20,7 @@ public sealed partial class ImageStore : IImageStore, IDisposable
     private readonly ILogger _logger;
     private readonly SemaphoreSlim _writing = new(1);
     private ImmutableDictionary<string, ImageRecord> _images;
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Opens or creates the store under <paramref name="stateFolder"/>. An image of which something is damaged or missing is left out, and the log says so.</summary>
     public ImageStore(string stateFolder, TimeProvider? time = null, ILogger? logger = null)
@@ -35,6 +36,8 @@ public sealed partial class ImageStore : IImageStore, IDisposable
 
         Layers = new LayerStore(Path.Combine(stateFolder, "layers"));
         _images = Read();
+        Manifests = new ManifestStore(Path.Combine(_folder, "manifests"));
+        Manifests.RemoveOthers(_images.Keys);
     }
 
     /// <summary>Whether a container uses the image of that id; the executor sets it. Such an image is not deleted.</summary>
@@ -44,6 +47,11 @@ public sealed partial class ImageStore : IImageStore, IDisposable
     public event Action<ImageEvent>? Happened;
 
     internal LayerStore Layers { get; }
+
+    internal ManifestStore Manifests { get; }
+
+    /// <summary>Completes at the next change of images or their names.</summary>
+    internal Task Changed => Volatile.Read(ref _changed).Task;
 
     /// <summary>Releases the writers' lock; the files need no closing.</summary>
     public void Dispose() => _writing.Dispose();
@@ -197,6 +205,7 @@ public sealed partial class ImageStore : IImageStore, IDisposable
         };
         DurableFile.Replace(RepositoryPath, JsonSerializer.SerializeToUtf8Bytes(file, ImageJson.Default.RepositoryFile), DurableFile.Public);
         _images = images;
+        Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 
     internal static ImageConfigFile ParseConfig(byte[] json)
@@ -215,7 +224,7 @@ public sealed partial class ImageStore : IImageStore, IDisposable
         return isSound == true ? config! : throw new ImageException(ImageError.Invalid, "the image's configuration names no layers by sha256 digest");
     }
 
-    private static string Digest(ReadOnlySpan<byte> bytes) => "sha256:" + Convert.ToHexStringLower(SHA256.HashData(bytes));
+    internal static string Digest(ReadOnlySpan<byte> bytes) => "sha256:" + Convert.ToHexStringLower(SHA256.HashData(bytes));
 
     [LoggerMessage(4121, LogLevel.Error, "Something of the image {Id} ({Names}) is missing on this node: load it again.")]
     private partial void LogIncomplete(string id, string names);

@@ -111,8 +111,7 @@ internal sealed class LayerStore
     public FileStream Pack(string diffId, CancellationToken cancellationToken)
     {
         using var content = new HashingStream(Open(diffId));
-        var packed = new FileStream(
-            Path.Combine(Folder, Incoming + Guid.NewGuid().ToString("N")), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, 1 << 16, FileOptions.DeleteOnClose);
+        var packed = CreateTemporaryFile();
         try
         {
             using (var gzip = new GZipStream(packed, CompressionLevel.Optimal, leaveOpen: true))
@@ -133,6 +132,10 @@ internal sealed class LayerStore
             throw;
         }
     }
+
+    /// <summary>A file that is gone when it is closed, or after a crash when the store is opened.</summary>
+    public FileStream CreateTemporaryFile() =>
+        new(Path.Combine(Folder, Incoming + Guid.NewGuid().ToString("N")), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, 1 << 16, FileOptions.DeleteOnClose);
 
     /// <summary>What to say when <see cref="Open"/> gave another archive.</summary>
     public static ImageException Changed(string diffId) =>

@@ -80,7 +80,7 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         var (repository, document) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.ManifestAsync(cancellationToken), cancellationToken);
         using var owned = repository;
         progress(new TransferProgress($"Pulling from {(name.Domain == ImageReference.DefaultDomain ? name.Path : name.Repository[(name.Domain.Length + 1)..])}") { Tag = name.Tag ?? name.Digest });
-        var manifest = await ForPlatformAsync(repository, document, Platform.Parse(platform), cancellationToken);
+        var (manifest, chain) = await ForPlatformAsync(document, Platform.Parse(platform), digest => repository.ManifestAsync(digest, cancellationToken));
         var configJson = await repository.DocumentAsync(manifest.Config!, cancellationToken);
         var layers = ImageStore.ParseConfig(configJson).RootFs.DiffIds;
         if (layers.Count != manifest.Layers!.Count)
@@ -100,7 +100,7 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
                     async (layer, cancellation) => await PullLayerAsync(repository, name, layer.First, layer.Second, brought, progress, cancellation));
 
                 // A layer that was there may have gone with another image meanwhile.
-                image = await store.AddPulledAsync(configJson, name, $"{name.Repository}@{document.Digest}", cancellationToken);
+                image = await store.AddPulledAsync(configJson, name, chain, cancellationToken);
             }
             while (image is null);
         }
@@ -167,9 +167,10 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         }
     }
 
-    private static async Task<OciManifest> ForPlatformAsync(
-        RegistryRepository repository, RegistryDocument document, Platform platform, CancellationToken cancellationToken)
+    /// <summary>The manifest for a platform, and all documents from <paramref name="document"/> down to it.</summary>
+    internal static async Task<(OciManifest Manifest, List<byte[]> Chain)> ForPlatformAsync(RegistryDocument document, Platform platform, Func<string, Task<RegistryDocument>> read)
     {
+        List<byte[]> chain = [document.Bytes];
         var manifest = document.Parse();
         for (var depth = 0; manifest.Manifests is { } several; depth++)
         {
@@ -179,10 +180,12 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
                 throw new ImageException(ImageError.NotFound, $"no matching manifest for {platform} in the manifest list entries");
             }
 
-            manifest = (await repository.ManifestAsync(fitting[0].Digest, cancellationToken)).Parse();
+            document = await read(fitting[0].Digest);
+            chain.Add(document.Bytes);
+            manifest = document.Parse();
         }
 
-        return manifest;
+        return (manifest, chain);
     }
 
     private async Task PullLayerAsync(

@@ -99,7 +99,7 @@ public sealed class ImagePusher(ImageStore store, Func<RegistryOptions> options)
             },
             ImageJson.Plain.OciManifest);
         var digest = await repository.TagAsync(name.Tag!, ManifestType, manifest, cancellationToken);
-        await store.AddDigestAsync(image.Id, $"{name.Repository}@{digest}", cancellationToken);
+        await store.AddDigestAsync(image.Id, $"{name.Repository}@{digest}", manifest, cancellationToken);
         progress(new TransferProgress($"{name.Tag}: digest: {digest} size: {manifest.Length}"));
         progress(new TransferProgress("") { Pushed = new PushedTag(name.Tag!, digest, manifest.Length) });
     }

@@ -25,6 +25,11 @@ internal static class CallRoles
         ["/docker.swarmkit.v1.ResourceAllocator/DetachNetwork"] = s_nodes,
         ["/docker.swarmkit.v1.LogBroker/ListenSubscriptions"] = s_nodes,
         ["/docker.swarmkit.v1.LogBroker/PublishLogs"] = s_nodes,
+        ["/swarmnet.v1.ImageBroker/ListenImageRequests"] = s_nodes,
+        ["/swarmnet.v1.ImageBroker/OfferImages"] = s_nodes,
+        ["/swarmnet.v1.ImageBroker/PublishImage"] = s_nodes,
+        ["/swarmnet.v1.ImageBroker/FindImage"] = s_nodes,
+        ["/swarmnet.v1.ImageBroker/FetchImage"] = s_nodes,
         ["/docker.swarmkit.v1.Health/Check"] = s_managers,
         ["/docker.swarmkit.v1.RaftMembership/Join"] = s_managers,
     }.ToFrozenDictionary(StringComparer.Ordinal);

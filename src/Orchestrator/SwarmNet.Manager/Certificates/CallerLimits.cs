@@ -13,7 +13,7 @@ namespace SwarmNet.Manager.Certificates;
 /// </summary>
 internal sealed class CallerLimits(TimeProvider time) : IDisposable
 {
-    /// <summary>Calls of one node. It needs three, and one for each of its logs that somebody follows.</summary>
+    /// <summary>Calls of one node. It needs four, and one for each of its logs that somebody follows and each image on its way.</summary>
     public const int NodeCalls = 1000;
 
     /// <summary>Calls of strangers from one address: a node that joins makes three, one after the other. As many again and more may wait for their turn.</summary>

@@ -1,0 +1,38 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace SwarmNet.Protocol;
+
+/// <summary>What managers and nodes agree on for <see cref="ImageBroker"/>.</summary>
+public static class ImageSharing
+{
+    /// <summary>Bytes of an image in one message; the last of a part may have fewer.</summary>
+    public const int ChunkBytes = 256 << 10;
+
+    /// <summary>Most names that one node offers.</summary>
+    public const int MaxOffers = 4096;
+
+    /// <summary>Most transfers that run in a swarm; further ones wait.</summary>
+    public const int MaxTransfers = 32;
+
+    /// <summary>Most transfers to one node, waiting ones included; further ones are refused.</summary>
+    public const int MaxTransfersPerNode = 4;
+
+    /// <summary>Whether a name has a digest, by which the image can be verified.</summary>
+    public static bool IsPinned(string image) => image.Contains('@', StringComparison.Ordinal);
+
+    /// <summary>A hash that is the same for all spellings of an image's name. It only tells whom to ask, and proves nothing.</summary>
+    public static ulong KeyOf(string image)
+    {
+        var parts = image.Split('@', 2);
+        var colon = parts[0].LastIndexOf(':');
+        var (repository, tag) = colon > parts[0].LastIndexOf('/') ? (parts[0][..colon], parts[0][colon..]) : (parts[0], ":latest");
+        foreach (var prefix in (string[])["index.docker.io/", "docker.io/", "library/"])
+        {
+            repository = repository.StartsWith(prefix, StringComparison.Ordinal) ? repository[prefix.Length..] : repository;
+        }
+
+        return BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(repository + (parts is [_, var digest] ? "@" + digest : tag))));
+    }
+}
