@@ -81,6 +81,11 @@ internal static class ManagerHost
         options.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
         options.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);
         options.Limits.Http2.MaxStreamsPerConnection = 1000;
+
+        // Streams that nobody reads, as logs whose reader has paused, must not use up the window that they share with heartbeats (RFC 9113 §5.2.2). Twice what all can
+        // hold, for Kestrel gives it back by halves.
+        options.Limits.Http2.InitialStreamWindowSize = 256 << 10;
+        options.Limits.Http2.InitialConnectionWindowSize = 2 * options.Limits.Http2.MaxStreamsPerConnection * options.Limits.Http2.InitialStreamWindowSize;
     }
 
     /// <summary>The process's signals are not the port's business.</summary>

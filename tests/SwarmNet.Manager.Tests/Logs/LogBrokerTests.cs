@@ -35,6 +35,26 @@ public sealed class LogBrokerTests
         Assert.That(closed.Close);
     }
 
+    /// <summary>As <c>service logs | less</c>. The node's heartbeats share the connection, and so its window (RFC 9113 §5.2).</summary>
+    [Test]
+    public async Task Readers_that_do_not_read_hold_up_no_other_call_of_the_node(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync();
+        await using var node = await Publisher.StartAsync(manager, "node1", cancellationToken);
+        await manager.CreateAsync(Task("t1", "node1"));
+        for (var i = 0; i < 20; i++)
+        {
+            var first = manager.Endpoint.Logs!.SubscribeAsync(new LogSelector { ServiceIds = { "svc" } }, new LogSubscriptionOptions(), cancellationToken)
+                .GetAsyncEnumerator(cancellationToken).MoveNextAsync().AsTask();
+            await node.FloodAsync((await node.Subscriptions.ReadAsync(cancellationToken))!.Id, cancellationToken);
+            Assert.That(await first, Is.True);
+        }
+
+        var reading = ReadAsync(manager, new LogSubscriptionOptions(), cancellationToken);
+        await node.PublishAsync((await node.Subscriptions.ReadAsync(cancellationToken))!.Id, ["a"], close: true, cancellationToken);
+        Assert.That(await reading, Is.EqualTo(new[] { "node1 a" }));
+    }
+
     [Test]
     public async Task A_node_listens_and_publishes_through_another_manager_in_its_own_name(CancellationToken cancellationToken)
     {
@@ -182,6 +202,17 @@ public sealed class LogBrokerTests
             await call.RequestStream.WriteAsync(new PublishLogsMessage { SubscriptionId = id, Close = close }, cancellationToken);
             await call.RequestStream.CompleteAsync();
             await call;
+        }
+
+        /// <summary>More lines than a subscription holds, and 100 kB behind them. The call ends with the channel.</summary>
+        public async Task FloodAsync(string id, CancellationToken cancellationToken)
+        {
+            var call = new LogBrokerClient(_channel).PublishLogs(_headers, cancellationToken: cancellationToken);
+            foreach (var (count, bytes) in new[] { (2000, 1), (1, 100_000) })
+            {
+                var line = new LogMessage { Context = new LogContext { NodeId = _nodeId }, Data = ByteString.CopyFrom(new byte[bytes]) };
+                await call.RequestStream.WriteAsync(new PublishLogsMessage { SubscriptionId = id, Messages = { Enumerable.Repeat(line, count) } }, cancellationToken);
+            }
         }
 
         public ValueTask DisposeAsync()
