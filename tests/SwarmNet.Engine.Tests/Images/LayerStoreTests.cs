@@ -68,6 +68,17 @@ public class LayerStoreTests
     }
 
     [Test]
+    public void A_folder_that_becomes_a_link_to_the_outside_changes_no_time_there()
+    {
+        using var folder = new TemporaryFolder();
+        Directory.CreateDirectory(folder["outside"]);
+        Directory.SetLastWriteTimeUtc(folder["outside"], DateTime.UnixEpoch.AddDays(1));
+
+        Add(new LayerStore(folder["layers"]), new TarBuilder().Folder("a/").Folder("a/outside/").Link("a", folder.Path).ToArray());
+        Assert.That(Directory.GetLastWriteTimeUtc(folder["outside"]), Is.EqualTo(DateTime.UnixEpoch.AddDays(1)));
+    }
+
+    [Test]
     public void A_layer_with_another_digest_is_refused_and_leaves_nothing()
     {
         using var folder = new TemporaryFolder();

@@ -46,7 +46,11 @@ internal sealed class LayerUnpacker(string root, LayerRecord record)
 
         foreach (var (path, time) in Enumerable.Reverse(_folderTimes))
         {
-            FileNodes.ChangeTimes(path, time);
+            // A later entry may have put a link, which can lead anywhere, or a file in the place of a folder on the way.
+            if (Directory.Exists(path) && ScopedPath.Resolve(root, path[root.Length..], followLast: true) == path)
+            {
+                FileNodes.ChangeTimes(path, time);
+            }
         }
     }
 
