@@ -51,5 +51,5 @@ Description: Docker's swarm mode without the Docker engine
  that fail over. It has the commands and the API of Docker's swarm mode.
 END
 file=artifacts/swarmnet_${version}_$architecture.deb
-dpkg-deb --root-owner-group -Zxz --build "$tree" "$file" >/dev/null
+dpkg-deb --root-owner-group -Z"${DPKG_DEB_COMPRESSOR_TYPE:-xz}" --build "$tree" "$file" >/dev/null
 echo "$file"

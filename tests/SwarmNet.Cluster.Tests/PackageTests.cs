@@ -15,11 +15,11 @@ public sealed class PackageTests
     [Test]
     public async Task The_package_does_what_the_readme_says_is_upgraded_under_running_containers_and_leaves_nothing_when_purged()
     {
-        var package = (await CommandResult.RunAsync(Path.Combine(_scripts, "package.sh"), [])).Ok().Lines[^1];
-        var newer = (await CommandResult.RunAsync(Path.Combine(_scripts, "package.sh"), ["0.1.1~test"])).Ok().Lines[^1];
+        var (package, newer) = (await PackageAsync(), await PackageAsync("0.1.1~test"));
         using var hub = new TemporaryFolder(Path.Combine(LabHarness.Repository, "artifacts", "hub"));
         await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, await NginxAsync(hub["nginx.tar"]), "library/nginx", "latest");
         var life = await InBedAsync(Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "package.sh"), "README.md", package, newer, hub.Path);
+        File.Delete(Path.Combine(LabHarness.Repository, package));
         File.Delete(Path.Combine(LabHarness.Repository, newer));
         Assert.That(life.Lines[^1], Is.EqualTo("all held"), life.Output + life.Error);
     }
@@ -48,6 +48,10 @@ public sealed class PackageTests
         Assert.That(demo.ExitCode, Is.Zero, demo.Output + demo.Error);
         Assert.That(demo.Lines[^1], Does.StartWith("The main job took "));
     }
+
+    /// <summary>Not compressed, which would take half a minute.</summary>
+    private static async Task<string> PackageAsync(params string[] version) =>
+        (await CommandResult.RunAsync("env", ["DPKG_DEB_COMPRESSOR_TYPE=none", Path.Combine(_scripts, "package.sh"), .. version])).Ok().Lines[^1];
 
     /// <summary>Debian's nginx, with the page that it has when it is installed.</summary>
     private static async Task<TestImage> NginxAsync(string rootfs)

@@ -1,27 +1,50 @@
 #!/bin/bash
-# A container on a host with systemd and control groups of version 2 alone: scope.sh SWARM. Its limit holds in its scope, and it outlives the daemon.
+# The life of the Debian package on Debian's own kernel, with control groups of version 2 alone: package-guest.sh REPOSITORY. Few commands: each takes seconds there.
 set -eu
-trap 'echo "FAILED at: $BASH_COMMAND"; swarm service ps --no-trunc web; systemd-cgls --no-pager /swarmnet.slice' ERR
-PATH=$(dirname "$1"):$PATH
+trap 'echo "FAILED at: $BASH_COMMAND"; journalctl -u swarm --no-pager | tail -n 20; swarm service ps --no-trunc web; systemd-cgls --no-pager /swarmnet.slice' ERR
 until_ok() { local end=$((SECONDS + 90)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 1; done; }
+pids() { swarm inspect --format '{{.State.Pid}}' "$@"; }
+limit() { cat "/sys/fs/cgroup$(cut -d: -f3 "/proc/$1/cgroup")/memory.max"; }
 ip link add eth0 type veth peer name other
 ip addr add 192.0.2.11/24 dev eth0
 ip link set eth0 up
-systemd-run --unit swarm -p Type=notify -p KillMode=process -p Delegate=yes -p Restart=always "$1" daemon
+cd "$1"
+export DPKG_DEB_COMPRESSOR_TYPE=none
+
+echo "# a task has its limit in a scope"
+dpkg --no-triggers -i "$(scripts/package.sh)"
 swarm init --advertise-addr 192.0.2.11 --dispatcher-heartbeat 5m
 tar c -C / bin/busybox | swarm import - busybox
-swarm service create --detach --no-resolve-image --name web --limit-memory 64m busybox /bin/busybox sleep 10000
+swarm service create --detach --no-resolve-image --name web --limit-memory 64m --stop-signal KILL busybox /bin/busybox sleep 10000
 runs() { id=$(swarm ps -q --no-trunc) && [ -n "$id" ]; }
 until_ok runs
-pid=$(swarm inspect --format '{{.State.Pid}}' "$id")
-group=$(cut -d: -f3 "/proc/$pid/cgroup")
-[ "$group" = "/swarmnet.slice/swarmnet-$id.scope/container" ]
-[ "$(cat "/sys/fs/cgroup$group/memory.max")" = $((64 << 20)) ]
+task=$(pids "$id")
+[ "$(cut -d: -f3 "/proc/$task/cgroup")" = "/swarmnet.slice/swarmnet-$id.scope/container" ]
+[ "$(limit "$task")" = $((64 << 20)) ]
 systemctl is-active "swarmnet-$id.scope"
-systemctl restart swarm
+
+echo "# without D-Bus a container has no scope, and the daemon says so"
+mv /run/dbus/system_bus_socket /run/dbus/away
+alone=$(swarm run --detach --network none --memory 32m --stop-signal KILL busybox /bin/busybox sleep 10000)
+mv /run/dbus/away /run/dbus/system_bus_socket
+unscoped=$(pids "$alone")
+until_ok journalctl -q -u swarm --grep "$alone runs outside of systemd's scopes"
+
+echo "# an upgrade stops neither, and their limits hold"
+daemon=$(systemctl show -P MainPID swarm)
+dpkg --no-triggers -i "$(scripts/package.sh 99~test)"
+[ "$(systemctl show -P MainPID swarm)" != "$daemon" ]
 [ "$(swarm exec "$id" /bin/busybox echo still here)" = "still here" ]
-[ "$(swarm inspect --format '{{.State.Pid}}' "$id")" = "$pid" ]
+[ "$(pids "$id" "$alone" | paste -sd' ')" = "$task $unscoped" ]
+[ "$(limit "$task") $(limit "$unscoped")" = "$((64 << 20)) $((32 << 20))" ]
+
+echo "# a scope ends with its task"
 swarm service rm web
 ended() { ! systemctl is-active "swarmnet-$id.scope"; }
 until_ok ended
+
+echo "# purge"
+dpkg --no-triggers -P swarmnet
+for gone in "/proc/$unscoped" /usr/bin/swarm /etc/swarmnet /run/swarmnet /sys/fs/cgroup/swarmnet.slice; do [ ! -e "$gone" ]; done
+[ -z "$(ls -A /var/lib/swarmnet)" ]
 echo "all held"

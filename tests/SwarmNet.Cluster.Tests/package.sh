@@ -31,7 +31,7 @@ until_ok serves
 before=$(containers)
 
 echo "# containers are in scopes, and their limits hold there"
-for id in ${before// */}; do systemctl is-active --quiet "swarmnet-$id.scope"; done
+for id in $(cut -d' ' -f1 <<<"$before"); do systemctl is-active --quiet "swarmnet-$id.scope"; done
 [ "$(systemctl show -P ControlGroup swarmnet.slice)" = /swarmnet.slice ]
 pid=$(head -n 1 <<<"$before" | cut -d' ' -f2)
 group=$(grep -m 1 -E '^(0::|[0-9]+:memory:)' "/proc/$pid/cgroup" | cut -d: -f3)
@@ -58,14 +58,14 @@ dpkg -r swarmnet
 for pid in $(cut -d' ' -f2 <<<"$before"); do [ ! -e "/proc/$pid" ]; done
 [ "$(ip -br link | grep -cvE '^(lo|eth0|other|tunl0|gre0|gretap0|erspan0|sit0|ip6tnl0|ip6gre0|ip_vti0|ip6_vti0)[@ ]')" = 0 ]
 [ -z "$(nft list tables 2>/dev/null)" ]
-! mount | grep /run/swarmnet/
+[ -z "$(mount | sed -n '\:/run/swarmnet/:p')" ]
 dpkg -i "$package"
 until_ok serves
 
 echo "# purge"
 dpkg -P swarmnet
 [ -z "$(ls -A /var/lib/swarmnet 2>/dev/null)" ]
-[ ! -e /etc/swarmnet ] && [ ! -e /run/swarmnet ] && [ ! -e /usr/bin/swarm ]
-! getent group swarmnet
+for gone in /etc/swarmnet /run/swarmnet /usr/bin/swarm; do [ ! -e $gone ]; done
+[ -z "$(getent group swarmnet)" ]
 [ -z "$(systemctl list-units --no-legend 'swarm*')" ]
 echo "all held"
