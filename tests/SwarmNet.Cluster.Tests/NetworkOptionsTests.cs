@@ -93,6 +93,75 @@ public sealed class NetworkOptionsTests
     }
 
     [Test]
+    public async Task A_container_is_connected_to_networks_of_the_swarm_beside_its_own_and_taken_off_them()
+    {
+        await NetworkAsync("left", "--attachable", "--subnet", "10.61.0.0/24");
+        await NetworkAsync("right", "--attachable", "--subnet", "10.62.0.0/24");
+        await NetworkAsync("clash", "--attachable", "--subnet", "10.63.0.0/24");
+        await Task.WhenAll(ServeAsync("left1", "left", 1), ServeAsync("right1", "right", 1));
+        await DockerAsync("run -d --name both --hostname both -p 8099:80 busybox httpd -f -h /etc");
+        if (LabHarness.Engine == "docker")
+        {
+            Assert.That((await TryAsync("network connect left both")).Error, Does.Contain("a Docker engine's container gets a swarm's network when it is made"));
+            return;
+        }
+
+        await DockerAsync("network create --subnet 10.63.0.0/16 near");
+        await DockerAsync("run -d --name neighbour --network near busybox httpd -f -h /etc");
+        await DockerAsync("network connect --ip 10.61.0.99 --alias other left both");
+        await DockerAsync("network connect near both");
+        await DockerAsync("network connect right both");
+        await DockerAsync("network connect --ip 10.62.0.99 right neighbour");
+        var links = await DockerAsync("exec both ip -o link");
+        Assert.That((await TryAsync("network connect left both")).Error, Does.Contain("already exists in network left"));
+        Assert.That((await TryAsync("network connect nowhere both")).Error, Does.Contain("network nowhere not found"));
+        Assert.That((await TryAsync("network connect clash both")).Error, Does.Contain("cannot be on both clash (10.63.0.0/24) and near (10.63.0.0/16)"));
+        (await _lab.SwarmAsync("node1", "network", "rm", "clash")).Ok();
+        Assert.That(await NetworksAsync(), Is.EqualTo("bridge,left,near,right,"));
+        await ReachesAsync("left1", "right1", "neighbour.near/hostname");
+        await AnswersAsync("left1", "http://other/hostname");
+
+        var neighbour = await DockerAsync("inspect -f {{.State.Pid}} neighbour");
+        await _lab.KillAsync("node2");
+        (await _lab.OnAsync("node2", "sh", "-c", $"kill -9 {neighbour}")).Ok();
+        await _lab.StartAsync("node2");
+        await ReachesAsync("left1", "right1", "both.near/hostname");
+        await AnswersAsync("left1", "http://other/hostname");
+        Assert.That(await DockerAsync("exec both ip -o link"), Is.EqualTo(links), "the same interfaces, and none of what was refused");
+        Assert.That(await _lab.CurlAsync("http://10.77.0.12:8099/hostname", 1), Is.EqualTo(new[] { "both" }));
+        (await _lab.SwarmAsync("node2", "network", "doctor")).Ok();
+
+        await DockerAsync("network disconnect left both");
+        await DockerAsync("network disconnect bridge both");
+        Assert.That(await DockerAsync("exec both ip -o address"), Does.Not.Contain("10.61."));
+        Assert.That((await TryAsync("exec both nslookup left1")).Output, Does.Not.Contain("10.61."));
+        await DockerAsync("exec both wget -qO- http://right1/");
+        Assert.That(await _lab.CurlAsync("http://10.77.0.12:8099/hostname", 1), Is.EqualTo(new[] { "both" }));
+
+        // Both addresses were given back: by who was disconnected, and for who ended while no daemon was there.
+        await DockerAsync("stop -t 0 both");
+        await DockerAsync("network disconnect near both");
+        await DockerAsync("network disconnect right both");
+        await DockerAsync("network connect --ip 10.61.0.99 left both");
+        await DockerAsync("network connect --ip 10.62.0.99 right both");
+        await DockerAsync("start both");
+        Assert.That(await NetworksAsync(), Is.EqualTo("left,right,"));
+        Assert.That(await DockerAsync("exec both ip -o address"), Does.Contain("10.61.0.99").And.Contain("10.62.0.99"));
+        await ReachesAsync("left1", "right1");
+        await DockerAsync("rm -f both neighbour");
+        await DockerAsync("network rm near");
+
+        Task<CommandResult> TryAsync(string line) => _lab.DockerAsync("node2", line.Split(' '));
+
+        async Task<string> DockerAsync(string line) => (await TryAsync(line)).Ok().Text;
+
+        async Task<string> NetworksAsync() => (await _lab.DockerAsync("node2", "inspect", "-f", "{{range $name, $_ := .NetworkSettings.Networks}}{{$name}},{{end}}", "both")).Ok().Text;
+
+        Task ReachesAsync(params string[] pages) => Task.WhenAll(pages.Select(page =>
+            LabHarness.UntilAsync(async () => (await TryAsync($"exec both timeout 5 wget -qO- http://{page}")).ExitCode == 0, $"{page} answers")));
+    }
+
+    [Test]
     public async Task Impossible_ports_are_refused_by_one_sentence_and_leave_nothing()
     {
         var wide = await CreateAsync("wide", "--publish", "10000-40000:10000-40000");

@@ -17,15 +17,10 @@ internal sealed class DockerHostEngine : HostEngine
 {
     private readonly DockerContainers _containers;
 
-    private DockerHostEngine(HostEdge edge, DockerContainers containers)
-        : base(edge) => _containers = containers;
+    private DockerHostEngine(HostEdge edge, ContainerNetworks networks, DockerContainers containers)
+        : base(edge, networks) => _containers = containers;
 
     public override IOwnedContainers Containers => _containers;
-
-    public override NetworkAttachments? Swarm
-    {
-        set => _containers.Networks = value;
-    }
 
     public override string Version => _containers.Info["ServerVersion"]?.GetValue<string>() ?? "";
 
@@ -51,7 +46,10 @@ internal sealed class DockerHostEngine : HostEngine
                 },
                 loggers.CreateLogger<DockerContainers>(),
                 cancellationToken);
-            return new DockerHostEngine(NewEdge(options, loggers), containers);
+            var edge = NewEdge(options, loggers);
+            var networks = NewNetworks(options, "docker-networks", edge, loggers);
+            await containers.UseNetworksAsync(networks, [.. new DirectoryInfo(NamespacesOf(options)).GetFiles().Select(file => file.Name)], cancellationToken);
+            return new DockerHostEngine(edge, networks, containers);
         }
         catch (ContainerException e)
         {

@@ -11,7 +11,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Daemon;
 
 /// <summary>What runs containers on this host, in a swarm and without one.</summary>
-internal abstract class HostEngine(HostEdge edge) : IAsyncDisposable
+internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : IAsyncDisposable
 {
     /// <summary>The way out of containers, and the host's published ports.</summary>
     public HostEdge Edge { get; } = edge;
@@ -19,8 +19,8 @@ internal abstract class HostEngine(HostEdge edge) : IAsyncDisposable
     /// <summary>Runs the swarm's tasks.</summary>
     public abstract IOwnedContainers Containers { get; }
 
-    /// <summary>Puts people's containers on the swarm's networks; null while the host is in no swarm.</summary>
-    public abstract NetworkAttachments? Swarm { set; }
+    /// <summary>Puts people's containers on networks, this host's and the swarm's.</summary>
+    public ContainerNetworks ContainerNetworks { get; } = networks;
 
     /// <summary>Its version, as nodes report it.</summary>
     public abstract string Version { get; }
@@ -45,12 +45,24 @@ internal abstract class HostEngine(HostEdge edge) : IAsyncDisposable
     public abstract EngineApiOptions Serve(EngineApiOptions options);
 
     /// <summary>Lets go of everything; containers go on running.</summary>
-    public virtual ValueTask DisposeAsync() => Edge.DisposeAsync();
+    public virtual async ValueTask DisposeAsync()
+    {
+        await ContainerNetworks.Local.DisposeAsync();
+        await Edge.DisposeAsync();
+    }
 
     protected static IReadOnlyList<SubnetPool> PoolsOf(DaemonOptions options) => options.AddressPools.Count > 0 ? options.AddressPools : SubnetPool.Defaults;
 
     protected static HostEdge NewEdge(DaemonOptions options, ILoggerFactory loggers) =>
         new(new HostEdgeOptions { AddressPools = PoolsOf(options) }, loggers.CreateLogger<HostEdge>());
+
+    protected static string NamespacesOf(DaemonOptions options) => Path.Combine(options.ExecRoot, "containers");
+
+    protected static ContainerNetworks NewNetworks(DaemonOptions options, string stateFolder, HostEdge edge, ILoggerFactory loggers) => new(new LocalNetworks(
+        new LocalNetworksOptions { StateFolder = Path.Combine(options.DataRoot, stateFolder), NamespaceFolder = NamespacesOf(options), AddressPools = PoolsOf(options) },
+        edge,
+        TimeProvider.System,
+        loggers.CreateLogger<LocalNetworks>()));
 
     protected static IReadOnlyList<PluginDescription> Describe(IEnumerable<string> logs, IEnumerable<string> networks, IEnumerable<string> volumes) =>
     [

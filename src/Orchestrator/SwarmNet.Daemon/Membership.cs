@@ -94,7 +94,8 @@ internal sealed class Membership : IAsyncDisposable
                     await gossip.ConfigureAsync(message, token);
                 },
             });
-            await network.RemoveLeftoversAsync(database.Tasks.Keys.ToHashSet(StringComparer.Ordinal), cancellationToken);
+            await network.RemoveLeftoversAsync([.. database.Tasks.Values], cancellationToken);
+            engine.ContainerNetworks.Swarm = executor.Attachments;
             await worker.StartAsync(cancellationToken);
             var session = Own(AgentSession.Start(new AgentSessionOptions
             {
@@ -108,12 +109,12 @@ internal sealed class Membership : IAsyncDisposable
                 Loggers = loggers,
             }));
             worker.Reporter = session;
-            executor.Attachments.Session = session;
-            engine.Swarm = executor.Attachments;
+            executor.Attachments!.Session = session;
             return new Membership(engine, file, security, network, gossip, executor, database, worker, session);
         }
         catch
         {
+            engine.ContainerNetworks.Swarm = null;
             while (started.TryPop(out var part))
             {
                 await part.DisposeAsync();
@@ -134,7 +135,7 @@ internal sealed class Membership : IAsyncDisposable
         await using var executor = NewExecutor(current, engine, network);
         await using var database = OpenTasks(current.AtStart, loggers);
         await using var worker = new Worker(executor, database, logger: loggers.CreateLogger<Worker>());
-        await network.RemoveLeftoversAsync(database.Tasks.Keys.ToHashSet(StringComparer.Ordinal), cancellationToken);
+        await network.RemoveLeftoversAsync([.. database.Tasks.Values], cancellationToken);
         await worker.StartAsync(cancellationToken);
         await worker.RemoveAllAsync(cancellationToken);
         await network.ResetAsync(cancellationToken);
@@ -147,6 +148,8 @@ internal sealed class Membership : IAsyncDisposable
             MemoryDirectory = options.NetworkMemory,
             TunnelAddress = tunnelAddress,
             LocalNetworks = () => engine.Networks,
+            ContainerAddresses = () => engine.Containers.List().Where(c => c.IsRunning).SelectMany(c => c.Endpoints).Where(end => end is { Lease.IsLan: true, Addresses.Count: > 0 })
+                .Select(end => IPAddress.Parse(end.Addresses[0].Split('/')[0])),
             Balancer = options.Balancer,
         },
         engine.Edge,
@@ -164,7 +167,10 @@ internal sealed class Membership : IAsyncDisposable
             PeerImages = images,
         },
         engine.Containers,
-        network);
+        network)
+    {
+        Attachments = new NetworkAttachments(engine.ContainerNetworks.Local, network),
+    };
 
     private static TaskDatabase OpenTasks(DaemonOptions options, ILoggerFactory loggers) =>
         TaskDatabase.Open(Path.Combine(options.DataRoot, "worker"), loggers.CreateLogger<TaskDatabase>());
@@ -195,7 +201,7 @@ internal sealed class Membership : IAsyncDisposable
     /// <summary>Stops everything; containers and their networks go on.</summary>
     public async ValueTask DisposeAsync()
     {
-        _engine.Swarm = null;
+        _engine.ContainerNetworks.Swarm = null;
         await _session.DisposeAsync();
         await _worker.DisposeAsync();
         await _database.DisposeAsync();

@@ -15,25 +15,18 @@ internal sealed class OwnHostEngine : HostEngine
 {
     private readonly ImageStore _images;
     private readonly ImagePuller _puller;
-    private readonly LocalNetworks _networks;
-    private readonly ContainerNetworks _joined;
     private readonly ContainerEngine _containers;
 
-    private OwnHostEngine(HostEdge edge, ImageStore images, ImagePuller puller, LocalNetworks networks, ContainerNetworks joined, ContainerEngine containers)
-        : base(edge) => (_images, _puller, _networks, _joined, _containers) = (images, puller, networks, joined, containers);
+    private OwnHostEngine(HostEdge edge, ImageStore images, ImagePuller puller, ContainerNetworks networks, ContainerEngine containers)
+        : base(edge, networks) => (_images, _puller, _containers) = (images, puller, containers);
 
     public override IOwnedContainers Containers => _containers;
-
-    public override NetworkAttachments? Swarm
-    {
-        set => _joined.Swarm = value;
-    }
 
     public override string Version { get; } = typeof(OwnHostEngine).Assembly.GetName().Version?.ToString(3) ?? "0.1.0";
 
     public override IReadOnlyList<PluginDescription> Plugins => Describe(LogDriverOptions.Drivers, ["bridge", "host", "ipvlan", "macvlan", "null", "overlay"], ["local"]);
 
-    public override IEnumerable<LocalNetwork> Networks => _networks.List();
+    public override IEnumerable<LocalNetwork> Networks => ContainerNetworks.Local.List();
 
     public override ImageExchange Images => new(_images);
 
@@ -44,17 +37,7 @@ internal sealed class OwnHostEngine : HostEngine
         var images = new ImageStore(options.DataRoot, logger: loggers.CreateLogger<ImageStore>());
         var puller = new ImagePuller(images, () => current.Registries, loggers.CreateLogger<ImagePuller>());
         var edge = NewEdge(options, loggers);
-        var networks = new LocalNetworks(
-            new LocalNetworksOptions
-            {
-                StateFolder = Path.Combine(options.DataRoot, "networks"),
-                NamespaceFolder = Path.Combine(options.ExecRoot, "containers"),
-                AddressPools = PoolsOf(options),
-            },
-            edge,
-            TimeProvider.System,
-            loggers.CreateLogger<LocalNetworks>());
-        var joined = new ContainerNetworks(networks);
+        var networks = NewNetworks(options, "networks", edge, loggers);
         try
         {
             var containers = new ContainerEngine(
@@ -69,9 +52,9 @@ internal sealed class OwnHostEngine : HostEngine
                 },
                 images,
                 puller,
-                joined,
+                networks,
                 logger: loggers.CreateLogger<ContainerEngine>());
-            return new OwnHostEngine(edge, images, puller, networks, joined, containers);
+            return new OwnHostEngine(edge, images, puller, networks, containers);
         }
         catch
         {
@@ -88,12 +71,11 @@ internal sealed class OwnHostEngine : HostEngine
     }
 
     public override EngineApiOptions Serve(EngineApiOptions options) =>
-        options with { Images = _images, Puller = _puller, Volumes = _containers.Volumes, Containers = _containers, Networks = _networks };
+        options with { Images = _images, Puller = _puller, Volumes = _containers.Volumes, Containers = _containers, Networks = ContainerNetworks.Local };
 
     public override async ValueTask DisposeAsync()
     {
         await _containers.DisposeAsync();
-        await _networks.DisposeAsync();
         await base.DisposeAsync();
         _images.Dispose();
     }

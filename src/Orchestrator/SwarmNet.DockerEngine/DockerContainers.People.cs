@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Logging;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 
@@ -9,7 +10,30 @@ namespace SwarmNet.DockerEngine;
 public sealed partial class DockerContainers
 {
     /// <summary>Where people's containers are put on networks; null while there are none but the engine's.</summary>
-    public IContainerNetworks? Networks { get; set; }
+    public IContainerNetworks? Networks { get; private set; }
+
+    /// <summary>Sets <see cref="Networks"/>, takes up the networks of containers that still run, and removes those of the others.</summary>
+    /// <param name="networks">The networks.</param>
+    /// <param name="joined">Ids of the containers that an earlier process has put on them.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    public async Task UseNetworksAsync(IContainerNetworks networks, IReadOnlyList<string> joined, CancellationToken cancellationToken)
+    {
+        Networks = networks;
+        foreach (var id in joined)
+        {
+            try
+            {
+                await (Find(id) is { IsRunning: true } container ? networks.JoinAsync(container, cancellationToken) : networks.LeaveAsync(id, cancellationToken));
+            }
+            catch (ContainerException e)
+            {
+                LogNotResumed(id, e.Message);
+            }
+        }
+    }
+
+    [LoggerMessage(4213, LogLevel.Error, "Container {ContainerId} is not on its networks as it was before this daemon started: {Error}")]
+    private partial void LogNotResumed(string containerId, string error);
 
     /// <summary>Changes a request to make a container (<c>POST /containers/create</c>) so that its network can come from <see cref="Networks"/>.</summary>
     /// <param name="create">The request.</param>

@@ -106,7 +106,7 @@ public sealed partial class DockerContainers
 
             var file = Path.Combine(FolderOf(found), "network.json");
             var network = File.Exists(file) ? JsonSerializer.Deserialize(await File.ReadAllTextAsync(file, cancellationToken), DockerEngineJson.Default.JoinedNetwork) : null;
-            _containers[found.Id] = found = found with { Endpoints = network?.Endpoints ?? [], Ports = found.IsRunning ? network?.Ports ?? [] : [] };
+            _containers[found.Id] = found = found with { Endpoints = network?.Endpoints ?? [], GatewayInterface = network?.GatewayInterface ?? "", Ports = found.IsRunning ? network?.Ports ?? [] : [] };
             TellChange();
             return found;
         }

@@ -132,7 +132,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
 
         var folder = FolderOf(container);
         Directory.CreateDirectory(folder);
-        var joined = new JoinedNetwork(sandbox.Endpoints, sandbox.Ports);
+        var joined = new JoinedNetwork(sandbox.Endpoints, sandbox.Ports, sandbox.GatewayInterface);
         File.WriteAllText(Path.Combine(folder, "network.json"), JsonSerializer.Serialize(joined, DockerEngineJson.Default.JoinedNetwork));
         File.WriteAllText(Path.Combine(folder, "hosts"), ContainerEnvironment.Hosts(container.Config.Spec, container.Hostname, sandbox));
         File.WriteAllText(Path.Combine(folder, "resolv.conf"), sandbox.ResolvConf);

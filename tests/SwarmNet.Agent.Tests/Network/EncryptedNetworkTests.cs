@@ -83,7 +83,7 @@ public sealed class EncryptedNetworkTests
         Assert.That(Vnis(), Is.EqualTo(new[] { "001001" }));
         await using (var network = EncryptedTasks.Open(folder))
         {
-            await network.RemoveLeftoversAsync(new HashSet<string>(), default);
+            await network.RemoveLeftoversAsync([], default);
             await CreateWhenFreeAsync(network, EncryptedTasks.Task("t3", "n3", isEncrypted: false));
             Assert.That(Vnis(), Is.Empty);
             await network.ResetAsync(default);

@@ -20,8 +20,8 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
         Dependencies = new DependencyFiles(options.RunFolder);
     }
 
-    /// <summary>People's containers on the swarm's networks.</summary>
-    public NetworkAttachments Attachments { get; } = new();
+    /// <summary>People's containers on the swarm's networks; null on a node that has none.</summary>
+    public NetworkAttachments? Attachments { get; init; }
 
     internal ContainerExecutorOptions Options { get; }
 
@@ -54,7 +54,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
         task.Spec?.RuntimeCase switch
         {
             TaskSpec.RuntimeOneofCase.Container => new ContainerController(this, task, dependencies),
-            TaskSpec.RuntimeOneofCase.Attachment => new AttachmentController(this, task),
+            TaskSpec.RuntimeOneofCase.Attachment when Attachments is not null => new AttachmentController(Attachments, task),
             _ => throw new TaskException("the task is not a container, and this node runs nothing else"),
         };
 

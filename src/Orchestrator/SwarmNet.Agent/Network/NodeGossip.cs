@@ -116,7 +116,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                 BindAddress = bind,
                 AdvertiseAddress = advertise,
                 Keys = _keys,
-                IsResuming = network.IsResuming || before is not null,
+                IsResuming = network.Resumption.IsResuming || before is not null,
                 Logger = loggers.CreateLogger<GossipNode>(),
             },
             cancellationToken).ConfigureAwait(false);
@@ -178,7 +178,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
         try
         {
             var limit = Stopwatch.StartNew();
-            if (network.IsResuming)
+            if (network.Resumption.IsResuming)
             {
                 // Where nobody can be reached there is nothing better than what is remembered, for a while.
                 while (limit.Elapsed < _resumePatience && !(_joining.IsCompleted && IsAnybodyThere(node) && await HasHeardAllAsync(node, tables).ConfigureAwait(false)))
@@ -187,13 +187,13 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                 }
 
                 tables.EndTakeover();
-                await network.ForgetForeignAsync(_stop.Token).ConfigureAwait(false);
-                while (limit.Elapsed < _resumePatience && !await network.AreTasksTakenUpAsync(_stop.Token).ConfigureAwait(false))
+                await network.Resumption.ForgetForeignAsync(_stop.Token).ConfigureAwait(false);
+                while (limit.Elapsed < _resumePatience && !await network.Resumption.AreTasksTakenUpAsync(_stop.Token).ConfigureAwait(false))
                 {
                     await Task.Delay(_resumePoll, _stop.Token).ConfigureAwait(false);
                 }
 
-                await network.EndResumeAsync(_stop.Token).ConfigureAwait(false);
+                await network.Resumption.EndResumeAsync(_stop.Token).ConfigureAwait(false);
                 await tables.FlushAsync().WaitAsync(_stop.Token).ConfigureAwait(false);
                 await node.EndResumeAsync(_stop.Token).ConfigureAwait(false);
                 LogResumed(limit.ElapsedMilliseconds);
@@ -215,7 +215,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                 var members = OthersOf(node).ToHashSet();
                 if (!members.SetEquals(known) && members.Count > 0)
                 {
-                    network.RememberMembers([.. members]);
+                    network.Resumption.RememberMembers([.. members]);
                     known = members;
                 }
 
@@ -245,7 +245,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             .Select(m => IPEndPoint.TryParse(m.Peer?.Addr ?? "", out var manager) ? new IPEndPoint(manager.Address, GossipOptions.DefaultPort) : null)
             .OfType<IPEndPoint>()
             // The only manager of a swarm has nobody else to ask.
-            .Concat(network.IsResuming ? network.RememberedMembers : [])
+            .Concat(network.Resumption.IsResuming ? network.Resumption.RememberedMembers : [])
             .Where(s => !s.Address.Equals(advertise))
             .ToHashSet();
         if (seeds.Count == 0 || seeds.SetEquals(_seeds))

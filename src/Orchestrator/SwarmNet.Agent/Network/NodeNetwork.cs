@@ -1,13 +1,8 @@
-using System.Net;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
-using SwarmNet.Dns;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
-using SwarmNet.Overlay;
-using SwarmNet.Overlay.Gateway;
-using SwarmNet.Overlay.Mesh;
-using SwarmNet.Overlay.Repairs;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Network;
@@ -18,21 +13,16 @@ namespace SwarmNet.Agent.Network;
 /// </summary>
 public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
 {
-    /// <summary>Where tasks ask for names.</summary>
-    private static readonly IPAddress _resolver = new([127, 0, 0, 11]);
-
     private readonly NodeNetworkOptions _options;
     private readonly HostEdge _edge;
     private readonly ILogger _logger;
-    private readonly SemaphoreSlim _gate = new(1, 1);
-    private readonly Dictionary<string, OverlayState> _networks = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, SandboxState> _sandboxes = new(StringComparer.Ordinal);
-    private readonly ulong _generation;
-    private ushort _dataPort;
-    private readonly TimeProvider _time;
-    private readonly DnsServer _dns;
-    private readonly RefreshLoop _refresh;
-    private IEndpointTables? _tables;
+    private readonly NetworkGate _gate = new();
+    private readonly NetworkMemory _memory;
+    private readonly TunnelSecurity _security;
+    private readonly OverlayNetworks _overlays;
+    private readonly LanNetworks _lans;
+    private readonly TaskSandboxes _sandboxes;
+    private readonly NetworkRepairs _repairs;
 
     /// <summary>Prepares the folder of namespaces; nothing else is made before it is needed.</summary>
     /// <param name="options">Addresses and folders.</param>
@@ -41,49 +31,33 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     /// <param name="time">Clock; the system's when null.</param>
     public NodeNetwork(NodeNetworkOptions options, HostEdge edge, ILogger<NodeNetwork> logger, TimeProvider? time = null)
     {
-        _options = options;
-        _edge = edge;
-        _edge.TablesChanged += RepairHostAsync;
-        _logger = logger;
-        _time = time ?? TimeProvider.System;
+        (_options, _edge, _logger) = (options, edge, logger);
+        time ??= TimeProvider.System;
         Directory.CreateDirectory(options.NamespaceDirectory);
         RemoveDeadPins(options.NamespaceDirectory);
-        _dns = DnsServer.Start();
         _memory = new NetworkMemory(options.MemoryDirectory);
-        _generation = NextGeneration();
-        // A burst of announcements becomes one refresh.
-        _refresh = new RefreshLoop(RefreshAsync, TimeSpan.FromMilliseconds(10), logger);
-        _reconciler = new Reconciler(ReconcileAsync, options.ReconcilePeriod, options.ReconcileJitter, _time, Random.Shared.Next());
-        _reconciler.Failed += LogReconcileFailed;
-        _reconciler.Start();
-        _saving = new RefreshLoop(SaveAsync, TimeSpan.FromMilliseconds(200), logger);
+        var before = _memory.Node;
+        var generation = Math.Max((ulong)time.GetUtcNow().ToUnixTimeMilliseconds(), before.Generation + 1);
+        _memory.Save(before with { Generation = generation });
+        _security = new TunnelSecurity(options.TunnelAddress, edge) { Port = before.DataPort };
+        _overlays = new OverlayNetworks(options, _gate, _security, edge, time, logger) { Generation = generation };
+        _lans = new LanNetworks(options);
+        _sandboxes = new TaskSandboxes(options, _overlays, _lans, new TaskPorts(edge, logger), edge);
+        _overlays.Changed += _sandboxes.Update;
+        Resumption = new NetworkResumption(_memory, _gate, _overlays, _sandboxes, _security, logger);
+        _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _security, edge, time, logger);
+        _repairs.Repaired += finding => Repaired?.Invoke(finding);
     }
+
+    /// <summary>Raised (on any thread) for every difference that a pass or <see cref="ExamineAsync"/> put right.</summary>
+    public event Action<NetworkFinding>? Repaired;
+
+    /// <summary>What is left to do after a restart of the daemon.</summary>
+    internal NetworkResumption Resumption { get; }
 
     /// <inheritdoc/>
-    public async Task<TaskSandbox> CreateSandboxAsync(SwarmTask task, string containerId, CancellationToken cancellationToken)
-    {
-        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            if (_sandboxes.TryGetValue(task.Id, out var existing))
-            {
-                return existing.Result;
-            }
-
-            var sandbox = BuildSandbox(task, containerId);
-            _sandboxes.Add(task.Id, sandbox);
-            return sandbox.Result;
-        }
-        catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or Overlay.OverlayException or IOException)
-        {
-            LogSandboxFailed(task.Id, e);
-            throw new TaskException($"network sandbox: {e.Message}", inner: e);
-        }
-        finally
-        {
-            _gate.Release();
-        }
-    }
+    public Task<TaskSandbox> CreateSandboxAsync(SwarmTask task, string containerId, CancellationToken cancellationToken) =>
+        AddAsync(task.Id, () => _sandboxes.Build(task, containerId), cancellationToken);
 
     /// <inheritdoc/>
     public Task EnableServiceAsync(string taskId, CancellationToken cancellationToken) =>
@@ -96,200 +70,173 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     /// <inheritdoc/>
     public async Task RemoveSandboxAsync(string taskId, CancellationToken cancellationToken)
     {
-        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            if (_sandboxes.Remove(taskId, out var sandbox))
-            {
-                Demolish(sandbox);
-            }
-            else
-            {
-                RemoveUnadopted(taskId);
-            }
-
-            TakenUp(taskId);
-        }
-        finally
-        {
-            _gate.Release();
-        }
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        _sandboxes.Remove(taskId);
+        Resumption.TakenUp(taskId);
     }
 
     /// <summary>
-    /// Removes sandboxes that no task of <paramref name="taskIds"/> needs, and networks without a sandbox: what a killed daemon left behind; goes on with the
+    /// Removes sandboxes that none of <paramref name="tasks"/> needs, and networks without a sandbox: what a killed daemon left behind; goes on with the
     /// networks that are left. Call it once, before the first task is taken up.
     /// </summary>
-    public async Task RemoveLeftoversAsync(IReadOnlySet<string> taskIds, CancellationToken cancellationToken)
+    public async Task RemoveLeftoversAsync(IReadOnlyCollection<StoredTask> tasks, CancellationToken cancellationToken)
     {
-        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            foreach (var path in Directory.GetFiles(_options.NamespaceDirectory, SandboxPrefix + "*"))
-            {
-                if (!taskIds.Contains(Path.GetFileName(path)[SandboxPrefix.Length..]))
-                {
-                    EndpointNamespace.Delete(path);
-                }
-            }
-
-            RemoveUnusedNetworks();
-            RestoreNetworks(taskIds);
-        }
-        finally
-        {
-            _gate.Release();
-        }
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        _sandboxes.RemoveOthers(tasks.Select(task => task.Id).ToHashSet(StringComparer.Ordinal));
+        _overlays.RemoveUnused();
+        Resumption.RestoreNetworks(tasks
+            .Where(task => task is { IsAssigned: true, Task.Spec.Attachment: not null, Status.State: <= TaskState.Running } || File.Exists(_sandboxes.PathOf(task.Id)))
+            .Select(task => task.Id));
     }
 
     /// <summary>This node's object: its own addresses on the networks, the ingress network's among them.</summary>
     public async Task ConfigureAsync(Node node, CancellationToken cancellationToken)
     {
-        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             // The same on all nodes for the life of the swarm; not set in those of before the option.
-            if (node.VxlanUdpPort is > 0 and <= ushort.MaxValue && _dataPort != node.VxlanUdpPort)
+            if (node.VxlanUdpPort is > 0 and <= ushort.MaxValue && _security.Port != node.VxlanUdpPort)
             {
-                _dataPort = (ushort)node.VxlanUdpPort;
-                _memory.Save(_memory.Node with { DataPort = _dataPort });
+                _security.Port = (ushort)node.VxlanUdpPort;
+                _memory.Save(_memory.Node with { DataPort = _security.Port });
             }
 
             var ingress = node.Attachments.FirstOrDefault(a => a.Network?.Spec?.Ingress == true);
             if (ingress is not null)
             {
-                JoinIngress(ingress);
+                _overlays.JoinIngress(ingress);
             }
         }
         catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or Overlay.OverlayException or TaskException or IOException)
         {
             LogIngressFailed(e);
         }
-        finally
+    }
+
+    /// <summary>The swarm's keys, as a session message has them; those of encrypted networks are put into force. A list without a newer key changes nothing.</summary>
+    public async Task UseKeysAsync(IReadOnlyCollection<EncryptionKey> bootstrapKeys, CancellationToken cancellationToken)
+    {
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        try
         {
-            _gate.Release();
+            _security.UseKeys(bootstrapKeys);
+        }
+        catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or ArgumentException)
+        {
+            LogKeysRefused(e.Message);
+            _overlays.RefreshSoon(""); // what the kernel refused is tried again with the networks' peers
         }
     }
 
-    /// <summary>The shared tables are reachable: announce what this node has, and hear of the others.</summary>
-    internal async Task UseTablesAsync(IEndpointTables tables, CancellationToken cancellationToken)
-    {
-        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            _tables = tables;
-            tables.Changed += _refresh.Request;
-            foreach (var network in _networks.Values)
-            {
-                tables.Join(network.Parameters.Id);
-                foreach (var endpoint in network.Local.Values)
-                {
-                    Announce(network, endpoint);
-                }
+    /// <summary>Takes the names of services from a manager's message: no name server outside is asked for them. Messages come in order, one at a time.</summary>
+    public void UseServiceNames(AssignmentsMessage message) => _overlays.UseServiceNames(message);
 
-                _refresh.Request(network.Parameters.Id);
-            }
-        }
-        finally
-        {
-            _gate.Release();
-        }
+    /// <summary>The networks of the swarm that this node's tasks, or the node itself, use now.</summary>
+    public async Task<IReadOnlyList<NetworkInUse>> ListInUseAsync(CancellationToken cancellationToken)
+    {
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        return new NetworkInventory(_options.TunnelAddress, _overlays, _lans, _sandboxes).List();
+    }
+
+    /// <summary>
+    /// Compares all that this node's network has made with what it should be; then asks each task's resolver for the services on the task's networks.
+    /// </summary>
+    /// <param name="repair">Put differences right. A wrong answer can only be told.</param>
+    /// <param name="cancellationToken">Gives up between two parts.</param>
+    public async Task<NetworkReport> ExamineAsync(bool repair, CancellationToken cancellationToken)
+    {
+        var report = await _repairs.CompareAsync(repair, cancellationToken).ConfigureAwait(false);
+        return report with { Findings = [.. report.Findings, .. await new NameExamination(_gate, _overlays, _sandboxes).RunAsync(cancellationToken).ConfigureAwait(false)] };
     }
 
     /// <summary>Removes everything that this node's network made: the node leaves its swarm.</summary>
     public async Task ResetAsync(CancellationToken cancellationToken)
     {
-        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        _sandboxes.RemoveAll();
+        _overlays.RemoveAll();
+        _edge.RemoveUnused();
+        _security.Delete();
+        foreach (var path in Directory.GetFiles(_options.NamespaceDirectory))
         {
-            foreach (var sandbox in _sandboxes.Values.ToList())
-            {
-                if (sandbox.GatewayAddress is { } address)
-                {
-                    // Now, not with the namespace: whether anybody else uses the gateway shows by its links.
-                    _edge.Gateway.Detach(address);
-                }
-
-                Demolish(sandbox);
-            }
-
-            _sandboxes.Clear();
-            _edge.SetMeshPorts([]);
-            foreach (var network in _networks.Values.ToList())
-            {
-                network.Users.Clear();
-                ReleaseNetwork(network);
-            }
-
-            _edge.RemoveUnused();
-            Encryption().Delete();
-            Encryption().Dispose();
-            _encryption = null;
-            _newestKey = 0;
-            Tunnels().Delete();
-            Tunnels().Dispose();
-            _tunnels = null;
-            foreach (var path in Directory.GetFiles(_options.NamespaceDirectory))
-            {
-                NetworkNamespace.Delete(path);
-            }
-
-            _notTakenUp.Clear();
-            _memory.Clear();
+            NetworkNamespace.Delete(path);
         }
-        finally
-        {
-            _gate.Release();
-        }
+
+        Resumption.Clear();
     }
 
     /// <summary>Lets go of everything and removes nothing: what runs goes on.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _reconciler.DisposeAsync().ConfigureAwait(false);
-        _edge.TablesChanged -= RepairHostAsync;
-        await _refresh.DisposeAsync().ConfigureAwait(false);
-        await _saving.DisposeAsync().ConfigureAwait(false);
-        _dns.Dispose();
-        foreach (var sandbox in _sandboxes.Values)
+        await _repairs.DisposeAsync().ConfigureAwait(false);
+        await _overlays.DisposeAsync().ConfigureAwait(false);
+        await Resumption.DisposeAsync().ConfigureAwait(false);
+        _sandboxes.Dispose();
+        _security.Dispose();
+        _gate.Close();
+    }
+
+    /// <summary>As <see cref="CreateSandboxAsync"/> for an attachment, in the namespace that its container has.</summary>
+    internal Task<TaskSandbox> ConnectAsync(SwarmTask task, LentSandbox lent, CancellationToken cancellationToken) =>
+        AddAsync(task.Id, () => _sandboxes.Connect(task, lent), cancellationToken);
+
+    /// <summary>As <see cref="RemoveSandboxAsync"/> for an attachment. Of one that was not adopted the interface must be gone.</summary>
+    internal async Task DisconnectAsync(string taskId, CancellationToken cancellationToken)
+    {
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        if (_sandboxes.TryGet(taskId, out _))
         {
-            sandbox.Dispose();
+            _sandboxes.Remove(taskId);
+        }
+        else
+        {
+            _overlays.DropLost(taskId);
         }
 
-        _encryption?.Dispose();
-        _tunnels?.Dispose();
-        foreach (var network in _networks.Values)
-        {
-            network.Overlay.Dispose();
-        }
+        Resumption.TakenUp(taskId);
+    }
 
-        _gate.Dispose();
+    /// <summary>The shared tables are reachable: announce what this node has, and hear of the others.</summary>
+    internal Task UseTablesAsync(IEndpointTables tables, CancellationToken cancellationToken) => _gate.RunAsync(() => _overlays.UseTables(tables), cancellationToken);
+
+    /// <summary>A power cut takes the mounts away and leaves their files.</summary>
+    private static void RemoveDeadPins(string folder)
+    {
+        foreach (var path in Directory.GetFiles(folder))
+        {
+            try
+            {
+                using var ns = NetworkNamespace.Open(path);
+                ns.Run(static () => 0);
+            }
+            catch (LinuxException)
+            {
+                NetworkNamespace.Delete(path);
+            }
+        }
+    }
+
+    private async Task<TaskSandbox> AddAsync(string taskId, Func<TaskSandbox> build, CancellationToken cancellationToken)
+    {
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return _sandboxes.TryGet(taskId, out var existing) ? existing.Result : build();
+        }
+        catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or Overlay.OverlayException or IOException)
+        {
+            LogSandboxFailed(taskId, e);
+            throw new TaskException($"network sandbox: {e.Message}", inner: e);
+        }
     }
 
     private async Task ChangeServiceAsync(string taskId, Action<LocalEndpoint> change, CancellationToken cancellationToken)
     {
-        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        if (_sandboxes.ChangeService(taskId, change))
         {
-            if (!_sandboxes.TryGetValue(taskId, out var sandbox))
-            {
-                return;
-            }
-
-            foreach (var endpoint in sandbox.Endpoints)
-            {
-                change(endpoint);
-                var network = _networks[endpoint.NetworkId];
-                Announce(network, endpoint);
-                // Many tasks start or stop together: their networks are brought up to date once, a moment later.
-                _refresh.Request(endpoint.NetworkId);
-            }
-
-            TakenUp(taskId);
-        }
-        finally
-        {
-            _gate.Release();
+            Resumption.TakenUp(taskId);
         }
     }
 
@@ -299,4 +246,6 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     [LoggerMessage(3001, LogLevel.Error, "The ingress network cannot be joined; published ports do not answer on this node")]
     private partial void LogIngressFailed(Exception error);
 
+    [LoggerMessage(3008, LogLevel.Error, "The swarm's new keys for encrypted networks are not in force; those of before are: {Reason}")]
+    private partial void LogKeysRefused(string reason);
 }

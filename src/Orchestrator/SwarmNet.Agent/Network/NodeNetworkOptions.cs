@@ -32,6 +32,9 @@ public sealed record NodeNetworkOptions
     /// <summary>The networks of this host alone: those of the swarm with driver macvlan or ipvlan take their addresses and options from them. None by default.</summary>
     public Func<IEnumerable<LocalNetwork>> LocalNetworks { get; init; } = static () => [];
 
+    /// <summary>Addresses that running containers have: on a network with driver macvlan or ipvlan no other gets them. None by default.</summary>
+    public Func<IEnumerable<IPAddress>> ContainerAddresses { get; init; } = static () => [];
+
     /// <summary>By which means virtual addresses are balanced; null = nf_tables, or IPVS where nf_tables lacks something.</summary>
     public BalancerKind? Balancer { get; init; }
 }

@@ -25,6 +25,12 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Its interfaces on overlay networks, in order.</summary>
     public IReadOnlyList<LocalEndpoint> Endpoints { get; } = endpoints;
 
+    /// <summary>The networks whose names and services it has.</summary>
+    public required IReadOnlyList<string> NetworkIds { get; init; }
+
+    /// <summary>Of an attachment, what owns the namespace in this object's place; null for a task of a service.</summary>
+    public SharedSandbox? Shared { get; init; }
+
     /// <summary>Null for a sandbox without overlay networks: it has no services to reach by virtual address.</summary>
     public IServiceBalancer? Balancer { get; set; }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Containers;
@@ -14,7 +15,7 @@ public sealed partial class ContainerEngine
         host => host with
         {
             NetworkMode = host.NetworkMode == "none" ? network : host.NetworkMode,
-            Networks = new Dictionary<string, EndpointRequest>(host.Networks) { [network] = request },
+            Networks = new Dictionary<string, EndpointRequest>(host.Networks.Where(n => n.Key != "none")) { [network] = request },
         },
         cancellationToken);
 
@@ -23,9 +24,11 @@ public sealed partial class ContainerEngine
         id,
         host =>
         {
-            var others = host.Networks.Where(n => n.Key != network).ToDictionary();
-            var isMain = host.NetworkMode == network || (host.NetworkMode == "default" && network == "bridge");
-            return isMain || host.Networks.ContainsKey(network)
+            // It may have been given by its id, and be taken by its name.
+            var end = _containers.Get(id).File.Endpoints.FirstOrDefault(e => e.IsOf(network)) ?? new ContainerEndpoint(network, network, []);
+            var others = host.Networks.Where(n => !end.IsOf(n.Key)).ToDictionary();
+            var isMain = end.IsOf(host.NetworkMode == "default" ? "bridge" : host.NetworkMode);
+            return isMain || others.Count < host.Networks.Count
                 ? host with { NetworkMode = isMain ? others.Keys.FirstOrDefault("none") : host.NetworkMode, Networks = others }
                 : throw new ContainerException($"container {id} is not connected to network {network}", ContainerError.Conflict);
         },
@@ -60,19 +63,26 @@ public sealed partial class ContainerEngine
         }
 
         await container.Gate.WaitAsync(cancellationToken);
-        var before = container.File.Config;
         try
         {
-            container.Change(file => file with { Config = file.Config with { Host = change(file.Config.Host) } });
-            if (container.IsRunning)
+            var before = container.Record();
+            var host = change(before.Config.Host);
+            if (!container.IsRunning)
             {
-                ContainerMaker.Connect(container, await _networks.ChangeAsync(container.Record(), cancellationToken));
+                container.Change(file => file with { Config = file.Config with { Host = host } });
+                return;
             }
-        }
-        catch
-        {
-            container.Change(file => file with { Config = before });
-            throw;
+
+            container.Change(static file => file with { IsChangingNetworks = true });
+            try
+            {
+                ContainerMaker.Connect(container, await _networks.ChangeAsync(before with { Config = before.Config with { Host = host } }, cancellationToken), host);
+            }
+            catch
+            {
+                ContainerMaker.Connect(container, await _networks.ChangeAsync(before, CancellationToken.None));
+                throw;
+            }
         }
         finally
         {
@@ -186,7 +196,13 @@ public sealed partial class ContainerEngine
         if (container.Process is not null)
         {
             // Takes up what belongs to its network in this process.
-            if (!container.File.Config.Host.NetworkMode.StartsWith(OthersNetwork, StringComparison.Ordinal))
+            if (container.File is { IsChangingNetworks: true } file)
+            {
+                // Nobody was told that the change is made: it is undone.
+                LocalSandbox.RemoveInterfaces(file.NetworkNamespace, but: [file.GatewayInterface, .. file.Endpoints.Select(end => end.Interface)]);
+                ContainerMaker.Connect(container, await _networks.JoinAsync(container.Record(), cancellationToken));
+            }
+            else if (!container.File.Config.Host.NetworkMode.StartsWith(OthersNetwork, StringComparison.Ordinal))
             {
                 await _networks.JoinAsync(container.Record(), cancellationToken);
             }

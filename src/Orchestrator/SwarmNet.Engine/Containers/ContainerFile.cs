@@ -47,6 +47,9 @@ internal sealed record ContainerFile
 
     public IReadOnlyList<ContainerEndpoint> Endpoints { get; init; } = [];
 
+    /// <summary>It may have interfaces that <see cref="Endpoints"/> does not tell of yet.</summary>
+    public bool IsChangingNetworks { get; init; }
+
     public IReadOnlyList<PortBinding> Ports { get; init; } = [];
 
     /// <summary>The container's cgroup in every hierarchy.</summary>

@@ -69,10 +69,18 @@ internal sealed class ContainerMaker(ContainerEngineOptions options, ImageStore 
     /// <summary>The image's file tree, for names of users and folders.</summary>
     public LayerView ViewOf(ImageRecord? image) => new([.. image?.Config.RootFs.DiffIds.Select(images.Layers.PathOf) ?? []]);
 
-    /// <summary>What depends on the network: namespace, hosts, name servers.</summary>
-    public static void Connect(Container container, Sandbox sandbox)
+    /// <summary>What depends on the network: namespace, hosts, name servers. Stored at once with the options that it follows from, where those are new.</summary>
+    public static void Connect(Container container, Sandbox sandbox, HostOptions? host = null)
     {
-        container.Change(file => file with { NetworkNamespace = sandbox.NamespacePath, Endpoints = sandbox.Endpoints, GatewayInterface = sandbox.GatewayInterface, Ports = sandbox.Ports });
+        container.Change(file => file with
+        {
+            Config = file.Config with { Host = host ?? file.Config.Host },
+            NetworkNamespace = sandbox.NamespacePath,
+            Endpoints = sandbox.Endpoints,
+            GatewayInterface = sandbox.GatewayInterface,
+            Ports = sandbox.Ports,
+            IsChangingNetworks = false,
+        });
         var hosts = ContainerEnvironment.Hosts(container.File.Config.Spec, container.File.Hostname, sandbox);
 
         // In place: a container that runs has the files mounted, not their names.

@@ -65,6 +65,10 @@ public sealed record HostOptions
     /// <summary><c>host</c> for the host's name; empty for its own.</summary>
     public string UTSMode { get; init; } = "";
 
+    /// <summary>Names or ids of the networks on which it is to have an interface, that of its mode first.</summary>
+    public IReadOnlyList<string> NetworkKeys() => NetworkMode is "none" or "host" || NetworkMode.StartsWith("container:", StringComparison.Ordinal) ? []
+        : [.. Networks.Keys.Prepend(NetworkMode == "default" ? "bridge" : NetworkMode).Distinct()];
+
     /// <summary>What is wanted of its end of a network.</summary>
     /// <param name="keys">The network's name, and its id.</param>
     public EndpointRequest RequestOf(params ReadOnlySpan<string> keys)

@@ -8,7 +8,7 @@ public interface IContainerNetworks
     Task<Sandbox> JoinAsync(ContainerRecord container, CancellationToken cancellationToken);
 
     /// <summary>Brings the network of a container that runs in line with its changed configuration.</summary>
-    /// <exception cref="ContainerException">As for <see cref="JoinAsync"/>.</exception>
+    /// <exception cref="ContainerException">As for <see cref="JoinAsync"/>. A call with the configuration of before undoes what was done.</exception>
     Task<Sandbox> ChangeAsync(ContainerRecord container, CancellationToken cancellationToken);
 
     /// <summary>Removes what it has of networks; nothing when there is nothing.</summary>

@@ -38,4 +38,16 @@ public sealed record ContainerEndpoint(string Network, string NetworkId, IReadOn
 
     /// <summary>Further names that it has there.</summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
+
+    /// <summary>Null on a network of this host, and for a container with an owner.</summary>
+    public EndpointLease? Lease { get; init; }
+
+    /// <summary>Whether its network has this name or id.</summary>
+    public bool IsOf(string network) => network == Network || network == NetworkId;
 }
+
+/// <summary>A place on a network that is not this host's: whoever has given it makes the interface, and says which names are there.</summary>
+/// <param name="Id">What the giver knows it by.</param>
+/// <param name="IsInternal">The network leads nowhere else.</param>
+/// <param name="IsLan">The network has a way out of its own, and needs none through the host.</param>
+public sealed record EndpointLease(string Id, bool IsInternal, bool IsLan);

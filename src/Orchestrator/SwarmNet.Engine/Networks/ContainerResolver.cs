@@ -7,6 +7,9 @@ namespace SwarmNet.Engine.Networks;
 /// <summary>The resolver configuration of a container: the host's, changed by what it asks for itself.</summary>
 internal static class ContainerResolver
 {
+    /// <summary>Where containers ask for names.</summary>
+    public static IPAddress Address { get; } = new([127, 0, 0, 11]);
+
     /// <summary>The host's file; a missing one is empty.</summary>
     public static ResolvConf ReadHost(string path)
     {

@@ -7,9 +7,9 @@ using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
-using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Networks;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Engine.Networks;
 
@@ -19,10 +19,9 @@ namespace SwarmNet.Engine.Networks;
 /// </summary>
 public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, IAsyncDisposable
 {
-    private static readonly IPAddress s_resolver = new([127, 0, 0, 11]);
-
     private readonly LocalNetworksOptions _options;
     private readonly HostEdge _edge;
+    private readonly TimeProvider _time;
     private readonly LocalNetworkStore _store;
     private readonly DnsServer _dns = DnsServer.Start();
     private readonly SemaphoreSlim _gate = new(1, 1);
@@ -32,7 +31,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     /// <summary>Reads the networks that people made. Of the host nothing is touched before it is needed.</summary>
     public LocalNetworks(LocalNetworksOptions options, HostEdge edge, TimeProvider time, ILogger<LocalNetworks> logger)
     {
-        (_options, _edge, _store) = (options, edge, new LocalNetworkStore(options, time, logger));
+        (_options, _edge, _time, _store) = (options, edge, time, new LocalNetworkStore(options, time, logger));
         edge.TakenSubnets = _store.Subnets;
         Directory.CreateDirectory(options.NamespaceFolder);
     }
@@ -71,70 +70,10 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     }
 
     /// <inheritdoc />
-    public async Task<Sandbox> JoinAsync(ContainerRecord container, CancellationToken cancellationToken)
-    {
-        await _gate.WaitAsync(cancellationToken);
-        try
-        {
-            if (_sandboxes.TryGetValue(container.Id, out var present))
-            {
-                return present.Result;
-            }
-
-            if (container.Config.Host.NetworkMode == "host")
-            {
-                return new Sandbox("", [], ResolverOf(container).ToText())
-                {
-                    HostAddress = IPAddress.Loopback,
-                    Endpoints = [new ContainerEndpoint("host", Local.Find("host")!.Id, [])],
-                };
-            }
-
-            var sandbox = new LocalSandbox(container.Id, OpenNamespace(container.Id));
-
-            // First: others may have names for it.
-            _sandboxes.Add(container.Id, sandbox);
-            try
-            {
-                Arrange(sandbox, container);
-                return sandbox.Result;
-            }
-            catch
-            {
-                _sandboxes.Remove(container.Id);
-                Demolish(sandbox);
-                throw;
-            }
-        }
-        catch (Exception e) when (e is OverlayException or LinuxException or NetlinkException)
-        {
-            throw Explained(e);
-        }
-        finally
-        {
-            _gate.Release();
-        }
-    }
+    public Task<Sandbox> JoinAsync(ContainerRecord container, CancellationToken cancellationToken) => ArrangeAsync(container, [], cancellationToken);
 
     /// <inheritdoc />
-    public async Task<Sandbox> ChangeAsync(ContainerRecord container, CancellationToken cancellationToken)
-    {
-        await _gate.WaitAsync(cancellationToken);
-        try
-        {
-            var sandbox = _sandboxes.GetValueOrDefault(container.Id) ?? throw new ContainerException($"container {container.Id} has no network to change", ContainerError.Conflict);
-            Arrange(sandbox, container);
-            return sandbox.Result;
-        }
-        catch (Exception e) when (e is OverlayException or LinuxException or NetlinkException)
-        {
-            throw Explained(e);
-        }
-        finally
-        {
-            _gate.Release();
-        }
-    }
+    public Task<Sandbox> ChangeAsync(ContainerRecord container, CancellationToken cancellationToken) => ArrangeAsync(container, [], cancellationToken);
 
     /// <inheritdoc />
     public async Task LeaveAsync(string containerId, CancellationToken cancellationToken)
@@ -176,6 +115,42 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>Makes a container's sandbox, takes it up, or changes it.</summary>
+    /// <param name="container">The container.</param>
+    /// <param name="leased">Its ends of those of its networks that are not this host's; their interfaces are made by who has given them (<see cref="LendAsync"/>).</param>
+    /// <param name="cancellationToken">Gives up before anything is done.</param>
+    internal Task<Sandbox> ArrangeAsync(ContainerRecord container, IReadOnlyList<ContainerEndpoint> leased, CancellationToken cancellationToken) =>
+        UnderGateAsync(() => Join(container, leased), cancellationToken);
+
+    /// <summary>The leases that a container has, also from an earlier process.</summary>
+    internal Task<IReadOnlyList<ContainerEndpoint>> LeasedAsync(ContainerRecord container) => UnderGateAsync(
+        () => _sandboxes.GetValueOrDefault(container.Id)?.Leased ?? (File.Exists(PathOf(container.Id)) ? [.. container.Endpoints.Where(end => end.Lease is not null)] : []));
+
+    /// <summary>Null when the container has no sandbox, or no such lease.</summary>
+    internal Task<LentSandbox?> LendAsync(string containerId, string leaseId) => UnderGateAsync(() => Find(containerId, leaseId) is not var (sandbox, end) ? null : new LentSandbox(
+        sandbox.Container, PathOf(containerId), end.Interface, end.Aliases, [.. sandbox.Leased.Select(e => e.NetworkId)], sandbox.Resolver.ShowLeased, inspectOnly => Repair(sandbox, inspectOnly)));
+
+    /// <summary>Removes the interface of a lease that has ended; false when the container has no such lease.</summary>
+    internal Task<bool> RevokeAsync(string containerId, string leaseId) => UnderGateAsync(() =>
+    {
+        var found = Find(containerId, leaseId);
+        found?.Sandbox.RemoveInterface(found.Value.End);
+        return found is not null;
+    });
+
+    /// <summary>Whoever gives leases knows nothing of this host's subnets, and only one of two equal routes would count.</summary>
+    private static void RefuseOverlap(List<ContainerEndpoint> ends)
+    {
+        var subnets = ends.Where(end => end.Addresses.Count > 0).Select(end => (End: end, Subnet: IPNetwork.Parse(end.Addresses[0]))).ToList();
+        foreach (var (end, subnet) in subnets.Where(s => s.End.Lease is { IsLan: false }))
+        {
+            if (subnets.Find(s => s.End != end && (s.Subnet.Contains(subnet.BaseAddress) || subnet.Contains(s.Subnet.BaseAddress))) is { End: { } other } found)
+            {
+                throw new ContainerException($"a container cannot be on both {end.Network} ({subnet}) and {other.Network} ({found.Subnet}): give one of them another subnet", ContainerError.Conflict);
+            }
+        }
+    }
+
     private static ContainerException Explained(Exception e) => new($"failed to set up container networking: {e.Message}", ContainerError.NotStarted, e);
 
     private static ProtocolType ProtocolOf(string protocol) => protocol switch
@@ -184,6 +159,73 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         "sctp" => PublishedPort.Sctp,
         _ => ProtocolType.Tcp,
     };
+
+    private async Task<T> UnderGateAsync<T>(Func<T> operation, CancellationToken cancellationToken = default)
+    {
+        await _gate.WaitAsync(cancellationToken);
+        try
+        {
+            return operation();
+        }
+        catch (Exception e) when (e is OverlayException or LinuxException or NetlinkException)
+        {
+            throw Explained(e);
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    private (LocalSandbox Sandbox, ContainerEndpoint End)? Find(string containerId, string leaseId) =>
+        _sandboxes.TryGetValue(containerId, out var sandbox) && sandbox.Leased.FirstOrDefault(end => end.Lease!.Id == leaseId) is { } found ? (sandbox, found) : null;
+
+    private List<Repair> Repair(LocalSandbox sandbox, bool inspectOnly)
+    {
+        _gate.Wait();
+        try
+        {
+            var hasGateway = _sandboxes.GetValueOrDefault(sandbox.ContainerId) == sandbox && sandbox is { GatewayAddress: not null, IsOpen: false };
+            return [.. hasGateway ? _edge.Gateway.RepairAttached(sandbox.Namespace, sandbox.Interfaces[""], sandbox.GatewayAddress!, inspectOnly: inspectOnly) : [], .. sandbox.Resolver.Repair(inspectOnly)];
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
+    private Sandbox Join(ContainerRecord container, IReadOnlyList<ContainerEndpoint> leased)
+    {
+        if (container.Config.Host.NetworkMode == "host")
+        {
+            return new Sandbox("", [], ResolverOf(container).ToText())
+            {
+                HostAddress = IPAddress.Loopback,
+                Endpoints = [new ContainerEndpoint("host", Local.Find("host")!.Id, [])],
+            };
+        }
+
+        var present = _sandboxes.GetValueOrDefault(container.Id);
+
+        // First: others may have names for it.
+        var sandbox = _sandboxes[container.Id] = present ?? new LocalSandbox(container, OpenNamespace(container.Id), _dns);
+        try
+        {
+            if (present is null && leased.Count > 0)
+            {
+                sandbox.Resolver.AwaitLeased(_time);
+            }
+
+            Arrange(sandbox, container, leased);
+            return sandbox.Result;
+        }
+        catch when (present is null)
+        {
+            _sandboxes.Remove(container.Id);
+            Demolish(sandbox);
+            throw;
+        }
+    }
 
     private string PathOf(string containerId) => Path.Combine(_options.NamespaceFolder, containerId);
 
@@ -207,15 +249,16 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
     private ResolvConf ResolverOf(ContainerRecord container) => ContainerResolver.ReadHost(_options.ResolvConfPath).With(container.Config.Spec.DnsConfig);
 
-    /// <summary>The networks that a container is to be on: that of its mode, and others that it names.</summary>
-    private List<LocalNetwork> NetworksOf(HostOptions host) => host.NetworkMode == "none" ? [] : [.. host.Networks.Keys.Prepend(host.NetworkMode)
+    /// <summary>This host's networks that a container is to be on: that of its mode, and others that it names.</summary>
+    private List<LocalNetwork> NetworksOf(HostOptions host, IReadOnlyList<ContainerEndpoint> leased) => [.. host.NetworkKeys().Where(key => !leased.Any(end => end.IsOf(key)))
         .Select(name => Local.Find(name) ?? throw new ContainerException($"network {name} not found", ContainerError.NotFound)).DistinctBy(n => n.Id)
         .Select(network => !network.IsConfigOnly ? network : throw new ContainerException("cannot create endpoint on configuration-only network", ContainerError.Conflict))];
 
     /// <summary>Brings a container's network in line with its configuration: from nothing, after a restart of this program, and after a change.</summary>
-    private void Arrange(LocalSandbox sandbox, ContainerRecord container)
+    private void Arrange(LocalSandbox sandbox, ContainerRecord container, IReadOnlyList<ContainerEndpoint> leased)
     {
-        var networks = NetworksOf(container.Config.Host);
+        var networks = NetworksOf(container.Config.Host, leased);
+        sandbox.Container = container;
         sandbox.Names = [container.Name, container.Id, container.Id[..12]];
         sandbox.Links = [.. networks.SelectMany(network => RequestOf(container, network).Links, (network, link) => (network, link))];
         foreach (var (id, segment) in _segments.Where(s => !networks.Exists(n => n.Id == s.Key)).ToList())
@@ -230,39 +273,45 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             {
                 var (request, before) = (RequestOf(container, network), container.Endpoints.FirstOrDefault(e => e.NetworkId == network.Id));
                 List<string> names = [container.Name, .. request.Aliases, container.Id[..12]];
-                segment.Join(sandbox.ContainerId, sandbox.Namespace, InterfaceOf(sandbox, network.Id, before?.Interface), names, request, before is { Addresses.Count: > 0 } ? before.Addresses[0] : "");
+                segment.Join(sandbox.ContainerId, sandbox.Namespace, sandbox.NameInterface(network.Id, before?.Interface), names, request, before is { Addresses.Count: > 0 } ? before.Addresses[0] : "");
             }
         }
 
-        ArrangeGateway(sandbox, container, networks);
-        var ports = Publish(sandbox, container, networks);
-        var resolver = ResolverOf(container);
-        if (networks.Count > 0 && sandbox.Dns is null)
+        // The default bridge has its interface before the others; a mere way out after them.
+        var needsGateway = networks.Exists(n => !n.IsInternal && !n.IsLan) || leased.Any(end => end.Lease is { IsInternal: false, IsLan: false });
+        var bridge = networks.Find(n => n.IsPredefined);
+        if (bridge is not null)
         {
-            sandbox.Dns = _dns.Attach(sandbox.Namespace, ZoneOf(sandbox), []);
-            sandbox.DnsRedirect = DnsRedirect.Open(sandbox.Namespace);
-            sandbox.DnsRedirect.Set(s_resolver, (ushort)sandbox.Dns.UdpPort, (ushort)sandbox.Dns.TcpPort);
+            ArrangeGateway(sandbox, container, bridge, needsGateway);
         }
 
-        // The host's name servers are asked from the host: they may be on its loopback interface, where no container comes.
-        sandbox.Dns?.UpdateUpstreams(networks.TrueForAll(n => n.IsInternal) ? [] : resolver.Upstreams);
-        List<ContainerEndpoint> endpoints = [.. networks.Select(network => EndpointOf(sandbox, container, network))];
+        sandbox.SetLeased(leased);
+        ArrangeGateway(sandbox, container, bridge, needsGateway);
+        var ports = Publish(sandbox, container, networks);
+        var resolver = ResolverOf(container);
+        UpdateNames();
+        if (networks.Count + leased.Count > 0 || sandbox.Resolver.IsOpen)
+        {
+            // The host's name servers are asked from the host: they may be on its loopback interface, where no container comes.
+            sandbox.Resolver.Open(networks.TrueForAll(n => n.IsInternal) && leased.All(end => end.Lease!.IsInternal) ? [] : resolver.Upstreams);
+        }
+
+        List<ContainerEndpoint> endpoints =
+            [.. networks.Select(network => EndpointOf(sandbox, container, network)).Concat(sandbox.Leased).OrderByDescending(end => end.IsOf(container.Config.Host.NetworkMode))];
+        RefuseOverlap(endpoints);
         sandbox.Result = new Sandbox(
-            PathOf(container.Id), [.. endpoints.SelectMany(e => e.Addresses).Select(address => IPAddress.Parse(address.Split('/')[0]))], sandbox.Dns is null ? "" : resolver.ForNamespace(s_resolver))
+            PathOf(container.Id), [.. endpoints.SelectMany(e => e.Addresses).Select(address => IPAddress.Parse(address.Split('/')[0]))], sandbox.Resolver.IsOpen ? resolver.ForNamespace(ContainerResolver.Address) : "")
         {
             HostAddress = sandbox.GatewayAddress is null ? null : _edge.Gateway.Gateway,
             GatewayInterface = sandbox.IsOpen ? "" : sandbox.Interfaces.GetValueOrDefault("", ""),
             Endpoints = endpoints,
             Ports = ports,
         };
-        UpdateNames();
     }
 
     /// <summary>The interface to the host: an end of the default bridge, or only the way out of other networks.</summary>
-    private void ArrangeGateway(LocalSandbox sandbox, ContainerRecord container, List<LocalNetwork> networks)
+    private void ArrangeGateway(LocalSandbox sandbox, ContainerRecord container, LocalNetwork? bridge, bool isNeeded)
     {
-        var bridge = networks.Find(n => n.IsPredefined);
-        var isNeeded = networks.Exists(n => !n.IsInternal && !n.IsLan);
         if (sandbox.GatewayAddress is { } address && (!isNeeded || sandbox.IsOpen != bridge is not null))
         {
             _edge.Gateway.Detach(address);
@@ -279,19 +328,11 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         var before = bridge is null ? container.GatewayInterface : container.Endpoints.FirstOrDefault(e => e.NetworkId == bridge.Id)?.Interface;
         sandbox.IsOpen = bridge is not null;
         var mac = bridge is not null && MacAddress.TryParse(RequestOf(container, bridge).MacAddress, out var wanted) ? wanted : (MacAddress?)null;
-        sandbox.GatewayAddress = gateway.Attach(sandbox.Namespace, InterfaceOf(sandbox, "", before), sandbox.IsOpen, mac);
+        sandbox.GatewayAddress = gateway.Attach(sandbox.Namespace, sandbox.NameInterface("", before), sandbox.IsOpen, mac);
         if (bridge is { Subnet.Length: 0 })
         {
             _store.Learn(bridge, gateway.Subnet);
         }
-    }
-
-    /// <summary>The name that it has or had there, or the next free one.</summary>
-    private static string InterfaceOf(LocalSandbox sandbox, string network, string? before)
-    {
-        var taken = sandbox.Interfaces.Values.ToHashSet(StringComparer.Ordinal);
-        return sandbox.Interfaces[network] = !string.IsNullOrEmpty(before) && !taken.Contains(before) ? before
-            : Enumerable.Range(0, taken.Count + 1).Select(i => $"eth{i}").First(name => !taken.Contains(name));
     }
 
     private static EndpointRequest RequestOf(ContainerRecord container, LocalNetwork network) => container.Config.Host.RequestOf(network.Name, network.Id);
@@ -324,10 +365,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
     private void Leave(LocalSandbox sandbox, string id, LocalSegment segment)
     {
-        if (segment.Leave(sandbox.ContainerId))
-        {
-            sandbox.Interfaces.Remove(id);
-        }
+        segment.Leave(sandbox.ContainerId);
+        sandbox.Interfaces.Remove(id);
 
         // Also one that its first container could not join.
         if (segment.Members.Count == 0)
@@ -340,9 +379,10 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     private List<PortBinding> Publish(LocalSandbox sandbox, ContainerRecord container, List<LocalNetwork> networks)
     {
         var (wanted, bound, published) = (container.Config.Host.Ports, new List<PortBinding>(), new List<PublishedPort>());
-        if (wanted.Count == 0 || (sandbox.GatewayAddress is null && networks.Exists(n => n.IsLan)))
+        if (wanted.Count == 0 || (sandbox.GatewayAddress is null && (container.IsRunning || networks.Exists(n => n.IsLan) || sandbox.Leased.Any(end => end.Lease!.IsLan))))
         {
-            // On the host's LAN all of its ports answer at its own address.
+            // On the host's LAN all of its ports answer at its own address. One that was taken off its last way out has them again with the next.
+            _edge.Unpublish(container.Id);
             return bound;
         }
 
@@ -355,7 +395,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
             // One that it chose itself stays the same while the container runs.
             var number = port.HostPort != 0 ? port.HostPort
-                : container.Ports.FirstOrDefault(p => p.ContainerPort == port.ContainerPort && p.Protocol == port.Protocol)?.HostPort ?? _edge.FreePort(protocol, published);
+                : (sandbox.Result?.Ports ?? container.Ports).Except(bound).FirstOrDefault(p => p.ContainerPort == port.ContainerPort && p.Protocol == port.Protocol)?.HostPort ?? _edge.FreePort(protocol, published);
             if (_edge.OwnerOf(protocol, number, hostIp) is { } owner && owner != container.Id)
             {
                 throw new ContainerException(
@@ -401,13 +441,14 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             Leave(sandbox, id, segment);
         }
 
+        sandbox.SetLeased([]);
         sandbox.Dispose();
         NetworkNamespace.Delete(PathOf(sandbox.ContainerId));
 
         UpdateNames();
     }
 
-    private ZoneView ZoneOf(LocalSandbox sandbox) => new(_segments.Values.Where(s => s.Members.ContainsKey(sandbox.ContainerId)).Select(s => s.ToZone()).Concat(sandbox.Links.Select(ZoneOf)));
+    private List<ZoneNetwork> ZonesOf(LocalSandbox sandbox) => [.. _segments.Values.Where(s => s.Members.ContainsKey(sandbox.ContainerId)).Select(s => s.ToZone()), .. sandbox.Links.Select(ZoneOf)];
 
     /// <summary>A link's name; without an address while the other container is not there.</summary>
     private ZoneNetwork ZoneOf((LocalNetwork Network, ContainerLink Link) linked)
@@ -424,7 +465,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     {
         foreach (var sandbox in _sandboxes.Values)
         {
-            sandbox.Dns?.UpdateZone(ZoneOf(sandbox));
+            sandbox.Resolver.ShowLocal(ZonesOf(sandbox));
         }
     }
 }

@@ -2,14 +2,17 @@ using System.Net;
 using SwarmNet.Dns;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Linux;
-using SwarmNet.Overlay.Balancing;
+using SwarmNet.Netlink.Route;
 
 namespace SwarmNet.Engine.Networks;
 
 /// <summary>One container's network namespace and what serves it.</summary>
-internal sealed class LocalSandbox(string containerId, NetworkNamespace ns) : IDisposable
+internal sealed class LocalSandbox(ContainerRecord container, NetworkNamespace ns, DnsServer dns) : IDisposable
 {
-    public string ContainerId { get; } = containerId;
+    public string ContainerId => Container.Id;
+
+    /// <summary>As it was when its networks last changed.</summary>
+    public ContainerRecord Container { get; set; } = container;
 
     public NetworkNamespace Namespace { get; } = ns;
 
@@ -28,19 +31,54 @@ internal sealed class LocalSandbox(string containerId, NetworkNamespace ns) : ID
     /// <summary>Names of its interfaces by network; that of the gateway without one.</summary>
     public Dictionary<string, string> Interfaces { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Null for a container without networks.</summary>
-    public DnsEndpoint? Dns { get; set; }
+    /// <summary>Its ends of networks that are not this host's.</summary>
+    public IReadOnlyList<ContainerEndpoint> Leased { get; private set; } = [];
 
-    /// <summary>Null likewise.</summary>
-    public DnsRedirect? DnsRedirect { get; set; }
+    public SandboxResolver Resolver { get; } = new(dns, ns);
 
     /// <summary>What the container was told.</summary>
     public Sandbox Result { get; set; } = null!;
 
+    /// <summary>Removes a container's ends of networks, but for some.</summary>
+    public static void RemoveInterfaces(string namespacePath, IReadOnlyList<string> but)
+    {
+        using var ns = NetworkNamespace.Open(namespacePath);
+        using var links = Rtnetlink.Open(ns);
+        foreach (var link in links.GetLinks().Where(link => link.Name.StartsWith("eth", StringComparison.Ordinal) && link.Kind is "veth" or "macvlan" or "ipvlan" && !but.Contains(link.Name)))
+        {
+            links.Execute(new RtnetlinkBatch().DeleteLink(link.Name, ignoreMissing: true));
+        }
+    }
+
+    /// <summary>Names its interface on a network: as it is or was called, or by the next free number.</summary>
+    public string NameInterface(string network, string? before)
+    {
+        var taken = Interfaces.Values.ToHashSet(StringComparer.Ordinal);
+        return Interfaces[network] = Interfaces.GetValueOrDefault(network) ?? (!string.IsNullOrEmpty(before) && !taken.Contains(before) ? before
+            : Enumerable.Range(0, taken.Count + 1).Select(i => $"eth{i}").First(name => !taken.Contains(name)));
+    }
+
+    /// <summary>Keeps names free for the interfaces of these ends, and removes those of the others.</summary>
+    public void SetLeased(IReadOnlyList<ContainerEndpoint> ends)
+    {
+        foreach (var gone in Leased.Where(end => !ends.Any(kept => kept.Lease == end.Lease)))
+        {
+            RemoveInterface(gone);
+            Interfaces.Remove(gone.NetworkId);
+        }
+
+        Leased = [.. ends.Select(end => end with { Interface = NameInterface(end.NetworkId, end.Interface) })];
+    }
+
+    public void RemoveInterface(ContainerEndpoint end)
+    {
+        using var links = Rtnetlink.Open(Namespace);
+        links.Execute(new RtnetlinkBatch().DeleteLink(end.Interface, ignoreMissing: true));
+    }
+
     public void Dispose()
     {
-        Dns?.Dispose();
-        DnsRedirect?.Dispose();
+        Resolver.Dispose();
         Namespace.Dispose();
     }
 }

@@ -58,8 +58,17 @@ internal sealed class PassedContainerRoutes(EngineTunnel tunnel, DockerContainer
         if (containers.Networks is not null && network is not ("" or "default" or "bridge" or "host" or "none") && !network.StartsWith("container:", StringComparison.Ordinal)
             && !await tunnel.HasAsync("/networks/" + Uri.EscapeDataString(network), request.Aborted))
         {
+            var ends = ContainerConfigJson.ReadEndpoints(body, host!.Value, network);
+            foreach (var other in ends.Keys.Where(key => key != network))
+            {
+                if (await tunnel.HasAsync("/networks/" + Uri.EscapeDataString(other), request.Aborted))
+                {
+                    throw new ApiException(400, $"a Docker engine's container is on networks of the swarm or on the engine's own: leave out {network} or {other}");
+                }
+            }
+
             var create = JsonNode.Parse((await request.ReadJsonAsync()).Span)!.AsObject();
-            containers.Prepare(create, new HostOptions { NetworkMode = network, Networks = ContainerConfigJson.ReadEndpoints(body, host!.Value, network), Ports = HostConfigJson.ReadPorts(host!.Value) });
+            containers.Prepare(create, new HostOptions { NetworkMode = network, Networks = ends, Ports = HostConfigJson.ReadPorts(host!.Value) });
             var changed = Encoding.UTF8.GetBytes(create.ToJsonString());
             request.Http.Request.Body = new MemoryStream(changed);
             request.Http.Request.ContentLength = changed.Length;

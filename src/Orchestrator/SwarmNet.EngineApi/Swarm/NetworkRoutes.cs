@@ -16,6 +16,8 @@ namespace SwarmNet.EngineApi.Swarm;
 /// <summary>The routes under <c>/networks</c>: the swarm's networks on a manager, those in use here on a worker, and this node's own everywhere.</summary>
 internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node, ILocalNetworks? local, IContainerEngine? containers, EngineTunnel? other)
 {
+    private NetworkConnections Connections => new(() => Manager, node, local, containers);
+
     public IEnumerable<ApiRoute> All =>
     [
         new("GET", "/networks", ListAsync),
@@ -23,8 +25,8 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         new("POST", "/networks/prune", PruneAsync) { Decide = request => Task.FromResult(request.IsForwarded ? RouteScope.Leader : RouteScope.Node) },
         new("GET", "/networks/{id}", InspectAsync),
         new("DELETE", "/networks/{id}", RemoveAsync) { Decide = async request => await IsLocalAsync(request) ? RouteScope.Node : RouteScope.Leader },
-        new("POST", "/networks/{id}/connect", other is null ? ConnectAsync : MoveOthersAsync) { Decide = OfNode },
-        new("POST", "/networks/{id}/disconnect", other is null ? DisconnectAsync : MoveOthersAsync) { Decide = OfNode },
+        new("POST", "/networks/{id}/connect", other is null ? Connections.ConnectAsync : MoveOthersAsync) { Decide = OfNode },
+        new("POST", "/networks/{id}/disconnect", other is null ? Connections.DisconnectAsync : MoveOthersAsync) { Decide = OfNode },
     ];
 
     private static Func<ApiRequest, Task<RouteScope>> OfNode { get; } = static _ => Task.FromResult(RouteScope.Node);
@@ -110,6 +112,12 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
             // No manager knows the addresses there.
             onNode = (await node.ListNetworksInUseAsync(request.Aborted)).FirstOrDefault(use => use.Network.Id == network.Id) is { } use ? NetworkUse.OnNode(use, verbose) : null;
         }
+        else if (network.Spec.Attachable && (await node.ListNetworksInUseAsync(request.Aborted)).FirstOrDefault(use => use.Network.Id == network.Id) is { } here)
+        {
+            // No manager knows the names of people's containers.
+            var known = NetworkUse.OnNode(here, verbose);
+            onNode = (onNode ?? known) with { Endpoints = known.Endpoints };
+        }
 
         await request.WriteJsonAsync(200, json => NetworkJson.Write(json, network, onNode, verbose));
     }
@@ -165,7 +173,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
     }
 
     private static ApiException OnlyWhenMade(string network) => new(
-        404, $"network {network} not found among those of this host; a container gets a swarm's network when it is made: \"docker run --network {network}\"");
+        404, $"network {network} not found among those of this host; a Docker engine's container gets a swarm's network when it is made: \"docker run --network {network}\"");
 
     private async Task CreateAsync(ApiRequest request)
     {
@@ -403,41 +411,6 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
     }
 
     private static List<string> Deleted(JsonNode? answer) => [.. (answer?["NetworksDeleted"] as JsonArray ?? []).Select(name => name!.GetValue<string>())];
-
-    private async Task ConnectAsync(ApiRequest request)
-    {
-        var body = await request.ReadObjectAsync("ConnectOptions");
-        var (container, network) = (ContainerToMove(body), NetworkToJoin(request["id"]));
-        if (container.IsRunning && container.Endpoints.Any(endpoint => endpoint.Network == network))
-        {
-            throw new ApiException(403, $"endpoint with name {container.Name} already exists in network {network}");
-        }
-
-        await containers!.ConnectAsync(container.Id, network, ContainerConfigJson.ReadEndpoint(body.Object("EndpointConfig", "EndpointSettings")), request.Aborted);
-        await request.WriteEmptyAsync(200);
-    }
-
-    private async Task DisconnectAsync(ApiRequest request)
-    {
-        var body = await request.ReadObjectAsync("DisconnectOptions");
-        var (container, network) = (ContainerToMove(body), NetworkToJoin(request["id"]));
-        await containers!.DisconnectAsync(container.Id, network, request.Aborted);
-        await request.WriteEmptyAsync(200);
-    }
-
-    private string NetworkToJoin(string key) => local?.Find(key) switch
-    {
-        { Driver: "bridge" or "macvlan" or "ipvlan" } own => own.Name,
-        { Name: var name } => throw new ApiException(403, $"container cannot be connected to or disconnected from {name} network"),
-        null => throw OnlyWhenMade(key),
-    };
-
-    private ContainerRecord ContainerToMove(GoObject body)
-    {
-        var container = Runtime.ContainerRoutes.Find(containers, body.String("Container"));
-        return container.Config.Owner.Length == 0 ? container
-            : throw new ApiException(403, "tasks of a swarm get their networks from their service: \"docker service update --network-add\" changes them");
-    }
 
     private static bool IsListed(Network network) => !network.Spec.Annotations.Labels.ContainsKey("com.docker.swarm.predefined");
 

@@ -105,8 +105,8 @@ internal sealed class TaskReaper : IReconciler
             return task.Status.State is < TaskState.Assigned or >= TaskState.Complete;
         }
 
-        // Without a service: attachments of containers, which go with their node.
-        return task.ServiceId.Length == 0 ? task.Status.State >= TaskState.Orphaned : task.IsFinished() && view.Services.Get(task.ServiceId) is null;
+        // Without a service: attachments of containers, whose addresses are free only when they are gone. Their node may have reached nobody to say so.
+        return task.IsFinished() && view.Services.Get(task.ServiceId) is null;
     }
 
     /// <summary>

@@ -10,24 +10,30 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Network;
 
-// The swarm's networks with driver macvlan or ipvlan: no manager gives addresses on them. Each node takes them from a configuration network of its own, and knows the
-// names of its own tasks alone. Callers hold the gate.
-public sealed partial class NodeNetwork
+/// <summary>
+/// The swarm's networks with driver macvlan or ipvlan: no manager gives addresses on them. Each node takes them from a configuration network of its own, and knows the
+/// names of its own tasks alone. Callers hold the gate.
+/// </summary>
+internal sealed class LanNetworks(NodeNetworkOptions options)
 {
     private readonly Dictionary<string, (LocalLan Lan, Protocol.Network Message)> _lans = new(StringComparer.Ordinal);
 
-    /// <summary>Gives a task its interfaces on the LAN, or takes up those that it has.</summary>
-    private void JoinLans(SandboxState sandbox, IReadOnlyList<NetworkAttachment> attachments, int firstInterface)
+    public IEnumerable<(LocalLan Lan, Protocol.Network Message)> All => _lans.Values;
+
+    public static bool IsLan(NetworkAttachment attachment) => attachment.Network?.DriverState?.Name is "macvlan" or "ipvlan";
+
+    /// <summary>Those of these networks that are here.</summary>
+    public IEnumerable<LocalLan> Among(IEnumerable<string> ids) => ids.Where(_lans.ContainsKey).Select(id => _lans[id].Lan);
+
+    /// <summary>Gives a task its interface on the LAN, or takes up the one that it has.</summary>
+    public void Join(SandboxState sandbox, NetworkAttachment attachment, string interfaceName)
     {
         try
         {
-            foreach (var (i, attachment) in attachments.Index())
-            {
-                var (lan, name) = (LanOf(attachment.Network), $"eth{firstInterface + i}");
-                var request = new EndpointRequest { IPv4Address = attachment.Addresses.FirstOrDefault("").Split('/')[0] };
-                List<string> names = [sandbox.Name, .. attachment.Aliases, sandbox.ContainerId[..Math.Min(12, sandbox.ContainerId.Length)]];
-                lan.Join(sandbox.TaskId, sandbox.Namespace, name, names, request, $"{AddressesOf(sandbox.Namespace, name).Find(lan.Subnet.Contains)}");
-            }
+            var lan = LanOf(attachment.Network);
+            var request = new EndpointRequest { IPv4Address = attachment.Addresses.FirstOrDefault("").Split('/')[0] };
+            List<string> names = [sandbox.Name, .. attachment.Aliases, sandbox.ContainerId[..Math.Min(12, sandbox.ContainerId.Length)]];
+            lan.Join(sandbox.TaskId, sandbox.Namespace, interfaceName, names, request, $"{AddressesOf(sandbox.Namespace, interfaceName).Find(lan.Subnet.Contains)}");
         }
         catch (ContainerException e)
         {
@@ -38,9 +44,9 @@ public sealed partial class NodeNetwork
     /// <summary>Takes a task off the LAN.</summary>
     /// <param name="sandbox">The task's; its namespace is still there.</param>
     /// <param name="isKept">Its interfaces stay as they are.</param>
-    private void LeaveLans(SandboxState sandbox, bool isKept = false)
+    public void Leave(SandboxState sandbox, bool isKept = false)
     {
-        foreach (var lan in LansOf(sandbox).ToList())
+        foreach (var lan in Of(sandbox).ToList())
         {
             _ = isKept ? lan.Forget(sandbox.TaskId) is not null : lan.Leave(sandbox.TaskId);
         }
@@ -50,19 +56,9 @@ public sealed partial class NodeNetwork
         {
             _lans.Remove(id);
         }
-
-        UpdateLanNames();
     }
 
-    private IEnumerable<LocalLan> LansOf(SandboxState sandbox) => _lans.Values.Select(entry => entry.Lan).Where(lan => lan.Members.ContainsKey(sandbox.TaskId));
-
-    private void UpdateLanNames()
-    {
-        foreach (var sandbox in _sandboxes.Values.Where(sandbox => LansOf(sandbox).Any()))
-        {
-            sandbox.Dns?.UpdateZone(ZoneOf(sandbox));
-        }
-    }
+    public IEnumerable<LocalLan> Of(SandboxState sandbox) => _lans.Values.Select(entry => entry.Lan).Where(lan => lan.Members.ContainsKey(sandbox.TaskId));
 
     private LocalLan LanOf(Protocol.Network message)
     {
@@ -78,12 +74,13 @@ public sealed partial class NodeNetwork
             Driver = message.DriverState.Name,
             ConfigFrom = message.Spec.Network,
             IsInternal = message.Spec.Internal,
-        }.Configured(_options.LocalNetworks());
+        }.Configured(options.LocalNetworks());
         LocalLan.Check(network);
         var subnet = LocalNetworkStore.ParseSubnet(network.Subnet);
 
-        // Tasks of an earlier start that are not taken up yet have addresses, too: new ones get those behind.
-        var last = Directory.GetFiles(_options.NamespaceDirectory, SandboxPrefix + "*").SelectMany(AddressesOf).Where(subnet.Contains).MaxBy(LocalSegment.NumberOf);
+        // Tasks and containers of an earlier start that are not taken up yet have addresses, too: new ones get those behind.
+        var last = Directory.GetFiles(options.NamespaceDirectory, TaskSandboxes.Prefix + "*").SelectMany(AddressesOf)
+            .Concat(options.ContainerAddresses()).Where(subnet.Contains).MaxBy(LocalSegment.NumberOf);
         var lan = new LocalLan(LocalNetworkStore.Within(subnet, network), last);
         _lans.Add(message.Id, (lan, message));
         return lan;

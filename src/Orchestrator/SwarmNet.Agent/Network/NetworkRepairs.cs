@@ -1,63 +1,67 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
-using SwarmNet.Overlay.Encryption;
-using SwarmNet.Overlay.Gateway;
-using SwarmNet.Overlay.Mesh;
-using SwarmNet.Overlay.Networks;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Agent.Network;
 
-// Wanted against actual: each pass compares every network, sandbox and table with the kernel. Callers of the private parts hold the gate.
-public sealed partial class NodeNetwork
+/// <summary>Wanted against actual: each pass compares every network, sandbox and table with the kernel. Takes the gate.</summary>
+internal sealed partial class NetworkRepairs : IAsyncDisposable
 {
+    private readonly NetworkGate _gate;
+    private readonly OverlayNetworks _overlays;
+    private readonly TaskSandboxes _sandboxes;
+    private readonly TunnelSecurity _security;
+    private readonly HostEdge _edge;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
     private readonly Reconciler _reconciler;
 
-    /// <summary>Raised (on any thread) for every difference that a pass or <see cref="ExamineAsync"/> put right.</summary>
-    public event Action<NetworkFinding>? Repaired;
-
-    /// <summary>
-    /// Compares all that this node's network has made with what it should be; then asks each task's resolver for the services on the task's networks.
-    /// </summary>
-    /// <param name="repair">Put differences right. A wrong answer can only be told.</param>
-    /// <param name="cancellationToken">Gives up between two parts.</param>
-    public async Task<NetworkReport> ExamineAsync(bool repair, CancellationToken cancellationToken)
+    /// <summary>Starts the passes.</summary>
+    public NetworkRepairs(
+        NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, TaskSandboxes sandboxes, TunnelSecurity security, HostEdge edge, TimeProvider time, ILogger logger)
     {
-        var report = await CompareAsync(repair, cancellationToken).ConfigureAwait(false);
-        return report with { Findings = [.. report.Findings, .. await ExamineNamesAsync(cancellationToken).ConfigureAwait(false)] };
+        (_gate, _overlays, _sandboxes, _security, _edge, _time, _logger) = (gate, overlays, sandboxes, security, edge, time, logger);
+        _edge.TablesChanged += RepairHostAsync;
+        _reconciler = new Reconciler(ReconcileAsync, options.ReconcilePeriod, options.ReconcileJitter, time, Random.Shared.Next());
+        _reconciler.Failed += LogReconcileFailed;
+        _reconciler.Start();
     }
 
-    private async Task<NetworkReport> CompareAsync(bool repair, CancellationToken cancellationToken)
+    public event Action<NetworkFinding>? Repaired;
+
+    public async Task<NetworkReport> CompareAsync(bool repair, CancellationToken cancellationToken)
     {
         var findings = new List<NetworkFinding>();
         List<(string, int, int)> networks = [];
         List<string> networkIds, taskIds;
-        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
+        using (await _gate.EnterAsync(cancellationToken).ConfigureAwait(false))
         {
-            networkIds = [.. _networks.Keys];
-            taskIds = [.. _sandboxes.Keys];
+            networkIds = [.. _overlays.All.Select(n => n.Parameters.Id)];
+            taskIds = [.. _sandboxes.All.Select(s => s.TaskId)];
             ExamineHost(repair, findings, static _ => true);
-        }
-        finally
-        {
-            _gate.Release();
         }
 
         // Each under the gate by itself: a task that starts does not wait for all of them.
         foreach (var id in networkIds)
         {
-            await UnderGateAsync(() => ExamineNetwork(id, repair, findings, networks), cancellationToken).ConfigureAwait(false);
+            await _gate.RunAsync(() => ExamineNetwork(id, repair, findings, networks), cancellationToken).ConfigureAwait(false);
         }
 
         var sandboxes = 0;
         foreach (var id in taskIds)
         {
-            await UnderGateAsync(() => sandboxes += ExamineSandbox(id, repair, findings), cancellationToken).ConfigureAwait(false);
+            await _gate.RunAsync(() => sandboxes += ExamineSandbox(id, repair, findings), cancellationToken).ConfigureAwait(false);
         }
 
         Report(findings);
         return new NetworkReport(networks, sandboxes, findings);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _reconciler.DisposeAsync().ConfigureAwait(false);
+        _edge.TablesChanged -= RepairHostAsync;
     }
 
     private async Task<IReadOnlyList<Repair>> ReconcileAsync(CancellationToken cancellationToken)
@@ -70,7 +74,7 @@ public sealed partial class NodeNetwork
     private async Task RepairHostAsync(IReadOnlySet<string> tables, CancellationToken cancellationToken)
     {
         var findings = new List<NetworkFinding>();
-        await UnderGateAsync(() => ExamineHost(repair: true, findings, tables.Contains), cancellationToken).ConfigureAwait(false);
+        await _gate.RunAsync(() => ExamineHost(repair: true, findings, tables.Contains), cancellationToken).ConfigureAwait(false);
         RepairMetrics.Count(findings.Where(f => f.IsRepaired).Select(f => f.Repair));
         Report(findings);
     }
@@ -84,51 +88,29 @@ public sealed partial class NodeNetwork
         }
     }
 
-    private async Task UnderGateAsync(Action part, CancellationToken cancellationToken)
-    {
-        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            part();
-        }
-        finally
-        {
-            _gate.Release();
-        }
-    }
-
     /// <summary>What is in the host's own namespace, the tunnels' first: until their rules are back, strangers and clear text may come in.</summary>
     private void ExamineHost(bool repair, List<NetworkFinding> findings, Func<string, bool> concerns)
     {
-        if (_tunnels is { } tunnels && concerns(TunnelGuard.TableName))
-        {
-            Examine(findings, "tunnels", repair, () => tunnels.Repair(inspectOnly: !repair));
-        }
-
-        if (_encryption is { } encryption && concerns(TunnelEncryption.TableName))
-        {
-            Examine(findings, "encrypted networks", repair, () => encryption.Repair(inspectOnly: !repair));
-        }
-
+        _security.Examine(repair, concerns, (part, compare) => Examine(findings, part, repair, compare));
         _edge.Examine(repair, concerns, (part, compare) => Examine(findings, part, repair, compare));
     }
 
     private void ExamineNetwork(string id, bool repair, List<NetworkFinding> findings, List<(string Name, int Local, int Remote)> networks)
     {
-        if (!_networks.TryGetValue(id, out var network))
+        if (!_overlays.TryGet(id, out var network))
         {
             return;
         }
 
         if (network.LapsedNames.AreDue(_time.GetUtcNow()))
         {
-            _refresh.Request(id);
+            _overlays.RefreshSoon(id);
         }
 
         var name = network.Parameters.Name;
-        networks.Add((name, network.Local.Count, PeersOf(network).Count()));
+        networks.Add((name, network.Local.Count, _overlays.PeersOf(network).Count()));
         Examine(findings, $"network {name}", repair, repair ? network.Overlay.Repair : network.Overlay.Inspect);
-        if (network.Local.Values.FirstOrDefault(e => e.InterfaceName == IngressInterface) is { } own)
+        if (network.Local.Values.FirstOrDefault(e => e.InterfaceName == OverlayNetworks.IngressInterface) is { } own)
         {
             Examine(findings, $"network {name}", repair, () =>
             {
@@ -140,7 +122,7 @@ public sealed partial class NodeNetwork
 
     private int ExamineSandbox(string taskId, bool repair, List<NetworkFinding> findings)
     {
-        if (!_sandboxes.TryGetValue(taskId, out var sandbox))
+        if (!_sandboxes.TryGet(taskId, out var sandbox))
         {
             return 0;
         }
@@ -148,7 +130,7 @@ public sealed partial class NodeNetwork
         var scope = $"task {sandbox.Name}";
         foreach (var endpoint in sandbox.Endpoints)
         {
-            var overlay = _networks[endpoint.NetworkId].Overlay;
+            var overlay = _overlays[endpoint.NetworkId].Overlay;
             Examine(findings, scope, repair, () => overlay.RepairEndpoint(
                 sandbox.Namespace, endpoint.InterfaceName, endpoint.Address, address6: endpoint.Address6?.Address, inspectOnly: !repair));
         }
@@ -160,9 +142,10 @@ public sealed partial class NodeNetwork
 
         // Nothing that can be put right from here.
         Examine(findings, scope, false, () => ChecksumErrors.Inspect(sandbox.Namespace));
-        Examine(findings, scope, repair, () => sandbox.Balancer?.Repair(inspectOnly: !repair) ?? []);
+        Examine(findings, scope, repair, () => (sandbox.Balancer ?? sandbox.Shared?.Balancer)?.Repair(inspectOnly: !repair) ?? []);
         Examine(findings, scope, repair, () => sandbox.DnsRedirect?.Repair(inspectOnly: !repair) ?? []);
         Examine(findings, scope, repair, () => sandbox.ReturnPath?.Repair(inspectOnly: !repair) ?? []);
+        Examine(findings, scope, repair, () => sandbox.Shared?.Lent.Repair(!repair) ?? []);
         return 1;
     }
 

@@ -1,33 +1,34 @@
 using System.Net;
+using SwarmNet.Engine.Networks;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Agent.Network;
 
-// What tasks are told of services against what the tables say of them.
-public sealed partial class NodeNetwork
+/// <summary>Compares what tasks are told of services with what the tables say of them. Takes the gate.</summary>
+internal sealed class NameExamination(NetworkGate gate, OverlayNetworks overlays, TaskSandboxes sandboxes)
 {
     /// <summary>Tasks that are asked at a time: a resolver that is silent costs seconds.</summary>
     private const int NameExaminations = 16;
 
-    private async Task<IEnumerable<NetworkFinding>> ExamineNamesAsync(CancellationToken cancellationToken)
+    public async Task<IEnumerable<NetworkFinding>> RunAsync(CancellationToken cancellationToken)
     {
         List<string> taskIds = [];
-        await UnderGateAsync(() => taskIds.AddRange(_sandboxes.Keys), cancellationToken).ConfigureAwait(false);
+        await gate.RunAsync(() => taskIds.AddRange(sandboxes.All.Select(s => s.TaskId)), cancellationToken).ConfigureAwait(false);
         var findings = new List<NetworkFinding>[taskIds.Count];
         await Parallel.ForAsync(
             0,
             taskIds.Count,
             new ParallelOptions { MaxDegreeOfParallelism = NameExaminations, CancellationToken = cancellationToken },
-            async (i, token) => findings[i] = await ExamineNamesAsync(taskIds[i], token).ConfigureAwait(false)).ConfigureAwait(false);
+            async (i, token) => findings[i] = await RunAsync(taskIds[i], token).ConfigureAwait(false)).ConfigureAwait(false);
         return findings.SelectMany(f => f);
     }
 
     /// <summary>Asks without the gate, which tasks that start or stop wait for; of a name whose addresses changed meanwhile either answer may be right.</summary>
-    private async Task<List<NetworkFinding>> ExamineNamesAsync(string taskId, CancellationToken cancellationToken)
+    private async Task<List<NetworkFinding>> RunAsync(string taskId, CancellationToken cancellationToken)
     {
         SandboxState? sandbox = null;
         Dictionary<string, List<IPAddress>> before = [], after = [];
-        await UnderGateAsync(() => before = ServicesOf(taskId, out sandbox), cancellationToken).ConfigureAwait(false);
+        await gate.RunAsync(() => before = ServicesOf(taskId, out sandbox), cancellationToken).ConfigureAwait(false);
         if (before.Count == 0)
         {
             return [];
@@ -38,7 +39,7 @@ public sealed partial class NodeNetwork
         List<(string Name, List<IPAddress>? Addresses)> answers;
         try
         {
-            answers = await NameQuestions.AskAsync(sandbox!.Namespace, _resolver, [.. names.Take(NameQuestions.MaxNames)]).ConfigureAwait(false);
+            answers = await NameQuestions.AskAsync(sandbox!.Namespace, ContainerResolver.Address, [.. names.Take(NameQuestions.MaxNames)]).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -46,14 +47,14 @@ public sealed partial class NodeNetwork
             return [];
         }
 
-        await UnderGateAsync(() => after = ServicesOf(taskId, out _), cancellationToken).ConfigureAwait(false);
+        await gate.RunAsync(() => after = ServicesOf(taskId, out _), cancellationToken).ConfigureAwait(false);
         var scope = $"task {sandbox.Name}";
         var findings = new List<NetworkFinding>();
         foreach (var (name, addresses) in answers.OrderBy(a => a.Name, StringComparer.Ordinal))
         {
             if (addresses is null && after.Count > 0)
             {
-                findings.Add(new NetworkFinding(scope, new Repair("resolver", $"does not answer at {_resolver}"), false));
+                findings.Add(new NetworkFinding(scope, new Repair("resolver", $"does not answer at {ContainerResolver.Address}"), false));
             }
             else if (addresses is not null && after.TryGetValue(name, out var wanted) && wanted.SequenceEqual(before[name])
                 && NameQuestions.DifferenceOf(wanted, addresses) is { } difference)
@@ -66,17 +67,17 @@ public sealed partial class NodeNetwork
     }
 
     /// <summary>
-    /// Services that a task's resolver knows, and their addresses on the first network that has any. Empty for a task that is gone, or has no resolver.
+    /// Services that a task's resolver knows, and their addresses on the first network that has any. Empty for a task that is gone.
     /// </summary>
     private Dictionary<string, List<IPAddress>> ServicesOf(string taskId, out SandboxState? sandbox)
     {
         var services = new Dictionary<string, List<IPAddress>>(StringComparer.OrdinalIgnoreCase);
-        if (!_sandboxes.TryGetValue(taskId, out sandbox) || sandbox.Dns is null)
+        if (!sandboxes.TryGet(taskId, out sandbox))
         {
             return services;
         }
 
-        var networks = InLookupOrder(sandbox.Endpoints).Select(n => n.Names.Names).ToList();
+        var networks = overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Names.Names).ToList();
         foreach (var (name, _) in networks.SelectMany(names => names.Where(n => names.ContainsKey("tasks." + n.Key))))
         {
             var found = networks.Select(names => names.GetValueOrDefault(name)).FirstOrDefault(addresses => addresses?.Count > 0);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Tasks;
+using SwarmNet.Engine.Networks;
 using SwarmNet.Netlink;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Mesh;
@@ -10,11 +11,11 @@ using MeshPort = SwarmNet.Overlay.Mesh.PublishedPort;
 
 namespace SwarmNet.Agent.Network;
 
-// Ports of this host: the routing mesh's, and those that a task publishes on its own node (mode=host). Callers hold the gate.
-public sealed partial class NodeNetwork
+/// <summary>How clients reach a task: through the routing mesh, and at ports that it publishes on its own node (mode=host).</summary>
+internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
 {
     /// <summary>Lets a task see its clients' own addresses: what it answers goes back through the node that was asked.</summary>
-    private void ShowSources(SandboxState sandbox, OverlayState ingress, LocalEndpoint endpoint)
+    public void ShowSources(SandboxState sandbox, OverlayState ingress, LocalEndpoint endpoint)
     {
         try
         {
@@ -36,7 +37,7 @@ public sealed partial class NodeNetwork
     }
 
     /// <summary>Publishes a task's host-mode ports on this node; null when it has none.</summary>
-    private PortStatus? PublishHostPorts(SwarmTask task, string taskName, IPAddress backend)
+    public PortStatus? PublishHostPorts(SwarmTask task, string taskName, IPAddress backend)
     {
         var wanted = task.Endpoint?.Ports.Where(p => p.PublishMode == PublishMode.Host && p.Protocol is PortProtocol.Tcp or PortProtocol.Udp or PortProtocol.Sctp).ToList() ?? [];
         if (wanted.Count == 0)
@@ -49,7 +50,7 @@ public sealed partial class NodeNetwork
         foreach (var port in wanted)
         {
             var protocol = (ProtocolType)LocalEndpoint.ProtocolNumber(port.Protocol);
-            var published = port.PublishedPort != 0 ? (ushort)port.PublishedPort : _edge.FreePort(protocol, ports);
+            var published = port.PublishedPort != 0 ? (ushort)port.PublishedPort : edge.FreePort(protocol, ports);
             ports.Add(new MeshPort(protocol, published, [new PortBackend(backend, (ushort)port.TargetPort)]));
             var bound = port.Clone();
             bound.PublishedPort = published;
@@ -58,7 +59,7 @@ public sealed partial class NodeNetwork
 
         try
         {
-            _edge.Publish(task.Id, ports);
+            edge.Publish(task.Id, ports);
         }
         catch (OverlayException e)
         {
@@ -66,17 +67,6 @@ public sealed partial class NodeNetwork
         }
 
         return status;
-    }
-
-    private void RefreshMesh()
-    {
-        var ports = new Dictionary<(byte, ushort), MeshPort>();
-        foreach (var (key, port) in _networks.Values.Where(n => n.Parameters.IsIngress).SelectMany(n => n.Names.PublishedPorts))
-        {
-            ports.TryAdd((key.Protocol, key.Port), port);
-        }
-
-        _edge.SetMeshPorts([.. ports.Values]);
     }
 
     [LoggerMessage(3009, LogLevel.Warning, "Task {TaskId} sees nodes' addresses instead of its clients': {Reason}")]

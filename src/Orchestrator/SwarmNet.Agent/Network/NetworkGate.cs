@@ -1,0 +1,33 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace SwarmNet.Agent.Network;
+
+/// <summary>Lets one operation at a time at the node's network. It cannot be entered twice by the same one.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle nobody asks for holds nothing to dispose.")]
+internal sealed class NetworkGate
+{
+    private readonly SemaphoreSlim _free = new(1, 1);
+    private volatile bool _isClosed;
+
+    /// <summary>Holds the gate until the result is disposed.</summary>
+    public async ValueTask<Held> EnterAsync(CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(_isClosed, this);
+        await _free.WaitAsync(cancellationToken).ConfigureAwait(false);
+        return new Held(_free);
+    }
+
+    public async Task RunAsync(Action operation, CancellationToken cancellationToken)
+    {
+        using var held = await EnterAsync(cancellationToken).ConfigureAwait(false);
+        operation();
+    }
+
+    /// <summary>What is behind it is disposed: nobody enters any more.</summary>
+    public void Close() => _isClosed = true;
+
+    public readonly struct Held(SemaphoreSlim free) : IDisposable
+    {
+        public void Dispose() => free.Release();
+    }
+}

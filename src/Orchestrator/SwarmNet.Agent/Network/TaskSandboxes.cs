@@ -1,0 +1,291 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using SwarmNet.Dns;
+using SwarmNet.Engine.Networks;
+using SwarmNet.Linux;
+using SwarmNet.Overlay;
+using SwarmNet.Overlay.Balancing;
+using SwarmNet.Protocol;
+using SwarmNet.Protocol.Templates;
+
+namespace SwarmNet.Agent.Network;
+
+/// <summary>The sandboxes of a node's tasks: building, adopting, keeping their view of names and services up to date, tearing down. Callers hold the gate.</summary>
+internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks overlays, LanNetworks lans, TaskPorts ports, HostEdge edge) : IDisposable
+{
+    /// <summary>Of the files that keep their namespaces.</summary>
+    public const string Prefix = "task-";
+
+    private readonly Dictionary<string, SandboxState> _sandboxes = new(StringComparer.Ordinal);
+    private readonly DnsServer _dns = DnsServer.Start();
+
+    public IEnumerable<SandboxState> All => _sandboxes.Values;
+
+    public bool TryGet(string taskId, [NotNullWhen(true)] out SandboxState? sandbox) => _sandboxes.TryGetValue(taskId, out sandbox);
+
+    public string PathOf(string taskId) => Path.Combine(options.NamespaceDirectory, Prefix + taskId);
+
+    /// <summary>Makes a task's sandbox, or adopts the one that is there.</summary>
+    public TaskSandbox Build(SwarmTask task, string containerId)
+    {
+        var (name, path) = (TaskTemplate.NameOf(task), PathOf(task.Id));
+        var endpoints = LocalEndpoint.Of(task, name, containerId, overlays.Generation);
+        var isAdopted = File.Exists(path);
+        var sandbox = new SandboxState(task.Id, containerId, name, isAdopted ? NetworkNamespace.Open(path) : NetworkNamespace.Create(path), endpoints)
+        {
+            NetworkIds = [.. task.Networks.Select(a => a.Network?.Id).OfType<string>()],
+        };
+        return Add(sandbox, task, isAdopted, () => Equip(sandbox, task));
+    }
+
+    /// <summary>Gives a person's container the interface that is its attachment, or adopts it. Its way out, its resolver and its ports are the engine's.</summary>
+    public TaskSandbox Connect(SwarmTask task, LentSandbox lent)
+    {
+        var (container, attachment) = (lent.Container, task.Networks[0]);
+        var shared = All.FirstOrDefault(s => s.ContainerId == container.Id)?.Shared ?? new SharedSandbox(lent);
+        if (!shared.NetworkIds.Contains(attachment.Network.Id))
+        {
+            shared.NetworkIds.Add(attachment.Network.Id);
+        }
+
+        List<LocalEndpoint> endpoints = [.. LocalEndpoint.Of(task, container.Name, container.Id, overlays.Generation).Select(e => e with { InterfaceName = lent.Interface })];
+        var sandbox = new SandboxState(task.Id, container.Id, container.Name, shared.Namespace, endpoints) { Shared = shared, NetworkIds = shared.NetworkIds };
+        shared.Attachments.Add(task.Id, attachment.Network.Id);
+        return Add(sandbox, task, isAdopted: false, () =>
+        {
+            if (LanNetworks.IsLan(attachment))
+            {
+                lans.Join(sandbox, attachment, lent.Interface);
+            }
+            else
+            {
+                shared.Balancer ??= ServiceBalancer.Open(shared.Namespace, options.Balancer);
+            }
+
+            return new TaskSandbox(lent.NamespacePath, [], "", null);
+        });
+    }
+
+    /// <summary>Changes what a task's endpoints say of their service; false for a task without a sandbox.</summary>
+    public bool ChangeService(string taskId, Action<LocalEndpoint> change)
+    {
+        if (!_sandboxes.TryGetValue(taskId, out var sandbox))
+        {
+            return false;
+        }
+
+        foreach (var endpoint in sandbox.Endpoints)
+        {
+            change(endpoint);
+            overlays.Announce(overlays[endpoint.NetworkId], endpoint);
+            // Many tasks start or stop together: their networks are brought up to date once, a moment later.
+            overlays.RefreshSoon(endpoint.NetworkId);
+        }
+
+        return true;
+    }
+
+    /// <summary>Shows those on a network what is there now.</summary>
+    public void Update(string networkId)
+    {
+        foreach (var sandbox in All.Where(s => s.NetworkIds.Contains(networkId)))
+        {
+            Update(sandbox);
+        }
+    }
+
+    /// <summary>Removes a sandbox, also one that an earlier start of the daemon left and this one has not adopted.</summary>
+    public void Remove(string taskId)
+    {
+        if (_sandboxes.Remove(taskId, out var sandbox))
+        {
+            Demolish(sandbox);
+        }
+        else if (File.Exists(PathOf(taskId)))
+        {
+            EndpointNamespace.Delete(PathOf(taskId));
+            overlays.DropLost(taskId);
+        }
+    }
+
+    /// <summary>Removes what an earlier start left of tasks other than these.</summary>
+    public void RemoveOthers(IReadOnlySet<string> taskIds)
+    {
+        foreach (var path in Directory.GetFiles(options.NamespaceDirectory, Prefix + "*").Where(path => !taskIds.Contains(Path.GetFileName(path)[Prefix.Length..])))
+        {
+            EndpointNamespace.Delete(path);
+        }
+    }
+
+    public void RemoveAll()
+    {
+        foreach (var sandbox in All.ToList())
+        {
+            if (sandbox.GatewayAddress is { } address)
+            {
+                // Now, not with the namespace: whether anybody else uses the gateway shows by its links.
+                edge.Gateway.Detach(address);
+            }
+
+            Remove(sandbox.TaskId);
+        }
+    }
+
+    /// <summary>Lets go of everything and removes nothing.</summary>
+    public void Dispose()
+    {
+        _dns.Dispose();
+        foreach (var owner in All.Select(sandbox => (IDisposable?)sandbox.Shared ?? sandbox).Distinct())
+        {
+            owner.Dispose();
+        }
+    }
+
+    /// <summary>Puts a sandbox on its overlay networks, has the rest made, and announces it.</summary>
+    private TaskSandbox Add(SandboxState sandbox, SwarmTask task, bool isAdopted, Func<TaskSandbox> equip)
+    {
+        try
+        {
+            foreach (var endpoint in sandbox.Endpoints)
+            {
+                var network = overlays.Acquire(task.Networks.First(a => a.Network.Id == endpoint.NetworkId).Network, task.Id);
+                network.Overlay.AttachEndpoint(sandbox.Namespace, endpoint.InterfaceName, endpoint.Address, address6: endpoint.Address6?.Address);
+                network.Local.Add(endpoint.Id, endpoint);
+            }
+
+            sandbox.Result = equip() with { OwnAddresses = lans.Of(sandbox).ToDictionary(lan => lan.Network.Id, lan => $"{lan.Members[task.Id].Address}/{lan.Subnet.Length}") };
+            Update(sandbox);
+            UpdateLanNames();
+        }
+        catch when (isAdopted)
+        {
+            // A container may run in it: what works goes on working, and the caller tries again or removes it.
+            LetGo(sandbox);
+            throw;
+        }
+        catch
+        {
+            Demolish(sandbox);
+            throw;
+        }
+
+        _sandboxes.Add(task.Id, sandbox);
+        foreach (var endpoint in sandbox.Endpoints)
+        {
+            var network = overlays[endpoint.NetworkId];
+            overlays.Announce(network, endpoint);
+            if (endpoint.Service is { ServiceName: var service } && !network.Names.Names.ContainsKey(service))
+            {
+                // The name is taken from now on, though nothing answers to it.
+                overlays.RefreshSoon(endpoint.NetworkId);
+            }
+        }
+
+        return sandbox.Result;
+    }
+
+    /// <summary>What a task has beside its overlay networks: way out, LAN, ports, balancer, resolver.</summary>
+    private TaskSandbox Equip(SandboxState sandbox, SwarmTask task)
+    {
+        var (ns, endpoints, onLans) = (sandbox.Namespace, sandbox.Endpoints, task.Networks.Where(LanNetworks.IsLan).ToList());
+        var (hasNetworks, interfaces) = (endpoints.Count + onLans.Count > 0, endpoints.Count);
+        if (!hasNetworks || endpoints.Any(e => !overlays[e.NetworkId].Parameters.IsInternal))
+        {
+            sandbox.GatewayAddress = edge.Gateway.Attach(ns, $"eth{interfaces++}");
+            if (IngressOf(sandbox) is { } ingress)
+            {
+                ports.ShowSources(sandbox, overlays[ingress.NetworkId], ingress);
+            }
+        }
+
+        foreach (var attachment in onLans)
+        {
+            lans.Join(sandbox, attachment, $"eth{interfaces++}");
+        }
+
+        var gateway = sandbox.GatewayAddress;
+        var published = gateway is null ? null : ports.PublishHostPorts(task, sandbox.Name, gateway);
+        var resolvConf = ContainerResolver.ReadHost(options.ResolvConfPath).With(task.Spec?.Container?.DnsConfig);
+        if (endpoints.Count > 0)
+        {
+            sandbox.Balancer = ServiceBalancer.Open(ns, options.Balancer);
+        }
+
+        if (hasNetworks)
+        {
+            // The host's name servers are asked from the host: for a task without a way out that would be one (CVE-2024-29018).
+            sandbox.Dns = _dns.Attach(ns, new ZoneView(ZonesOf(sandbox)), gateway is null && onLans.TrueForAll(a => a.Network.Spec.Internal) ? [] : resolvConf.Upstreams);
+            sandbox.DnsRedirect = DnsRedirect.Open(ns);
+            sandbox.DnsRedirect.Set(ContainerResolver.Address, (ushort)sandbox.Dns.UdpPort, (ushort)sandbox.Dns.TcpPort);
+        }
+
+        var members = lans.Of(sandbox).Select(lan => lan.Members[task.Id]).ToList();
+        List<IPAddress?> addresses =
+            [.. endpoints.Select(e => e.Address), .. members.Select(m => m.Address), .. endpoints.Select(e => e.Address6?.Address), .. members.Select(m => m.Address6), gateway];
+        return new TaskSandbox(PathOf(task.Id), [.. addresses.OfType<IPAddress>()], hasNetworks ? resolvConf.ForNamespace(ContainerResolver.Address) : resolvConf.ToText(), published)
+        {
+            HostAddress = gateway is null ? null : edge.Gateway.Gateway,
+        };
+    }
+
+    /// <summary>Takes a sandbox and all that only it needed away; works on a half-built one too.</summary>
+    private void Demolish(SandboxState sandbox)
+    {
+        lans.Leave(sandbox);
+        if (sandbox.Shared is not { } shared)
+        {
+            edge.Unpublish(sandbox.TaskId);
+            sandbox.Dispose();
+            // The links go with the namespace; nothing waits for them.
+            NetworkNamespace.Delete(PathOf(sandbox.TaskId));
+        }
+        else if (shared.Leave(sandbox.TaskId))
+        {
+            Update(sandbox);
+        }
+
+        UpdateLanNames();
+        foreach (var endpoint in sandbox.Endpoints)
+        {
+            overlays.Detach(endpoint, sandbox.TaskId);
+        }
+    }
+
+    /// <summary>Forgets a sandbox of which only a part could be adopted; its namespace, and the networks that it is on, stay.</summary>
+    private void LetGo(SandboxState sandbox)
+    {
+        lans.Leave(sandbox, isKept: true);
+        UpdateLanNames();
+        sandbox.Dispose();
+        foreach (var endpoint in sandbox.Endpoints)
+        {
+            if (overlays.TryGet(endpoint.NetworkId, out var network))
+            {
+                network.Local.Remove(endpoint.Id);
+            }
+        }
+    }
+
+    /// <summary>A sandbox's view: the services and names of all networks that it is on.</summary>
+    private void Update(SandboxState sandbox)
+    {
+        (sandbox.Balancer ?? sandbox.Shared?.Balancer)?.SetServices(
+            [.. overlays.InLookupOrder(sandbox.NetworkIds).SelectMany(n => n.Names.VirtualServices).DistinctBy(service => service.Key).Select(service => service.Value)]);
+        sandbox.Dns?.UpdateZone(new ZoneView(ZonesOf(sandbox)));
+        sandbox.Shared?.Lent.ShowNames([.. ZonesOf(sandbox)]);
+        sandbox.ReturnPath?.SetEntries(overlays.EntryNodes(overlays[IngressOf(sandbox)!.NetworkId]));
+    }
+
+    private void UpdateLanNames()
+    {
+        foreach (var (_, message) in lans.All)
+        {
+            Update(message.Id);
+        }
+    }
+
+    private LocalEndpoint? IngressOf(SandboxState sandbox) => sandbox.Endpoints.FirstOrDefault(e => overlays[e.NetworkId].Parameters.IsIngress);
+
+    private IEnumerable<ZoneNetwork> ZonesOf(SandboxState sandbox) =>
+        overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Zone).Concat(lans.Among(sandbox.NetworkIds).Select(lan => lan.ToZone()));
+}

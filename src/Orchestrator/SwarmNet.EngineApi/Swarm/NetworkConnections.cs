@@ -1,0 +1,65 @@
+using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Networks;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Json;
+using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi.Swarm;
+
+/// <summary><c>network connect</c> and <c>disconnect</c> for containers of this daemon's own engine.</summary>
+internal sealed class NetworkConnections(Func<ClusterAccess?> manager, ISwarmNode node, ILocalNetworks? local, IContainerEngine? containers)
+{
+    public async Task ConnectAsync(ApiRequest request)
+    {
+        var body = await request.ReadObjectAsync("ConnectOptions");
+        var (container, key) = (ContainerOf(body), request["id"]);
+        var network = LocalName(key) ?? await FindAsync(request) switch
+        {
+            { Spec.Attachable: false } => throw new ApiException(403, $"Could not attach to network {key}: rpc error: code = PermissionDenied desc = network {key} not manually attachable"),
+            var found => found?.Spec.Annotations.Name ?? key,
+        };
+        if (container.IsRunning && container.Endpoints.Any(endpoint => endpoint.IsOf(network)))
+        {
+            throw new ApiException(403, $"endpoint with name {container.Name} already exists in network {network}");
+        }
+
+        await containers!.ConnectAsync(container.Id, network, ContainerConfigJson.ReadEndpoint(body.Object("EndpointConfig", "EndpointSettings")), request.Aborted);
+        await request.WriteEmptyAsync(200);
+    }
+
+    public async Task DisconnectAsync(ApiRequest request)
+    {
+        var (container, key) = (ContainerOf(await request.ReadObjectAsync("DisconnectOptions")), request["id"]);
+
+        // Also from a network that is gone, without which it could start again.
+        var network = container.Config.Host.NetworkKeys().Contains(key) ? key : LocalName(key) ?? (await FindAsync(request))?.Spec.Annotations.Name ?? key;
+        await containers!.DisconnectAsync(container.Id, network, request.Aborted);
+        await request.WriteEmptyAsync(200);
+    }
+
+    private string? LocalName(string key) => local?.Find(key) switch
+    {
+        { Driver: "bridge" or "macvlan" or "ipvlan" } own => own.Name,
+        { Name: var name } => throw new ApiException(403, $"container cannot be connected to or disconnected from {name} network"),
+        null => null,
+    };
+
+    /// <summary>The swarm's network; null on a worker that does not use it, which hears whether there is one when it asks for an address.</summary>
+    private async Task<Network?> FindAsync(ApiRequest request)
+    {
+        const int ShortId = 12;
+        var key = request["id"];
+        return manager() is { } access ? ObjectLookup.Network(access.View, key)
+            : node.Status.State == LocalNodeState.Inactive ? throw new ApiException(404, $"network {key} not found")
+            : (await node.ListNetworksInUseAsync(request.Aborted)).Select(use => use.Network)
+                .FirstOrDefault(network => network.Spec.Annotations.Name == key || (key.Length >= ShortId && network.Id.StartsWith(key, StringComparison.Ordinal)));
+    }
+
+    private ContainerRecord ContainerOf(GoObject body)
+    {
+        var container = Runtime.ContainerRoutes.Find(containers, body.String("Container"));
+        return container.Config.Owner.Length == 0 ? container
+            : throw new ApiException(403, "tasks of a swarm get their networks from their service: \"docker service update --network-add\" changes them");
+    }
+}
