@@ -79,17 +79,29 @@ public class OptionTests
     [TestCase("nfs", "[fd00::1]:/export", "rw", "nfs", "fd00::1", "rw")]
     [TestCase("cifs", "//nas/share", "username=a", "cifs", "nas", "username=a")]
     [TestCase("cifs", "//nas/share", "username=a,addr=10.0.0.5", "cifs", "10.0.0.5", "username=a")]
+    [TestCase("ext4", "/dev/sda", "noatime", "ext4", "", "noatime")]
+    [TestCase("ext4", "/srv", "bind", "none", "", "")]
+    [TestCase("tmpfs", "tmpfs", "size=1m", "tmpfs", "", "size=1m")]
     public void Folders_that_can_be_volumes(string type, string device, string o, string fileSystem, string server, string options) =>
         Assert.That(LocalVolumeOptions.Parse(Volume(type, device, o)), Is.EqualTo(new LocalVolumeOptions(fileSystem, device, server, options)));
 
     [TestCase("nfs", ":/export", "rw", "a volume of the type nfs needs its server: o=addr=SERVER")]
     [TestCase("nfs", "", "addr=nas", "the volume driver local takes a folder of the node")]
     [TestCase("none", "/srv", "ro", "the volume driver local takes a folder of the node")]
-    [TestCase("ext4", "/dev/sda", "", "the volume driver local takes a folder of the node")]
-    [TestCase("tmpfs", "tmpfs", "size=1m", "a volume cannot be a tmpfs")]
-    [TestCase("nfs", ":/a\n:/b", "addr=nas", "the volume driver local has the options type, device and o, each a line: device is none")]
+    [TestCase("ext4", "sda", "", "the volume driver local takes a folder of the node")]
+    [TestCase("tmpfs", "", "size=1m", "the volume driver local takes a folder of the node")]
+    [TestCase("nfs", ":/a\n:/b", "addr=nas", "the volume driver local has the options type, device, o and size, each a line: device is none")]
     public void What_cannot_be_a_volume_is_refused(string type, string device, string o, string error) =>
         Assert.That(() => LocalVolumeOptions.Parse(Volume(type, device, o)), Throws.TypeOf<FormatException>().With.Message.StartsWith(error));
+
+    [Test]
+    public void A_size_is_for_a_folder_of_the_volumes_own()
+    {
+        Assert.That(LocalVolumeOptions.Parse(new Dictionary<string, string> { ["size"] = "64k" }), Is.EqualTo(new LocalVolumeOptions("", "") { SizeBytes = 64 << 10 }));
+        Assert.That(() => LocalVolumeOptions.Parse(new Dictionary<string, string> { ["size"] = "63k" }), Throws.TypeOf<FormatException>().With.Message.Contains("at least 64k"));
+        Assert.That(
+            () => LocalVolumeOptions.Parse(new Dictionary<string, string>(Volume("tmpfs", "tmpfs", "")) { ["size"] = "1m" }), Throws.TypeOf<FormatException>().With.Message.Contains("o=size=SIZE"));
+    }
 
     [TestCase("nofile=1024:2048", "nofile", 1024, 2048)]
     [TestCase("nproc=5", "nproc", 5, 5)]

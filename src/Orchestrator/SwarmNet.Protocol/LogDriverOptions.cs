@@ -208,7 +208,7 @@ public sealed record LogDriverOptions
     private static int Number(string key, string value) =>
         int.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : throw new FormatException($"{key} is a number, not '{value}'");
 
-    private static long Bytes(string text)
+    internal static long Bytes(string text)
     {
         var digits = text.TrimEnd('b', 'B', 'k', 'K', 'm', 'M', 'g', 'G', 'i');
         var unit = text[digits.Length..].ToLowerInvariant() switch

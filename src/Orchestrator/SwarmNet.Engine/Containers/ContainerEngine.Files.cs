@@ -13,7 +13,7 @@ public sealed partial class ContainerEngine
     public async Task<ContainerFiles> OpenFilesAsync(string id, FileAccess access, CancellationToken cancellationToken)
     {
         var container = await HoldAsync(id, cancellationToken);
-        var isHeld = true;
+        var (isHeld, user) = (true, new object());
         try
         {
             if (RunningRoot(container) is { } running)
@@ -24,6 +24,7 @@ public sealed partial class ContainerEngine
 
             await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
             VolumeMounts.Write(container, Volumes);
+            _memoryVolumes.Hold(user, container.File.MountPoints);
             var (root, mounts) = await ImageStore.OnThread(() => StoppedRoot.Mount(container, _images.Layers.Folder, access));
             if (access == FileAccess.Read)
             {
@@ -34,11 +35,13 @@ public sealed partial class ContainerEngine
             return new ContainerFiles(container, root, User, Tell, () =>
             {
                 mounts.Dispose();
+                TryRemove(() => _memoryVolumes.Release(user));
                 Release();
             });
         }
         catch
         {
+            TryRemove(() => _memoryVolumes.Release(user));
             Release();
             throw;
         }

@@ -160,7 +160,18 @@ public sealed partial class ContainerEngine
                 ContainerMaker.Connect(container, await JoinAsync(container, cancellationToken));
             }
 
-            Launch(container, isByPolicy);
+            try
+            {
+                Launch(container, isByPolicy);
+            }
+            catch
+            {
+                // There will be no end at which it gives these back.
+                _memoryVolumes.Release(container);
+                await (container.Owner.Length == 0 ? _networks.LeaveAsync(container.Id, CancellationToken.None) : Task.CompletedTask);
+                throw;
+            }
+
             try
             {
                 await container.Process!.StartedAsync(cancellationToken);
@@ -185,6 +196,7 @@ public sealed partial class ContainerEngine
     {
         LoadAppArmor(container);
         VolumeMounts.Write(container, Volumes);
+        _memoryVolumes.Hold(container, container.File.MountPoints);
         var log = LogOf(container);
         if (container.File.FinishedAt is not null)
         {
@@ -302,6 +314,7 @@ public sealed partial class ContainerEngine
         }
 
         await ForgetRunAsync(container);
+        TryRemove(() => _memoryVolumes.Release(container));
         Record(container, exitCode);
         process.Dispose();
         Cgroups.RemoveOf(container.File.Cgroup);

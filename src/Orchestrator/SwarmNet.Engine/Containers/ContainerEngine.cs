@@ -29,6 +29,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     private readonly IContainerNetworks _networks;
     private readonly ContainerTable _containers = new();
     private readonly ContainerMaker _maker;
+    private readonly MemoryVolumes _memoryVolumes;
     private readonly EventThread _events = new();
     private readonly List<Container> _nameless = [];
     private readonly CancellationTokenSource _stopping = new();
@@ -53,6 +54,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         (_options, _images, _puller, _time, _logger) = (options, images, puller, time ?? TimeProvider.System, (ILogger?)logger ?? NullLogger.Instance);
         _networks = networks ?? new PlainNetworks(options.RunFolder);
         Volumes = new VolumeStore(Path.Combine(options.StateFolder, "volumes"), _time, _logger);
+        _memoryVolumes = new MemoryVolumes(Volumes);
         _maker = new ContainerMaker(options, images, Volumes, _containers, _time);
         foreach (var folder in new[] { _maker.Folder, options.RunFolder, OciRuntime.RootFolder(options) })
         {
@@ -65,12 +67,21 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
             if (Container.Open(folder, _logger) is { } container)
             {
                 _containers.Add("", () => container);
-                TakeUp(container);
+                _memoryVolumes.Adopt(container, container.File.MountPoints);
             }
             else if (Nameless(folder) is { } lost)
             {
                 _nameless.Add(lost);
-                TakeUp(lost);
+            }
+        }
+
+        // Only now: one that has ended must not take a volume from one that is not read yet.
+        foreach (var container in _containers.All.Concat(_nameless))
+        {
+            TakeUp(container);
+            if (container.Process is null)
+            {
+                TryRemove(() => _memoryVolumes.Release(container));
             }
         }
 
@@ -101,6 +112,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         }
 
         _nameless.Clear();
+        TryRemove(_memoryVolumes.UnmountUnused);
         var known = _containers.All.Select(c => c.Id).ToHashSet(StringComparer.Ordinal);
         foreach (var folder in Directory.GetDirectories(_maker.Folder).Where(f => !known.Contains(Path.GetFileName(f))))
         {
@@ -326,7 +338,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         {
             remove();
         }
-        catch (LinuxException failure)
+        catch (Exception failure) when (failure is LinuxException or IOException)
         {
             LogNotRemoved(failure.Message);
         }

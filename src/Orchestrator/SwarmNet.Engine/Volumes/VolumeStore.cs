@@ -10,7 +10,7 @@ namespace SwarmNet.Engine.Volumes;
 
 /// <summary>A volume of this node.</summary>
 /// <param name="Name">Name; 64 hexadecimal digits for an anonymous one.</param>
-/// <param name="Path">Folder of its data; of a server's folder only containers that use it see something there.</param>
+/// <param name="Path">Folder of its data; of a server's folder or a block device only containers that use it see something there.</param>
 /// <param name="Created">When it was made.</param>
 /// <param name="Labels">Labels.</param>
 /// <param name="ContainerId">The container that an anonymous volume goes with; empty for a named one.</param>
@@ -96,7 +96,7 @@ public sealed partial class VolumeStore
     /// <summary>
     /// Makes the volume unless it is there. When it is empty, <paramref name="fill"/> is given the folder of its data; others that ask for the same
     /// volume wait. A new one appears filled or not at all. One that is there keeps its options, and
-    /// other <paramref name="options"/> are a mistake. A server's folder is not filled: it is not mounted yet.
+    /// other <paramref name="options"/> are a mistake. A file system of its own is not filled: it is not mounted yet.
     /// </summary>
     internal VolumeRecord Ensure(string name, IReadOnlyDictionary<string, string> labels, string containerId, Action<string>? fill, IReadOnlyDictionary<string, string>? options = null)
     {
@@ -132,7 +132,12 @@ public sealed partial class VolumeStore
                 throw new ContainerException($"volume {name} exists on this node with other options: remove it, or give this one another name");
             }
 
-            fill = known is { IsFolder: false } ? null : fill;
+            fill = known is { IsMounted: true } ? null : fill;
+            if (present is null)
+            {
+                Begin(name, asked?.SizeBytes ?? 0);
+            }
+
             if (!Directory.Exists(data))
             {
                 if (data != own)
@@ -172,13 +177,44 @@ public sealed partial class VolumeStore
     /// <summary>Removes the volume and its data; nothing when there is none. Throws <see cref="LinuxException"/> when something in it stays.</summary>
     internal void Remove(string name)
     {
-        if (Find(name) is not null)
+        if (Find(name) is not { } volume)
         {
-            FileTree.Remove(Path.Combine(_folder, name));
+            return;
         }
+
+        if (volume.Options.ContainsKey("size") && ProjectQuota.IsEnforced(_folder))
+        {
+            ProjectQuota.Clear(Path.Combine(_folder, name));
+        }
+
+        FileTree.Remove(Path.Combine(_folder, name));
     }
 
-    private Lock LockOf(string name) => s_changing.GetOrAdd(Path.Combine(_folder, name), _ => new Lock());
+    /// <summary>Held by whoever changes a volume's folders.</summary>
+    internal Lock LockOf(string name) => s_changing.GetOrAdd(Path.Combine(_folder, name), _ => new Lock());
+
+    /// <summary>Before a new volume gets its data: nothing is left of a try that failed, whose bound would count, and its own bound is set.</summary>
+    private void Begin(string name, long sizeBytes)
+    {
+        var folder = Path.Combine(_folder, name);
+        if (Directory.Exists(Path.Combine(folder, "_incoming")) || (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any()))
+        {
+            FileTree.Remove(folder);
+        }
+
+        if (sizeBytes == 0)
+        {
+            return;
+        }
+
+        if (!ProjectQuota.IsEnforced(_folder))
+        {
+            throw new ContainerException($"create {name}: quota size requested but no quota support: {_folder} must be on XFS or ext4 that is mounted with prjquota, under Linux 5.14 or later");
+        }
+
+        Directory.CreateDirectory(folder);
+        ProjectQuota.Set(folder, sizeBytes);
+    }
 
     private string FileOf(string name) => Path.Combine(_folder, name, "volume.json");
 

@@ -8,7 +8,7 @@ using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers.Shim;
 
-/// <summary>A container's volumes that are folders of a server: the daemon writes down what is to be mounted, and the shim mounts it.</summary>
+/// <summary>A container's volumes that are folders of a server, or block devices: the daemon writes down what is to be mounted, and the shim mounts it.</summary>
 /// <remarks>
 /// In the shim's mount namespace the mounts end with the container, and the host never sees them. The OCI runtime could not make them: the kernel reaches a server from the network
 /// namespace of the process that mounts, which is the container's there and the host's here. They are in a file, since everybody on the host can read a command line, and there may be passwords.
@@ -26,9 +26,9 @@ internal static class VolumeMounts
         List<string> lines = [];
         foreach (var name in container.File.MountPoints.Select(mount => mount.Volume).Where(name => name.Length > 0).Distinct())
         {
-            if (volumes.Find(name) is { } volume && LocalVolumeOptions.Parse(volume.Options) is { IsFolder: false } options)
+            if (volumes.Find(name) is { } volume && LocalVolumeOptions.Parse(volume.Options) is { IsMounted: true, IsInMemory: false } options)
             {
-                lines.AddRange([name, volume.Path, options.Type, options.Device, $"addr={AddressOf(name, options.Server)},{options.MountOptions}"]);
+                lines.AddRange([name, volume.Path, options.Type, options.Device, options.Server.Length == 0 ? options.MountOptions : $"addr={AddressOf(name, options.Server)},{options.MountOptions}"]);
             }
         }
 
@@ -44,12 +44,14 @@ internal static class VolumeMounts
         var file = Path.Combine(folder, FileName);
         foreach (var volume in File.Exists(file) ? File.ReadAllText(file).Split('\n').Chunk(Lines) : [])
         {
-            Mount(volume[0], volume[1], volume[2], volume[3], volume[4].Split(',', StringSplitOptions.RemoveEmptyEntries));
+            Mount(volume[0], volume[1], volume[2], volume[3], volume[4]);
         }
     }
 
-    private static void Mount(string name, string path, string type, string device, string[] options)
+    /// <exception cref="ShimException">The kernel refuses.</exception>
+    public static void Mount(string name, string path, string type, string device, string mountOptions)
     {
+        var options = mountOptions.Split(',', StringSplitOptions.RemoveEmptyEntries);
         ulong_t flags = default;
         foreach (var option in options)
         {
@@ -62,7 +64,8 @@ internal static class VolumeMounts
         }
         catch (LinuxException e)
         {
-            throw new ShimException($"error while mounting volume '{name}': " + (e.Errno == Errno.ENODEV ? $"the kernel has no {type}: load it with \"modprobe {type}\"" : e.Message));
+            throw new ShimException($"error while mounting volume '{name}': " + (e.Errno == Errno.ENODEV ? $"the kernel has no {type}: load it with \"modprobe {type}\""
+                : device.StartsWith("/dev/", StringComparison.Ordinal) ? $"{device}: {e.Message}" : e.Message));
         }
     }
 
