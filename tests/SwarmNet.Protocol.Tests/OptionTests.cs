@@ -13,7 +13,7 @@ public class OptionTests
     public void Log_options_that_are_kept_to(string name, string value, long? bytes, int? files) =>
         Assert.That(Log("", name, value) is var read ? (read.FileBytes, read.Files) : default, Is.EqualTo((bytes, files)));
 
-    [TestCase("json-file", "compress", "true", "log option compress=true is not supported")]
+    [TestCase("json-file", "compress", "gzip", "compress is true or false")]
     [TestCase("json-file", "max-size", "big", "invalid size: 'big'")]
     [TestCase("json-file", "max-file", "0", "max-file cannot be less than 1")]
     [TestCase("json-file", "gelf-address", "udp://a:1", "unknown log opt 'gelf-address' for json-file log driver")]
@@ -29,6 +29,13 @@ public class OptionTests
     [TestCase("splunk", "splunk-url", "a", "logger: no log driver named 'splunk' is registered")]
     public void Log_options_that_would_be_ignored_are_refused(string driver, string name, string value, string error) =>
         Assert.That(() => Log(driver, name, value), Throws.TypeOf<FormatException>().With.Message.StartsWith(error));
+
+    [TestCase("json-file", "max-file", "2", false)]
+    [TestCase("json-file", "compress", "true", true)]
+    [TestCase("local", "max-file", "2", true)]
+    [TestCase("local", "compress", "false", false)]
+    [TestCase("syslog", "cache-compress", "true", true)]
+    public void Full_log_files_are_compressed(string driver, string name, string value, bool are) => Assert.That(Log(driver, name, value).CompressesFiles, Is.EqualTo(are));
 
     [Test]
     public void Receivers_of_output_have_their_usual_ports_and_files_have_other_names_for_their_bounds()

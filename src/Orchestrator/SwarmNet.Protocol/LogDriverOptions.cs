@@ -34,6 +34,9 @@ public sealed record LogDriverOptions
     /// <summary>Files kept; null = the node's default.</summary>
     public int? Files { get; private init; }
 
+    /// <summary>Files that are full are kept compressed (gzip); by default with the driver <c>local</c> alone.</summary>
+    public bool CompressesFiles { get; private init; }
+
     /// <summary>Where the receiver listens; null = where the driver's receiver does on the same host.</summary>
     public Uri? Address { get; private init; }
 
@@ -85,7 +88,7 @@ public sealed record LogDriverOptions
             throw new FormatException($"logger: no log driver named '{name}' is registered");
         }
 
-        var options = new LogDriverOptions { Driver = name, IsReadable = name != "none" };
+        var options = new LogDriverOptions { Driver = name, IsReadable = name != "none", CompressesFiles = name == "local" };
         foreach (var (key, value) in driver.Options)
         {
             options = options.Common(key, value) ?? options.OfDriver(key, value) ?? throw new FormatException($"unknown log opt '{key}' for {name} log driver");
@@ -131,8 +134,7 @@ public sealed record LogDriverOptions
         ("max-size" or "cache-max-size", "-1") when KeepsBy(key) => this with { FileBytes = long.MaxValue },
         ("max-size" or "cache-max-size", _) when KeepsBy(key) => this with { FileBytes = Bytes(value) },
         ("max-file" or "cache-max-file", _) when KeepsBy(key) => this with { Files = Count(key, value) },
-        ("compress" or "cache-compress", _) when KeepsBy(key) =>
-            Flag(key, value) ? throw new FormatException($"log option {key}=true is not supported: files are kept as they are, and max-size and max-file bound them") : this,
+        ("compress" or "cache-compress", _) when KeepsBy(key) => this with { CompressesFiles = Flag(key, value) },
         ("cache-disabled", _) when HasReceiver => this with { IsReadable = !Flag(key, value) },
         _ => null,
     };

@@ -58,6 +58,53 @@ public class ContainerLogTests
         Assert.That(await ReadAsync(log), Does.EndWith("line 498\nline 499\n").And.Not.Contain("line 10\n"));
     }
 
+    [Test]
+    public async Task Full_files_are_compressed_and_read_as_before_also_from_where_a_delivery_stood()
+    {
+        using var folder = new TemporaryFolder();
+        var container = Make(folder);
+        (int Number, long Offset) stood;
+        using (var before = new ContainerLog(container, Limits, TimeProvider.System))
+        {
+            // As a daemon leaves it that died while it compressed.
+            Write(before, 0, 80);
+            File.WriteAllText(folder["c/log/compressing"], "half");
+            using var reader = new ContainerLogReader(before);
+            reader.TryRead(out _);
+            stood = reader.Position;
+        }
+
+        var options = new Protocol.Driver { Options = { ["compress"] = "true", ["max-size"] = "4k" } };
+        using var log = new ContainerLog(container, ContainerLogLimits.Of(ContainerLogLimits.Read(options)), TimeProvider.System);
+        Assert.That(await FilesAsync(), Is.EqualTo("1.json.gz 2.json position"));
+        Assert.That(new FileInfo(folder["c/log/00000001.json.gz"]).Length, Is.LessThan(2048));
+        Write(log, 80, 60);
+        Assert.That(await ReadAsync(log), Is.EqualTo(string.Concat(Enumerable.Range(0, 140).Select(i => $"line {i}\n"))));
+        using var resumed = new ContainerLogReader(log, stood.Number, stood.Offset);
+        Assert.That(resumed.TryRead(out var entry) ? Encoding.UTF8.GetString(entry.Line.Span) : null, Is.EqualTo("line 1\n"));
+        Assert.That(resumed.Position, Is.EqualTo((1, 2 * stood.Offset)));
+
+        Write(log, 140, 100);
+        Assert.That(await FilesAsync(), Is.EqualTo("3.json.gz 4.json.gz 5.json position"));
+        File.WriteAllText(folder["c/log/00000003.json.gz"], "damaged");
+        Assert.That(await ReadAsync(log), Does.Contain("line 180\n").And.EndWith("line 239\n"));
+
+        void Write(ContainerLog to, int first, int count)
+        {
+            foreach (var i in Enumerable.Range(first, count))
+            {
+                File.AppendAllText(Path.Combine(container.IoFolder, "stdout"), $"line {i}\n");
+                to.Drain(isLast: false);
+            }
+        }
+
+        async Task<string> FilesAsync()
+        {
+            await log.Numbered.Compressing;
+            return string.Join(' ', Directory.GetFiles(container.LogFolder).Select(file => Path.GetFileName(file).TrimStart('0')).Order(StringComparer.Ordinal));
+        }
+    }
+
     /// <summary>A daemon that dies between writing lines and noting how far it came writes them again, once.</summary>
     [Test]
     public async Task A_crash_at_any_point_neither_loses_nor_repeats_a_line()

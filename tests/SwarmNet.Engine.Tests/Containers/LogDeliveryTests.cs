@@ -79,13 +79,13 @@ public class LogDeliveryTests
         // What a bind mount makes of a file that is not there; and the log is away, too.
         Directory.CreateDirectory(_folder["ca.pem"]);
         Write(0, 1);
-        File.Move(_log.PathOf(1), _folder["away"]);
-        Directory.CreateDirectory(_log.PathOf(1));
+        File.Move(_log.Numbered.PathOf(1), _folder["away"]);
+        Directory.CreateDirectory(_log.Numbered.PathOf(1));
         await using var delivery = Deliver(receiver, "tcp+tls", new ShortTime(TimeSpan.FromDays(1)), ("syslog-tls-ca-cert", _folder["ca.pem"]));
         Assert.That(await _said.NextAsync(cancellationToken), Does.Contain("its log files cannot be read"));
 
-        Directory.Delete(_log.PathOf(1));
-        File.Move(_folder["away"], _log.PathOf(1));
+        Directory.Delete(_log.Numbered.PathOf(1));
+        File.Move(_folder["away"], _log.Numbered.PathOf(1));
         _log.Drain(isLast: false);
         while (await _said.NextAsync(cancellationToken) is var said && !said.Contains("does not take it", StringComparison.Ordinal))
         {

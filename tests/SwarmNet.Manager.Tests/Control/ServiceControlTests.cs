@@ -78,8 +78,8 @@ public sealed class ServiceControlTests
             invalid + "ContainerSpec: mount /a: a volume of the type nfs needs its server: o=addr=SERVER");
         yield return Bad("named pipe", s => s.Task.Container.Mounts.Add(new Mount { Type = MountType.Npipe, Target = "/a" }),
             invalid + "ContainerSpec: mount /a: named pipes are for Windows containers, and nodes run Linux ones");
-        yield return Bad("log option", s => s.Task.LogDriver = new Driver { Name = "json-file", Options = { ["compress"] = "true" } },
-            "rpc error: code = Unimplemented desc = TaskSpec: log option compress=true is not supported: files are kept as they are, and max-size and max-file bound them");
+        yield return Bad("log option", s => s.Task.LogDriver = new Driver { Name = "json-file", Options = { ["compress"] = "gzip" } },
+            "rpc error: code = Unimplemented desc = TaskSpec: compress is true or false, not 'gzip'");
         yield return Bad("template", s => s.Task.Container.Env.Add("A={{.Frob}}"),
             invalid + "expanding env failed: expanding env \"A={{.Frob}}\": template: expansion:1:2: executing \"expansion\" at <.Frob>: can't evaluate field Frob in type *template.Context");
         yield return Bad("template that is not closed", s => s.Task.Container.Hostname = "{{if .Task.Slot}}",

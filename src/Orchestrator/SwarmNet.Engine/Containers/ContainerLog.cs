@@ -45,8 +45,12 @@ internal sealed class ContainerLog : IDisposable
         Run = container.File.StartedAt is null ? 0 : 1;
         _streams = [new RawStream("stdout", Path.Combine(container.IoFolder, "stdout")), new RawStream("stderr", Path.Combine(container.IoFolder, "stderr"))];
         _position = File.OpenHandle(Path.Combine(container.LogFolder, "position"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
+        Numbered = new LogFiles(container.LogFolder);
         Restore();
+        CompressFull();
     }
+
+    internal LogFiles Numbered { get; }
 
     /// <summary>Files that are kept.</summary>
     internal int Files => _limits.Files;
@@ -216,6 +220,7 @@ internal sealed class ContainerLog : IDisposable
         {
             _isDisposed = true;
             _file?.Dispose();
+            Numbered.Dispose();
             _position.Dispose();
             foreach (var stream in _streams)
             {
@@ -262,7 +267,14 @@ internal sealed class ContainerLog : IDisposable
         }
     }
 
-    internal string PathOf(int number) => Path.Combine(_container.LogFolder, number.ToString("D8", CultureInfo.InvariantCulture) + ".json");
+    /// <summary>Only when the position is stored: until then the next daemon would write on in the file before.</summary>
+    private void CompressFull()
+    {
+        if (_limits.IsCompressed)
+        {
+            Numbered.Compress(_number - _limits.Files + 1, _number);
+        }
+    }
 
     private bool TryMove(RawStream stream, long end, bool isLast, ArrayBufferWriter<byte> lines)
     {
@@ -319,6 +331,7 @@ internal sealed class ContainerLog : IDisposable
         Append(lines.WrittenSpan);
         stream.Offset = next;
         Store();
+        CompressFull();
         stream.Punch(PunchBytes, KeptFor(stream));
         return true;
     }
@@ -357,7 +370,7 @@ internal sealed class ContainerLog : IDisposable
             _length = 0;
             if (_number > _limits.Files)
             {
-                File.Delete(PathOf(_number - _limits.Files));
+                Numbered.Delete(_number - _limits.Files);
             }
         }
 
@@ -368,7 +381,7 @@ internal sealed class ContainerLog : IDisposable
 
     private SafeFileHandle OpenFile()
     {
-        var file = File.OpenHandle(PathOf(_number), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        var file = File.OpenHandle(Numbered.PathOf(_number), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
 
         // What a daemon wrote without storing its position is written again.
         RandomAccess.SetLength(file, _length);
@@ -404,7 +417,7 @@ internal sealed class ContainerLog : IDisposable
         _streams[0].Offset = BinaryPrimitives.ReadInt64LittleEndian(bytes[12..]);
         _streams[1].Offset = BinaryPrimitives.ReadInt64LittleEndian(bytes[20..]);
         _file = OpenFile();
-        File.Delete(PathOf(_number + 1));
+        Numbered.Delete(_number + 1);
     }
 
     /// <summary>Where the next line will be.</summary>

@@ -6,13 +6,14 @@ namespace SwarmNet.Engine.Containers;
 /// <param name="IsKept">False with the driver <c>none</c>.</param>
 /// <param name="FileBytes">A file that has reached this is followed by the next.</param>
 /// <param name="Files">Files kept.</param>
-internal sealed record ContainerLogLimits(bool IsKept, long FileBytes, int Files)
+/// <param name="IsCompressed">Files that are full are compressed.</param>
+internal sealed record ContainerLogLimits(bool IsKept, long FileBytes, int Files, bool IsCompressed = false)
 {
     private const long DefaultFileBytes = 10 << 20;
     private const int DefaultFiles = 3;
 
     /// <summary>Of a driver's options.</summary>
-    public static ContainerLogLimits Of(LogDriverOptions options) => new(options.Driver != "none", options.FileBytes ?? DefaultFileBytes, options.Files ?? DefaultFiles);
+    public static ContainerLogLimits Of(LogDriverOptions options) => new(options.Driver != "none", options.FileBytes ?? DefaultFileBytes, options.Files ?? DefaultFiles, options.CompressesFiles);
 
     /// <summary>Reads a log driver's options.</summary>
     /// <exception cref="ContainerException">Another driver, or an option that is not supported or cannot be read.</exception>

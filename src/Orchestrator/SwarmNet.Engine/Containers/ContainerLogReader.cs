@@ -6,7 +6,7 @@ internal sealed class ContainerLogReader : IDisposable
     private readonly ContainerLog _log;
     private int _number;
     private long _offset;
-    private FileStream? _file;
+    private Stream? _file;
     private byte[] _buffer = new byte[16 << 10];
     private int _start;
     private int _count;
@@ -21,7 +21,7 @@ internal sealed class ContainerLogReader : IDisposable
     }
 
     /// <summary>Where the next line is.</summary>
-    public (int Number, long Offset) Position => (_number, _file is null ? _offset : _file.Position - _count);
+    public (int Number, long Offset) Position => (_number, _offset - _count);
 
     /// <summary>Files that were taken away before they were read.</summary>
     public int Skipped { get; private set; }
@@ -73,9 +73,10 @@ internal sealed class ContainerLogReader : IDisposable
         }
 
         var room = _buffer.Length - _count;
-        var readable = _number == number ? (int)Math.Min(room, length - _file!.Position) : room;
-        var read = readable > 0 ? _file!.Read(_buffer, _count, readable) : 0;
+        var readable = _number == number ? (int)Math.Min(room, length - _offset) : room;
+        var read = readable > 0 ? LogFiles.Read(_file!, _buffer.AsSpan(_count, readable)) : 0;
         _count += read;
+        _offset += read;
         if (read > 0)
         {
             return true;
@@ -87,7 +88,7 @@ internal sealed class ContainerLogReader : IDisposable
         }
 
         _file!.Dispose();
-        _file = null;
+        (_file, _offset, _count) = (null, 0, 0);
         _number++;
         return TryOpen(number);
     }
@@ -99,9 +100,7 @@ internal sealed class ContainerLogReader : IDisposable
         {
             try
             {
-                _file = new FileStream(
-                    _log.PathOf(_number), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 1);
-                (_file.Position, _offset) = (_offset, 0);
+                _file = _log.Numbered.Open(_number, _offset);
                 return true;
             }
             catch (FileNotFoundException) when (_number < last)
