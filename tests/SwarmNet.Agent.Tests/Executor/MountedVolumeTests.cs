@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using SwarmNet.Engine;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
@@ -58,6 +60,22 @@ public sealed class MountedVolumeTests
         var task = Using("", type, device, options);
         await node.AssignAsync(task);
         Assert.That((await node.ReachesAsync(task, TaskState.Failed)).Err, Does.Contain("error while mounting volume 'data'").And.Contain(named));
+    }
+
+    [Test]
+    public async Task A_start_mounts_nothing_when_a_removal_waits_for_it()
+    {
+        await using var node = await TestNode.StartAsync();
+        var id = (await node.Engine.CreateAsync(new ContainerConfig { Spec = Using("sleep 1000").Spec.Container }, default)).Id;
+        Task start, removal;
+        using (await node.Engine.OpenFilesAsync(id, FileAccess.Write, default))
+        {
+            // Both wait for the files, in this order.
+            (start, removal) = (node.Engine.StartAsync(id, default), node.Engine.RemoveAsync(id, force: true, default));
+        }
+
+        await removal;
+        Assert.That(async () => await start, Throws.TypeOf<ContainerException>().With.Message.Contains("it was stopped before it ran"));
     }
 
     internal static string Shell(string line)

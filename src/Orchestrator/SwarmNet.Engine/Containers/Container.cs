@@ -14,6 +14,7 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
     private readonly Lock _saving = new();
     private volatile ContainerFile _file = file;
     private bool _isLeaving;
+    private int _removers;
     private TaskCompletionSource<int> _nextEnd = NewEnd();
     private TaskCompletionSource _start = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -58,6 +59,9 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
         get => Volatile.Read(ref _isLeaving);
         set => Volatile.Write(ref _isLeaving, value);
     }
+
+    /// <summary>Somebody waits at its gate to remove it. A full fence: a start that has set <see cref="Process"/> sees him, or he sees that.</summary>
+    public bool IsToBeRemoved => Interlocked.Add(ref _removers, 0) > 0;
 
     /// <summary>It waits to be started again by its policy.</summary>
     public CancellationTokenSource? Restarting { get; set; }
@@ -111,6 +115,21 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
     {
         System.IO.File.WriteAllBytes(path + ".new", bytes);
         System.IO.File.Move(path + ".new", path, overwrite: true);
+    }
+
+    /// <summary>Takes <see cref="Gate"/> for its removal. A start that has it, or gets it first, gives up rather than wait for a volume's server.</summary>
+    public async Task HoldForRemovalAsync(CancellationToken cancellationToken)
+    {
+        Interlocked.Increment(ref _removers);
+        try
+        {
+            Process?.GiveUpMounting();
+            await Gate.WaitAsync(cancellationToken);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _removers);
+        }
     }
 
     /// <summary>Makes room for what another start writes.</summary>

@@ -22,7 +22,7 @@ public sealed partial class ContainerEngine
         {
             await StartAsync(container, isByPolicy: false, cancellationToken);
         }
-        catch (ContainerException) when (container is { File.Config.Host.AutoRemove: true, Process: null })
+        catch (ContainerException) when (container is { File.Config.Host.AutoRemove: true, Process: null, IsToBeRemoved: false, IsLeaving: false })
         {
             // There will be no end after which it is removed, and a client may wait for that.
             await RemoveAsync(id, force: true, CancellationToken.None);
@@ -194,6 +194,11 @@ public sealed partial class ContainerEngine
 
     private void Launch(Container container, bool isByPolicy)
     {
+        if (container.IsToBeRemoved)
+        {
+            throw new ContainerException(ContainerProcess.GivenUp, ContainerError.NotStarted);
+        }
+
         LoadAppArmor(container);
         VolumeMounts.Write(container, Volumes);
         _memoryVolumes.Hold(container, container.File.MountPoints);
@@ -234,6 +239,10 @@ public sealed partial class ContainerEngine
         };
         var program = _options.Shim.Count > 0 ? _options.Shim : [Environment.ProcessPath!];
         Supervise(container, ContainerProcess.Start(container, program, order, _events, log.Notify, reason => LogWithoutScope(container.Id, reason)));
+        if (container.IsToBeRemoved)
+        {
+            container.Process!.GiveUpMounting();
+        }
     }
 
     private void LoadAppArmor(Container container)

@@ -207,8 +207,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
 
         container.Restarting?.Cancel();
         Signal(container, SIGKILL);
-        container.Process?.GiveUpMounting();
-        await container.Gate.WaitAsync(cancellationToken);
+        await container.HoldForRemovalAsync(cancellationToken);
         try
         {
             if (_containers.All.Contains(container))

@@ -10,6 +10,8 @@ namespace SwarmNet.Engine.Containers;
 /// <summary>A started container: its shim and its first process, ours or taken over from a daemon that died.</summary>
 internal sealed class ContainerProcess : IDisposable
 {
+    public const string GivenUp = "starting container failed: it was stopped before it ran";
+
     // A shim that ends is noticed at once. Long before this it is only that the machine is busy.
     private static readonly TimeSpan ShimDeadline = TimeSpan.FromMinutes(2);
 
@@ -118,7 +120,7 @@ internal sealed class ContainerProcess : IDisposable
             _ = await Ended.WaitAsync(cancellationToken);
             var failure = Failure(_container);
             throw new ContainerException(
-                failure is null && _isGivenUp ? "starting container failed: it was stopped before it ran"
+                failure is null && _isGivenUp ? GivenUp
                     : $"starting container failed: OCI runtime create failed: {failure ?? "the runtime ended without a reason"}",
                 ContainerError.NotStarted);
         }
