@@ -101,17 +101,14 @@ internal sealed record VethPair
                 return 0;
             }
 
-            portSide.Execute(new RtnetlinkBatch().DeleteLink(PortName, ignoreMissing: true).AddLink(new VethSpec
+            (port, end) = Make(portSide, targetSide);
+            if (port.Index == end.Index)
             {
-                Name = PortName,
-                Mtu = Mtu,
-                Master = Bridge == 0 ? null : Bridge,
-                Group = Group,
-                Queues = 1, // what is in use anyway; made faster
-                Peer = new VethPeer { Name = InterfaceName, Namespace = Target, Address = Mac, Mtu = Mtu, Queues = 1 },
-            }));
-            port = portSide.GetLink(PortName);
-            end = targetSide.GetLink(InterfaceName);
+                // Of such a pair the kernel sees the carrier up to a second late (net/core/link_watch.c, linkwatch_urgent_event), and until then nothing
+                // passes. Another link uses up a number on one side.
+                portSide.Execute(new RtnetlinkBatch().DeleteLink(PortName).AddLink(new BridgeSpec { Name = PortName }));
+                (port, end) = Make(portSide, targetSide);
+            }
         }
 
         if (!IsInspection && (!isPair || repairs is null))
@@ -124,6 +121,20 @@ internal sealed record VethPair
         EnsurePort(portSide, port!, isPair ? repairs : null);
         EnsureEnd(targetSide, end!, isPair ? repairs : null);
         return end!.Index;
+    }
+
+    private (LinkEntry Port, LinkEntry End) Make(Rtnetlink portSide, Rtnetlink targetSide)
+    {
+        portSide.Execute(new RtnetlinkBatch().DeleteLink(PortName, ignoreMissing: true).AddLink(new VethSpec
+        {
+            Name = PortName,
+            Mtu = Mtu,
+            Master = Bridge == 0 ? null : Bridge,
+            Group = Group,
+            Queues = 1, // what is in use anyway; made faster
+            Peer = new VethPeer { Name = InterfaceName, Namespace = Target, Address = Mac, Mtu = Mtu, Queues = 1 },
+        }));
+        return (portSide.GetLink(PortName), targetSide.GetLink(InterfaceName));
     }
 
     private void EnsurePort(Rtnetlink portSide, LinkEntry port, List<Repair>? repairs)
