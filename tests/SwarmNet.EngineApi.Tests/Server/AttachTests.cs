@@ -72,13 +72,12 @@ internal sealed class AttachTests
         Assert.That((answer.Status, answer.Body), Is.EqualTo((400, "{\"message\":\"Invalid detach keys (left) provided\"}\n")));
     }
 
-    /// <summary>docker-py throws away what comes together with the head.</summary>
+    /// <summary>docker-py throws away what comes together with the head. For a client that is slow to read see <see cref="HijackedConnectionTests"/>.</summary>
     [Test]
     public async Task Output_that_is_there_already_comes_after_the_head_was_read(CancellationToken cancellationToken)
     {
         await using var engine = await StartAsync();
         await using var client = await SendAsync(engine, "POST", "/containers/shell/attach?logs=1&stdout=1&stderr=1", "");
-        await Task.Delay(200, cancellationToken);
         var received = new byte[4096];
 
         var count = await client.ReadAsync(received, cancellationToken);
