@@ -92,8 +92,10 @@ public class LogDeliveryTests
             Assert.That(said, Does.Contain("its log files cannot be read"));
         }
 
+        // At once: who reads a file that is still empty trusts nobody, and hangs up after the handshake.
+        authority.Save(Directory.CreateDirectory(_folder["new"]).FullName, certificate);
         Directory.Delete(_folder["ca.pem"]);
-        authority.Save(_folder.Path, certificate);
+        File.Move(_folder["new/ca.pem"], _folder["ca.pem"]);
         while (true)
         {
             using var client = await receiver.AcceptTcpClientAsync(cancellationToken);
