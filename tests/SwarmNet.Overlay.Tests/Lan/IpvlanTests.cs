@@ -4,7 +4,7 @@ using SwarmNet.Overlay.Networks;
 
 namespace SwarmNet.Overlay.Lan;
 
-/// <summary>In the guest: many a host's kernel has no ipvlan.</summary>
+/// <summary>In the guest: many a host's kernel has no ipvlan. Its older kernel also minds that host and containers all have an eth0.</summary>
 [GuestFixture]
 public sealed class IpvlanTests
 {

@@ -15,6 +15,9 @@ public sealed record LanInterface
     // IFA_F_NODAD of linux/if_addr.h: the address is the network's choice, and asking would keep it unusable for a second.
     private const uint NoDuplicateDetection = 0x02;
 
+    // Older kernels, 6.1 among them, want a new link's name to be free on the host, too, where there may well be an eth0.
+    private const string NameAtFirst = "eth_swarmnet";
+
     /// <summary>The host's namespace; null = the one of this process.</summary>
     public NetworkNamespace? Host { get; init; }
 
@@ -63,7 +66,9 @@ public sealed record LanInterface
         string kind = IsIpvlan ? "ipvlan" : "macvlan";
         if (inside.FindLink(Name) is not { } link)
         {
+            inside.Execute(new RtnetlinkBatch().DeleteLink(NameAtFirst, ignoreMissing: true));
             Make(target, kind);
+            inside.Execute(new RtnetlinkBatch().Rename(inside.GetLink(NameAtFirst).Index, Name));
             link = inside.GetLink(Name);
         }
         else if (link.Kind != kind)
@@ -99,8 +104,8 @@ public sealed record LanInterface
         try
         {
             host.Execute(new RtnetlinkBatch().AddLink(IsIpvlan
-                ? new IpvlanSpec { Name = Name, Namespace = target, Link = parent, Mode = Mode switch { LanMode.L3 => IpvlanMode.L3, LanMode.L3S => IpvlanMode.L3S, _ => IpvlanMode.L2 } }
-                : new MacvlanSpec { Name = Name, Namespace = target, Link = parent, Mode = ModeOfMacvlan(), Address = Mode == LanMode.Passthru ? null : Mac }));
+                ? new IpvlanSpec { Name = NameAtFirst, Namespace = target, Link = parent, Mode = Mode switch { LanMode.L3 => IpvlanMode.L3, LanMode.L3S => IpvlanMode.L3S, _ => IpvlanMode.L2 } }
+                : new MacvlanSpec { Name = NameAtFirst, Namespace = target, Link = parent, Mode = ModeOfMacvlan(), Address = Mode == LanMode.Passthru ? null : Mac }));
         }
         catch (NetlinkException e) when (KernelSupport.IsUnsupported(e.Errno))
         {
