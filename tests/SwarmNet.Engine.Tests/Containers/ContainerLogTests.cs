@@ -22,6 +22,21 @@ public class ContainerLogTests
     }
 
     [Test]
+    public async Task The_last_lines_of_a_long_log_are_found_however_far_back_they_begin([Values(0, 1, 1000, 9000)] int tail)
+    {
+        using var folder = new TemporaryFolder();
+        var container = Make(folder);
+        using var log = new ContainerLog(container, new ContainerLogLimits(true, 10 << 20, 1), TimeProvider.System);
+        File.AppendAllText(Path.Combine(container.IoFolder, "stderr"), "early\n");
+        log.Drain(isLast: false);
+        var lines = Enumerable.Range(0, 8000).Select(i => $"{i}\n").ToList();
+        File.AppendAllText(Path.Combine(container.IoFolder, "stdout"), string.Concat(lines));
+
+        Assert.That(await ReadAsync(log, new ContainerLogQuery { Tail = tail }), Is.EqualTo(string.Concat(lines.Prepend("early\n").TakeLast(tail))));
+        Assert.That(await ReadAsync(log, new ContainerLogQuery { Tail = 1, Output = false }), Is.EqualTo("early\n"));
+    }
+
+    [Test]
     public async Task Lines_come_whole_in_order_and_by_stream()
     {
         using var folder = new TemporaryFolder();

@@ -164,7 +164,7 @@ internal sealed class ContainerLog : IDisposable
     public async IAsyncEnumerable<ContainerLogEntry> ReadAsync(ContainerLogQuery query, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         Drain(isLast: false);
-        var cursor = new ContainerLogReader(this);
+        var cursor = query.Tail is { } wanted ? BeforeLast(wanted, query) : new ContainerLogReader(this);
         try
         {
             if (query.Tail is { } tail)
@@ -236,6 +236,28 @@ internal sealed class ContainerLog : IDisposable
 
     // Raw bytes that push out all that was written before them: a line is never shorter in the numbered files.
     private long KeptBytes => (long)(_limits.Files * ((double)_limits.FileBytes + MoveBytes));
+
+    /// <summary>A reader near the end that has so many matching lines ahead of it, or else one of the whole log. The line that it begins in is passed over as damaged.</summary>
+    private ContainerLogReader BeforeLast(int lines, ContainerLogQuery query)
+    {
+        var (number, length) = End();
+        for (long back = MoveBytes; back < length; back *= 8)
+        {
+            using var probe = new ContainerLogReader(this, number, length - back);
+            var found = 0;
+            while (found < lines && probe.TryRead(out var entry))
+            {
+                found += Matches(query, entry) ? 1 : 0;
+            }
+
+            if (found == lines)
+            {
+                return new ContainerLogReader(this, number, length - back);
+            }
+        }
+
+        return new ContainerLogReader(this);
+    }
 
     private void TellWritten()
     {
