@@ -76,20 +76,10 @@ public sealed class RemoteVolumeTests
         },
     };
 
-    /// <summary>What exportfs, rpc.mountd and rpc.nfsd tell the kernel (nfsd(7)), for one folder as the root of version 4, and clients of this machine.</summary>
     private static void Serve(string folder)
     {
-        const string Always = "4000000000";
-        const int AnyPortAsyncWholeNumbered = 0x2 | 0x10 | 0x400 | 0x2000;
-        MountTable.Mount("nfsd", "/proc/fs/nfsd", "nfsd");
-        File.WriteAllText("/proc/net/rpc/auth.unix.ip/channel", $"nfsd 127.0.0.1 {Always} all\n");
-        File.WriteAllText("/proc/net/rpc/nfsd.export/channel", $"all {folder} {Always} {AnyPortAsyncWholeNumbered} 65534 65534 0\n");
-        File.WriteAllText("/proc/net/rpc/nfsd.fh/channel", $"all 1 \\x00000000 {Always} {folder}\n");
-        File.WriteAllText("/proc/fs/nfsd/versions", "-3 +4\n");
-
-        // For so long, which is the least, clients of an earlier run could take up their files, and nobody writes.
-        File.WriteAllText("/proc/fs/nfsd/nfsv4gracetime", "10\n");
-        File.WriteAllText("/proc/fs/nfsd/portlist", "tcp 2049\n");
-        File.WriteAllText("/proc/fs/nfsd/threads", "2\n");
+        using var setup = System.Diagnostics.Process.Start("sh", ["-c", NfsServer.Script, folder, "127.0.0.1"]);
+        setup.WaitForExit();
+        Assert.That(setup.ExitCode, Is.Zero);
     }
 }
