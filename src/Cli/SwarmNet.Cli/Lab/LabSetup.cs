@@ -221,14 +221,16 @@ internal static class LabSetup
     private static async Task WaitUntilAsync(Func<bool> condition, string error)
     {
         var deadline = Environment.TickCount64 + (long)BootPatience.TotalMilliseconds;
-        while (!condition())
+
+        // Ever more rarely: on a slow machine the asking takes the processor from what is waited for.
+        for (var pauseMs = 10; !condition(); pauseMs = Math.Min(pauseMs + 5, 250))
         {
             if (Environment.TickCount64 > deadline)
             {
                 throw new LabException($"{error} within {BootPatience.TotalSeconds:0} s");
             }
 
-            await Task.Delay(10).ConfigureAwait(false);
+            await Task.Delay(pauseMs).ConfigureAwait(false);
         }
     }
 }
