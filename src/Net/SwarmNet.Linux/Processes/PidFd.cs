@@ -1,4 +1,5 @@
 using static SwarmNet.Linux.LibCExtras;
+using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Linux;
 
@@ -23,6 +24,16 @@ public sealed class PidFd : IDisposable
 
     /// <summary>The descriptor, owned by this object.</summary>
     public FileDescriptor Descriptor => _fd;
+
+    /// <summary>Whether it has ended, reaped or not: the descriptor is readable then (pidfd_open(2)). Does not wait.</summary>
+    public unsafe bool HasExited
+    {
+        get
+        {
+            Tmds.Linux.pollfd asked = new() { fd = _fd.Number, events = POLLIN };
+            return poll(&asked, 1, 0) == 1;
+        }
+    }
 
     /// <summary>Opens the process; throws <see cref="LinuxException"/> with ESRCH when there is none.</summary>
     public static PidFd Open(int pid) => new(pid, new FileDescriptor(pidfd_open(pid, 0)).OrThrow($"pidfd_open {pid}"));

@@ -71,14 +71,10 @@ public sealed partial class ContainerEngine
     public async Task<ImageRecord> CommitAsync(string id, CommitRequest request, CancellationToken cancellationToken)
     {
         var container = await HoldAsync(id, cancellationToken);
-        var isFrozen = request.IsPausing && container is { IsRunning: true, IsPaused: false };
+        var isFrozen = false;
         try
         {
-            if (isFrozen)
-            {
-                await PauseAsync(id, true, cancellationToken);
-            }
-
+            isFrozen = request.IsPausing && await TryPauseAsync(id, true, cancellationToken);
             var image = await _images.CommitAsync(
                 _images.Inspect(container.File.ImageId),
                 file => Compare(container, changes =>
@@ -95,12 +91,26 @@ public sealed partial class ContainerEngine
         }
         finally
         {
-            if (isFrozen && container is { IsRunning: true, IsPaused: true })
+            if (isFrozen)
             {
-                await PauseAsync(id, false, CancellationToken.None);
+                await TryPauseAsync(id, false, CancellationToken.None);
             }
 
             container.Gate.Release();
+        }
+    }
+
+    /// <summary>False when it is so already, or does not run: it may end at any moment.</summary>
+    private async Task<bool> TryPauseAsync(string id, bool isPaused, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await PauseAsync(id, isPaused, cancellationToken);
+            return true;
+        }
+        catch (ContainerException e) when (e.Error == ContainerError.Conflict)
+        {
+            return false;
         }
     }
 

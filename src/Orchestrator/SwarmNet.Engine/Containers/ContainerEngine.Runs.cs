@@ -117,7 +117,11 @@ public sealed partial class ContainerEngine
                 !container.IsRunning ? $"container {id} is not running" : isPaused ? $"container {id} is already paused" : $"container {id} is not paused", ContainerError.Conflict);
         }
 
-        await RunAsync([isPaused ? "pause" : "resume", id], cancellationToken);
+        if (!await TryRunAsync(container, [isPaused ? "pause" : "resume"], cancellationToken))
+        {
+            throw new ContainerException($"container {id} is not running", ContainerError.Conflict);
+        }
+
         container.IsPaused = isPaused;
         Tell(isPaused ? "pause" : "unpause", container);
     }
@@ -386,16 +390,20 @@ public sealed partial class ContainerEngine
         resources.Remove("devices");
         var path = Path.Combine(container.Folder, "resources.json");
         await File.WriteAllTextAsync(path, resources.ToJsonString(), cancellationToken);
-        await RunAsync(["update", "--resources", path, container.Id], cancellationToken);
+        await TryRunAsync(container, ["update", "--resources", path], cancellationToken);
     }
 
-    private async Task RunAsync(IReadOnlyList<string> command, CancellationToken cancellationToken)
+    /// <summary>Has the runtime do something to a container that runs; false when that has ended meanwhile.</summary>
+    private async Task<bool> TryRunAsync(Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
-        var (exitCode, output) = await Runtime().RunAsync(command, cancellationToken);
-        if (exitCode != 0)
+        var process = container.Process;
+        var (exitCode, output) = await Runtime().RunAsync([.. command, container.Id], cancellationToken);
+        if (exitCode != 0 && process is { HasExited: false })
         {
             throw new ContainerException($"OCI runtime {command[0]} failed: {output.Trim()}", ContainerError.NotStarted);
         }
+
+        return exitCode == 0;
     }
 
     [LoggerMessage(4203, LogLevel.Warning, "Container {ContainerId} runs outside of systemd's scopes: {Reason}")]

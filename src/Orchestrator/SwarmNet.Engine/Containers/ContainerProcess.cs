@@ -41,6 +41,9 @@ internal sealed class ContainerProcess : IDisposable
 
     public bool HasEnded => Ended.IsCompleted;
 
+    /// <summary>Whether the first process is gone, which is so a moment before its shim has written that down.</summary>
+    public bool HasExited => HasEnded || _init is not { HasExited: false };
+
     /// <summary>Starts the shim. <see cref="StartedAsync"/> tells how it went.</summary>
     /// <param name="container">The container; its bundle is complete.</param>
     /// <param name="program">Program and first arguments of shims.</param>
