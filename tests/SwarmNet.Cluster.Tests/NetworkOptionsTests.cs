@@ -148,7 +148,10 @@ public sealed class NetworkOptionsTests
         Assert.That(await NetworksAsync(), Is.EqualTo("left,right,"));
         Assert.That(await DockerAsync("exec both ip -o address"), Does.Contain("10.61.0.99").And.Contain("10.62.0.99"));
         await ReachesAsync("left1", "right1");
-        await DockerAsync("rm -f both neighbour");
+        await DockerAsync("create --name later --network left busybox ip -o address show eth0");
+        await DockerAsync("network connect right later");
+        Assert.That(await DockerAsync("start -a later"), Does.Contain("10.61."), "the network that it was made with comes first");
+        await DockerAsync("rm -f both neighbour later");
         await DockerAsync("network rm near");
 
         Task<CommandResult> TryAsync(string line) => _lab.DockerAsync("node2", line.Split(' '));

@@ -285,7 +285,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             ArrangeGateway(sandbox, container, bridge, needsGateway);
         }
 
-        sandbox.SetLeased(leased);
+        sandbox.SetLeased([.. leased.OrderByDescending(end => end.IsOf(container.Config.Host.NetworkMode))]);
         ArrangeGateway(sandbox, container, bridge, needsGateway);
         var ports = Publish(sandbox, container, networks);
         var resolver = ResolverOf(container);
