@@ -13,7 +13,7 @@ export DPKG_DEB_COMPRESSOR_TYPE=none
 
 echo "# a task has its limit in a scope"
 dpkg --no-triggers -i "$(scripts/package.sh)"
-swarm init --advertise-addr 192.0.2.11 --dispatcher-heartbeat 5m
+until_ok swarm init --advertise-addr 192.0.2.11 --dispatcher-heartbeat 5m # the first time may be too slow: the emulator translates its code meanwhile
 tar c -C / bin/busybox | swarm import - busybox
 swarm service create --detach --no-resolve-image --name web --limit-memory 64m --stop-signal KILL busybox /bin/busybox sleep 10000
 runs() { id=$(swarm ps -q --no-trunc) && [ -n "$id" ]; }
