@@ -10,9 +10,13 @@ ip addr add 192.0.2.11/24 dev eth0
 ip link set eth0 up
 cd "$1"
 export DPKG_DEB_COMPRESSOR_TYPE=none
+# Reading this machine's packages takes dpkg long there. Dependencies are the matter of package.sh.
+mount -t tmpfs dpkg /var/lib/dpkg
+mkdir /var/lib/dpkg/{info,updates}
+touch /var/lib/dpkg/status
 
 echo "# a task has its limit in a scope"
-dpkg --no-triggers -i "$(scripts/package.sh)"
+dpkg --force-depends -i "$(scripts/package.sh)"
 until_ok swarm init --advertise-addr 192.0.2.11 --dispatcher-heartbeat 5m # the first time may be too slow: the emulator translates its code meanwhile
 tar c -C / bin/busybox | swarm import - busybox
 swarm service create --detach --no-resolve-image --name web --limit-memory 64m --stop-signal KILL busybox /bin/busybox sleep 10000
@@ -32,7 +36,7 @@ until_ok journalctl -q -u swarm --grep "$alone runs outside of systemd's scopes"
 
 echo "# an upgrade stops neither, and their limits hold"
 daemon=$(systemctl show -P MainPID swarm)
-dpkg --no-triggers -i "$(scripts/package.sh 99~test)"
+dpkg --force-depends -i "$(scripts/package.sh 99~test)"
 [ "$(systemctl show -P MainPID swarm)" != "$daemon" ]
 [ "$(swarm exec "$id" /bin/busybox echo still here)" = "still here" ]
 [ "$(pids "$id" "$alone" | paste -sd' ')" = "$task $unscoped" ]
@@ -44,7 +48,7 @@ ended() { ! systemctl is-active "swarmnet-$id.scope"; }
 until_ok ended
 
 echo "# purge"
-dpkg --no-triggers -P swarmnet
+dpkg -P swarmnet
 for gone in "/proc/$unscoped" /usr/bin/swarm /etc/swarmnet /run/swarmnet /sys/fs/cgroup/swarmnet.slice; do [ ! -e "$gone" ]; done
 [ -z "$(ls -A /var/lib/swarmnet)" ]
 echo "all held"
