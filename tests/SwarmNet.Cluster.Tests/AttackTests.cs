@@ -97,7 +97,7 @@ public sealed class AttackTests
         await _lab.ServeAsync(
             "node1", "tools", "1/1", "--constraint", "node.hostname==node3", "--mount", "type=volume,source=tools,target=/tools", "busybox",
             "sh", "-c", "cp /bin/busybox /tools/su; chmod 6755 /tools/su; sleep 1d");
-        var program = Path.Combine(_lab.Folder, "node3", "state", "volumes", "tools", "_data", "su");
+        var program = Path.Combine((await _lab.OnAsync("node3", "swarm", "volume", "inspect", "--format", "{{.Mountpoint}}", "tools")).Ok().Text, "su");
         await LabHarness.UntilAsync(() => Task.FromResult(File.Exists(program) && File.GetUnixFileMode(program).HasFlag(UnixFileMode.SetUser)), "the program is in the volume");
 
         // Through a shell: setpriv itself still has root's capabilities when it starts what it is given.

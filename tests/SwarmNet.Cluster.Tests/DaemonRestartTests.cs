@@ -60,7 +60,7 @@ public sealed class DaemonRestartTests
 
     private static string Log(LabHarness lab, string node)
     {
-        using var reader = new StreamReader(new FileStream(Directory.GetFiles(Path.Combine(lab.Folder, node), "daemon.log", SearchOption.AllDirectories)[0], FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        using var reader = new StreamReader(new FileStream(Path.Combine(lab.Folder, node, "daemon.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
         return reader.ReadToEnd();
     }
 }

@@ -12,7 +12,8 @@ public sealed class DaemonSettingsTests
     [Test]
     public async Task Limits_reach_containers_metrics_are_served_and_the_stock_client_finds_the_engine_as_long_as_it_runs()
     {
-        await using var lab = await LabHarness.SwarmAsync(1, "settings");
+        // Both are the own engine's alone: a Docker engine has that socket itself, and beside one the setting is refused.
+        await using var lab = await LabHarness.SwarmAsync(1, "settings", engine: "own");
         await File.WriteAllTextAsync(
             Path.Combine(lab.Folder, "node1", "etc", "daemon.json"), """{"default-ulimits": {"nofile": {"Name": "nofile", "Soft": 100, "Hard": 200}}, "metrics-addr": ":9323"}""");
         Assert.That((await lab.OnAsync("node1", "readlink", DockerSocket)).Ok().Text, Is.EqualTo(lab.Socket("node1")));

@@ -13,7 +13,9 @@ internal sealed partial class LabHarness : IAsyncDisposable
 
     private static readonly SemaphoreSlim _imageGate = new(1, 1);
 
-    private LabHarness(string name) => Name = name;
+    private readonly string _engine;
+
+    private LabHarness(string name, string engine) => (Name, _engine) = (name, engine);
 
     /// <summary>The native file that is shipped, where <c>SWARMNET_BINARY</c> says it is, as <c>test.sh</c> does; else the same program for the runtime, which builds in seconds.</summary>
     public static string Binary { get; } =
@@ -35,8 +37,8 @@ internal sealed partial class LabHarness : IAsyncDisposable
     /// <param name="engine"><see cref="Engine"/> when null.</param>
     public static async Task<LabHarness> UpAsync(int nodes, string purpose, string? engine = null)
     {
-        var lab = new LabHarness($"t{Environment.ProcessId % 100_000}-{purpose}");
-        (await lab.LabAsync(90, "up", "--nodes", $"{nodes}", "--engine", engine ?? Engine)).Ok();
+        var lab = new LabHarness($"t{Environment.ProcessId % 100_000}-{purpose}", engine ?? Engine);
+        (await lab.LabAsync(90, "up", "--nodes", $"{nodes}", "--engine", lab._engine)).Ok();
         return lab;
     }
 
@@ -188,7 +190,7 @@ internal sealed partial class LabHarness : IAsyncDisposable
     /// <summary>Prints what the daemons logged last; call it when a test fails.</summary>
     public async Task ReportAsync()
     {
-        foreach (var log in Directory.Exists(Folder) ? Directory.GetFiles(Folder, "daemon.log", SearchOption.AllDirectories).Order() : Enumerable.Empty<string>())
+        foreach (var log in Directory.Exists(Folder) ? Directory.GetDirectories(Folder).SelectMany(host => Directory.GetFiles(host, "daemon.log")).Order() : Enumerable.Empty<string>())
         {
             TestContext.Out.WriteLine($"---- {log}");
             foreach (var line in (await File.ReadAllLinesAsync(log)).TakeLast(60))
@@ -206,6 +208,16 @@ internal sealed partial class LabHarness : IAsyncDisposable
         }
 
         (await LabAsync(60, "down")).Ok();
+    }
+
+    /// <summary>A host that has left its swarm has no link and no rule of ours. A Docker engine has a bridge and rules of its own.</summary>
+    public async Task AssertNoNetworkLeftAsync(string node)
+    {
+        var isOwn = _engine == "own";
+        var links = (await OnAsync(node, "ip", "-o", "link")).Ok().Lines.Select(l => l.Split(": ")[1].Split('@')[0]);
+        Assert.That(links.Where(link => isOwn || link != "docker0"), Is.EquivalentTo(new[] { "lo", "eth0" }), $"links on {node}");
+        var rules = (await OnAsync(node, "nft", "list", "ruleset")).Ok().Text;
+        Assert.That(rules, isOwn ? Is.Empty : Does.Not.Contain("swarm").And.Not.Contain("swgw"), $"nf_tables on {node}");
     }
 
     /// <summary>What is left on this machine of a lab that is down: nothing, or the test fails.</summary>

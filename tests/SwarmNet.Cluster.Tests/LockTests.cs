@@ -73,11 +73,10 @@ public sealed class LockTests
         var process = (await lab.DockerAsync("node1", "inspect", "--format", "{{.State.Pid}}", container)).Ok().Text;
         await RestartAsync(lab);
         (await lab.OnAsync("node1", "kill", "-0", process)).Ok();
-        Assert.That((await lab.OnAsync("node1", "nft", "list", "tables")).Ok().Lines, Is.Not.Empty);
+        Assert.That((await lab.OnAsync("node1", "nft", "list", "tables")).Ok().Text, Does.Contain("swarmnet"));
         (await lab.OnAsync("node1", "swarm", "leave", "--force")).Ok();
         Assert.That((await lab.OnAsync("node1", "kill", "-0", process)).ExitCode, Is.EqualTo(1));
-        Assert.That((await lab.OnAsync("node1", "nft", "list", "tables")).Ok().Lines, Is.Empty);
-        Assert.That((await lab.OnAsync("node1", "ip", "-br", "link")).Ok().Lines, Has.Length.EqualTo(2), "lo and eth0");
+        await lab.AssertNoNetworkLeftAsync("node1");
         (await lab.OnAsync("node1", "swarm", "init", "--advertise-addr", "10.77.0.11")).Ok();
     }
 

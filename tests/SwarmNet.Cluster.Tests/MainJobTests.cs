@@ -195,12 +195,7 @@ public sealed class MainJobTests(string engine)
         (await _lab!.OnAsync("node1", "swarm", "leave", "--force")).Ok();
         foreach (var node in new[] { "node1", "node2" })
         {
-            // A Docker engine has a bridge and rules of its own.
-            var isOwn = engine == "own";
-            var links = (await _lab!.OnAsync(node, "ip", "-o", "link")).Ok().Lines.Select(l => l.Split(": ")[1].Split('@')[0]);
-            Assert.That(links.Where(link => isOwn || link != "docker0"), Is.EquivalentTo(new[] { "lo", "eth0" }), $"links on {node}");
-            var rules = (await _lab!.OnAsync(node, "nft", "list", "ruleset")).Ok().Text;
-            Assert.That(rules, isOwn ? Is.Empty : Does.Not.Contain("swarm").And.Not.Contain("swgw"), $"nf_tables on {node}");
+            await _lab!.AssertNoNetworkLeftAsync(node);
             Assert.That(Directory.EnumerateFiles(Path.Combine(_lab!.Folder, node, "run", "netns")), Is.Empty, $"namespaces on {node}");
         }
     }

@@ -3,6 +3,7 @@ using SwarmNet.Engine.Tests;
 namespace SwarmNet.Cluster.Tests;
 
 /// <summary>Containers that people run themselves, on a host that is in no swarm, by the stock <c>docker</c> command.</summary>
+/// <remarks>With the own engine always: a Docker engine would be passed every request, and be what is tested.</remarks>
 [Category("Kernel")]
 [Category("Peers")]
 [Category("Slow")]
@@ -14,7 +15,7 @@ public sealed class OwnContainerTests
     [Test]
     public async Task Output_reaches_the_hosts_journal_and_a_syslog_server_that_starts_later()
     {
-        await using var lab = await LabHarness.UpAsync(1, "output");
+        await using var lab = await LabHarness.UpAsync(1, "output", engine: "own");
         await lab.ImportAsync("node1");
         using var folder = new TemporaryFolder();
         (await lab.OnAsync("node1", "sh", "-c", $"/usr/lib/systemd/systemd-journald </dev/null >{folder["journald.log"]} 2>&1 & echo $! >{folder["journald.pid"]}")).Ok();
@@ -49,7 +50,7 @@ public sealed class OwnContainerTests
     [Test]
     public async Task They_have_the_links_and_addresses_that_they_were_given()
     {
-        await using var lab = await LabHarness.UpAsync(1, "links");
+        await using var lab = await LabHarness.UpAsync(1, "links", engine: "own");
         await lab.ImportAsync("node1");
         await DockerAsync("run", "-d", "--name", "db", "--expose", "5432", "-e", "USER=me", "busybox", "sleep", "1000");
         await DockerAsync("run", "-d", "--name", "web", "--link", "db:store", "--mac-address", "02:42:ac:11:00:0a", "busybox", "sleep", "1000");
@@ -82,7 +83,7 @@ public sealed class OwnContainerTests
     [Test]
     public async Task They_outlive_the_daemon_and_come_back_with_the_machine_as_they_were_told()
     {
-        await using var lab = await LabHarness.UpAsync(1, "own");
+        await using var lab = await LabHarness.UpAsync(1, "own", engine: "own");
 
         // As a host is that has Docker, or ufw.
         (await lab.OnAsync("node1", "iptables", "-P", "FORWARD", "DROP")).Ok();

@@ -11,7 +11,8 @@ public sealed class UpgradeTests
     [TestCaseSource(nameof(Recordings))]
     public async Task What_a_release_wrote_is_opened_and_its_services_run_again(string recording)
     {
-        await using var lab = await LabHarness.UpAsync(1, "upgrade");
+        // The recordings are of the own engine: its images, containers and volumes are part of what has to be opened.
+        await using var lab = await LabHarness.UpAsync(1, "upgrade", engine: "own");
         try
         {
             (await lab.LabAsync(30, "stop", "node1")).Ok();

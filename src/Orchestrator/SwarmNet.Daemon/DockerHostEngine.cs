@@ -24,8 +24,9 @@ internal sealed class DockerHostEngine : HostEngine
 
     public override string Version => _containers.Info["ServerVersion"]?.GetValue<string>() ?? "";
 
-    // Its configuration networks, which those of the LAN need, are not read.
-    public override IReadOnlyList<PluginDescription> Plugins => Describe(NamesOf("Log"), NamesOf("Network").Except(["ipvlan", "macvlan"]), NamesOf("Volume"));
+    public override IReadOnlyList<PluginDescription> Plugins => Describe(NamesOf("Log"), NamesOf("Network"), NamesOf("Volume"));
+
+    public override IEnumerable<LocalNetwork> Networks => _containers.ConfigurationNetworks;
 
     public static async Task<DockerHostEngine> OpenAsync(DaemonOptions options, ILoggerFactory loggers, CancellationToken cancellationToken)
     {

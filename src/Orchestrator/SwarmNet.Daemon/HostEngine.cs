@@ -29,7 +29,7 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
     public abstract IReadOnlyList<PluginDescription> Plugins { get; }
 
     /// <summary>Its networks of this host alone, as far as they serve the swarm's.</summary>
-    public virtual IEnumerable<LocalNetwork> Networks => [];
+    public abstract IEnumerable<LocalNetwork> Networks { get; }
 
     /// <summary>Its images, for and from other nodes; null for an engine that cannot prove or verify them.</summary>
     public virtual ImageExchange? Images => null;

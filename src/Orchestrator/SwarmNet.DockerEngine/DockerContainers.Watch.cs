@@ -57,6 +57,11 @@ public sealed partial class DockerContainers
         {
             var message = EngineMessage.Of(json);
             Happened?.Invoke(message);
+            if (message is { Type: "network", Action: "create" or "destroy" })
+            {
+                await LookAtNetworksAsync(_stopping.Token);
+            }
+
             if (message.Type != "container" || !message.Attributes.ContainsKey(ContainerRequest.OwnerLabel) || message.Action.StartsWith("exec_", StringComparison.Ordinal))
             {
                 continue;
@@ -70,8 +75,12 @@ public sealed partial class DockerContainers
         }
     }
 
+    private async Task LookAtNetworksAsync(CancellationToken cancellationToken) =>
+        ConfigurationNetworks = NetworkAnswer.ReadConfigurations(await _engine.AskAsync(HttpMethod.Get, "/networks", cancellationToken));
+
     private async Task LookAtAllAsync(CancellationToken cancellationToken)
     {
+        await LookAtNetworksAsync(cancellationToken);
         var filters = Uri.EscapeDataString($"{{\"label\":[\"{ContainerRequest.OwnerLabel}\"]}}");
         var list = await _engine.AskAsync(HttpMethod.Get, "/containers/json?all=1&filters=" + filters, cancellationToken) as JsonArray ?? [];
         var present = list.Select(container => EngineMessage.Text(container?["Id"])).ToList();
@@ -93,8 +102,9 @@ public sealed partial class DockerContainers
     /// <summary>Puts on record how a container is now. One after the other, so that nothing older is written over something newer.</summary>
     private Task LookAtAsync(string id, CancellationToken cancellationToken) => LookForAsync(id, cancellationToken);
 
-    /// <summary>As <see cref="LookAtAsync"/>, for a name or a part of an id too. Null for none, and for one that is none of ours.</summary>
-    private async Task<ContainerRecord?> LookForAsync(string id, CancellationToken cancellationToken)
+    /// <summary>Asks the engine how a container is now, by its name, its id or the start of that. Null for none, and for one that is none of ours.</summary>
+    /// <exception cref="ContainerException">The engine does not answer.</exception>
+    public async Task<ContainerRecord?> LookForAsync(string id, CancellationToken cancellationToken)
     {
         await _looking.WaitAsync(cancellationToken);
         try

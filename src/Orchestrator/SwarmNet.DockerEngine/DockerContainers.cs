@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
+using SwarmNet.Engine.Networks;
 
 namespace SwarmNet.DockerEngine;
 
@@ -44,6 +45,9 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
 
     /// <summary>The newest version of the API that it speaks.</summary>
     public string ApiVersion { get; private set; } = "";
+
+    /// <summary>Its networks that only hold addresses and options for others (<c>--config-only</c>): a snapshot.</summary>
+    public IReadOnlyList<LocalNetwork> ConfigurationNetworks { get; private set; } = [];
 
     /// <summary>Takes up the containers that the engine has of ours.</summary>
     /// <exception cref="ContainerException">It does not answer, or cannot be given the runtime that our containers need.</exception>

@@ -72,7 +72,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             }
         });
         var application = builder.Build();
-        var tunnel = options.OtherEngine is { } other ? new EngineTunnel(other) : null;
+        var tunnel = options.OtherEngine is { } other ? new EngineTunnel(other, options.MaxVersion) : null;
         var router = new ApiRouter(
             Routes(options, cluster, tunnel),
             options.MaxVersion,

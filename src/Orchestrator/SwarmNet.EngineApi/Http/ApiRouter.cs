@@ -12,7 +12,7 @@ namespace SwarmNet.EngineApi.Http;
 
 /// <summary>Finds the handler of a request and words what goes wrong in it as Docker does.</summary>
 /// <param name="routes">All routes.</param>
-/// <param name="maxVersion">The newest version answered.</param>
+/// <param name="maxVersion">The newest version that clients are told of. Who asks for a newer one is answered too, up to <see cref="ApiVersion.Max"/>.</param>
 /// <param name="tunnel">Answers what no route does; null for nobody.</param>
 /// <param name="manager">This node's manager; null without one.</param>
 /// <param name="serverHeader">What the server calls itself.</param>
@@ -112,7 +112,7 @@ internal sealed partial class ApiRouter(
     private Task PassAsync(HttpContext http, bool isForwarded) =>
         tunnel is null || isForwarded ? throw new ApiException(404, "page not found") : tunnel.PassAsync(http);
 
-    private void CheckVersion(ApiVersion version)
+    private static void CheckVersion(ApiVersion version)
     {
         if (version < ApiVersion.Min)
         {
@@ -121,9 +121,9 @@ internal sealed partial class ApiRouter(
                 $"client version {version} is too old. Minimum supported API version is {ApiVersion.Min}, please upgrade your client to a newer version");
         }
 
-        if (version > maxVersion)
+        if (version > ApiVersion.Max)
         {
-            throw new ApiException(400, $"client version {version} is too new. Maximum supported API version is {maxVersion}");
+            throw new ApiException(400, $"client version {version} is too new. Maximum supported API version is {ApiVersion.Max}");
         }
     }
 

@@ -22,13 +22,17 @@ internal sealed class EngineTunnel : IDisposable
     private static readonly byte[] s_lineEnd = "\r\n"u8.ToArray();
 
     private readonly DockerApi _engine;
+    private readonly ApiVersion _newest;
 
-    public EngineTunnel(OtherEngine engine) => _engine = new DockerApi(engine.SocketPath);
+    public EngineTunnel(OtherEngine engine, ApiVersion newest) => (_engine, _newest, Containers) = (new DockerApi(engine.SocketPath), newest, engine.Containers);
+
+    /// <summary>What the engine has of ours; null for nothing.</summary>
+    public DockerContainers? Containers { get; }
 
     /// <summary>Asks the engine the same as a client does, for JSON that becomes a part of our answer.</summary>
     /// <exception cref="ContainerException">It does not answer, or refuses.</exception>
     public Task<JsonNode?> AskAsync(HttpRequest request, CancellationToken cancellationToken) =>
-        _engine.AskAsync(new HttpMethod(request.Method), $"{request.Path.ToUriComponent()}{request.QueryString}", cancellationToken);
+        _engine.AskAsync(new HttpMethod(request.Method), InItsVersion($"{request.Path.ToUriComponent()}{request.QueryString}"), cancellationToken);
 
     /// <summary>Whether the engine has what the path names.</summary>
     public async Task<bool> HasAsync(string path, CancellationToken cancellationToken)
@@ -71,11 +75,18 @@ internal sealed class EngineTunnel : IDisposable
 
     public void Dispose() => _engine.Dispose();
 
-    private static byte[] Head(HttpContext http, bool isUpgrade, bool isChunked)
+    /// <summary>A request's target, with no newer version than the engine speaks.</summary>
+    private string InItsVersion(string target) =>
+        target.Split('/', 3) is ["", var first, var rest] && ApiVersion.TryParseSegment(first, out var asked) && asked > _newest && asked <= ApiVersion.Max ? $"/v{_newest}/{rest}" : target;
+
+    private byte[] Head(HttpContext http, bool isUpgrade, bool isChunked)
     {
         // The target as it came: names in it may be encoded in more than one way.
         var request = http.Request;
-        var head = new StringBuilder($"{request.Method} {http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget} HTTP/1.1\r\n");
+        var target = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+
+        // A change in a version that is too new is the engine's to refuse: it would pass over the fields that it does not know.
+        var head = new StringBuilder($"{request.Method} {(request.Method is "GET" or "HEAD" ? InItsVersion(target) : target)} HTTP/1.1\r\n");
         foreach (var (name, values) in request.Headers.Where(header => !s_own.Contains(header.Key, StringComparer.OrdinalIgnoreCase)))
         {
             // Each on its own line, as they came: joined by commas BuildKit does not know them again.

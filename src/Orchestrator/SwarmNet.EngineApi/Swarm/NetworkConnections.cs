@@ -59,7 +59,8 @@ internal sealed class NetworkConnections(Func<ClusterAccess?> manager, ISwarmNod
     private ContainerRecord ContainerOf(GoObject body)
     {
         var container = Runtime.ContainerRoutes.Find(containers, body.String("Container"));
-        return container.Config.Owner.Length == 0 ? container
-            : throw new ApiException(403, "tasks of a swarm get their networks from their service: \"docker service update --network-add\" changes them");
+        return container.Config.Owner.Length == 0 ? container : throw OnlyByService();
     }
+
+    public static ApiException OnlyByService() => new(403, "tasks of a swarm get their networks from their service: \"docker service update --network-add\" changes them");
 }

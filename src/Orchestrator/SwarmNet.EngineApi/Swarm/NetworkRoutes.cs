@@ -164,6 +164,14 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
 
     private async Task MoveOthersAsync(ApiRequest request)
     {
+        // The engine would say yes, and change nothing in a namespace that is not its own.
+        var name = (await request.PeekObjectAsync("ConnectOptions")).String("Container");
+        if (name.Length > 0 && other!.Containers is { } ours && await ours.LookForAsync(name, request.Aborted) is { } container)
+        {
+            throw container.Config.Owner.Length > 0 ? NetworkConnections.OnlyByService()
+                : new ApiException(403, $"container {container.Name} is on a network of the swarm, and with a Docker engine keeps the networks that it was made with: make it anew");
+        }
+
         if (!await IsLocalAsync(request))
         {
             throw OnlyWhenMade(request["id"]);
