@@ -31,10 +31,8 @@ public sealed class DockerEngineTests
         Assert.That((await lab.CurlAsync("http://10.77.0.11:8081/", 1)).Single(), Is.Not.Empty);
         Assert.That((await lab.DockerAsync("node1", "run", "--rm", "--network", "nowhere", "busybox", "true")).Error, Does.Contain("network nowhere not found"));
 
-        await DockerAsync("run", "-d", "--name", "private", "busybox", "sh", "-c", Serve);
-        var closed = await DockerAsync("inspect", "-f", "{{.NetworkSettings.IPAddress}}", "private");
-        Assert.That((await lab.DockerAsync("node1", "exec", "private", "wget", "-q", "-O", "-", $"http://{closed}/")).Ok().Text, Is.Not.Empty);
-        Assert.That((await lab.DockerAsync("node1", "exec", task, "timeout", "2", "wget", "-q", "-O", "-", $"http://{closed}/")).ExitCode, Is.Not.Zero, "a port that is not published is closed to tasks");
+        await DockerAsync("network", "create", "-o", "com.docker.network.bridge.name=shop0", "shop");
+        await Task.WhenAll(A_task_reaches_published_ports_only(task, "bridge"), A_task_reaches_published_ports_only(task, "shop"));
 
         await lab.KillAsync("node1");
         await lab.StartAsync("node1");
@@ -52,6 +50,16 @@ public sealed class DockerEngineTests
         await LabHarness.UntilAsync(async () => (await lab.DockerAsync("node1", "ps", "-q", "--filter", "name=web")) is { ExitCode: 0, Text: { Length: > 0 } now } && now != task, "the task is replaced");
         await lab.ReplicasAsync("web", "1/1");
         Assert.That((await lab.OnAsync("node1", "swarm", "service", "ps", "--no-trunc", "--format", "{{.Error}}", "web")).Ok().Text, Does.Contain("non-zero exit (137)"));
+    }
+
+    private async Task A_task_reaches_published_ports_only(string task, string network)
+    {
+        var container = await DockerAsync("run", "-d", "--network", network, "-p", "81", "busybox", "sh", "-c", "httpd -p 81 -h /var/www; " + Serve);
+        var address = await DockerAsync("inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", container);
+        await LabHarness.UntilAsync(async () => (await _lab.OnAsync("node1", "curl", "-sf", $"http://{address}/")).ExitCode == 0, "it answers its host");
+        Assert.That(await DockerAsync("exec", task, "wget", "-q", "-O", "-", $"http://{address}:81/"), Is.EqualTo(container[..12]));
+        Assert.That((await _lab.DockerAsync("node1", "exec", task, "timeout", "2", "wget", "-q", "-O", "-", $"http://{address}/")).ExitCode, Is.Not.Zero, $"a port that is not published, on {network}");
+        await DockerAsync("rm", "-f", container);
     }
 
     private async Task<string> DockerAsync(params string[] arguments) => (await _lab.DockerAsync("node1", arguments)).Ok().Text;

@@ -17,6 +17,9 @@ internal static partial class ForwardFilter
 {
     private const string Chain = "FORWARD";
 
+    // Where a Docker engine drops what goes to any of its bridges, whatever their names, from the moment that it makes one.
+    private const string DockerBridges = "DOCKER-ISOLATION-STAGE-2";
+
     /// <summary>Adds the rules that are missing, if the host has such a filter at all.</summary>
     public static void Admit(HostEdgeOptions options, ILogger logger)
     {
@@ -27,7 +30,8 @@ internal static partial class ForwardFilter
 
         try
         {
-            var rules = Rules(options);
+            var hasDocker = Run("-S", [], DockerBridges).ExitCode == 0;
+            var rules = Rules(options).Where(rule => hasDocker || rule[^1] != DockerBridges).ToList();
             if (rules.All(rule => Run("-C", rule).ExitCode == 0))
             {
                 return;
@@ -66,10 +70,11 @@ internal static partial class ForwardFilter
         }
     }
 
-    // What goes to a container is an answer, or was sent to a published port. What tasks send to bridges of a Docker engine is left to that engine's rules and the host's
-    // policy: ports that its containers have not published stay closed.
+    // What goes to a container is an answer, or was sent to a published port. What tasks send to bridges of a Docker engine and its rules have not let pass is
+    // dropped: ports that its containers have not published stay closed. The usual names are for an engine that starts later unnoticed, as it does with the legacy filter.
     private static string[][] Rules(HostEdgeOptions options) =>
     [
+        ["-i", HostGateway.PortPrefix + "+", "-j", DockerBridges],
         ["-i", HostGateway.PortPrefix + "+", "-o", "docker0", "-j", "RETURN"],
         ["-i", HostGateway.PortPrefix + "+", "-o", "br-+", "-j", "RETURN"],
         ["-i", HostGateway.PortPrefix + "+", "-j", "ACCEPT"],
@@ -87,9 +92,10 @@ internal static partial class ForwardFilter
             || (File.Exists(Legacy) && File.ReadLines(Legacy).Contains(HostWatch.FilterTable));
     }
 
-    private static (int ExitCode, string Error) Run(string action, string[] rule)
+    private static (int ExitCode, string Error) Run(string action, string[] rule, string chain = Chain)
     {
-        using var process = Process.Start(new ProcessStartInfo("iptables", ["-w", action, Chain, .. rule]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var process = Process.Start(new ProcessStartInfo("iptables", ["-w", action, chain, .. rule]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        process.BeginOutputReadLine();
         var error = process.StandardError.ReadToEnd();
         process.WaitForExit();
         return (process.ExitCode, error.Trim());
