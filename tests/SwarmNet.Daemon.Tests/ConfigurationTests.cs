@@ -20,7 +20,7 @@ public sealed class ConfigurationTests
             {
               "allow-unauthenticated-tcp": true, "balancer": "ipvs", "cgroup-parent": "/mine", "data-root": "/data/", "debug": true,
               "default-address-pools": [{"base": "172.30.0.0/16", "size": 24}], "default-ulimits": {"nofile": {"Name": "nofile", "Hard": 64000, "Soft": 1024}},
-              "docker-socket": false, "engine": "own", "exec-root": "/exec", "group": "0", "hostname": "h1", "hosts": ["tcp://192.0.2.1:2376", "unix:///run/other.sock"],
+              "docker-network-setup": "auto", "docker-socket": false, "engine": "own", "exec-root": "/exec", "group": "0", "hostname": "h1", "hosts": ["tcp://192.0.2.1:2376", "unix:///run/other.sock"],
               "insecure-registries": ["registry:5000", "10.0.0.0/8"], "registry-mirrors": ["https://mirror.example"],
               "labels": ["storage=ssd", "bare"], "live-restore": true, "log-driver": "local", "log-opts": {"max-size": "1m", "max-file": "2"},
               "node-generic-resources": ["GPU=UUID1", "SSD=2"], "swarm-default-advertise-addr": "eth1",
@@ -75,6 +75,8 @@ public sealed class ConfigurationTests
     [TestCase("""{"log-driver": "splunk"}""", "no log driver named \"splunk\"")]
     [TestCase("""{"log-opts": {"frob": "1"}}""", "unknown log opt 'frob' for json-file log driver")]
     [TestCase("""{"balancer": "lvs"}""", "it is auto, nftables or ipvs, not \"lvs\"")]
+    [TestCase("""{"engine": "docker", "docker-network-setup": "cni"}""", "it is auto, runtime or pause, not \"cni\"")]
+    [TestCase("""{"docker-network-setup": "pause"}""", "docker-network-setup is for tasks that a Docker engine runs")]
     [TestCase("""{"data-root": "var"}""", "it takes an absolute path, not \"var\"")]
     [TestCase("""{"hosts": ["http://x"]}""", "\"http://x\" is no address to answer at")]
     [TestCase("""{"hosts": ["tcp://0.0.0.0:2375"]}""", "tcp://0.0.0.0:2375 would let anybody who reaches it control this host")]

@@ -24,6 +24,27 @@ public sealed class ContainerAnswerTests
     [TestCase("swarmnet", "", null)]
     public void Who_only_looks_like_ours_is_not(string runtime, string owner, string? files) => Assert.That(ContainerAnswer.TryRead(Answer(runtime, owner, files)), Is.Null);
 
+    [Test]
+    public void An_image_chooses_neither_a_tasks_folder_nor_a_pause_container()
+    {
+        var answer = Answer("swarmnet", "task1", "task2");
+        answer["Config"]!["Labels"]!["swarmnet.pause"] = """{"Name": "victim"}""";
+        var container = ContainerAnswer.TryRead(answer)!;
+        Assert.That((ContainerRequest.FilesOf(container), PauseRequest.KeptIn(container.Labels)), Is.EqualTo(("task1", (JsonNode?)null)));
+    }
+
+    [TestCase("default", true)]
+    [TestCase("host", false)]
+    public void One_that_is_made_without_the_runtime_is_known_again_with_its_names(string network, bool hasPause)
+    {
+        var config = new ContainerConfig { Owner = "task1", Spec = new() { Hostname = "h1", Hosts = { "10.1.1.1 db" } }, Host = new HostOptions { NetworkMode = network } };
+        var request = ContainerRequest.ToJson(ContainerRequest.Of(config, "busybox", "/run/x"));
+        PauseRequest.Share(request);
+        var container = ContainerAnswer.TryRead(new JsonObject { ["State"] = new JsonObject(), ["HostConfig"] = request["HostConfig"]!.DeepClone(), ["Config"] = request })!;
+        Assert.That(request["HostConfig"]!["Runtime"], Is.Null);
+        Assert.That((container.Hostname, container.Config.Spec.Hosts.Single(), PauseRequest.KeptIn(container.Labels) is not null), Is.EqualTo(("h1", "10.1.1.1 db", hasPause)));
+    }
+
     private static JsonObject Answer(string runtime, string owner, string? files)
     {
         var labels = new JsonObject { ["swarmnet.owner"] = owner };

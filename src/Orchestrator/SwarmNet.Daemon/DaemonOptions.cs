@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using SwarmNet.DockerEngine;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Balancing;
@@ -25,6 +26,9 @@ public sealed record DaemonOptions
 
     /// <summary>What runs containers.</summary>
     public EngineKind Engine { get; init; }
+
+    /// <summary>How containers of a Docker engine get their network; null = by the runtime where the engine can be given it.</summary>
+    public NetworkSetup? DockerNetworkSetup { get; init; }
 
     /// <summary>Null = what the kernel can, nf_tables first.</summary>
     public BalancerKind? Balancer { get; init; }
@@ -95,6 +99,10 @@ public sealed record DaemonOptions
         {
             CheckDocker();
         }
+        else if (DockerNetworkSetup is not null)
+        {
+            throw new FormatException("docker-network-setup is for tasks that a Docker engine runs: set engine to \"docker\", or leave it out");
+        }
 
         var open = Hosts.FirstOrDefault(host => host.EndPoint is IPEndPoint tcp && !IPAddress.IsLoopback(tcp.Address));
         if (open is not null && !Tls.IsVerified && !AllowsUnauthenticatedTcp)
@@ -108,6 +116,7 @@ public sealed record DaemonOptions
             Tls.Check();
         }
     }
+
     /// <summary>What the Docker engine decides itself would be ignored here.</summary>
     private void CheckDocker()
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using SwarmNet.DockerEngine;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Gateway;
@@ -27,6 +28,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         List("default-address-pools", "pool-options", "Where this host's own networks get their subnets: base=172.30.0.0/16,size=24", (o, v) => o with { AddressPools = [.. o.AddressPools, Pool(v)] })
             with { Flag = "default-address-pool" },
         List("default-ulimits", "ulimit", "Limits of containers that set none: nofile=1024:2048", (o, v) => o with { Ulimits = [.. o.Ulimits, UlimitOption.Parse(v)] }) with { Flag = "default-ulimit" },
+        Text("docker-network-setup", "string", "How tasks in a Docker engine get their network: runtime (added to its daemon.json), pause (a second container each), or auto: pause where that file cannot be changed (default auto)",
+            (o, v) => o with { DockerNetworkSetup = Setup(v) }),
         Switch("docker-socket", "Answer at /var/run/docker.sock too, where no other engine does (default true)", (o, on) => o with { HasDockerSocket = on }),
         Text("engine", "string", "What runs containers: own (this daemon), docker (the Docker engine of this host), or auto: docker where that answers (default own)",
             (o, v) => o with { Engine = Engine(v) }),
@@ -88,6 +91,14 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
 
     private static IPEndPoint EndPoint(string text) =>
         ApiAddress.ParseEndPoint(text) is { Port: > 0 } endPoint ? endPoint : throw new FormatException($"it takes an address and a port, such as 127.0.0.1:9323, not \"{text}\"");
+
+    private static NetworkSetup? Setup(string name) => name switch
+    {
+        "auto" => null,
+        "runtime" => NetworkSetup.Runtime,
+        "pause" => NetworkSetup.Pause,
+        _ => throw new FormatException($"it is auto, runtime or pause, not \"{name}\""),
+    };
 
     private static string Folder(string path) => Path.IsPathRooted(path) ? Path.TrimEndingDirectorySeparator(path) : throw new FormatException($"it takes an absolute path, not \"{path}\"");
 

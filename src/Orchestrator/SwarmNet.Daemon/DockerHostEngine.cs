@@ -44,6 +44,7 @@ internal sealed class DockerHostEngine : HostEngine
                     Socket = DockerSocket.DefaultPath,
                     StateFolder = Path.Combine(options.DataRoot, "docker"),
                     RunFolder = Path.Combine(options.ExecRoot, "docker"),
+                    NetworkSetup = options.DockerNetworkSetup,
                 },
                 loggers.CreateLogger<DockerContainers>(),
                 cancellationToken);

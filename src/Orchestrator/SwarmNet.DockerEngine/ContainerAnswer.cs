@@ -16,7 +16,8 @@ internal static class ContainerAnswer
     {
         try
         {
-            return Text(json["HostConfig"]?["Runtime"]) == NamespaceRuntime.Name && Read(json) is var container && container.Labels.ContainsKey(ContainerRequest.OwnerLabel)
+            var isMarked = Text(json["HostConfig"]?["Runtime"]) == NamespaceRuntime.Name || Text(json["HostConfig"]?[PauseRequest.MarkField]) == NamespaceRuntime.Name;
+            return isMarked && Read(json) is var container && container.Labels.ContainsKey(ContainerRequest.OwnerLabel)
                 && ContainerRequest.FilesOf(container) is { Length: > 0 } folder && folder.All(char.IsAsciiLetterOrDigit) ? container : null;
         }
         catch (JsonException)
@@ -30,13 +31,21 @@ internal static class ContainerAnswer
         var (state, config) = (json["State"]!, json["Config"]!);
         var isRunning = Is(state["Running"]);
         var started = Time(state["StartedAt"]);
+        var labels = EngineMessage.TextsOf(config["Labels"]);
+        if (!Text(json["HostConfig"]!["NetworkMode"]).StartsWith("container:", StringComparison.Ordinal))
+        {
+            // Not written by us, then.
+            labels.Remove(PauseRequest.Label);
+        }
+
+        var known = ConfigOf(json, config, json["HostConfig"]!, labels);
         return new ContainerRecord
         {
             Id = Text(json["Id"]),
-            Config = ConfigOf(json, config, json["HostConfig"]!),
+            Config = known,
             ImageId = Text(json["Image"]),
-            Hostname = Text(config["Hostname"]),
-            Labels = EngineMessage.TextsOf(config["Labels"]),
+            Hostname = known.Spec.Hostname,
+            Labels = labels,
             Created = Time(json["Created"]) ?? default,
             StartedAt = started,
             FinishedAt = isRunning ? null : Time(state["FinishedAt"]),
@@ -51,13 +60,14 @@ internal static class ContainerAnswer
     }
 
     /// <summary>What of the configuration the engine knows: enough to give the container its network.</summary>
-    private static ContainerConfig ConfigOf(JsonNode json, JsonNode config, JsonNode host)
+    private static ContainerConfig ConfigOf(JsonNode json, JsonNode config, JsonNode host, Dictionary<string, string> labels)
     {
-        var spec = new ContainerSpec { Image = Text(config["Image"]), Hostname = Text(config["Hostname"]), Tty = Is(config["Tty"]) };
-        var dns = new ContainerSpec.Types.DNSConfig { Nameservers = { Texts(host["Dns"]) }, Search = { Texts(host["DnsSearch"]) }, Options = { Texts(host["DnsOptions"]) } };
+        var kept = PauseRequest.KeptIn(labels);
+        var hostname = Text(kept?["Hostname"]) is { Length: > 0 } chosen ? chosen : Text(config["Hostname"]);
+        var spec = new ContainerSpec { Image = Text(config["Image"]), Hostname = hostname, Tty = Is(config["Tty"]) };
+        var dns = new ContainerSpec.Types.DNSConfig { Nameservers = { Texts((kept ?? host)["Dns"]) }, Search = { Texts(host["DnsSearch"]) }, Options = { Texts(host["DnsOptions"]) } };
         spec.DnsConfig = dns.CalculateSize() > 0 ? dns : null;
-        spec.Hosts.Add(Texts(host["ExtraHosts"]).Select(entry => entry.Split(':', 2)).Select(parts => $"{parts[^1]} {parts[0]}"));
-        var labels = EngineMessage.TextsOf(config["Labels"]);
+        spec.Hosts.Add(Texts((kept ?? host)["ExtraHosts"]).Select(entry => entry.Split(':', 2)).Select(parts => $"{parts[^1]} {parts[0]}"));
         var wish = labels.TryGetValue(ContainerRequest.WishLabel, out var text) ? JsonSerializer.Deserialize(text, DockerEngineJson.Default.HostOptions) : null;
         return new ContainerConfig
         {

@@ -24,7 +24,7 @@ internal static class ContainerRequest
     public const string WishLabel = "swarmnet.network";
 
     /// <summary>The name of the folder of a container's files.</summary>
-    public static string FilesOf(ContainerRecord container) => container.Labels.GetValueOrDefault(FilesLabel, container.Config.Owner);
+    public static string FilesOf(ContainerRecord container) => container.Config.Owner is { Length: > 0 } owner ? owner : container.Labels.GetValueOrDefault(FilesLabel, "");
 
     /// <param name="config">The configuration.</param>
     /// <param name="image">The image, whatever the configuration calls it.</param>
@@ -56,6 +56,17 @@ internal static class ContainerRequest
 
     /// <summary>What of a container's network is in files, as bind mounts.</summary>
     public static IEnumerable<string> NetworkFiles(string folder) => [$"{folder}/hosts:/etc/hosts", $"{folder}/resolv.conf:/etc/resolv.conf"];
+
+    /// <summary>An object within a request; added where it is missing.</summary>
+    public static JsonObject ObjectIn(JsonObject parent, string name)
+    {
+        if (parent[name] is not JsonObject found)
+        {
+            parent[name] = found = [];
+        }
+
+        return found;
+    }
 
     private static HostConfig HostOf(ContainerConfig config, bool isOnHost, string folder)
     {

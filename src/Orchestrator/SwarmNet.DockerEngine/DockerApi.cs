@@ -40,7 +40,8 @@ public sealed class DockerApi(string socketPath) : IDisposable
     {
         try
         {
-            using var answer = await SendAsync(method, path, body, headers, cancellationToken);
+            using var content = body is null ? null : new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
+            using var answer = await SendAsync(method, path, content, headers, cancellationToken);
             var text = await answer.Content.ReadAsStringAsync(cancellationToken);
             return answer.Content.Headers.ContentType?.MediaType == "application/json" && text.Length > 0 ? JsonNode.Parse(text) : null;
         }
@@ -52,9 +53,9 @@ public sealed class DockerApi(string socketPath) : IDisposable
 
     /// <summary>Asks for a stream of JSON objects, one after the other as the engine writes them.</summary>
     public async IAsyncEnumerable<JsonNode> FollowAsync(
-        HttpMethod method, string path, [EnumeratorCancellation] CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? headers = null)
+        HttpMethod method, string path, [EnumeratorCancellation] CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? headers = null, HttpContent? body = null)
     {
-        using var reader = new StreamReader(await OpenAsync(method, path, cancellationToken, headers));
+        using var reader = new StreamReader(await OpenAsync(method, path, cancellationToken, headers, body));
         while (await NextAsync(reader, cancellationToken) is { } line)
         {
             if (line.Length > 0)
@@ -65,11 +66,11 @@ public sealed class DockerApi(string socketPath) : IDisposable
     }
 
     /// <summary>Asks for a stream of bytes.</summary>
-    public async Task<Stream> OpenAsync(HttpMethod method, string path, CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? headers = null)
+    public async Task<Stream> OpenAsync(HttpMethod method, string path, CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? headers = null, HttpContent? body = null)
     {
         try
         {
-            return await (await SendAsync(method, path, null, headers, cancellationToken)).Content.ReadAsStreamAsync(cancellationToken);
+            return await (await SendAsync(method, path, body, headers, cancellationToken)).Content.ReadAsStreamAsync(cancellationToken);
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
@@ -79,6 +80,22 @@ public sealed class DockerApi(string socketPath) : IDisposable
 
     /// <inheritdoc />
     public void Dispose() => _http.Dispose();
+
+    /// <summary>The containers with a label, whether they run or not.</summary>
+    internal async Task<JsonArray> ListContainersAsync(string label, CancellationToken cancellationToken) =>
+        await AskAsync(HttpMethod.Get, "/containers/json?all=1&filters=" + Uri.EscapeDataString($"{{\"label\":[\"{label}\"]}}"), cancellationToken) as JsonArray ?? [];
+
+    /// <summary>Pulls or imports an image. The engine tells of a failure among its progress.</summary>
+    internal async Task CreateImageAsync(string query, IReadOnlyDictionary<string, string>? headers, HttpContent? archive, CancellationToken cancellationToken)
+    {
+        await foreach (var message in FollowAsync(HttpMethod.Post, "/images/create?" + query, cancellationToken, headers, archive))
+        {
+            if (message["error"] is { } error)
+            {
+                throw new ContainerException(EngineMessage.Text(error));
+            }
+        }
+    }
 
     private static async Task<Socket> ConnectAsync(string path, CancellationToken cancellationToken)
     {
@@ -118,14 +135,9 @@ public sealed class DockerApi(string socketPath) : IDisposable
     }
 
     private async Task<HttpResponseMessage> SendAsync(
-        HttpMethod method, string path, JsonNode? body, IReadOnlyDictionary<string, string>? headers, CancellationToken cancellationToken)
+        HttpMethod method, string path, HttpContent? body, IReadOnlyDictionary<string, string>? headers, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(method, path);
-        if (body is not null)
-        {
-            request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
-        }
-
+        using var request = new HttpRequestMessage(method, path) { Content = body };
         foreach (var (name, value) in headers ?? new Dictionary<string, string>())
         {
             request.Headers.TryAddWithoutValidation(name, value);

@@ -41,7 +41,7 @@ public sealed partial class DockerContainers
     public void Prepare(JsonObject create, HostOptions wish)
     {
         var folder = Guid.NewGuid().ToString("n");
-        var (labels, host) = (ObjectIn(create, "Labels"), ObjectIn(create, "HostConfig"));
+        var (labels, host) = (ContainerRequest.ObjectIn(create, "Labels"), ContainerRequest.ObjectIn(create, "HostConfig"));
         labels[ContainerRequest.OwnerLabel] = "";
         labels[ContainerRequest.FilesLabel] = folder;
         labels[ContainerRequest.WishLabel] = JsonSerializer.Serialize(wish, DockerEngineJson.Default.HostOptions);
@@ -52,47 +52,48 @@ public sealed partial class DockerContainers
         host.Remove("PortBindings");
         host["Binds"] = new JsonArray(
             [.. (host["Binds"] as JsonArray ?? []).Select(bind => bind!.DeepClone()), .. ContainerRequest.NetworkFiles(FolderOf(folder)).Select(bind => (JsonNode)JsonValue.Create(bind)!)]);
+        if (NetworkSetup == NetworkSetup.Pause)
+        {
+            PauseRequest.Share(create);
+        }
     }
 
-    /// <summary>Gives a container that was made so its network, before it starts. Nothing for others, and for one that the engine does not know.</summary>
+    /// <summary>Lets a container be started or restarted; one that was made so gets its network before.</summary>
+    /// <param name="name">Its name or id.</param>
+    /// <param name="ask">Asks the engine; also for other containers, and for one that it does not know.</param>
+    /// <param name="cancellationToken">Cancellation.</param>
     /// <exception cref="ContainerException">There is no such network, or an address or port is taken.</exception>
-    public async Task JoinAsync(string id, CancellationToken cancellationToken)
+    public async Task StartAsync(string name, Func<Task> ask, CancellationToken cancellationToken)
     {
-        if (await LookForAsync(id, cancellationToken) is not { IsRunning: false } container || !container.Labels.ContainsKey(ContainerRequest.WishLabel))
+        if (await LookForAsync(name, cancellationToken) is not { Config.Owner: "" } container)
         {
+            await ask();
             return;
         }
 
-        var network = container.Config.Host.NetworkMode;
         try
         {
-            var sandbox = await (Networks ?? throw new ContainerException($"network {network} not found", ContainerError.NotFound)).JoinAsync(container, cancellationToken);
-            await ConnectAsync(container.Id, sandbox, cancellationToken);
+            await StartByAsync(container.Id, ask, cancellationToken);
         }
         catch when (container.Config.Host.AutoRemove)
         {
             // There will be no end after which the engine removes it, and a client may wait for that.
-            await RemoveAsync(container.Id, force: true, CancellationToken.None);
+            if (Find(container.Id) is { StartedAt: null })
+            {
+                await RemoveAsync(container.Id, force: true, CancellationToken.None);
+            }
+
             throw;
         }
     }
 
-    private static JsonObject ObjectIn(JsonObject parent, string name)
+    /// <summary>Nothing for one with an owner, who brings its network.</summary>
+    private async Task JoinAsync(ContainerRecord container, CancellationToken cancellationToken)
     {
-        if (parent[name] is not JsonObject found)
+        if (container is { IsRunning: false, Config.Owner: "" })
         {
-            parent[name] = found = [];
-        }
-
-        return found;
-    }
-
-    /// <summary>One that the engine will start again keeps its network.</summary>
-    private async Task LeaveAsync(string id)
-    {
-        if (Networks is { } networks && Find(id) is not { IsRunning: true } and not { Config.Host.RestartPolicy.Name: "always" or "unless-stopped" or "on-failure" })
-        {
-            await networks.LeaveAsync(id, _stopping.Token);
+            var networks = Networks ?? throw new ContainerException($"network {container.Config.Host.NetworkMode} not found", ContainerError.NotFound);
+            await ConnectAsync(container.Id, await networks.JoinAsync(container, cancellationToken), cancellationToken);
         }
     }
 }

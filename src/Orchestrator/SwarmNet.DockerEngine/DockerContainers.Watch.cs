@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
@@ -68,9 +67,9 @@ public sealed partial class DockerContainers
             }
 
             await LookAtAsync(message.Id, _stopping.Token);
-            if (message.Action is "die" or "destroy" && message.Attributes.ContainsKey(ContainerRequest.WishLabel))
+            if (message.Action is "die" or "destroy")
             {
-                await LeaveAsync(message.Id);
+                await _locks.RunAsync(message.Id, () => ReleaseAsync(message.Id), _stopping.Token);
             }
         }
     }
@@ -81,21 +80,12 @@ public sealed partial class DockerContainers
     private async Task LookAtAllAsync(CancellationToken cancellationToken)
     {
         await LookAtNetworksAsync(cancellationToken);
-        var filters = Uri.EscapeDataString($"{{\"label\":[\"{ContainerRequest.OwnerLabel}\"]}}");
-        var list = await _engine.AskAsync(HttpMethod.Get, "/containers/json?all=1&filters=" + filters, cancellationToken) as JsonArray ?? [];
-        var present = list.Select(container => EngineMessage.Text(container?["Id"])).ToList();
-        foreach (var id in _containers.Keys.Except(present).ToList())
+        var present = (await _engine.ListContainersAsync(ContainerRequest.OwnerLabel, cancellationToken)).Select(container => EngineMessage.Text(container?["Id"]));
+        foreach (var id in present.Union(_containers.Keys).Union(await _pauses.AdoptAsync(cancellationToken)))
         {
-            Forget(id);
-        }
-
-        foreach (var id in present)
-        {
-            // One that people have on our networks may have ended without our hearing of it.
-            if (await LookForAsync(id, cancellationToken) is { } found && found.Labels.ContainsKey(ContainerRequest.WishLabel))
-            {
-                await LeaveAsync(found.Id);
-            }
+            // It may have ended, or be gone, without our hearing of it.
+            await LookAtAsync(id, cancellationToken);
+            await _locks.RunAsync(id, () => ReleaseAsync(id), cancellationToken);
         }
     }
 
@@ -136,4 +126,7 @@ public sealed partial class DockerContainers
 
     [LoggerMessage(4301, LogLevel.Information, "The Docker engine is back")]
     private partial void LogBack();
+
+    [LoggerMessage(4302, LogLevel.Warning, "Each task gets a pause container, and takes longer to start. To do without, {Problem}")]
+    private partial void LogPause(string problem);
 }

@@ -21,6 +21,8 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     private readonly DockerEngineOptions _options;
     private readonly DockerApi _engine;
     private readonly NamespaceRuntime _runtime;
+    private readonly PauseContainers _pauses;
+    private readonly ContainerLocks _locks = new();
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<string, ContainerRecord> _containers = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _looking = new(1, 1);
@@ -32,6 +34,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     {
         (_options, _logger, _runtime) = (options, (ILogger?)logger ?? NullLogger.Instance, new NamespaceRuntime(options));
         _engine = new DockerApi(options.Socket);
+        _pauses = new PauseContainers(_engine);
     }
 
     /// <summary>Something happened in the engine, to whatever it has. Handlers must not block.</summary>
@@ -46,18 +49,21 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     /// <summary>The newest version of the API that it speaks.</summary>
     public string ApiVersion { get; private set; } = "";
 
+    /// <summary>How new containers get their network. Those that are there keep the way that they were made with.</summary>
+    public NetworkSetup NetworkSetup { get; private set; }
+
     /// <summary>Its networks that only hold addresses and options for others (<c>--config-only</c>): a snapshot.</summary>
     public IReadOnlyList<LocalNetwork> ConfigurationNetworks { get; private set; } = [];
 
     /// <summary>Takes up the containers that the engine has of ours.</summary>
-    /// <exception cref="ContainerException">It does not answer, or cannot be given the runtime that our containers need.</exception>
+    /// <exception cref="ContainerException">It does not answer, or cannot be given the runtime where the options ask for that.</exception>
     public static async Task<DockerContainers> OpenAsync(DockerEngineOptions options, ILogger<DockerContainers>? logger = null, CancellationToken cancellationToken = default)
     {
         var engine = new DockerContainers(options, logger);
         try
         {
             engine.Info = await engine.WaitAsync(cancellationToken);
-            await engine._runtime.RegisterAsync(engine._engine, engine.Info, cancellationToken);
+            engine.NetworkSetup = await engine.ChooseSetupAsync(cancellationToken);
             engine.ApiVersion = EngineMessage.Text((await engine._engine.AskAsync(HttpMethod.Get, "/version", cancellationToken))?[nameof(ApiVersion)]);
             var since = DateTimeOffset.UtcNow;
             await engine.LookAtAllAsync(cancellationToken);
@@ -97,13 +103,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
             // Without a tag the engine would pull all.
             var image = hasDigest || name.LastIndexOf(':') > name.LastIndexOf('/') ? name : name + ":latest";
             var headers = registryAuth.Length > 0 ? new Dictionary<string, string> { ["X-Registry-Auth"] = registryAuth } : null;
-            await foreach (var message in _engine.FollowAsync(HttpMethod.Post, "/images/create?fromImage=" + Uri.EscapeDataString(image), cancellationToken, headers))
-            {
-                if (message["error"] is { } error)
-                {
-                    throw new ContainerException(EngineMessage.Text(error));
-                }
-            }
+            await _engine.CreateImageAsync("fromImage=" + Uri.EscapeDataString(image), headers, null, cancellationToken);
         }
         catch (ContainerException e) when (found is null && e.Error != ContainerError.Unavailable)
         {
@@ -121,6 +121,11 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     public async Task<ContainerRecord> CreateAsync(ContainerConfig config, string image, CancellationToken cancellationToken)
     {
         var request = ContainerRequest.ToJson(ContainerRequest.Of(config, image, FolderOf(config.Owner)));
+        if (NetworkSetup == NetworkSetup.Pause)
+        {
+            PauseRequest.Share(request);
+        }
+
         var made = await _engine.AskAsync(HttpMethod.Post, "/containers/create?name=" + Uri.EscapeDataString(config.Name), cancellationToken, request);
         return await LookForAsync(EngineMessage.Text(made?["Id"]), cancellationToken) ?? throw new ContainerException($"container {config.Name} was removed at once", ContainerError.NotFound);
     }
@@ -146,17 +151,8 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     }
 
     /// <inheritdoc />
-    public async Task StartAsync(string id, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await _engine.AskAsync(HttpMethod.Post, $"/containers/{id}/start", cancellationToken);
-        }
-        finally
-        {
-            await LookAtAsync(id, CancellationToken.None);
-        }
-    }
+    public Task StartAsync(string id, CancellationToken cancellationToken) =>
+        StartByAsync(id, () => _engine.AskAsync(HttpMethod.Post, $"/containers/{id}/start", cancellationToken), cancellationToken);
 
     /// <inheritdoc />
     public async Task<bool> WaitUntilHealthyAsync(string id, CancellationToken cancellationToken) =>
@@ -186,6 +182,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
             // Somebody else was faster.
         }
 
+        await _locks.RunAsync(id, () => _pauses.RemoveAsync(id, cancellationToken), cancellationToken);
         Forget(id);
     }
 
@@ -209,6 +206,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
         await _stopping.CancelAsync();
         await _watching;
         _engine.Dispose();
+        _pauses.Dispose();
         _looking.Dispose();
         _stopping.Dispose();
     }
@@ -227,6 +225,54 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
             {
                 await Task.Delay(s_retry, cancellationToken);
             }
+        }
+    }
+
+    private async Task<NetworkSetup> ChooseSetupAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (_options.NetworkSetup != NetworkSetup.Pause)
+            {
+                await _runtime.RegisterAsync(_engine, Info, cancellationToken);
+                return NetworkSetup.Runtime;
+            }
+        }
+        catch (ContainerException e) when (_options.NetworkSetup is null && e.Error != ContainerError.Unavailable)
+        {
+            LogPause(e.Message);
+        }
+
+        return NetworkSetup.Pause;
+    }
+
+    /// <summary>Has a container's network ready while the engine is asked to start it; the end that is half of a restart takes nothing away.</summary>
+    private Task StartByAsync(string id, Func<Task> ask, CancellationToken cancellationToken) => _locks.RunAsync(
+        id,
+        async () =>
+        {
+            try
+            {
+                var container = Get(id);
+                await JoinAsync(container, cancellationToken);
+                await _pauses.StartAsync(container, _runtime.NamespaceOf(id), cancellationToken);
+                await ask();
+            }
+            finally
+            {
+                await LookAtAsync(id, CancellationToken.None);
+                await ReleaseAsync(id);
+            }
+        },
+        cancellationToken);
+
+    /// <summary>Takes from a container that does not run what it had for that. One that the engine will start again keeps it. Callers hold its lock.</summary>
+    private async Task ReleaseAsync(string id)
+    {
+        if (Find(id) is not { IsRunning: true } and not { Config.Host.RestartPolicy.Name: "always" or "unless-stopped" or "on-failure" })
+        {
+            await (Networks?.LeaveAsync(id, _stopping.Token) ?? Task.CompletedTask);
+            await _pauses.RemoveAsync(id, _stopping.Token);
         }
     }
 

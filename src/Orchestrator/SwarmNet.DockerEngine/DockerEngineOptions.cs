@@ -12,6 +12,9 @@ public sealed record DockerEngineOptions
     /// <summary>Folder of this boot: hosts files, name servers, and which network namespace is whose. The engine must see it.</summary>
     public required string RunFolder { get; init; }
 
+    /// <summary>For new containers; null = the runtime, and pause containers where the engine cannot be given that.</summary>
+    public NetworkSetup? NetworkSetup { get; init; }
+
     /// <summary>For how long an engine that does not answer is waited for at the start.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(45);
 

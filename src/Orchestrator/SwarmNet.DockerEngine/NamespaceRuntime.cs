@@ -32,6 +32,9 @@ internal sealed class NamespaceRuntime(DockerEngineOptions options)
         File.CreateSymbolicLink(Path.Combine(Namespaces, id), path);
     }
 
+    /// <summary>The path that was provided; null for none.</summary>
+    public string? NamespaceOf(string id) => new FileInfo(Path.Combine(Namespaces, id)).LinkTarget;
+
     /// <summary>The container is gone, or has no network any more.</summary>
     public void Withdraw(string id) => File.Delete(Path.Combine(Namespaces, id));
 
@@ -107,7 +110,14 @@ internal sealed class NamespaceRuntime(DockerEngineOptions options)
             File.SetUnixFileMode(file + ".new", File.GetUnixFileMode(file));
         }
 
-        File.Move(file + ".new", file, overwrite: true);
+        try
+        {
+            File.Move(file + ".new", file, overwrite: true);
+        }
+        finally
+        {
+            File.Delete(file + ".new");
+        }
     }
 
     private bool IsKnown(JsonNode info) => EngineMessage.Text(info["Runtimes"]?[Name]?["path"]) == Program;

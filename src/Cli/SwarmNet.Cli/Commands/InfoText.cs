@@ -46,6 +46,8 @@ internal static class InfoText
         }
 
         WriteSwarm(Line, info.At("Swarm"));
+        Field("Task Engine", "TaskEngine");
+        Field(" Network Setup", "TaskNetworkSetup");
         var runtimes = info.Properties("Runtimes").Select(runtime => runtime.Name).Order(StringComparer.Ordinal).ToList();
         if (runtimes.Count > 0)
         {

@@ -77,11 +77,7 @@ internal sealed class PassedContainerRoutes(EngineTunnel tunnel, DockerContainer
         await tunnel.PassAsync(request.Http);
     }
 
-    private async Task StartAsync(ApiRequest request)
-    {
-        await containers.JoinAsync(request["id"], request.Aborted);
-        await tunnel.PassAsync(request.Http);
-    }
+    private Task StartAsync(ApiRequest request) => containers.StartAsync(request["id"], () => tunnel.PassAsync(request.Http), request.Aborted);
 
     private static JsonObject Node(Action<Utf8JsonWriter> write)
     {

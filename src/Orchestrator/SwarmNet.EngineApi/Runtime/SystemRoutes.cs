@@ -110,6 +110,12 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
                 }
             }
 
+            if (tunnel.Containers is { } containers)
+            {
+                json.WriteString("TaskEngine", "docker");
+                json.WriteString("TaskNetworkSetup", containers.NetworkSetup.ToString().ToLowerInvariant());
+            }
+
             InfoJson.WriteSwarm(json, options.Node, cluster());
             json.WriteEndObject();
         });
