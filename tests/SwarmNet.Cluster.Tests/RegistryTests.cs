@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Engine.Tests.Registry;
 
@@ -23,9 +22,11 @@ public sealed class RegistryTests
 
         var refused = await ServiceAsync("refused", "--replicas", "1");
         Assert.That(refused.Ok().Error, Does.Contain($"image {Image} could not be accessed on a registry to record"));
+        var reason = LabHarness.Engine == "own" ? $"pull access denied for {Registry}/team/web, repository does not exist or may require 'docker login'"
+            : $"Head \"https://{Registry}/v2/team/web/manifests/1\": no basic auth credentials";
         await LabHarness.UntilAsync(
             async () => (await lab.OnAsync("node1", "swarm", "service", "ps", "--no-trunc", "--format", "{{.Error}}", "refused")).Output
-                .Contains($"No such image: {Image}: pull access denied for {Registry}/team/web, repository does not exist or may require 'docker login'", StringComparison.Ordinal),
+                .Contains($"No such image: {Image}: {reason}", StringComparison.Ordinal),
             "the task says what the registry said");
 
         // One logs in with the stock command, the other with ours; both read what either wrote.
@@ -159,10 +160,7 @@ public sealed class RegistryTests
             if (File.Exists(Path.Combine(etc, "docker.json")))
             {
                 // A Docker engine looks for certificates where all hosts of a lab have this machine's.
-                var settings = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(etc, "docker.json")))!;
-                settings["insecure-registries"] = new JsonArray(Registry);
-                await File.WriteAllTextAsync(Path.Combine(etc, "docker.json"), settings.ToJsonString());
-                (await lab.OnAsync(node, "sh", "-c", "kill -HUP $(cat /run/docker.pid)")).Ok();
+                (await lab.OnAsync(node, "mount", "--bind", etc, "/etc/docker")).Ok();
             }
         }
 
