@@ -94,9 +94,10 @@ public sealed class DockerCliTests
         var container = (await lab.DockerAsync("node2", "ps", "-q")).Ok().Lines[0];
         foreach (var client in new[] { "docker", LabHarness.Binary })
         {
-            // Somebody types until the shell is gone.
-            const string Typing = "while sleep 0.3 && echo 'stty size; exit 5'; do :; done | script --quiet --return --command \"stty rows 33 cols 99; $0 -H $1 exec -it $2 sh\" /dev/null";
-            var shell = await CommandResult.RunAsync("sh", ["-c", Typing, client, "unix://" + lab.Socket("node2"), container], 60);
+            // Somebody types until the shell is gone. Before API 1.42, as with Debian's Docker engine, a terminal gets its size only after the start.
+            var sized = LabHarness.Engine == "own" ? "" : "until stty size | grep -q ^33; do sleep 0.1; done; ";
+            var typing = $"while sleep 0.3 && echo '{sized}stty size; exit 5'; do :; done | script --quiet --return --command \"stty rows 33 cols 99; $0 -H $1 exec -it $2 sh\" /dev/null";
+            var shell = await CommandResult.RunAsync("sh", ["-c", typing, client, "unix://" + lab.Socket("node2"), container], 60);
             Assert.That((shell.ExitCode, shell.Output), Is.EqualTo((5, shell.Output)));
             Assert.That(shell.Output, Does.Contain("\n33 99\r\n"));
         }

@@ -40,7 +40,7 @@ public sealed class RegistryTests
         const string Own = Registry + "/own/web:2";
         var pinned = (await lab.OnAsync("node1", "swarm", "service", "inspect", "--format", "{{.Spec.TaskTemplate.ContainerSpec.Image}}", "web")).Text;
         (await lab.OnAsync("node1", "swarm", "tag", pinned, Own)).Ok();
-        Assert.That((await ClientAsync("push", Own)).Ok().Text, Does.Contain(": Pushed\n2: digest: sha256:"));
+        Assert.That((await ClientAsync("push", Own)).Ok().Text, Does.Contain($": {(LabHarness.Engine == "own" ? "Pushed" : "Mounted from team/web")}\n2: digest: sha256:"));
         (await ClientAsync("service", "update", "--quiet", "--detach", "--image", Own, "--with-registry-auth", "--update-delay", "0s", "web")).Ok();
         await UpdatedAsync();
         Assert.That((await lab.OnAsync("node3", "swarm", "images", "--digests")).Ok().Text, Does.Contain(Registry + "/own/web"));

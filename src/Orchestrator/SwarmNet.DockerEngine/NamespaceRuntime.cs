@@ -36,7 +36,13 @@ internal sealed class NamespaceRuntime(DockerEngineOptions options)
     public string? NamespaceOf(string id) => new FileInfo(Path.Combine(Namespaces, id)).LinkTarget;
 
     /// <summary>The container is gone, or has no network any more.</summary>
-    public void Withdraw(string id) => File.Delete(Path.Combine(Namespaces, id));
+    public void Withdraw(string id)
+    {
+        if (Directory.Exists(Namespaces))
+        {
+            File.Delete(Path.Combine(Namespaces, id));
+        }
+    }
 
     /// <summary>Writes the program, and tells the engine of it where it does not know it: by its configuration file, which it is asked to read again. What runs notices nothing.</summary>
     /// <exception cref="ContainerException">The engine cannot be told; the message says how to do it by hand.</exception>
