@@ -91,9 +91,7 @@ public sealed class RegistryTests
         var docker = $"env DOCKER_CONFIG={folder["docker"]} {LabHarness.Binary}";
         foreach (var node in nodes)
         {
-            // Programs in Go, as a Docker engine is, take up to 5 s to see a change of the hosts file.
-            await LabHarness.UntilAsync(
-                async () => (await lab.OnAsync(node, "sh", "-c", $"{docker} login -u ann -p secret {Registry}")).Text.EndsWith("Login Succeeded", StringComparison.Ordinal), "ann is logged in");
+            Assert.That(await DockerAsync(node, $"login -u ann -p secret {Registry}"), Does.EndWith("Login Succeeded"));
         }
 
         await DockerAsync("node1", "network create --driver overlay --attachable my-network");
@@ -166,5 +164,9 @@ public sealed class RegistryTests
 
         await LabHarness.UntilAsync(
             async () => (await lab.OnAsync("node1", "curl", "-sS", "--cacert", folder["ca.pem"], "-o", "/dev/null", $"https://{Registry}/v2/")).ExitCode == 0, "the registry answers");
+
+        // Programs in Go, as a Docker engine is, take up to 5 s to see a change of the hosts file.
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(n => LabHarness.UntilAsync(
+            async () => !(await lab.SwarmAsync($"node{n}", "pull", Image)).Error.Contains("lookup registry.lab", StringComparison.Ordinal), $"node{n} knows the registry's name")));
     }
 }
