@@ -58,7 +58,12 @@ public sealed class RegistryTests
         await UpdatedAsync();
         await lab.ReplicasAsync("web", "3/3");
 
-        // Nor does what is on another node: by digest on any, by tag on a manager.
+        // Nor does what is on another node: by digest on any, by tag on a manager. That is the own engine's alone: a Docker engine neither gives nor takes images.
+        if (LabHarness.Engine != "own")
+        {
+            return;
+        }
+
         foreach (var (name, image) in new[] { ("by-digest", rare), ("by-manager", Registry + "/local"), ("by-worker", Rare) })
         {
             (await ClientAsync("service", "create", "-dq", "--name", name, "--constraint", "node.hostname==node3", "--stop-signal", "KILL", image, "sleep", "1000")).Ok();
