@@ -172,7 +172,9 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
                 : new ApiException(403, $"container {container.Name} is on a network of the swarm, and with a Docker engine keeps the networks that it was made with: make it anew");
         }
 
-        if (!await IsLocalAsync(request))
+        // A worker knows only those of the swarm that it uses. From a network that is gone a container can still be disconnected.
+        var isConnect = request.Http.Request.Path.Value!.EndsWith("/connect", StringComparison.Ordinal);
+        if (!await IsLocalAsync(request) || (isConnect && !await other!.HasAsync("/networks/" + Uri.EscapeDataString(request["id"]), request.Aborted)))
         {
             throw OnlyWhenMade(request["id"]);
         }
