@@ -112,6 +112,21 @@ inside nslookup web
 inside nslookup tasks.web
 inside wget -q -O - http://web/
 
+say "A registry as a service; node1 pushes Debian's nginx, and the other nodes pull it"
+[ -s artifacts/registry.tar ] || run scripts/debian-rootfs.sh artifacts/registry.tar docker-registry
+[ -s artifacts/nginx.tar ] || run scripts/debian-rootfs.sh artifacts/nginx.tar nginx nginx-common
+on node1 -- swarm import --change 'CMD ["docker-registry", "serve", "/registry.yml"]' "$PWD/artifacts/registry.tar" registry
+on node1 -- swarm import --change 'CMD ["nginx", "-g", "daemon off;"]' "$PWD/artifacts/nginx.tar" 127.0.0.1:5000/nginx
+on node1 -- swarm config create registry.yml - <<<'{version: 0.1, storage: {filesystem: {rootdirectory: /images}}, http: {addr: ":5000"}}'
+on node1 -- swarm config create site - <<<'server { root /usr/share/nginx/html; }'
+on node1 -- swarm service create --quiet --name registry --constraint node.role==manager --config registry.yml -p 5000:5000 --no-resolve-image registry
+on node1 -- swarm push 127.0.0.1:5000/nginx
+on node1 -- swarm service create --quiet --name nginx --mode global --config source=site,target=/etc/nginx/conf.d/site.conf -p 8081:80 127.0.0.1:5000/nginx
+on node3 -- swarm images
+welcomed() { quiet outside -- curl -s -m 5 http://10.77.0.13:8081 | grep '<h1>Welcome to nginx'; }
+check "nginx answers" wait_for 20 welcomed
+on node1 -- swarm service rm nginx registry
+
 say "Scale up"
 on node1 -- swarm service scale web=5
 

@@ -38,4 +38,5 @@ chmod 1777 "$work/root/tmp"
 printf '%s\n' root:x:0:0:root:/root:/bin/sh www-data:x:33:33::/var/www:/bin/false redis:x:101:101::/var/lib/redis:/bin/false postgres:x:102:102::/var/lib/postgresql:/bin/sh >"$work/root/etc/passwd"
 printf '%s\n' root:x:0: adm:x:4: www-data:x:33: redis:x:101: postgres:x:102: >"$work/root/etc/group"
 mkdir -p "$(dirname "$out")"
-tar -C "$work/root" --owner=0 --group=0 -cf "$out" .
+tar -C "$work/root" --owner=0 --group=0 -cf "$out.$$" .
+mv "$out.$$" "$out" # nobody finds half an archive

@@ -11,13 +11,14 @@ namespace SwarmNet.Cluster.Tests;
 public sealed class PackageTests
 {
     private static readonly string _scripts = Path.Combine(LabHarness.Repository, "scripts");
+    private static readonly Lazy<Task<string>> _nginx = new(() => RootfsAsync("nginx", "nginx", "nginx-common"));
 
     [Test]
     public async Task The_package_does_what_the_readme_says_is_upgraded_under_running_containers_and_leaves_nothing_when_purged()
     {
         var (package, newer) = (await PackageAsync(), await PackageAsync("0.1.1~test"));
         using var hub = new TemporaryFolder(Path.Combine(LabHarness.Repository, "artifacts", "hub"));
-        await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, await NginxAsync(hub["nginx.tar"]), "library/nginx", "latest");
+        await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, await NginxAsync(), "library/nginx", "latest");
         var life = await InBedAsync(Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "package.sh"), "README.md", package, newer, hub.Path);
         File.Delete(Path.Combine(LabHarness.Repository, package));
         File.Delete(Path.Combine(LabHarness.Repository, newer));
@@ -44,6 +45,10 @@ public sealed class PackageTests
             rm -rf "$(dirname "$(readlink -f "$(command -v dotnet)")")" /usr/bin/dotnet ~/.dotnet
             ! command -v dotnet && SWARMNET_LABS=/run/labs ./demo.sh
             """;
+
+        // The demo would fetch these, and the bed has no way out.
+        await _nginx.Value;
+        await RootfsAsync("registry", "docker-registry");
         var demo = await InBedAsync("bash", "-c", Play);
         Assert.That(demo.ExitCode, Is.Zero, demo.Output + demo.Error);
         Assert.That(demo.Lines[^1], Does.StartWith("The main job took "));
@@ -53,14 +58,20 @@ public sealed class PackageTests
     private static async Task<string> PackageAsync(params string[] version) =>
         (await CommandResult.RunAsync("env", ["DPKG_DEB_COMPRESSOR_TYPE=none", Path.Combine(_scripts, "package.sh"), .. version])).Ok().Lines[^1];
 
-    /// <summary>Debian's nginx, with the page that it has when it is installed.</summary>
-    private static async Task<TestImage> NginxAsync(string rootfs)
+    private static async Task<string> RootfsAsync(string name, params string[] packages)
     {
-        (await CommandResult.RunAsync(Path.Combine(_scripts, "debian-rootfs.sh"), [rootfs, "nginx", "nginx-common"])).Ok();
+        var archive = Path.Combine(LabHarness.Repository, "artifacts", name + ".tar");
+        (await CommandResult.RunAsync(Path.Combine(_scripts, "debian-rootfs.sh"), [archive, .. packages], 300)).Ok();
+        return archive;
+    }
+
+    /// <summary>Debian's nginx, with the page that it has when it is installed.</summary>
+    private static async Task<TestImage> NginxAsync()
+    {
         var site = new TarBuilder().Link("etc/nginx/sites-enabled/default", "/etc/nginx/sites-available/default").Link("var/www/html", "/usr/share/nginx/html");
-        return new TestImage { Command = ["nginx", "-g", "daemon off;"] }.Layer(await File.ReadAllBytesAsync(rootfs)).Layer(site.ToArray());
+        return new TestImage { Command = ["nginx", "-g", "daemon off;"] }.Layer(await File.ReadAllBytesAsync(await _nginx.Value)).Layer(site.ToArray());
     }
 
     private static Task<CommandResult> InBedAsync(params string[] command) => CommandResult.RunAsync(
-        "env", ["-C", LabHarness.Repository, Path.Combine(LabHarness.Repository, "tests", "tools", "systemd-bed.sh"), "--timeout", "400", "--", .. command], 420);
+        "env", ["-C", LabHarness.Repository, Path.Combine(LabHarness.Repository, "tests", "tools", "systemd-bed.sh"), "--timeout", "600", "--", .. command], 620);
 }
