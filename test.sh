@@ -109,21 +109,24 @@ if [ -z "$filter" ] && [ $((${#guests[@]} + ${#swarms[@]})) != 0 ]; then
     guests "${guests[@]}" "${swarms[@]}" </dev/null & # in the order in which their outcomes are asked for
 fi
 run "${kernel[@]}" "${guests[@]}" </dev/null &
+lanes=($!)
 run "${others[@]}" </dev/null &
+lanes+=($!)
 [ -z "$publishing" ] || wait $publishing || give_up "The native file could not be made."
-wait
-run "${swarms[@]}" </dev/null &
-wait
+wait "${lanes[@]}"
 
 passed=0 failed=0 skipped=0
 if [ $quick = 0 ] && [ $# = 0 ] && [ -z "$filter" ]; then
-    # One test: every benchmark still starts, measures and ends.
+    # One test: every benchmark still starts, measures and ends. On the processor that the guest leaves free.
     start=$SECONDS
     perf/run.sh smoke --no-build </dev/null >"$results/benchmarks.log" 2>&1 &
     if wait $!; then passed=1; else failed=1; fi
     echo "== Benchmarks ($((SECONDS - start)) s)"
     cat "$results/benchmarks.log"
 fi
+wait
+run "${swarms[@]}" </dev/null &
+wait
 for name in "${kernel[@]}" "${guests[@]}" "${others[@]}" "${swarms[@]}"; do
     code=$(cat "$results/$name.code") trx=$results/$name.trx
     if [ ! -s "$trx" ] && [ "$code" = 0 ] && [ -n "$filter" ]; then
