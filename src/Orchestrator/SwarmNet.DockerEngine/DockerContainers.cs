@@ -9,6 +9,8 @@ using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Networks;
+using SwarmNet.Protocol;
+using Task = System.Threading.Tasks.Task;
 
 namespace SwarmNet.DockerEngine;
 
@@ -87,13 +89,17 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     public ContainerRecord? Find(string id) => _containers.GetValueOrDefault(id);
 
     /// <inheritdoc />
-    public async Task<string> EnsureImageAsync(string name, string registryAuth, CancellationToken cancellationToken)
+    public async Task<string> EnsureImageAsync(string name, string registryAuth, PullPolicy policy, CancellationToken cancellationToken)
     {
         var found = await FindImageAsync(name, cancellationToken);
+        if (policy == PullPolicy.Never)
+        {
+            return found is not null ? name : throw new ImageException(ImageError.NotFound, PullPolicyLabel.NotPulled);
+        }
 
         // What is named by digest or was made here is taken as it is; a tag may have moved.
         var hasDigest = name.Contains('@', StringComparison.Ordinal);
-        if (found is not null && (hasDigest || found["RepoDigests"] is not JsonArray { Count: > 0 }))
+        if (found is not null && (hasDigest || policy == PullPolicy.Missing || (policy == PullPolicy.Default && found["RepoDigests"] is not JsonArray { Count: > 0 })))
         {
             return name;
         }
@@ -105,11 +111,11 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
             var headers = registryAuth.Length > 0 ? new Dictionary<string, string> { ["X-Registry-Auth"] = registryAuth } : null;
             await _engine.CreateImageAsync("fromImage=" + Uri.EscapeDataString(image), headers, null, cancellationToken);
         }
-        catch (ContainerException e) when (found is null && e.Error != ContainerError.Unavailable)
+        catch (ContainerException e) when ((found is null || policy == PullPolicy.Always) && e.Error != ContainerError.Unavailable)
         {
             throw new ImageException(ImageError.Refused, e.Message, e);
         }
-        catch (ContainerException) when (found is not null)
+        catch (ContainerException) when (found is not null && policy != PullPolicy.Always)
         {
             // The one that is here serves.
         }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Allocator;
+using SwarmNet.Manager.Dependencies;
 using SwarmNet.Manager.KeyManager;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Raft;
@@ -21,7 +22,7 @@ internal sealed class LeaderServices : IAsyncDisposable
     {
         IReconciler[] reconcilers =
         [
-            new ClusterAllocator(), Scheduler, new ServiceReconciler(), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
+            new ClusterAllocator(), new StartGate(), Scheduler, new ServiceReconciler(), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
             new KeyRotator(_random),
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());
@@ -36,7 +37,7 @@ internal sealed class LeaderServices : IAsyncDisposable
         ];
     }
 
-    public Scheduler.TaskScheduler Scheduler { get; } = new();
+    public Scheduler.TaskScheduler Scheduler { get; } = new(StartGate.Holds);
 
     public static LeaderServices Start(ClusterStore store, RaftNode raft, ulong raftId, TimeProvider time, ILoggerFactory loggers) =>
         new(store, raft, raftId, time, loggers);

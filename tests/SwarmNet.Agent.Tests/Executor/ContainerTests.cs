@@ -77,8 +77,10 @@ public class ContainerTests
         var mount = TestNode.Shell("", t => t.Spec.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Bind, Source = "/nowhere", Target = "/x" }));
         var user = TestNode.Shell("", t => t.Spec.Container.User = "nobody");
         var signal = TestNode.Shell("", t => t.Spec.Container.StopSignal = "SIGFROB");
-        await node.AssignAsync(image, mount, user, signal);
+        var pulled = TestNode.Shell("", t => (t.Spec.Container.Image, t.Spec.Container.Labels[PullPolicyLabel.Name]) = ("busybox:9.9", "always"));
+        await node.AssignAsync(image, mount, user, signal, pulled);
 
+        Assert.That((await node.ReachesAsync(pulled, TaskState.Rejected)).Err, Does.StartWith("the image busybox:9.9 could not be pulled, which swarmnet.pull-policy=always requires: "));
         Assert.That((await node.ReachesAsync(image, TaskState.Rejected)).Err, Does.StartWith("No such image: busybox:9.9"));
         Assert.That((await node.ReachesAsync(mount, TaskState.Rejected)).Err, Is.EqualTo("invalid mount config for type \"bind\": bind source path does not exist: /nowhere"));
         Assert.That((await node.ReachesAsync(user, TaskState.Rejected)).Err, Is.EqualTo("unable to find user nobody: no matching entries in passwd file"));

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Tests.Images;
+using PullPolicy = SwarmNet.Protocol.PullPolicy;
 
 namespace SwarmNet.Engine.Tests.Registry;
 
@@ -172,17 +173,36 @@ public sealed class ImagePullerTests : IDisposable
     {
         var name = _registry.Name("app:1");
         var first = await new TestImage().File("hello", "1").PushAsync(_registry, "app", "1");
-        var image = await _puller.EnsureAsync(name, "", default);
-        Assert.That((await _puller.EnsureAsync(name, "", default)).Id, Is.EqualTo(image.Id));
+        var image = await _puller.EnsureAsync(name, "", PullPolicy.Default, default);
+        Assert.That((await _puller.EnsureAsync(name, "", PullPolicy.Default, default)).Id, Is.EqualTo(image.Id));
 
         await new TestImage().File("hello", "22").PushAsync(_registry, "app", "1");
-        var newer = await _puller.EnsureAsync(name, "", default);
+        var newer = await _puller.EnsureAsync(name, "", PullPolicy.Default, default);
         Assert.That(newer.SizeBytes, Is.EqualTo(2), "the tag has moved");
-        Assert.That((await _puller.EnsureAsync(_registry.Name("app:1@" + first), "", default)).Id, Is.EqualTo(image.Id), "what is pinned stays");
+        Assert.That((await _puller.EnsureAsync(_registry.Name("app:1@" + first), "", PullPolicy.Default, default)).Id, Is.EqualTo(image.Id), "what is pinned stays");
 
         _registry.Dispose();
-        Assert.That((await _puller.EnsureAsync(name, "", default)).Id, Is.EqualTo(newer.Id), "without the registry what is here does");
-        Assert.That(() => _puller.EnsureAsync(_registry.Name("app:2"), "", default), Fails(ImageError.Unreachable, ""));
+        Assert.That((await _puller.EnsureAsync(name, "", PullPolicy.Default, default)).Id, Is.EqualTo(newer.Id), "without the registry what is here does");
+        Assert.That(() => _puller.EnsureAsync(_registry.Name("app:2"), "", PullPolicy.Default, default), Fails(ImageError.Unreachable, ""));
+    }
+
+    [Test]
+    public async Task The_pull_policy_says_when_the_registry_is_asked()
+    {
+        var digest = await new TestImage().File("hello", "1").PushAsync(_registry, "app", "1");
+        Assert.That(() => SizeAsync(PullPolicy.Never), Fails(ImageError.NotFound, "this node does not have it"));
+        Assert.That(await SizeAsync(PullPolicy.Missing), Is.EqualTo(1));
+
+        await new TestImage().File("hello", "22").PushAsync(_registry, "app", "1");
+        Assert.That(await SizeAsync(PullPolicy.Never), Is.EqualTo(1));
+        Assert.That(await SizeAsync(PullPolicy.Missing), Is.EqualTo(1));
+        Assert.That(await SizeAsync(PullPolicy.Always), Is.EqualTo(2));
+
+        _registry.Dispose();
+        Assert.That(() => SizeAsync(PullPolicy.Always), Fails(ImageError.Unreachable, ""));
+        Assert.That(await SizeAsync(PullPolicy.Always, "@" + digest), Is.EqualTo(1));
+
+        async Task<long> SizeAsync(PullPolicy policy, string pin = "") => (await _puller.EnsureAsync(_registry.Name("app:1" + pin), "", policy, default)).SizeBytes;
     }
 
     [Test]
@@ -192,7 +212,7 @@ public sealed class ImagePullerTests : IDisposable
         Random.Shared.NextBytes(content);
         await new TestImage().Layer(new TarBuilder().File("large", content).ToArray()).PushAsync(_registry, "app", "1");
         using var line = new CuttingProxy(_registry.Port);
-        var images = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => _puller.EnsureAsync(line.Name("app:1"), "", default)));
+        var images = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => _puller.EnsureAsync(line.Name("app:1"), "", PullPolicy.Default, default)));
         Assert.That(images.Select(i => i.Id).Distinct().Count(), Is.EqualTo(1));
         Assert.That(line.Bytes, Is.LessThan(2 * content.Length));
     }

@@ -1,4 +1,5 @@
 using SwarmNet.Manager.Allocator;
+using SwarmNet.Manager.Dependencies;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -67,10 +68,10 @@ internal sealed class SimCluster : IAsyncDisposable
         }
 
         _leader.Clear();
-        Scheduler = new TaskScheduler();
+        Scheduler = new TaskScheduler(StartGate.Holds);
         IReconciler[] reconcilers =
         [
-            new ClusterAllocator(), Scheduler, new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
+            new ClusterAllocator(), new StartGate(), Scheduler, new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
         ];
         foreach (var reconciler in reconcilers)
         {
@@ -120,6 +121,7 @@ internal sealed class SimCluster : IAsyncDisposable
         {
             Id = id,
             Spec = spec,
+            IsGated = DependencyRules.Of(spec).Count > 0,
             SpecVersion = new Protocol.Version(),
             JobStatus = spec.ReplicatedJob is null && spec.GlobalJob is null ? null : new JobStatus { JobIteration = new Protocol.Version() },
         }));

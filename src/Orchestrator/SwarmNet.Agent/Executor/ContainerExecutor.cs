@@ -94,9 +94,15 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
     // A registry that says it has no such image is believed: it may have been withdrawn.
     private async Task<string> PullOrTakeAsync(SwarmTask task, CancellationToken cancellationToken)
     {
+        var (image, policy) = (task.Spec.Container.Image, PullPolicyLabel.Of(task.Spec.Container));
         try
         {
-            return await Engine.EnsureImageAsync(task.Spec.Container.Image, task.Spec.Container.PullOptions?.RegistryAuth ?? "", cancellationToken);
+            return await Engine.EnsureImageAsync(image, task.Spec.Container.PullOptions?.RegistryAuth ?? "", policy, cancellationToken);
+        }
+        catch (ImageException e) when (policy == PullPolicy.Always && !image.Contains('@', StringComparison.Ordinal))
+        {
+            // Only the registry knows what a tag means now.
+            throw new TaskException($"the image {ImageStore.Familiar(image)} could not be pulled, which {PullPolicyLabel.Name}=always requires: {e.Message}");
         }
         catch (ImageException registry) when (registry.Error is ImageError.Unreachable or ImageError.Unauthorized or ImageError.Refused && Options.PeerImages is { } peers)
         {

@@ -141,8 +141,8 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         CreateAsync(config, _images.Inspect(config.Spec.Image).Id, cancellationToken);
 
     /// <inheritdoc />
-    public async Task<string> EnsureImageAsync(string name, string registryAuth, CancellationToken cancellationToken) =>
-        (_puller is null ? _images.Inspect(name) : await _puller.EnsureAsync(name, registryAuth, cancellationToken)).Id;
+    public async Task<string> EnsureImageAsync(string name, string registryAuth, PullPolicy policy, CancellationToken cancellationToken) =>
+        (_puller is null ? _images.Inspect(name) : await _puller.EnsureAsync(name, registryAuth, policy, cancellationToken)).Id;
 
     /// <inheritdoc />
     public async Task<ContainerRecord> CreateAsync(ContainerConfig config, string image, CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using SwarmNet.Engine.Images;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Containers;
 
@@ -23,10 +24,11 @@ public interface IOwnedContainers
     /// <summary>Pulls an image where it is missing.</summary>
     /// <param name="name">The image.</param>
     /// <param name="registryAuth">The header <c>X-Registry-Auth</c> of whoever asks for the container; may be empty.</param>
+    /// <param name="policy">When the registry is asked.</param>
     /// <param name="cancellationToken">Cancellation.</param>
     /// <returns>What the engine calls it, for <see cref="CreateAsync"/>.</returns>
     /// <exception cref="ImageException">It is not here, and the registry does not give it.</exception>
-    Task<string> EnsureImageAsync(string name, string registryAuth, CancellationToken cancellationToken);
+    Task<string> EnsureImageAsync(string name, string registryAuth, PullPolicy policy, CancellationToken cancellationToken);
 
     /// <summary>Makes a container of an image, whatever the configuration calls that. Nothing is left of one that cannot be made.</summary>
     Task<ContainerRecord> CreateAsync(ContainerConfig config, string image, CancellationToken cancellationToken);

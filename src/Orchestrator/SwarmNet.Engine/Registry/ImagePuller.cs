@@ -28,14 +28,15 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
     public RegistryOptions Options => options();
 
     /// <summary>
-    /// The image that a container is to have. One that came from a registry by a tag is asked for again, in case the tag moved; when the registry does not
+    /// The image that a container is to have. By default one that came from a registry by a tag is asked for again, in case the tag moved; when the registry does not
     /// answer or refuses, the one that is here serves. What is named by digest, or was loaded or imported here, is taken as it is.
     /// </summary>
     /// <param name="name">The image.</param>
     /// <param name="registryAuth">The header <c>X-Registry-Auth</c> of whoever made the service; may be empty.</param>
+    /// <param name="policy">When the registry is asked.</param>
     /// <param name="cancellationToken">Cancellation.</param>
     /// <exception cref="ImageException">It is not here, and the registry does not give it.</exception>
-    public async Task<ImageRecord> EnsureAsync(string name, string registryAuth, CancellationToken cancellationToken)
+    public async Task<ImageRecord> EnsureAsync(string name, string registryAuth, Protocol.PullPolicy policy, CancellationToken cancellationToken)
     {
         var found = store.Find(name);
         if (!ImageReference.TryParse(name, out var reference, out var error))
@@ -43,7 +44,13 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
             return found ?? throw new ImageException(ImageError.Invalid, error);
         }
 
-        if (found is not null && (reference.Digest is not null || !found.RepoDigests.Any(d => d.StartsWith(reference.Repository + "@", StringComparison.Ordinal))))
+        if (policy == Protocol.PullPolicy.Never)
+        {
+            return found ?? throw new ImageException(ImageError.NotFound, Protocol.PullPolicyLabel.NotPulled);
+        }
+
+        if (found is not null && (reference.Digest is not null || policy == Protocol.PullPolicy.Missing
+            || (policy == Protocol.PullPolicy.Default && !found.RepoDigests.Any(d => d.StartsWith(reference.Repository + "@", StringComparison.Ordinal)))))
         {
             return found;
         }
@@ -59,7 +66,7 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
             using var turn = await _images.EnterAsync(name, cancellationToken);
             return store.Find(name) is { } pulled && pulled != found ? pulled : await PullAsync(reference, credentials, null, null, cancellationToken);
         }
-        catch (ImageException e) when (found is not null)
+        catch (ImageException e) when (found is not null && policy != Protocol.PullPolicy.Always)
         {
             LogNotAsked(name, e.Message);
             return found;

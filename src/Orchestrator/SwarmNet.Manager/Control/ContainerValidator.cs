@@ -26,6 +26,24 @@ internal static class ContainerValidator
         CheckNames(container);
         CheckHealth(container.Healthcheck);
         CheckTemplates(service, container);
+        CheckPullPolicy(service, container);
+    }
+
+    private static void CheckPullPolicy(Annotations service, ContainerSpec container)
+    {
+        if (service.Labels.ContainsKey(PullPolicyLabel.Name))
+        {
+            throw Refuse.Invalid($"{PullPolicyLabel.Name} is a label of the containers (--container-label), not of the service");
+        }
+
+        try
+        {
+            _ = PullPolicyLabel.Of(container);
+        }
+        catch (FormatException e)
+        {
+            throw Refuse.Invalid($"ContainerSpec: {e.Message}");
+        }
     }
 
     private static void CheckSeccomp(Privileges.Types.SeccompOpts? seccomp)

@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Dependencies;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -14,7 +15,7 @@ public sealed partial class ControlApi
             transaction =>
             {
                 CheckAgainstCluster(transaction.View, spec, serviceId: string.Empty);
-                var service = new Service { Id = Identifiers.New(), Spec = spec.Clone(), SpecVersion = new Protocol.Version() };
+                var service = new Service { Id = Identifiers.New(), Spec = spec.Clone(), SpecVersion = new Protocol.Version(), IsGated = DependencyRules.Of(spec).Count > 0 };
                 if (IsJob(spec))
                 {
                     service.JobStatus = new JobStatus { JobIteration = new Protocol.Version(), LastExecution = transaction.Now };
@@ -142,6 +143,7 @@ public sealed partial class ControlApi
 
         HostAccessPolicy.CheckService(view, spec);
         HostNetworkRules.Check(view, spec);
+        DependencyRules.Check(view, spec);
         PortConflicts.Check(view, spec.Endpoint, serviceId);
         if (NetworkRules.HasIngressPort(spec) && NetworkRules.FindIngress(view) is null)
         {

@@ -30,7 +30,7 @@ internal sealed class ServiceReconciler : IReconciler
         (Node before, Node after) => !Equals(before.Spec, after.Spec) || !Equals(before.Status, after.Status)
             || !Equals(before.Description, after.Description) || before.Role != after.Role,
         (Service before, Service after) => !Equals(before.Spec, after.Spec) || !Equals(before.SpecVersion, after.SpecVersion)
-            || !Equals(before.UpdateStatus, after.UpdateStatus) || !Equals(before.JobStatus, after.JobStatus),
+            || !Equals(before.UpdateStatus, after.UpdateStatus) || !Equals(before.JobStatus, after.JobStatus) || before.IsGated != after.IsGated,
         (Service, null) or (null, Service) => true,
         _ => false,
     };

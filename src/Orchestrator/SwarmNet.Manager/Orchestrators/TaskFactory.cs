@@ -25,6 +25,7 @@ internal static class TaskFactory
             Status = new TaskStatus { State = TaskState.New, Message = "created", Timestamp = now.ToTimestamp() },
             Endpoint = new Endpoint { Spec = service.Spec.Endpoint },
             DesiredState = desired,
+            IsGated = service.IsGated,
             LogDriver = service.Spec.Task.LogDriver ?? view.Cluster?.Spec?.TaskDefaults?.LogDriver,
             Lineage = new TaskLineage { Generation = (slot.Tasks.Count > 0 ? Slot.Generation(slot.Newest) : 0) + 1 },
         };

@@ -33,9 +33,26 @@ internal sealed class Updater
 
     public static void Plan(StoreView view, Service service, List<Slot> slots, ServicePlan plan, DateTimeOffset now)
     {
-        if (service.UpdateStatus?.State is not (State.UpdatePaused or State.UpdateRollbackPaused))
+        if (service.IsGated)
+        {
+            new Updater(view, service, plan, now).ReplaceAtOnce(slots);
+        }
+        else if (service.UpdateStatus?.State is not (State.UpdatePaused or State.UpdateRollbackPaused))
         {
             new Updater(view, service, plan, now).Plan(slots);
+        }
+    }
+
+    /// <summary>Before the first start nothing has to be kept running, and tasks of an old revision are not to start at all.</summary>
+    private void ReplaceAtOnce(List<Slot> slots)
+    {
+        foreach (var slot in slots)
+        {
+            if (!slot.IsReplaced && slot.Live.FirstOrDefault(IsDirty) is { } old)
+            {
+                _plan.SetDesired(old, TaskState.Shutdown);
+                _plan.Create(TaskFactory.Create(_view, _service, slot, TaskState.Running, _now), old);
+            }
         }
     }
 

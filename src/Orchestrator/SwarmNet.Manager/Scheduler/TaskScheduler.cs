@@ -8,7 +8,8 @@ namespace SwarmNet.Manager.Scheduler;
 /// Places pending tasks on nodes (SwarmKit <c>manager/scheduler</c>): filters, then ranking. The working set of nodes follows the events,
 /// so that placing a task never looks at all tasks. A task that cannot be placed says why; of the nodes only those that change are asked again.
 /// </summary>
-internal sealed class TaskScheduler : IReconciler
+/// <param name="isHeld">Tells the pending tasks that are not to be placed yet; null: all are placed.</param>
+internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IReconciler
 {
     // Tasks arrive from the allocator in whole batches already: a short pause is enough to see a service's tasks together.
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(10);
@@ -145,6 +146,11 @@ internal sealed class TaskScheduler : IReconciler
 
     private void ObserveTask(SwarmTask? before, SwarmTask task, DateTimeOffset now)
     {
+        if (isHeld?.Invoke(task) == true)
+        {
+            return;
+        }
+
         if (IsSchedulable(task))
         {
             // Our own explanation coming back brings nothing new.

@@ -1,0 +1,80 @@
+using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Dependencies;
+
+/// <summary>What the dependencies of a service must be.</summary>
+internal static class DependencyRules
+{
+    /// <summary>The dependencies of a stored service. A malformed label, which only an earlier version can have stored, names none.</summary>
+    public static IReadOnlyList<ServiceDependency> Of(ServiceSpec spec)
+    {
+        try
+        {
+            return Parse(spec);
+        }
+        catch (FormatException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Refuses a label that is malformed, misplaced or closes a cycle.</summary>
+    public static void Check(StoreView view, ServiceSpec spec)
+    {
+        if (spec.Task.Container?.Labels.ContainsKey(ServiceDependency.Label) == true)
+        {
+            throw Refuse.Invalid($"{ServiceDependency.Label} is a label of the service (--label, deploy.labels), not of its containers");
+        }
+
+        try
+        {
+            _ = Parse(spec);
+        }
+        catch (FormatException e)
+        {
+            throw Refuse.Invalid(e.Message);
+        }
+
+        if (FindCycle(view, spec) is { } cycle)
+        {
+            throw Refuse.Invalid($"the label {ServiceDependency.Label} makes a cycle, in which no service could start first: {string.Join(" -> ", cycle)}");
+        }
+    }
+
+    private static IReadOnlyList<ServiceDependency> Parse(ServiceSpec spec) =>
+        spec.Annotations.Labels.TryGetValue(ServiceDependency.Label, out var text) ? ServiceDependency.Parse(text) : [];
+
+    /// <summary>The shortest way from the service back to itself, found breadth first.</summary>
+    private static Stack<string>? FindCycle(StoreView view, ServiceSpec spec)
+    {
+        var name = spec.Annotations.Name;
+        Dictionary<string, string> reachedFrom = new(StringComparer.OrdinalIgnoreCase);
+        Queue<ServiceSpec> open = new([spec]);
+        while (!reachedFrom.ContainsKey(name))
+        {
+            if (!open.TryDequeue(out var next))
+            {
+                return null;
+            }
+
+            foreach (var dependency in Of(next))
+            {
+                if (reachedFrom.TryAdd(dependency.Service, next.Annotations.Name) && view.Services.FindByName(dependency.Service) is { } service)
+                {
+                    open.Enqueue(service.Spec);
+                }
+            }
+        }
+
+        Stack<string> cycle = new([name]);
+        do
+        {
+            cycle.Push(reachedFrom[cycle.Peek()]);
+        }
+        while (cycle.Peek() != name);
+
+        return cycle;
+    }
+}
