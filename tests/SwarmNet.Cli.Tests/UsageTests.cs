@@ -13,7 +13,7 @@ internal sealed class UsageTests
             && !step.Command.StartsWith("docker stack", StringComparison.Ordinal) && !step.Command.StartsWith("docker version", StringComparison.Ordinal));
 
     public static IEnumerable<Transcript> Helps() => Transcript.Read("00-help.txt")
-        .Where(step => step.Command.EndsWith("--help", StringComparison.Ordinal) && !step.Command.StartsWith("docker stack", StringComparison.Ordinal)
+        .Where(step => step.Command.EndsWith("--help", StringComparison.Ordinal) && step.Arguments is not ["stack", not ("ls" or "ps" or "services"), ..]
             && !step.Command.StartsWith("docker volume", StringComparison.Ordinal));
 
     [TestCaseSource(nameof(Refusals))]

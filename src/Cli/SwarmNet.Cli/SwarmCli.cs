@@ -3,6 +3,7 @@ using Microsoft.Win32.SafeHandles;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Lab;
 
 namespace SwarmNet.Cli;
@@ -28,6 +29,7 @@ internal static class SwarmCli
             SwarmBackupCommands.Restore,
             NodeCommands.Group,
             ServiceCommands.Group,
+            StackCommands.Group,
             NetworkCommands.Group,
             SecretCommands.SecretGroup,
             SecretCommands.ConfigGroup,

@@ -17,17 +17,9 @@ internal static class LogStream
     {
         using var output = context.OpenOutput(false);
         using var error = context.OpenOutput(true);
-        var header = new byte[8];
-        while (body.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length)
+        foreach (var (isError, frame) in Frames(body))
         {
-            var frame = new byte[BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4))];
-            body.ReadExactly(frame);
-            if (header[0] == 3)
-            {
-                throw new CliException($"error from daemon in stream: {Encoding.UTF8.GetString(frame).TrimEnd()}");
-            }
-
-            var target = header[0] == 2 ? error : output;
+            var target = isError ? error : output;
             if (format is null)
             {
                 target.Write(frame);
@@ -41,6 +33,23 @@ internal static class LogStream
             }
 
             target.Flush();
+        }
+    }
+
+    /// <summary>The frames as they come, each with whether it is of standard error.</summary>
+    public static IEnumerable<(bool IsError, byte[] Bytes)> Frames(Stream body)
+    {
+        var header = new byte[8];
+        while (body.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length)
+        {
+            var frame = new byte[BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4))];
+            body.ReadExactly(frame);
+            if (header[0] == 3)
+            {
+                throw new CliException($"error from daemon in stream: {Encoding.UTF8.GetString(frame).TrimEnd()}");
+            }
+
+            yield return (header[0] == 2, frame);
         }
     }
 

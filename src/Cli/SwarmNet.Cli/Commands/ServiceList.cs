@@ -7,7 +7,7 @@ using SwarmNet.Cli.Templates;
 
 namespace SwarmNet.Cli.Commands;
 
-/// <summary><c>service ls</c>.</summary>
+/// <summary><c>service ls</c> and <c>stack services</c>.</summary>
 internal static class ServiceList
 {
     private const string Table = "{{.ID}}\t{{.Name}}\t{{.Mode}}\t{{.Replicas}}\t{{.Image}}\t{{.Ports}}";
@@ -22,13 +22,14 @@ internal static class ServiceList
         ["Ports"] = "PORTS",
     };
 
-    public static int Run(Invocation invocation)
+    public static int Run(Invocation invocation) => Write(invocation, Find(invocation, Filters.FromFlag(invocation.Flags)));
+
+    public static List<Json> Find(Invocation invocation, Filters filters) =>
+        [.. invocation.Context.Client.Get(invocation.Flags.IsSet("quiet") ? filters.AppendTo("/services") : filters.AppendTo("/services", ("status", "true"))).Items()
+            .OrderBy(service => service.Text("Spec", "Name"), NaturalOrder.Instance)];
+
+    public static int Write(Invocation invocation, List<Json> services)
     {
-        var client = invocation.Context.Client;
-        var filters = Filters.FromFlag(invocation.Flags);
-        var quiet = invocation.Flags.IsSet("quiet");
-        var services = client.Get(quiet ? filters.AppendTo("/services") : filters.AppendTo("/services", ("status", "true"))).Items()
-            .OrderBy(service => service.Text("Spec", "Name"), NaturalOrder.Instance).ToList();
         ListFormat.Write(invocation, ListFormat.Asked(invocation.Flags), Table, s_headers, services.Select(Row));
         return 0;
     }

@@ -1,0 +1,73 @@
+using System.Globalization;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Cli.Templates;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary><c>swarm stack ...</c>.</summary>
+internal static class StackCommands
+{
+    public static Command Group => new()
+    {
+        Use = "stack",
+        Short = "Manage Swarm stacks",
+        Commands =
+        [
+            new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List stacks", Arguments = ArgumentCount.None, Flags = StackFlags.Ls, Run = Ls },
+            new Command
+            {
+                Use = "ps [OPTIONS] STACK", Short = "List the tasks in the stack", Arguments = ArgumentCount.Exactly(1),
+                Flags = StackFlags.Ps, Run = Ps, Complete = StackNames, Example = "{0} stack ps --no-trunc --filter desired-state=running shop",
+            },
+            new Command
+            {
+                Use = "rm [OPTIONS] STACK [STACK...]", Aliases = ["remove", "down"], Short = "Remove one or more stacks", Arguments = ArgumentCount.AtLeast(1),
+                Long = "Remove one or more stacks\n\nWaits until their tasks have stopped and their names are free. Volumes stay.",
+                Flags = StackFlags.Rm, Run = StackRemoval.Run, Complete = StackNames,
+            },
+            new Command
+            {
+                Use = "services [OPTIONS] STACK", Short = "List the services in the stack", Arguments = ArgumentCount.Exactly(1),
+                Flags = ServiceFlags.Ls, Run = Services, Complete = StackNames,
+            },
+        ],
+    };
+
+    public static IEnumerable<string> StackNames(CliContext context) => Stacks(context).Select(stack => stack.Key);
+
+    private static IEnumerable<IGrouping<string, Json>> Stacks(CliContext context) =>
+        context.Client.Get(new Filters().Add("label", StackLabel.Name).AppendTo("/services")).Items()
+            .GroupBy(service => service.Text("Spec", "Labels", StackLabel.Name)).OrderBy(stack => stack.Key, NaturalOrder.Instance);
+
+    private static int Ls(Invocation invocation)
+    {
+        var headers = new Dictionary<string, string> { ["Name"] = "NAME", ["Services"] = "SERVICES" };
+        var rows = Stacks(invocation.Context).Select(stack =>
+            new TemplateRow("*formatter.stackContext") { ["Name"] = stack.Key, ["Services"] = stack.Count().ToString(CultureInfo.InvariantCulture) });
+        ListFormat.Write(invocation, invocation.Flags.Text("format"), "{{.Name}}\t{{.Services}}", headers, rows);
+        return 0;
+    }
+
+    private static int Ps(Invocation invocation)
+    {
+        var stack = invocation.Args[0];
+        var tasks = invocation.Context.Client.Get(Filters.FromFlag(invocation.Flags).InStack(stack).AppendTo("/tasks")).Items();
+        TaskList.Write(invocation, tasks.Count > 0 ? tasks : throw new CliException($"nothing found in stack: {stack}"));
+        return 0;
+    }
+
+    private static int Services(Invocation invocation)
+    {
+        var stack = invocation.Args[0];
+        if (ServiceList.Find(invocation, Filters.FromFlag(invocation.Flags).InStack(stack)) is { Count: > 0 } services)
+        {
+            return ServiceList.Write(invocation, services);
+        }
+
+        invocation.Error.WriteLine($"Nothing found in stack: {stack}");
+        return 0;
+    }
+}

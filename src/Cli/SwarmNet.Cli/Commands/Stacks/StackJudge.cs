@@ -1,0 +1,39 @@
+using SwarmNet.Cli.Specs;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary>
+/// Decides when a deploy is over, and how it went, from the lists and times that it has been given and nothing else. Patience with what is stalled runs
+/// from the last time that anything in the stack got on.
+/// </summary>
+internal sealed class StackJudge(IEnumerable<string> serviceIds, IReadOnlyCollection<string> changedIds)
+{
+    private readonly List<ServiceJudge> _services = [.. serviceIds.Select(id => new ServiceJudge(id, changedIds.Contains(id)))];
+    private DateTimeOffset? _movedAt;
+
+    /// <summary>Whether there is nothing left to wait for.</summary>
+    public static bool IsOver(List<Verdict> verdicts) => verdicts.TrueForAll(verdict => verdict.Standing <= Standing.Failed);
+
+    /// <summary>One verdict for each service, in the order of the ids.</summary>
+    /// <param name="services">The stack's services, with their <c>ServiceStatus</c>.</param>
+    /// <param name="tasks">Those of their tasks that are up to date.</param>
+    /// <param name="now">The client's clock.</param>
+    public List<Verdict> Step(List<Json> services, List<Json> tasks, DateTimeOffset now)
+    {
+        var byId = services.ToDictionary(service => service.Text("ID"));
+        var tasksOf = tasks.ToLookup(task => task.Text("ServiceID"));
+        var movedAt = _movedAt ?? now;
+        foreach (var service in _services)
+        {
+            movedAt = service.Observe(byId.GetValueOrDefault(service.Id, Json.Absent), tasksOf[service.Id], now) ? now : movedAt;
+        }
+
+        var known = _services.Select(service => service.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var awaited = tasks.Select(task => ServiceDependency.FromReason(task.Text("Status", "Err")))
+            .Where(dependency => dependency?.Condition == DependencyCondition.Completed).Select(dependency => dependency!.Service).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var verdicts = _services.ConvertAll(service => service.Judge(awaited.Contains(service.Name), known, movedAt, now) with { Name = service.Name });
+        _movedAt = verdicts.Exists(verdict => verdict.Standing == Standing.Moving) ? now : movedAt;
+        return verdicts;
+    }
+}

@@ -1,0 +1,141 @@
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary><c>stack rm</c> of one stack. Where it is interrupted, the next one does the rest.</summary>
+internal sealed class StackRemoval(CliContext context, string stack)
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
+
+    // Beyond the tasks' grace period; longer than the default one and the time in which a silent node is found to be down.
+    private static readonly TimeSpan s_stopPatience = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan s_networkPatience = TimeSpan.FromSeconds(10);
+
+    private readonly EngineClient _client = context.Client;
+    private readonly Names _names = new(context.Client, resolve: true);
+    private readonly List<string> _failures = [];
+
+    public static int Run(Invocation invocation)
+    {
+        foreach (var stack in invocation.Args)
+        {
+            _ = StackLabel.Checked(stack);
+        }
+
+        return Each.Run(invocation, stack =>
+        {
+            new StackRemoval(invocation.Context, stack).RemoveAll(waits: !invocation.Flags.IsSet("detach"));
+            return null;
+        });
+    }
+
+    private static string NameOf(Json item) => item.At("Spec").Exists ? item.Text("Spec", "Name") : item.Text("Name");
+
+    private void RemoveAll(bool waits)
+    {
+        var count = RemoveEach("service");
+        var areTasksLeaving = _failures.Count == 0;
+        count += RemoveEach("secret") + RemoveEach("config");
+        if (waits && areTasksLeaving)
+        {
+            // Before the networks, whose subnets would be given out again while tasks still have them.
+            WaitForTasks();
+        }
+
+        if (count + RemoveEach("network") == 0)
+        {
+            context.Error.WriteLine($"Nothing found in stack: {stack}");
+        }
+
+        if (_failures.Count > 0)
+        {
+            throw new CliException(string.Join('\n', [.. _failures, $"failed to remove some resources from stack: {stack}"]));
+        }
+    }
+
+    private int RemoveEach(string kind)
+    {
+        var items = StackLabel.List(_client, $"/{kind}s", stack);
+        foreach (var item in items.OrderBy(NameOf, NaturalOrder.Instance))
+        {
+            context.Out.WriteLine($"Removing {kind} {NameOf(item)}");
+            context.Flush();
+            if (Remove($"/{kind}s/{item.Text(kind == "network" ? "Id" : "ID")}") is { } refusal)
+            {
+                _failures.Add($"Failed to remove {kind} {NameOf(item)}: {refusal}");
+            }
+        }
+
+        return items.Count;
+    }
+
+    /// <summary>Null when the object is gone, whoever removed it; else why it stays.</summary>
+    private string? Remove(string path)
+    {
+        for (var start = context.Time.GetTimestamp(); ; Thread.Sleep(s_interval))
+        {
+            try
+            {
+                _client.Delete(path);
+                return null;
+            }
+            catch (EngineException error)
+            {
+                switch (error.Message.Split(' '))
+                {
+                    case [.., "use", "by", "service", var id]:
+                        return $"it is in use by service {_names.Service(id)}";
+                    case [.., "use", "by", "task", var id] when AttachedContainer(id) is { } container:
+                        return $"it is in use by {container}";
+                    case [.., "use", "by", "task", _] when context.Time.GetElapsedTime(start) < s_networkPatience:
+                        // No service has the network any more: the leader is about to end the task.
+                        continue;
+                    default:
+                        return error.Status == 404 ? null : CommandRunner.Describe(error);
+                }
+            }
+        }
+    }
+
+    private string? AttachedContainer(string taskId)
+    {
+        try
+        {
+            var task = _client.Get($"/tasks/{Query.Escape(taskId)}");
+            return task.Text("Spec", "NetworkAttachmentSpec", "ContainerID") is { Length: > 0 } id
+                ? $"container {GoText.ShortId(id)} on node {_names.Node(task.Text("NodeID"))}"
+                : null;
+        }
+        catch (EngineException error) when (error.Status == 404)
+        {
+            return null;
+        }
+    }
+
+    private void WaitForTasks()
+    {
+        for (var start = context.Time.GetTimestamp(); StackLabel.List(_client, "/tasks", stack) is { Count: > 0 } tasks; Thread.Sleep(s_interval))
+        {
+            var up = _client.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down").Select(node => node.Text("ID")).ToHashSet();
+            var leaving = tasks.FindAll(task => task.Text("NodeID").Length == 0 || up.Contains(task.Text("NodeID")) || TaskState.IsTerminal(TaskState.Actual(task)));
+            if (leaving.Count == 0)
+            {
+                context.Error.WriteLine($"Tasks of stack {stack} on nodes that are down are stopped when those return: {Nodes(tasks)}");
+                return;
+            }
+
+            var grace = TimeSpan.FromTicks(leaving.Max(task => task.Number("Spec", "ContainerSpec", "StopGracePeriod")) / 100);
+            if (context.Time.GetElapsedTime(start) > grace + s_stopPatience)
+            {
+                _failures.Add($"Tasks have not stopped in time on: {Nodes(leaving)}");
+                return;
+            }
+        }
+    }
+
+    private string Nodes(List<Json> tasks) => string.Join(", ", tasks.Select(task => _names.Node(task.Text("NodeID"))).Distinct().Order(NaturalOrder.Instance));
+}
