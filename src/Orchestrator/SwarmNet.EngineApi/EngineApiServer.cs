@@ -9,6 +9,7 @@ using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Passing;
+using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Linux;
@@ -122,20 +123,26 @@ public sealed class EngineApiServer : IAsyncDisposable
         .. tunnel is null ? RoutesOfHost(options) : options.OtherEngine!.Containers is { } containers ? new PassedContainerRoutes(tunnel, containers).All : [],
     ];
 
-    private static List<ApiRoute> RoutesOfSwarm(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel) =>
-    [
-        .. new SystemRoutes(options, () => Quietly(cluster), tunnel).All,
-        .. new SwarmRoutes(options.Node, cluster).All,
-        .. new BackupRoutes(options.Node, cluster).All,
-        .. ApiRoute.OfSwarm(new NodeRoutes(cluster).All),
-        .. ApiRoute.OfSwarm(new ServiceRoutes(cluster, options.Networks).All),
-        .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs).All, reads: RouteScope.Leader),
-        .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),
-        .. ApiRoute.OfSwarm(new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel).All, reads: RouteScope.NodeAndSwarm),
-        .. new NetworkDoctorRoutes(options.Node, options.Engine.Hostname).All,
-        .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
-        .. new EventRoutes(options.Events, options.Time).All,
-    ];
+    private static List<ApiRoute> RoutesOfSwarm(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel)
+    {
+        var networks = new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel);
+        var services = new ServiceRoutes(cluster, options.Networks);
+        return
+        [
+            .. new SystemRoutes(options, () => Quietly(cluster), tunnel).All,
+            .. new SwarmRoutes(options.Node, cluster).All,
+            .. new BackupRoutes(options.Node, cluster).All,
+            .. ApiRoute.OfSwarm(new NodeRoutes(cluster).All),
+            .. ApiRoute.OfSwarm(services.All),
+            .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs).All, reads: RouteScope.Leader),
+            .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),
+            .. ApiRoute.OfSwarm(networks.All, reads: RouteScope.NodeAndSwarm),
+            .. new NetworkDoctorRoutes(options.Node, options.Engine.Hostname).All,
+            .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
+            .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services).All),
+            .. new EventRoutes(options.Events, options.Time).All,
+        ];
+    }
 
     private static List<ApiRoute> RoutesOfHost(EngineApiOptions options)
     {

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Dependencies;
+using SwarmNet.Manager.Files;
 using SwarmNet.Manager.KeyManager;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Raft;
@@ -23,7 +24,7 @@ internal sealed class LeaderServices : IAsyncDisposable
         IReconciler[] reconcilers =
         [
             new ClusterAllocator(), new StartGate(), Scheduler, new ServiceReconciler(), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
-            new KeyRotator(_random),
+            new KeyRotator(_random), new FileReconciler(),
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());
         _loops =

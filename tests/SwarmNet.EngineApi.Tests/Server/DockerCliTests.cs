@@ -95,14 +95,21 @@ internal sealed class DockerCliTests
             file,
             """
             services:
-              one: { image: "busybox:1.36", command: ["sleep", "60"], networks: [inner], deploy: { replicas: 2 } }
+              one: { image: "busybox:1.36", command: ["sleep", "60"], networks: [inner], secrets: [key], deploy: { replicas: 2 } }
             networks: { inner: { driver: overlay } }
+            secrets: { key: { file: stack.yml } }
             """);
         await DockerAsync("stack", "deploy", "--detach=true", "-c", file, "made-stack");
         Assert.That(await DockerAsync("stack", "services", "made-stack"), Does.Contain("made-stack_one"));
         var service = engine.Store.View.Services.FindByName("made-stack_one")!;
         Assert.That(service.Spec.Task.Networks[0].Target, Is.EqualTo(engine.Store.View.Networks.FindByName("made-stack_inner")!.Id));
+        await File.AppendAllTextAsync(file, "\n# The secret has changed.");
+        await DockerAsync("stack", "deploy", "--detach=true", "-c", file, "made-stack");
+        var view = engine.Store.View;
+        Assert.That(view.Secrets.FindByName("made-stack_key.v1")!.Id, Is.EqualTo(service.Spec.Task.Container.Secrets[0].SecretId));
+        Assert.That(view.Services.Get(service.Id)!.Spec.Task.Container.Secrets[0].SecretId, Is.EqualTo(view.Secrets.FindByName("made-stack_key")!.Id));
         await DockerAsync("stack", "rm", "made-stack");
+        Assert.That(engine.Store.View.Secrets.All.Select(secret => secret.Spec.Annotations.Name), Has.None.StartWith("made-stack"));
         Assert.That(engine.Store.View.Services.FindByName("made-stack_one"), Is.Null);
         Assert.That(engine.Store.View.Networks.FindByName("made-stack_inner"), Is.Null);
     }

@@ -8,6 +8,7 @@ public sealed class ForwardedRequestTests
 {
     [TestCase("GET", "/v1.47/services", ExpectedResult = 200)]
     [TestCase("GET", "/v1.47/swarm", ExpectedResult = 200)]
+    [TestCase("POST", "/v1.47/swarm/plan", ExpectedResult = 400)]
     [TestCase("DELETE", "/v1.47/services/nothing", ExpectedResult = 404)]
     public async Task<int> The_swarm_is_everybodys(string method, string path)
     {

@@ -16,6 +16,7 @@ internal sealed class GoldenExchangeTests
         ["03-error-service-create-relative-mount"] = "answers with a fresh id",
         ["03-error-service-create-no-name"] = "answers with a fresh id",
         ["03-error-service-create-bridge-network"] = "the node's bridge is not a swarm network here",
+        ["03-error-secret-update-data"] = "other data makes a new version",
         ["03-error-version-too-new"] = "names its own newest version",
         ["03-error-version-too-old"] = "names its own oldest version",
         ["03-error-services-filter-bad"] = "",

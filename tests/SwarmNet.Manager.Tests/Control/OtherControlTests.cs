@@ -230,7 +230,7 @@ public sealed class OtherControlTests
         Assert.That(await RefusalOf(() => Control.CreateConfigAsync(ConfigSpec(name, size), default)), Is.EqualTo(Invalid + text));
 
     [Test]
-    public async Task Secrets_and_configs_change_labels_only_and_stay_while_used()
+    public async Task Secrets_and_configs_keep_their_names_and_stay_while_used()
     {
         var secret = await Control.CreateSecretAsync(SecretSpec("s1", 511_999), default);
         var config = await Control.CreateConfigAsync(ConfigSpec("c1", 1_023_999), default);
@@ -239,10 +239,12 @@ public sealed class OtherControlTests
 
         var labels = SecretSpec("s1", 0);
         labels.Annotations.Labels["a"] = "b";
-        var updated = await Control.UpdateSecretAsync(secret.Id, secret.Meta.Version.Index, labels, default);
+        await Control.UpdateFileAsync(secret.Id, secret.Meta.Version.Index, new(new Secret { Spec = labels }), [], default);
+        var updated = _fixture.View.Secrets.Get(secret.Id)!;
         Assert.That((updated.Spec.Annotations.Labels["a"], updated.Spec.Data.Length), Is.EqualTo(("b", 511_999)));
-        Assert.That(await RefusalOf(() => Control.UpdateSecretAsync(secret.Id, 1, SecretSpec("s1", 5), default)), Is.EqualTo(Invalid + "only updates to Labels are allowed"));
-        Assert.That(await RefusalOf(() => Control.UpdateConfigAsync(config.Id, 1, ConfigSpec("c2", 0), default)), Is.EqualTo(Invalid + "only updates to Labels are allowed"));
+        Assert.That(
+            await RefusalOf(() => Control.UpdateFileAsync(config.Id, config.Meta.Version.Index, new(new Config { Spec = ConfigSpec("c2", 0) }), [], default)),
+            Is.EqualTo(Invalid + "config 'c1' cannot be renamed: only its labels, data and templating can be updated"));
 
         foreach (var name in new[] { "rich", "zoo" })
         {

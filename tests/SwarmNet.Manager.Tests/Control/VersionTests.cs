@@ -147,8 +147,8 @@ public sealed class VersionTests
         Kind.Node => await control.UpdateNodeAsync("node", version, Specs.ReadyNode("node").Spec, default),
         Kind.Cluster => await control.UpdateClusterAsync(
             null, version, ClusterBootstrap.WithDefaults(null), new ClusterRotation(true, false, false), default),
-        Kind.Secret => await control.UpdateSecretAsync("secret", version, new SecretSpec { Annotations = new Annotations { Name = "s" } }, default),
-        _ => await control.UpdateConfigAsync("config", version, new ConfigSpec { Annotations = new Annotations { Name = "c" } }, default),
+        Kind.Secret => (await control.UpdateFileAsync("secret", version, new(new Secret { Spec = new() { Annotations = new() { Name = "s" } } }), [], default)).Value,
+        _ => (await control.UpdateFileAsync("config", version, new(new Config { Spec = new() { Annotations = new() { Name = "c" } } }), [], default)).Value,
     };
 
     /// <summary>The log after the snapshot.</summary>

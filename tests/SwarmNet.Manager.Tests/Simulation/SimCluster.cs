@@ -1,5 +1,6 @@
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Dependencies;
+using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -48,6 +49,8 @@ internal sealed class SimCluster : IAsyncDisposable
 
     public List<SimNode> Nodes { get; } = [];
 
+    public ClusterStore Store => _fixture.Store;
+
     public StoreView View => _fixture.View;
 
     public DateTimeOffset Now => _fixture.Time.Now;
@@ -72,6 +75,7 @@ internal sealed class SimCluster : IAsyncDisposable
         IReconciler[] reconcilers =
         [
             new ClusterAllocator(), new StartGate(), Scheduler, new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
+            new FileReconciler(),
         ];
         foreach (var reconciler in reconcilers)
         {

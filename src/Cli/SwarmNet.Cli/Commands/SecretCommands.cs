@@ -3,6 +3,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -64,6 +65,12 @@ internal sealed class SecretCommands
                         return name;
                     }),
                 },
+                new Command
+                {
+                    Use = $"update [OPTIONS] {upper} file|-", Short = $"Make a new version of a {_kind} and move its services to it",
+                    Arguments = ArgumentCount.Exactly(2), Flags = SecretFlags.Update, Run = Update, Complete = AllNames,
+                    Example = $"echo 456 | {{0}} {_kind} update answer -",
+                },
             ],
         };
     }
@@ -81,7 +88,7 @@ internal sealed class SecretCommands
 
         var name = invocation.Args[0];
         var labels = KeyValue.ToDictionary(flags.List("label"));
-        var data = driver.Length > 0 ? null : ReadData(invocation, invocation.Args.Count > 1 ? invocation.Args[1] : "-");
+        var data = driver.Length > 0 ? null : ReadData(invocation, _kind, invocation.Args.Count > 1 ? invocation.Args[1] : "-");
         var templating = Driver(flags.Text("template-driver"));
         var client = invocation.Context.Client;
         var created = IsSecret
@@ -91,16 +98,61 @@ internal sealed class SecretCommands
         return 0;
     }
 
+    private int Update(Invocation invocation)
+    {
+        var client = invocation.Context.Client;
+        var existing = client.Get($"/{_kind}s/{Query.Escape(invocation.Args[0])}");
+        var upload = new FileUpload(_kind, existing.Text("Spec", "Name"), existing, ReadData(invocation, _kind, invocation.Args[1]));
+        var (id, moves) = upload.Send(client);
+        invocation.Out.WriteLine(id);
+        if (id == existing.Text("ID"))
+        {
+            invocation.Error.WriteLine($"{_kind} {upload.Name} has this content already");
+        }
+
+        var jobs = moves.FindAll(name => ServiceCommands.Get(client, name).At("JobStatus").Exists);
+        moves.ForEach(name => invocation.Error.WriteLine(jobs.Contains(name) ? $"job {name} gets the new version when it runs next" : $"service {name} moves to the new version"));
+        invocation.Context.Flush();
+        return invocation.Flags.IsSet("detach") ? 0 : Wait(invocation, moves.Except(jobs));
+    }
+
+    private static int Wait(Invocation invocation, IEnumerable<string> services)
+    {
+        var context = invocation.Context;
+        using var interrupt = new CancellationTokenSource();
+        using var registration = context.CatchInterrupt(interrupt);
+        List<string> errors = [];
+        foreach (var name in services.TakeWhile(_ => !interrupt.IsCancellationRequested))
+        {
+            try
+            {
+                ServiceProgress.Wait(context, name, invocation.Flags.IsSet("quiet"));
+                if (ServiceCommands.Get(context.Client, name).Text("UpdateStatus", "State").StartsWith("rollback", StringComparison.Ordinal))
+                {
+                    errors.Add($"{name}: rolled back to the version before");
+                }
+            }
+            catch (CliException error)
+            {
+                errors.Add($"{name}: {error.Message}");
+            }
+        }
+
+        return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors));
+    }
+
     private static SwarmDriver? Driver(string name) => name.Length > 0 ? new() { Name = name } : null;
 
-    private byte[] ReadData(Invocation invocation, string file)
+    /// <summary>The content for a secret or config from a file, or from standard input for <c>-</c>; never empty.</summary>
+    internal static byte[] ReadData(Invocation invocation, string kind, string file)
     {
-        var prefix = IsSecret ? "" : $"Error reading content from \"{file}\": ";
+        var isSecret = kind == "secret";
+        var prefix = isSecret ? "" : $"Error reading content from \"{file}\": ";
         byte[] data;
         if (file == "-")
         {
-            using var hidden = IsSecret ? TerminalMode.Hidden() : null;
-            if (IsSecret && invocation.Context.InputIsTerminal)
+            using var hidden = isSecret ? TerminalMode.Hidden() : null;
+            if (isSecret && invocation.Context.InputIsTerminal)
             {
                 invocation.Error.Write("Please enter the secret (it is not shown), then Ctrl-D on a line of its own:\n");
                 invocation.Error.Flush();

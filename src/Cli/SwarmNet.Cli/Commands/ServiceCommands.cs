@@ -5,6 +5,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
@@ -75,7 +76,8 @@ internal static class ServiceCommands
             new Command
             {
                 Use = "update [OPTIONS] SERVICE", Short = "Update a service", Arguments = ArgumentCount.Exactly(1), Flags = ServiceFlags.Update, Run = Update,
-                Complete = ServiceNames, Example = "{0} service update --image busybox:1.36 --update-parallelism 2 web\n{0} service update --rollback web",
+                Complete = ServiceNames, Example = "{0} service update --image busybox:1.36 --update-parallelism 2 web\n{0} service update --rollback web\n"
+                    + "{0} service update --dry-run --replicas 10 web\n{0} service update --secret-add source=cert,file=cert.pem web",
             },
         ],
     };
@@ -220,6 +222,11 @@ internal static class ServiceCommands
     {
         var flags = invocation.Flags;
         var name = invocation.Args[0];
+        if (flags.Changed("format") && !flags.IsSet("dry-run"))
+        {
+            throw new CliException("--format is for --dry-run: give both, or neither");
+        }
+
         if (flags.IsSet("rollback"))
         {
             if (flags.All.Any(flag => flag.Name is not ("rollback" or "detach" or "quiet") && flags.Changed(flag.Name)))
@@ -240,6 +247,14 @@ internal static class ServiceCommands
             unpinned = flags.Changed("image") && !flags.IsSet("no-resolve-image") ? ImagePin.Pin(invocation, spec) : null;
             credentials = Credentials(invocation, spec);
         });
+        var files = new ServiceFiles(invocation, changed);
+        if (flags.IsSet("dry-run"))
+        {
+            PrintWarnings(invocation, Json.Absent, unpinned);
+            return PlanText.Report(invocation.Context, files.Plan(), flags.Text("format"));
+        }
+
+        files.Store(service.Text("ID"));
         var auth = flags.IsSet("with-registry-auth") ? "" : "registryAuthFrom=spec&";
         PrintWarnings(invocation, client.Post($"/services/{service.Text("ID")}/update?{auth}version={service.Number("Version", "Index")}", changed, credentials), unpinned);
         invocation.Out.WriteLine(name);

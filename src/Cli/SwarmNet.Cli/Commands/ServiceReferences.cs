@@ -24,7 +24,9 @@ internal sealed class ServiceReferences
     private List<(FileReference Reference, string Id)> Resolve(string kind, IEnumerable<string> flags)
     {
         var wanted = new List<FileReference>();
-        foreach (var reference in flags.Select(text => FileReference.Parse(text, kind)))
+
+        // Those with a file have no ID yet: see ServiceFiles.
+        foreach (var reference in flags.Select(text => FileReference.Parse(text, kind)).Where(reference => reference.File.Length == 0))
         {
             wanted.Add(wanted.Any(other => other.Target == reference.Target)
                 ? throw new CliException($"duplicate {kind} target for {reference.Source} not allowed")

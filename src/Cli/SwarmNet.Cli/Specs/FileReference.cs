@@ -11,6 +11,12 @@ namespace SwarmNet.Cli.Specs;
 /// <param name="Mode">Permission bits.</param>
 internal sealed record FileReference(string Source, string Target, string Uid, string Gid, uint Mode)
 {
+    /// <summary>The local file with its new content (<c>file=PATH</c>); empty for none.</summary>
+    public string File { get; init; } = "";
+
+    /// <summary>Whether a target, an owner or a mode was given.</summary>
+    public bool IsPlaced { get; init; }
+
     /// <summary>Reads <c>name</c> or <c>source=name,target=file,uid=0,gid=0,mode=0444</c>.</summary>
     /// <param name="text">The flag's value.</param>
     /// <param name="kind"><c>secret</c> or <c>config</c>, for error texts.</param>
@@ -22,7 +28,8 @@ internal sealed record FileReference(string Source, string Target, string Uid, s
             return new FileReference(fields[0], fields[0], "0", "0", 0x124);
         }
 
-        string source = "", target = "", uid = "0", gid = "0";
+        string source = "", target = "", uid = "0", gid = "0", file = "";
+        var isPlaced = false;
         uint mode = 0x124;
         foreach (var field in fields)
         {
@@ -32,6 +39,7 @@ internal sealed record FileReference(string Source, string Target, string Uid, s
                 throw new FormatException($"invalid field '{field}' must be a key=value pair");
             }
 
+            isPlaced |= key.ToLowerInvariant() is "target" or "uid" or "gid" or "mode";
             switch (key.ToLowerInvariant())
             {
                 case "source" or "src":
@@ -39,6 +47,9 @@ internal sealed record FileReference(string Source, string Target, string Uid, s
                     break;
                 case "target":
                     target = value;
+                    break;
+                case "file":
+                    file = value.Length > 0 ? value : throw new FormatException("file needs a path, or - for STDIN");
                     break;
                 case "uid":
                     uid = value;
@@ -54,7 +65,9 @@ internal sealed record FileReference(string Source, string Target, string Uid, s
             }
         }
 
-        return source.Length == 0 ? throw new FormatException("source is required") : new FileReference(source, target.Length > 0 ? target : source, uid, gid, mode);
+        return source.Length == 0
+            ? throw new FormatException("source is required")
+            : new FileReference(source, target.Length > 0 ? target : source, uid, gid, mode) { File = file, IsPlaced = isPlaced };
     }
 
     /// <summary>The reference to a secret in a spec.</summary>

@@ -191,9 +191,20 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         if (other is not null && IsLocal(body))
         {
             await PassAsync(request);
-            return;
         }
+        else if (ReadSwarmNetwork(body, () => cluster().View) is { } spec)
+        {
+            await AnswerAsync(request, (await cluster().Control.CreateNetworkAsync(spec, request.Aborted)).Id);
+        }
+        else
+        {
+            await CreateLocalAsync(request, body.String("Name"), body);
+        }
+    }
 
+    /// <summary>Checks a request to create a network; null when it is for one of this host. Throws <see cref="ApiException"/>.</summary>
+    public NetworkSpec? ReadSwarmNetwork(GoObject body, Func<StoreView> view)
+    {
         var name = body.String("Name");
         var driver = body.String("Driver");
         if (name is "bridge" or "host" or "none" or "default")
@@ -215,8 +226,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
 
         if (IsLocal(body))
         {
-            await CreateLocalAsync(request, name, body);
-            return;
+            return null;
         }
 
         if (body.OptionalBool("EnableIPv4") == false)
@@ -227,13 +237,12 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         var spec = NetworkJson.Read(body);
         spec.DriverConfig.Name = driver.Length == 0 ? "overlay" : driver;
         CheckIpam(spec);
-        var access = cluster();
-        if (access.View.Networks.FindByName(name) is not null || local?.Find(name) is not null)
+        if (view().Networks.FindByName(name) is not null || local?.Find(name) is not null)
         {
             throw new ApiException(409, $"network with name {name} already exists");
         }
 
-        await AnswerAsync(request, (await access.Control.CreateNetworkAsync(spec, request.Aborted)).Id);
+        return spec;
     }
 
     private async Task CreateLocalAsync(ApiRequest request, string name, GoObject body)

@@ -1,5 +1,9 @@
 using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Manager.Files;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Swarm;
 
@@ -19,6 +23,10 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
         new("DELETE", "/configs/{id}", RemoveConfigAsync),
         new("POST", "/configs/{id}/update", UpdateConfigAsync),
     ];
+
+    /// <summary>Names of the services that move to a new version, sorted.</summary>
+    public static List<string> Moves(StoreView view, StoredFile file) =>
+        [.. file.Moving.Select(id => view.Services.Get(id)?.Spec.Annotations.Name).OfType<string>().Order(StringComparer.Ordinal)];
 
     private Task ListSecretsAsync(ApiRequest request)
     {
@@ -55,10 +63,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
     private async Task UpdateSecretAsync(ApiRequest request)
     {
         var spec = SecretJson.ReadSecret(await request.ReadObjectAsync("SecretSpec"));
-        var version = request.ObjectVersion("secret");
-        var access = cluster();
-        await access.Control.UpdateSecretAsync(ObjectLookup.Secret(access.View, request["id"]).Id, version, spec, request.Aborted);
-        await request.WriteEmptyAsync(200);
+        await UpdateAsync(request, new(new Secret { Spec = spec }), view => ObjectLookup.Secret(view, request["id"]).Id);
     }
 
     private Task ListConfigsAsync(ApiRequest request)
@@ -95,10 +100,24 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
     private async Task UpdateConfigAsync(ApiRequest request)
     {
         var spec = SecretJson.ReadConfig(await request.ReadObjectAsync("ConfigSpec"));
-        var version = request.ObjectVersion("config");
+        await UpdateAsync(request, new(new Config { Spec = spec }), view => ObjectLookup.Config(view, request["id"]).Id);
+    }
+
+    /// <summary>Answers nothing, as Docker does, unless a new version was made.</summary>
+    private async Task UpdateAsync(ApiRequest request, StoredFile wanted, Func<StoreView, string> find)
+    {
+        var version = request.ObjectVersion(wanted.Kind);
         var access = cluster();
-        await access.Control.UpdateConfigAsync(ObjectLookup.Config(access.View, request["id"]).Id, version, spec, request.Aborted);
-        await request.WriteEmptyAsync(200);
+        var id = find(access.View);
+        var keep = request.Http.Request.Query["keep"].Select(service => ObjectLookup.Service(access.View, service ?? "").Id);
+        var file = await access.Control.UpdateFileAsync(id, version, wanted, keep, request.Aborted);
+        await (file.Id == id ? request.WriteEmptyAsync(200) : request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("ID", file.Id);
+            json.StringList("Moves", Moves(access.View, file));
+            json.WriteEndObject();
+        }));
     }
 
     private static Task WriteIdAsync(ApiRequest request, string id) => request.WriteJsonAsync(201, json =>

@@ -1,4 +1,3 @@
-using Google.Protobuf.Collections;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
@@ -115,11 +114,11 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
     }
 
     /// <summary>What clients give as a matter of course and no driver uses: Docker takes it too, but does not say so.</summary>
-    private static List<string> Warnings(ServiceSpec spec) =>
+    public static List<string> Warnings(ServiceSpec spec) =>
         [.. spec.Task.Networks.Concat(spec.Networks).Where(network => network.DriverAttachmentOpts.Count > 0).Select(network =>
             $"the driver of network {network.Target} knows no options of a service: {string.Join(", ", network.DriverAttachmentOpts.Keys.Order(StringComparer.Ordinal))}; give options to the network itself")];
 
-    private static ServiceSpec ReadSpec(ApiRequest request, GoObject body)
+    public static ServiceSpec ReadSpec(ApiRequest request, GoObject body)
     {
         var spec = ServiceSpecJson.Read(body);
         if (request.Version >= TaskNetworksOnly)
@@ -130,27 +129,30 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         return spec;
     }
 
-    private void ResolveNetworks(StoreView view, ServiceSpec spec)
+    /// <summary>The id of a network that a service names. Throws <see cref="ApiException"/>.</summary>
+    public string NetworkId(StoreView view, string key)
     {
-        Resolve(view, spec.Task.Networks);
-        Resolve(view, spec.Networks);
+        try
+        {
+            return ObjectLookup.Network(view, key).Id;
+        }
+        catch (ApiException) when (localNetworks?.Find(key) is { } local)
+        {
+            throw new ApiException(
+                403,
+                $"The network {local.Name} cannot be used with services. Only networks scoped to the swarm can be used, "
+                + "such as those created with the overlay driver.");
+        }
     }
 
     // Names become ids: the store and the allocator know networks by id only.
-    private void Resolve(StoreView view, RepeatedField<NetworkAttachmentConfig> networks)
+    private void ResolveNetworks(StoreView view, ServiceSpec spec)
     {
-        foreach (var network in networks)
+        foreach (var network in spec.Task.Networks.Concat(spec.Networks))
         {
             try
             {
-                network.Target = ObjectLookup.Network(view, network.Target).Id;
-            }
-            catch (ApiException) when (localNetworks?.Find(network.Target) is { } local)
-            {
-                throw new ApiException(
-                    403,
-                    $"The network {local.Name} cannot be used with services. Only networks scoped to the swarm can be used, "
-                    + "such as those created with the overlay driver.");
+                network.Target = NetworkId(view, network.Target);
             }
             catch (ApiException missing) when (missing.Status == 404)
             {

@@ -18,7 +18,7 @@ public sealed partial class ControlApi
                 }
 
                 NetworkValidator.CheckOverlap(transaction.View, spec);
-                var network = new Network { Id = Identifiers.New(), Spec = spec.Clone() };
+                var network = new Network { Id = NewId(), Spec = spec.Clone() };
                 if (NetworkRules.IsNodeLocal(network))
                 {
                     // Nothing is allocated; stock engines look at both.

@@ -15,7 +15,7 @@ public sealed partial class ControlApi
             transaction =>
             {
                 CheckAgainstCluster(transaction.View, spec, serviceId: string.Empty);
-                var service = new Service { Id = Identifiers.New(), Spec = spec.Clone(), SpecVersion = new Protocol.Version(), IsGated = DependencyRules.Of(spec).Count > 0 };
+                var service = new Service { Id = NewId(), Spec = spec.Clone(), SpecVersion = new Protocol.Version(), IsGated = DependencyRules.Of(spec).Count > 0 };
                 if (IsJob(spec))
                 {
                     service.JobStatus = new JobStatus { JobIteration = new Protocol.Version(), LastExecution = transaction.Now };
@@ -53,7 +53,7 @@ public sealed partial class ControlApi
                 {
                     CheckChange(current.Spec, spec);
                     CheckAgainstCluster(transaction.View, spec, id);
-                    ReplaceSpec(service, spec);
+                    ServiceRevision.Replace(transaction.View, service, spec);
                 }
 
                 if (IsJob(service.Spec))
@@ -83,15 +83,6 @@ public sealed partial class ControlApi
 
     private static bool IsJob(ServiceSpec spec) =>
         spec.ModeCase is ServiceSpec.ModeOneofCase.ReplicatedJob or ServiceSpec.ModeOneofCase.GlobalJob;
-
-    private static void ReplaceSpec(Service service, ServiceSpec spec)
-    {
-        service.PreviousSpec = service.Spec;
-        service.PreviousSpecVersion = service.SpecVersion;
-        service.Spec = spec.Clone();
-        service.SpecVersion = service.Meta.Version.Clone();
-        service.UpdateStatus = null;
-    }
 
     private static void SwapSpecs(Service service, Timestamp now)
     {

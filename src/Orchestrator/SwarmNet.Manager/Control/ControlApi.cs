@@ -10,9 +10,12 @@ namespace SwarmNet.Manager.Control;
 /// </summary>
 public sealed partial class ControlApi(ClusterStore store)
 {
+    /// <summary>Makes the ids of new objects; a draft gives its own, so that it can be repeated.</summary>
+    internal Func<string> NewId { get; init; } = Protocol.Identifiers.New;
+
     /// <summary>Runs <paramref name="change"/> in one transaction; store errors become the refusals that clients know.</summary>
     private async Task<T> WriteAsync<T>(Func<StoreTransaction, T> change, CancellationToken cancellationToken)
-        where T : class, IMessage<T>
+        where T : class, IMessage
     {
         try
         {
@@ -51,8 +54,17 @@ public sealed partial class ControlApi(ClusterStore store)
     /// since; what the swarm itself notes in its objects (addresses, statuses) does not count.
     /// </summary>
     private static T AtVersion<T>(T current, ulong version)
-        where T : class, IMessage<T> =>
-        version >= StoreObject.SpecVersion(current) && version <= StoreObject.Version(current)
-            ? current.Clone()
-            : throw StoreException.OutOfSequence(current);
+        where T : class, IMessage<T>
+    {
+        CheckVersion(current, version);
+        return current.Clone();
+    }
+
+    private static void CheckVersion(IMessage current, ulong version)
+    {
+        if (version < StoreObject.SpecVersion(current) || version > StoreObject.Version(current))
+        {
+            throw StoreException.OutOfSequence(current);
+        }
+    }
 }

@@ -6,6 +6,8 @@ namespace SwarmNet.Manager.Control;
 /// <summary>What names are allowed, per kind.</summary>
 internal static partial class NameRules
 {
+    public const int MaxFileNameLength = 64;
+
     /// <summary>Services and networks: one component of a DNS name.</summary>
     public static void CheckDnsName(Annotations? annotations)
     {
@@ -33,7 +35,7 @@ internal static partial class NameRules
             throw Refuse.Invalid("name must be provided");
         }
 
-        if (annotations.Name.Length > 64 || !FileName().IsMatch(annotations.Name))
+        if (annotations.Name.Length > MaxFileNameLength || !FileName().IsMatch(annotations.Name))
         {
             throw Refuse.Invalid(
                 "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character must be [a-zA-Z0-9]");

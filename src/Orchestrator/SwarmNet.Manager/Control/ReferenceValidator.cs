@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -42,10 +43,10 @@ internal static class ReferenceValidator
         }
 
         CheckMissing("secret", container.Secrets
-            .Where(r => view.Secrets.Get(r.SecretId)?.Spec.Annotations.Name != r.SecretName)
+            .Where(r => StoredFile.Of(view.Secrets.Get(r.SecretId))?.IsCalled(r.SecretName) != true)
             .Select(r => r.SecretName));
         CheckMissing("config", container.Configs
-            .Where(r => view.Configs.Get(r.ConfigId)?.Spec.Annotations.Name != r.ConfigName)
+            .Where(r => StoredFile.Of(view.Configs.Get(r.ConfigId))?.IsCalled(r.ConfigName) != true)
             .Select(r => r.ConfigName));
     }
 

@@ -41,7 +41,7 @@ public static class DirtyCheck
         return !wanted.Equals(actual);
     }
 
-    private static bool IsPlacementKept(TaskSpec wanted, Node node) =>
+    internal static bool IsPlacementKept(TaskSpec wanted, Node node) =>
         Constraint.TryParse(wanted.Placement?.Constraints ?? [], out var constraints, out _) && Constraint.AllMatch(constraints, node);
 
     private static bool HasImage(SwarmTask task) =>

@@ -169,7 +169,7 @@ internal sealed class ServiceReconciler : IReconciler
         }
     }
 
-    private static void PlanService(StoreView view, string id, ServicePlan plan, DateTimeOffset now)
+    public static void PlanService(StoreView view, string id, ServicePlan plan, DateTimeOffset now)
     {
         switch (view.Services.Get(id))
         {

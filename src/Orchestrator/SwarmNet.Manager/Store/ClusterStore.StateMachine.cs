@@ -1,5 +1,6 @@
 using System.Buffers;
 using Google.Protobuf;
+using SwarmNet.Manager.Files;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Store;
@@ -17,6 +18,12 @@ public sealed partial class ClusterStore
             var target = StoreObject.Target(action)
                 ?? throw new InvalidDataException($"Log entry {index} holds an action on an unknown kind of object.");
             var before = view.Get(target);
+            if (StoredFile.Of(target) is { Data.IsEmpty: true } logged && StoredFile.Of(before) is { } stored)
+            {
+                // An update leaves the data out of the log.
+                target = logged.With(data: stored.Data).Value;
+            }
+
             switch (action.Action)
             {
                 case StoreAction.Types.Kind.Create or StoreAction.Types.Kind.Update:

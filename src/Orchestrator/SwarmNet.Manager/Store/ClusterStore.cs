@@ -22,6 +22,9 @@ public sealed partial class ClusterStore : IStateMachine, IAsyncDisposable
     /// <summary>An empty store; <see cref="Start"/> makes it writable once Raft has replayed the log into it.</summary>
     public ClusterStore(TimeProvider time) => _time = time;
 
+    /// <summary>A store that goes its own way from <paramref name="view"/>.</summary>
+    internal ClusterStore(TimeProvider time, StoreView view) => (_time, _view) = (time, view);
+
     /// <summary>The clock of the store and of what waits for it.</summary>
     internal TimeProvider Time => _time;
 

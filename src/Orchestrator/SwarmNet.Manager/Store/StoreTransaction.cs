@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Files;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Store;
@@ -87,7 +88,9 @@ public sealed class StoreTransaction
         meta.CreatedAt = StoreObject.Meta(before)?.CreatedAt;
         meta.UpdatedAt = Now;
         View = View.Set(value);
-        Add(StoreAction.Types.Kind.Update, value);
+
+        // The data of a secret or config never changes, and is not logged again: two versions of a config would not fit one entry.
+        Add(StoreAction.Types.Kind.Update, StoredFile.Of(value)?.With(data: ByteString.Empty).Value ?? value);
     }
 
     /// <summary>Removes the object with the id of <paramref name="value"/>. Throws <see cref="StoreException"/> when it is gone.</summary>

@@ -19,7 +19,15 @@ internal static class FlagChecks
 
     public static void Port(string text) => PortParser.Parse(text);
 
-    public static void Secret(string text) => FileReference.Parse(text);
+    public static void Secret(string text)
+    {
+        if (FileReference.Parse(text).File.Length > 0)
+        {
+            throw new FormatException("file= is for --secret-add and --config-add of 'service update': create the secret or config first");
+        }
+    }
+
+    public static void AddedSecret(string text) => FileReference.Parse(text);
 
     public static void Network(string text) => NetworkParser.Parse(text);
 

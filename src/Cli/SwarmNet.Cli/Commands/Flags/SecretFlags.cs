@@ -12,6 +12,12 @@ internal static class SecretFlags
         flags.Add("template-driver", "", FlagKind.Text, "string", "Template driver");
     }
 
+    public static void Update(FlagSet flags)
+    {
+        flags.Bool("detach", "d", "Exit immediately instead of waiting for the services to converge");
+        flags.Bool("quiet", "q", "Suppress progress output");
+    }
+
     public static void Ls(FlagSet flags)
     {
         flags.Add("filter", "f", FlagKind.List, "filter", "Filter output based on conditions provided", check: FlagChecks.Filter);

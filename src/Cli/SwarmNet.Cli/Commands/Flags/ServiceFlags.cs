@@ -74,7 +74,7 @@ internal static class ServiceFlags
     {
         Both(flags);
         flags.Add("args", "", FlagKind.Text, "command", "Service command args", check: FlagChecks.CommandLine);
-        flags.Add("config-add", "", FlagKind.List, "config", "Add or update a config file on a service", check: FlagChecks.Secret);
+        flags.Add("config-add", "", FlagKind.List, "config", "Add or update a config file on a service", check: FlagChecks.AddedSecret);
         flags.Add("config-rm", "", FlagKind.List, "list", "Remove a configuration file");
         flags.Add("constraint-add", "", FlagKind.List, "list", "Add or update a placement constraint", check: FlagChecks.Constraint);
         flags.Add("constraint-rm", "", FlagKind.List, "list", "Remove a constraint");
@@ -89,9 +89,11 @@ internal static class ServiceFlags
         flags.Add("dns-search-add", "", FlagKind.List, "list", "Add or update a custom DNS search domain");
         flags.Add("dns-search-rm", "", FlagKind.List, "list", "Remove a DNS search domain");
         flags.Add("endpoint-mode", "", FlagKind.Text, "string", "Endpoint mode (vip or dnsrr)");
+        flags.Bool("dry-run", "", "Show what would change and change nothing (exit code 2 if anything would)");
         flags.Add("env-add", "", FlagKind.List, "list", "Add or update an environment variable", check: FlagChecks.Environment);
         flags.Add("env-rm", "", FlagKind.List, "list", "Remove an environment variable");
         flags.Bool("force", "", "Force update even if no changes require it");
+        flags.Add("format", "", FlagKind.Text, "string", "Format of --dry-run (\"json\")");
         flags.Add("generic-resource-add", "", FlagKind.List, "list", "Add a Generic resource", check: FlagChecks.GenericResource);
         flags.Add("generic-resource-rm", "", FlagKind.List, "list", "Remove a Generic resource");
         flags.Add("group-add", "", FlagKind.List, "list", "Add an additional supplementary user group to the container");
@@ -122,7 +124,7 @@ internal static class ServiceFlags
         flags.Add(
             "rollback-parallelism", "", FlagKind.UInt, "uint",
             "Maximum number of tasks rolled back simultaneously (0 to roll back all at once)");
-        flags.Add("secret-add", "", FlagKind.List, "secret", "Add or update a secret on a service", check: FlagChecks.Secret);
+        flags.Add("secret-add", "", FlagKind.List, "secret", "Add or update a secret on a service", check: FlagChecks.AddedSecret);
         flags.Add("secret-rm", "", FlagKind.List, "list", "Remove a secret");
         flags.Add("stop-grace-period", "", FlagKind.Duration, "duration", "Time to wait before force killing a container (ns|us|ms|s|m|h)");
         flags.Add("sysctl-add", "", FlagKind.List, "list", "Add or update a Sysctl option");

@@ -1,0 +1,29 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands;
+
+/// <summary>Content for a secret or config: its first, or a new version that keeps labels and templating.</summary>
+/// <param name="Kind"><c>secret</c> or <c>config</c>.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Existing">What has the name now; absent for nothing.</param>
+/// <param name="Data">The content.</param>
+internal sealed record FileUpload(string Kind, string Name, Json Existing, byte[] Data)
+{
+    public JsonObject Spec()
+    {
+        var spec = Existing.Exists ? Existing.At("Spec").ToNode() : new JsonObject { [nameof(Name)] = Name };
+        spec[nameof(Data)] = Convert.ToBase64String(Data);
+        return spec;
+    }
+
+    /// <summary>Stores it. The ID that has the content, and the names of the services that move to it: all users but <paramref name="keptServiceId"/>.</summary>
+    public (string Id, List<string> Moves) Send(EngineClient client, string? keptServiceId = null)
+    {
+        var keep = keptServiceId is null ? "" : $"keep={keptServiceId}&";
+        var answer = client.Post(
+            Existing.Exists ? $"/{Kind}s/{Existing.Text("ID")}/update?{keep}version={Existing.Number("Version", "Index")}" : $"/{Kind}s/create", Spec());
+        return ((answer.Exists ? answer : Existing).Text("ID"), answer.Items("Moves").ConvertAll(name => name.Text()));
+    }
+}
