@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
+using System.Net.Sockets;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Agent.Tasks;
@@ -283,6 +284,32 @@ public class ContainerTests
         await File.WriteAllTextAsync($"/proc/{status.Container.Pid}/root/tmp/bad", "");
 
         Assert.That((await node.ReachesAsync(task, TaskState.Failed)).Err, Does.EndWith(": dockerexec: unhealthy container"));
+    }
+
+    [Test]
+    public async Task One_that_fails_before_it_is_healthy_was_never_running()
+    {
+        await using var node = await TestNode.StartAsync();
+        var task = TestNode.Shell("sleep 0.2; exit 3", t => t.Spec.Container.Healthcheck = new HealthConfig { Test = { "CMD", "false" } });
+        await node.AssignAsync(task);
+
+        var status = await node.ReachesAsync(task, TaskState.Failed);
+
+        Assert.That((status.Message, status.Err), Is.EqualTo(("starting", "task: non-zero exit (3)")));
+    }
+
+    [Test]
+    public async Task Sockets_and_devices_can_be_bound_read_only()
+    {
+        await using var node = await TestNode.StartAsync();
+        var path = Path.Combine(node.State, "s");
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(path));
+        var task = TestNode.Shell("test -S /s && test -c /d && grep ' /s .* ro[, ]' /proc/mounts", t => t.Spec.Container.Mounts.Add(
+            [new Mount { Source = path, Target = "/s", Readonly = true }, new Mount { Source = "/dev/null", Target = "/d", Readonly = true }]));
+        await node.AssignAsync(task);
+
+        Assert.That((await node.ReachesAsync(task, TaskState.Complete)).State, Is.EqualTo(TaskState.Complete));
     }
 
     [Test]

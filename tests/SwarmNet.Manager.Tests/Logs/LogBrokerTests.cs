@@ -72,7 +72,9 @@ public sealed class LogBrokerTests
     {
         await using var manager = await TestManager.StartAsync();
         await using var one = await Publisher.StartAsync(manager, "node1", cancellationToken);
-        await manager.CreateAsync(Task("t1", "node1"), Task("t2", "gone"), Task("t3", ""));
+        var withdrawn = Task("t4", "");
+        withdrawn.DesiredState = TaskState.Shutdown;
+        await manager.CreateAsync(Task("t1", "node1"), Task("t2", "gone"), Task("t3", ""), withdrawn);
         var lines = new List<string>();
         var reading = ReadAsync(manager, new LogSubscriptionOptions(), cancellationToken, lines);
         var told = (await one.Subscriptions.ReadAsync(cancellationToken))!;

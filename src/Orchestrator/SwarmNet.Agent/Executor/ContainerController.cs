@@ -76,6 +76,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
             Throw(e);
         }
 
+        var isChecked = _task.Spec.Container.Healthcheck is not null || Current is { Health.Length: > 0 };
         if (!await _engine.WaitUntilHealthyAsync(container.Id, cancellationToken))
         {
             await StopUnhealthyAsync(container.Id, cancellationToken);
@@ -84,6 +85,11 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         if (Current is { IsRunning: true })
         {
             await _network.EnableServiceAsync(_task.Id, cancellationToken);
+        }
+        else if (isChecked && await WaitAsync(cancellationToken) is not 0 and var exitCode)
+        {
+            // It never served. Were it reported as running first, an update would stop the task that it is to replace.
+            throw new TaskException(TaskStateMachine.NonZeroExit(exitCode));
         }
     }
 

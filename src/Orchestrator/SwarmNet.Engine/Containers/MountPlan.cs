@@ -126,17 +126,20 @@ internal sealed class MountPlan
 
         var bind = mount.BindOptions?.Nonrecursive == true ? "bind" : "rbind";
         var propagation = (mount.BindOptions?.Propagation ?? default).ToString().ToLowerInvariant();
-        _mounts.Add(new OciMount(target, "bind", source, [bind, propagation, .. ReadOnly(mount)]));
+        _mounts.Add(new OciMount(target, "bind", source, [bind, propagation, .. ReadOnly(mount, source)]));
         _points.Add(new MountPoint("bind", target, source) { IsReadOnly = mount.Readonly, Propagation = propagation });
     }
 
     /// <summary>Docker: what is mounted below a read-only bind mount is read-only too where the kernel can do that, unless it is asked for otherwise.</summary>
-    private static string[] ReadOnly(Mount mount)
+    private static string[] ReadOnly(Mount mount, string source)
     {
         var canAll = OperatingSystem.IsOSPlatformVersionAtLeast("Linux", 5, 12);
         return (mount.Readonly, mount.BindOptions) switch
         {
             (false, _) => [],
+
+            // Nothing is below a file, and for "rro" crun would open a socket or a device as a folder.
+            _ when File.Exists(source) => ["ro"],
             (_, { ReadonlyForceRecursive: true }) when !canAll => throw new ContainerException(
                 $"mount {mount.Target}: this node's kernel ({Environment.OSVersion.Version}) cannot make mounts read-only recursively, which needs 5.12"),
             (_, { ReadonlyNonrecursive: true } or { Nonrecursive: true }) => ["ro"],

@@ -76,7 +76,7 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
             || (view.Nodes.Get(task.NodeId) is { } node && GlobalPlanner.IsEligible(constraints, node) && node.Spec?.Availability != NodeAvailability.Pause);
     }
 
-    // A container that ends before its first health check passes through RUNNING too, without a process.
+    // A container that ends with 0 before its first health check passes through RUNNING too, without a process.
     private static bool IsHealthy(SwarmTask task) =>
         task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Complete } && task.Status.Container is not { ContainerId.Length: > 0, Pid: 0 };
 

@@ -70,7 +70,7 @@ internal sealed class LogSubscription(string id, LogSelector selector, LogSubscr
 
             if (!Follows)
             {
-                foreach (var task in tasks.Where(task => task.NodeId.Length == 0))
+                foreach (var task in tasks.Where(task => task.NodeId.Length == 0 && task.DesiredState < TaskState.Shutdown))
                 {
                     _missing.Add($"task {task.Id} has not been scheduled");
                 }
