@@ -5,6 +5,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Compose.Notation;
 using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Cli.Tests;

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -22,7 +23,7 @@ internal sealed class RequestTests
             engine.On($"{exchange.Method} {WithoutVersion(exchange.Path)}", exchange.Answer, exchange.Status);
         }
 
-        var result = new Cli { Input = "x\n"u8.ToArray() }.Run(engine, [.. Specs.ShellWords.Split(command).Skip(1)]);
+        var result = new Cli { Input = "x\n"u8.ToArray() }.Run(engine, [.. ShellWords.Split(command).Skip(1)]);
 
         Assert.That(result.ExitCode, Is.EqualTo(exitCode), result.Error);
         var sent = engine.Requests.Where(request => request.Method is "POST" or "DELETE").ToList();

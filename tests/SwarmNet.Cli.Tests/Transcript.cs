@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -13,7 +14,7 @@ internal sealed record Transcript(string Command, int ExitCode, string Out, stri
 {
     public override string ToString() => Command;
 
-    public string[] Arguments => [.. Specs.ShellWords.Split(Command).Skip(1)];
+    public string[] Arguments => [.. ShellWords.Split(Command).Skip(1)];
 
     public static List<Transcript> Read(string name)
     {

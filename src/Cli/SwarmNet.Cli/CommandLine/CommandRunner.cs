@@ -1,4 +1,5 @@
 using SwarmNet.Cli.Client;
+using SwarmNet.Compose;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
 
@@ -51,7 +52,7 @@ internal sealed class CommandRunner
             // "... | head" has seen enough: the code of a program that SIGPIPE ends, which is silent too.
             return 141;
         }
-        catch (IOException error)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ComposeException)
         {
             _context.Error.WriteLine(error.Message);
             return 1;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Compose.Notation;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.CommandLine;

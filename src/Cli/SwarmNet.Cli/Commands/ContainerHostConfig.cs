@@ -4,6 +4,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Commands;
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Commands;
 

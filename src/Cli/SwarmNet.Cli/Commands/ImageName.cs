@@ -19,7 +19,8 @@ internal static class ImageName
 
     public static bool HasTag(string image) => image.LastIndexOf(':') > image.LastIndexOf('/');
 
-    private static string Familiar(string image) =>
+    /// <summary>Without what goes without saying: Docker Hub and its library.</summary>
+    public static string Familiar(string image) =>
         image.StartsWith("docker.io/library/", StringComparison.Ordinal) ? image["docker.io/library/".Length..]
         : image.StartsWith("docker.io/", StringComparison.Ordinal) ? image["docker.io/".Length..] : image;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Commands;
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Commands;
 

@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Commands;
 

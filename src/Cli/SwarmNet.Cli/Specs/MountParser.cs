@@ -1,6 +1,7 @@
 using System.Globalization;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Specs;
 

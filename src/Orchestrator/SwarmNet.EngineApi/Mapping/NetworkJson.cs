@@ -69,6 +69,9 @@ internal static class NetworkJson
         json.WriteEndObject();
     }
 
+    /// <summary>Without the subnets and ids that the swarm chose for it.</summary>
+    public static Network AsRequested(Network network) => new() { Id = network.Id, Meta = network.Meta, Spec = network.Spec, DriverState = network.Spec?.DriverConfig };
+
     /// <summary>The driver in use: the allocator's answer, else the one asked for.</summary>
     public static string DriverName(Network network) =>
         network.DriverState is { Name.Length: > 0 } state ? state.Name : network.Spec?.DriverConfig?.Name ?? "";

@@ -119,7 +119,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
             onNode = (onNode ?? known) with { Endpoints = known.Endpoints };
         }
 
-        await request.WriteJsonAsync(200, json => NetworkJson.Write(json, network, onNode, verbose));
+        await request.WriteJsonAsync(200, json => NetworkJson.Write(json, request.QueryBool("requested") ? NetworkJson.AsRequested(network) : network, onNode, verbose));
     }
 
     private static (Network Network, NetworkOnNode? OnNode) Find(ClusterAccess access, string key, bool verbose)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose.Notation;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Flags;

@@ -2,6 +2,7 @@ using System.Globalization;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Commands.Plans;
 

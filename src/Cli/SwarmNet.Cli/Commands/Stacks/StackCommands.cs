@@ -4,6 +4,7 @@ using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -16,6 +17,28 @@ internal static class StackCommands
         Short = "Manage Swarm stacks",
         Commands =
         [
+            new Command
+            {
+                Use = "config [OPTIONS]", Short = "Outputs the final config file, after doing merges and interpolations", Arguments = ArgumentCount.None,
+                Flags = StackFlags.Config, Run = StackFiles.Config,
+            },
+            new Command
+            {
+                Use = "deploy [OPTIONS] [STACK]", Aliases = ["up"], Short = "Deploy a new stack or update an existing stack", Arguments = ArgumentCount.Between(0, 1),
+                Flags = StackFlags.Deploy, Run = StackDeployment.Run, Complete = StackNames,
+                Example = "{0} stack deploy -c compose.yaml -c production.yaml shop\n{0} stack deploy --file hello-world.dab hello-world",
+            },
+            new Command
+            {
+                Use = "export STACK", Short = "Write a running stack as a Compose file", Arguments = ArgumentCount.Exactly(1), Run = StackExport.Run, Complete = StackNames,
+            },
+            new Command
+            {
+                Use = "plan [OPTIONS] [STACK]", Short = "Show what deploying would change", Arguments = ArgumentCount.Between(0, 1),
+                Long = "Show what deploying would change\n\nThe exit code is 0 without changes, 2 with, and 1 when something would be refused.",
+                Flags = StackFlags.Plan, Run = StackPlan.Run, Complete = StackNames,
+                Example = "{0} stack plan -c compose.yaml -o shop.plan shop\n{0} stack deploy --plan shop.plan",
+            },
             new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List stacks", Arguments = ArgumentCount.None, Flags = StackFlags.Ls, Run = Ls },
             new Command
             {
@@ -39,8 +62,8 @@ internal static class StackCommands
     public static IEnumerable<string> StackNames(CliContext context) => Stacks(context).Select(stack => stack.Key);
 
     private static IEnumerable<IGrouping<string, Json>> Stacks(CliContext context) =>
-        context.Client.Get(new Filters().Add("label", StackLabel.Name).AppendTo("/services")).Items()
-            .GroupBy(service => service.Text("Spec", "Labels", StackLabel.Name)).OrderBy(stack => stack.Key, NaturalOrder.Instance);
+        context.Client.Get(new Filters().Add("label", StackLabels.Namespace).AppendTo("/services")).Items()
+            .GroupBy(service => service.Text("Spec", "Labels", StackLabels.Namespace)).OrderBy(stack => stack.Key, NaturalOrder.Instance);
 
     private static int Ls(Invocation invocation)
     {

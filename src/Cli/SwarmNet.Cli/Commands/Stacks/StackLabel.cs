@@ -2,18 +2,17 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
 /// <summary>The label that makes services, networks, secrets and configs a stack: the engine knows no more of stacks.</summary>
 internal static class StackLabel
 {
-    public const string Name = "com.docker.stack.namespace";
-
     public static string Checked(string stack) =>
         stack.All(c => char.IsWhiteSpace(c) || c is '"' or '\'') ? throw new CliException($"invalid stack name: {GoText.Quote(stack)}") : stack;
 
-    public static Filters InStack(this Filters filters, string stack) => filters.Add("label", $"{Name}={Checked(stack)}");
+    public static Filters InStack(this Filters filters, string stack) => filters.Add("label", $"{StackLabels.Namespace}={Checked(stack)}");
 
     /// <summary>The stack's objects under a path such as <c>/services</c>.</summary>
     public static List<Json> List(EngineClient client, string path, string stack) => client.Get(new Filters().InStack(stack).AppendTo(path)).Items();

@@ -1,10 +1,12 @@
 using System.Text;
 
-namespace SwarmNet.Cli.Specs;
+namespace SwarmNet.Compose.Notation;
 
-/// <summary>Splits a command line into words as a shell would, without expansions (<c>--args</c>, <c>--entrypoint</c>).</summary>
-internal static class ShellWords
+/// <summary>Splits a command line into words as a shell would, without expansions (POSIX, Shell Command Language §2.2 and §2.3).</summary>
+public static class ShellWords
 {
+    /// <summary>The words, without quotes and comments.</summary>
+    /// <exception cref="FormatException">A quote is not closed, or the text ends with a backslash.</exception>
     public static List<string> Split(string text)
     {
         var words = new List<string>();
@@ -52,6 +54,12 @@ internal static class ShellWords
                         throw new FormatException("EOF found when expecting closing quote");
                     }
 
+                    break;
+                case '#' when !inWord:
+                    i = text.IndexOf('\n', i) is >= 0 and var end ? end : text.Length;
+                    break;
+                case '\\' when i + 1 < text.Length && text[i + 1] == '\n':
+                    i++;
                     break;
                 case '\\' when i + 1 < text.Length:
                     inWord = true;

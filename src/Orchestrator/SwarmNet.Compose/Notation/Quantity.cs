@@ -1,9 +1,9 @@
 using System.Globalization;
 
-namespace SwarmNet.Cli.Specs;
+namespace SwarmNet.Compose.Notation;
 
-/// <summary>CPUs and bytes as flags give them.</summary>
-internal static class Quantity
+/// <summary>CPUs and bytes as Compose files and flags give them. What is none throws <see cref="FormatException"/> with Docker's words.</summary>
+public static class Quantity
 {
     /// <summary>A number of CPUs in units of 10^-9.</summary>
     public static long NanoCpus(string text)
@@ -11,7 +11,7 @@ internal static class Quantity
         decimal value;
         var slash = text.IndexOf('/', StringComparison.Ordinal);
         if (slash > 0 && decimal.TryParse(text.AsSpan(0, slash), NumberStyles.Float, CultureInfo.InvariantCulture, out var numerator)
-            && decimal.TryParse(text.AsSpan(slash + 1), NumberStyles.Float, CultureInfo.InvariantCulture, out var denominator) && denominator != 0)
+            && decimal.TryParse(text.AsSpan(slash + 1), NumberStyles.Float, CultureInfo.InvariantCulture, out var denominator) && denominator >= 1)
         {
             value = numerator / denominator;
         }
@@ -20,7 +20,7 @@ internal static class Quantity
             throw new FormatException($"failed to parse {text} as a rational number");
         }
 
-        var nano = value * 1_000_000_000;
+        var nano = Math.Abs(value) <= 1_000_000_000 ? value * 1_000_000_000 : throw new FormatException("value is too large");
         return nano == decimal.Truncate(nano) ? (long)nano : throw new FormatException("value is too precise");
     }
 
@@ -53,6 +53,7 @@ internal static class Quantity
             "p" or "pb" or "pib" => 5,
             _ => throw new FormatException($"invalid suffix: '{suffix}'"),
         };
-        return (long)(number * (1L << (10 * power)));
+        var unit = 1L << (10 * power);
+        return number <= long.MaxValue / unit ? (long)(number * unit) : throw new FormatException($"invalid size: '{text}' is too large");
     }
 }

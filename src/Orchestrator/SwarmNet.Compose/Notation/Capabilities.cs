@@ -1,7 +1,7 @@
-namespace SwarmNet.Cli.Commands;
+namespace SwarmNet.Compose.Notation;
 
-/// <summary>Linux capabilities as <c>--cap-add</c> and <c>--cap-drop</c> name them.</summary>
-internal static class Capabilities
+/// <summary>Linux capabilities as <c>cap_add</c> and <c>cap_drop</c> name them.</summary>
+public static class Capabilities
 {
     /// <summary><c>net_admin</c> is <c>CAP_NET_ADMIN</c>; <c>ALL</c> and <c>RESET</c> stay.</summary>
     public static string Normalize(string name)

@@ -2,16 +2,16 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 
-namespace SwarmNet.Cli.Formatting;
+namespace SwarmNet.Compose.Notation;
 
 /// <summary>Go's time.Duration: nanoseconds, written like <c>1h30m0.5s</c>.</summary>
-internal static class GoDuration
+public static class GoDuration
 {
-    public const long Microsecond = 1000;
-    public const long Millisecond = 1000 * Microsecond;
-    public const long Second = 1000 * Millisecond;
-    public const long Minute = 60 * Second;
-    public const long Hour = 60 * Minute;
+    private const long Microsecond = 1000;
+    private const long Millisecond = 1000 * Microsecond;
+    private const long Second = 1000 * Millisecond;
+    private const long Minute = 60 * Second;
+    private const long Hour = 60 * Minute;
 
     private static readonly SearchValues<char> s_number = SearchValues.Create("0123456789.");
 
@@ -41,7 +41,7 @@ internal static class GoDuration
             var digits = rest.IndexOfAnyExcept(s_number);
             if (digits < 0 && decimal.TryParse(rest, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out _))
             {
-                throw new FormatException($"time: missing unit in duration {GoText.Quote(text)}");
+                throw new FormatException($"time: missing unit in duration \"{text}\"");
             }
 
             if (digits <= 0 || !decimal.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
@@ -52,7 +52,7 @@ internal static class GoDuration
             rest = rest[digits..];
             var unitLength = rest.IndexOfAny(s_number);
             var unit = unitLength < 0 ? rest : rest[..unitLength];
-            total += number * (unit switch
+            long unitNanoseconds = unit switch
             {
                 "ns" => 1,
                 "us" or "µs" or "μs" => Microsecond,
@@ -60,8 +60,9 @@ internal static class GoDuration
                 "s" => Second,
                 "m" => Minute,
                 "h" => Hour,
-                _ => throw new FormatException($"time: unknown unit {GoText.Quote(unit.ToString())} in duration {GoText.Quote(text)}"),
-            });
+                _ => throw new FormatException($"time: unknown unit \"{unit}\" in duration \"{text}\""),
+            };
+            total += number <= (decimal)long.MaxValue / unitNanoseconds ? number * unitNanoseconds : throw Invalid(text);
             rest = rest[unit.Length..];
             if (total > long.MaxValue)
             {
@@ -104,5 +105,5 @@ internal static class GoDuration
         return result.Append(CultureInfo.InvariantCulture, $"{value % Minute / Second:0.#########}s").ToString();
     }
 
-    private static FormatException Invalid(string text) => new($"time: invalid duration {GoText.Quote(text)}");
+    private static FormatException Invalid(string text) => new($"time: invalid duration \"{text}\"");
 }

@@ -1,0 +1,112 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary><c>stack deploy</c>: takes the steps of a plan of which the swarm refuses none, by the calls that any client has, and waits.</summary>
+internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
+{
+    private readonly EngineClient _client = invocation.Context.Client;
+    private readonly Dictionary<(string Kind, string Name), string> _ids = [];
+    private readonly List<string> _changed = [];
+
+    public static int Run(Invocation invocation)
+    {
+        var flags = invocation.Flags;
+        var plan = flags.Changed("plan") ? Saved(invocation) : StackPlan.Make(invocation);
+        if (PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors)
+        {
+            throw new CliException($"{string.Join('\n', errors)}\nNothing was deployed.");
+        }
+
+        var deployment = new StackDeployment(invocation, plan);
+        plan.Steps.ForEach(deployment.Take);
+        return flags.IsSet("detach") ? 0 : StackProgress.Wait(
+            invocation.Context,
+            plan.Stack,
+            [.. deployment._ids.Where(made => made.Key.Kind == "service").Select(made => made.Value)],
+            deployment._changed,
+            flags.IsSet("quiet"),
+            flags.Duration("timeout") is { Ticks: > 0 } timeout ? timeout : null);
+    }
+
+    private static StackPlan Saved(Invocation invocation)
+    {
+        var planning = new FlagSet();
+        StackFlags.Request(planning);
+        if (planning.All.FirstOrDefault(flag => invocation.Flags.Changed(flag.Name)) is { } other)
+        {
+            throw new CliException($"--{other.Name} cannot change a saved plan: give it to \"stack plan\"");
+        }
+
+        var plan = StackPlan.Load(invocation.Context.Client, invocation.Flags.Text("plan"));
+        return invocation.Args is [var name] && name != plan.Stack ? throw new CliException($"this is a plan for the stack {plan.Stack}, not for {name}") : plan;
+    }
+
+    private void Take(Json step)
+    {
+        var (kind, name, id, action) = (step.Text("Kind"), step.Text("Name"), step.Text("ID"), step.Text("Action"));
+        step.Items("Warnings").ForEach(warning => invocation.Error.WriteLine($"warning: {kind} {name}: {warning.Text()}"));
+        try
+        {
+            if (action == "remove")
+            {
+                Say($"Removing {kind} {name}");
+                _client.Delete($"/{kind}s/{id}");
+                return;
+            }
+
+            var spec = plan.Spec(step);
+            var container = spec["TaskTemplate"]?["ContainerSpec"];
+            var credentials = container is not null && invocation.Flags.IsSet("with-registry-auth")
+                ? RegistryAuth.Headers(invocation.Context.EngineChoice.Config, (string)container["Image"]!)
+                : [];
+
+            // Credentials expire, and no plan shows them. New ones restart no task, but an update would run a job again.
+            if (action != "none" || (credentials.Length > 0 && (spec["Mode"]!["Replicated"] ?? spec["Mode"]!["Global"]) is not null))
+            {
+                Refer(container, "Secret");
+                Refer(container, "Config");
+                Say(action == "create" ? $"Creating {kind} {name}" : $"Updating {kind} {name} (id: {id})");
+                var answer = _client.Post(action == "create" ? $"/{kind}s/create" : $"/{kind}s/{id}/update?version={step.Number("Version")}{Kept(step)}", spec, credentials);
+                answer.Items("Moves").ForEach(service => Say($"Updating service {service.Text()}, which uses it too"));
+                id = answer.Text("ID").OrNull() ?? id;
+                _changed.AddRange(kind == "service" ? [id] : []);
+            }
+            else if (kind == "service")
+            {
+                Say($"Service {name} is up to date");
+            }
+
+            _ids[(kind, name)] = id;
+        }
+        catch (EngineException error)
+        {
+            throw new CliException($"failed to {(action == "none" ? "update" : action)} {kind} {name}: {CommandRunner.Describe(error)}\nDeploying again goes on from here.");
+        }
+    }
+
+    /// <summary>The stack's services get a secret's new version together with their other changes, and so roll once.</summary>
+    private string Kept(Json file) => file.Text("Kind") == "service" ? "" : string.Concat(
+        plan.Steps.Where(step => step.Text("Kind") == "service" && step.Text("Action") == "update").Select(step => $"&keep={step.Text("ID")}"));
+
+    /// <summary>Gives references their IDs; <paramref name="field"/> is <c>Secret</c> or <c>Config</c>.</summary>
+    private void Refer(JsonNode? container, string field)
+    {
+        foreach (var reference in container?[field + "s"]?.AsArray() ?? [])
+        {
+            var (kind, name) = (field.ToLowerInvariant(), (string)reference![field + "Name"]!);
+            reference[field + "ID"] = _ids.GetValueOrDefault((kind, name)) ?? _client.Get($"/{kind}s/{Query.Escape(name)}").Text("ID");
+        }
+    }
+
+    private void Say(string line)
+    {
+        invocation.Out.WriteLine(line);
+        invocation.Context.Flush();
+    }
+}

@@ -1,0 +1,60 @@
+using System.Text.Json;
+using Docker.DotNet.Models;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary><c>stack export</c>.</summary>
+internal static class StackExport
+{
+    public static int Run(Invocation invocation)
+    {
+        var yaml = Running(invocation.Context.Client, invocation.Args[0]).ToYaml();
+        invocation.Out.Write(yaml);
+        invocation.Context.Flush();
+
+        // Services can be changed in ways that no Compose file says. The swarm itself is asked whether this is such a case.
+        var again = ComposeProject.Parse(yaml, new() { Environment = _ => null, OpenFile = _ => null }).ToStack();
+        var plan = PlanCall.Send(invocation.Context.Client, new StackRequest(invocation, "never", Prune: true, ResetScale: true).Make(again));
+        foreach (var step in plan.Items("Steps"))
+        {
+            var fields = step.Items("Changes").Select(change => change.Text("Field")).Where(field => !field.Contains(StackRequest.ReplicasLabel, StringComparison.Ordinal)).ToList();
+            if (step.Text("Action") is "create" or "remove" || fields.Count > 0)
+            {
+                invocation.Error.WriteLine(
+                    $"warning: deploying this file would {step.Text("Action")} {step.Text("Kind")} {step.Text("Name")}: Compose cannot say its {string.Join(", ", fields.Distinct().DefaultIfEmpty("name"))}");
+            }
+        }
+
+        PlanText.Errors(plan).ToList().ForEach(error => invocation.Error.WriteLine($"warning: deploying this file would be refused: {error}"));
+        return 0;
+    }
+
+    private static StackSpec Running(EngineClient client, string stack)
+    {
+        var services = StackLabel.List(client, "/services", stack)
+            .Select(service => service.At("Spec").Element.Deserialize(EngineJson.Default.ServiceSpec)!).OrderBy(spec => spec.Name, StringComparer.Ordinal).ToList();
+        Dictionary<string, NetworksCreateParameters> networks = [];
+        foreach (var attachment in services.SelectMany(service => service.TaskTemplate?.Networks ?? []))
+        {
+            var id = attachment.Target!;
+            attachment.Target = (networks.GetValueOrDefault(id)
+                ?? (networks[id] = client.Get($"/networks/{id}?scope=swarm&requested=true").Element.Deserialize(EngineJson.Default.NetworksCreateParameters)!)).Name;
+        }
+
+        services.ForEach(service => service.Labels!.Remove(StackRequest.ReplicasLabel));
+        var used = services.SelectMany(service => service.TaskTemplate?.ContainerSpec?.Configs ?? []).Select(config => config.ConfigName).ToHashSet();
+        return services.Count == 0 ? throw new CliException($"nothing found in stack: {stack}") : new StackSpec
+        {
+            Name = stack,
+            Services = services,
+            Networks = [.. networks.Values.Where(network => network.Labels?.Contains(new(StackLabels.Namespace, stack)) == true)],
+            Configs = [.. StackLabel.List(client, "/configs", stack)
+                .Select(config => config.At("Spec").Element.Deserialize(EngineJson.Default.SwarmConfigSpec)!).Where(config => used.Contains(config.Name!))],
+        };
+    }
+}

@@ -1,0 +1,64 @@
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Compose;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary>The Compose files that a command line names, and <c>stack config</c>.</summary>
+internal static class StackFiles
+{
+    private static readonly string[] s_usual = ["docker-stack.yml", "compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
+
+    public static int Config(Invocation invocation)
+    {
+        var project = Load(invocation, invocation.Flags.IsSet("skip-interpolation"));
+        Warn(invocation, project.Warnings);
+        invocation.Out.Write(invocation.Flags.Text("format") == "json" ? JsonText.Indent(project.ToJson().ToJsonString()) + "\n" : project.ToYaml());
+        return 0;
+    }
+
+    /// <summary>The stack of the files; its warnings are printed.</summary>
+    public static StackSpec Read(Invocation invocation)
+    {
+        var stack = Load(invocation, skipInterpolation: false).ToStack(invocation.Flags.Text("images") is { Length: > 0 } image ? image : null);
+        Warn(invocation, stack.Warnings);
+        return stack.Services.Count > 0 ? stack : throw new CliException("there is no service to deploy: the files have none, or only such that need a --profile");
+    }
+
+    private static ComposeProject Load(Invocation invocation, bool skipInterpolation)
+    {
+        var flags = invocation.Flags;
+        var name = invocation.Args is [var given] ? (given.Length > 0 ? given : throw new CliException("invalid stack name: \"\"")) : null;
+        IReadOnlyList<string>[] lists = [flags.List("compose-file"), flags.List("file"), flags.List("bundle-file")];
+        var files = Array.FindAll(lists, list => list.Count > 0) switch
+        {
+            [var only] => only,
+            [] => [s_usual.Prepend($"{name}.dab").FirstOrDefault(File.Exists) ?? throw new CliException("specify a Compose file (with --compose-file)")],
+            _ => throw new CliException("the order of the files counts: give all of them with --compose-file, or all with --file"),
+        };
+        var disk = new ComposeOptions();
+        return ComposeProject.Load(files, disk with
+        {
+            Name = name,
+            Environment = invocation.Context.Environment,
+            EnvFiles = flags.List("env-file"),
+            Profiles = flags.List("profile"),
+            SkipInterpolation = skipInterpolation,
+            OpenFile = path => path == Path.GetFullPath("-") ? invocation.Context.OpenInput() : disk.OpenFile(path),
+        });
+    }
+
+    private static void Warn(Invocation invocation, IReadOnlyList<ComposeWarning> warnings)
+    {
+        foreach (var warning in warnings)
+        {
+            invocation.Error.WriteLine($"{warning.Position}: warning: {warning.Message}");
+        }
+
+        invocation.Context.Flush();
+        if (warnings.Count > 0 && invocation.Flags.IsSet("strict"))
+        {
+            throw new CliException("with --strict, warnings are errors");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary>A stack's request with the swarm's answer what it would do; every deployment starts as one. And <c>stack plan</c>.</summary>
+internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
+{
+    private const string Format = "swarmnet.plan/1";
+
+    public List<Json> Steps => Answer.Items("Steps");
+
+    public static int Run(Invocation invocation)
+    {
+        var plan = Make(invocation);
+        var code = PlanText.Report(invocation.Context, plan.Answer, invocation.Flags.Text("format"));
+        if (code != 1 && invocation.Flags.Text("output") is { Length: > 0 } file)
+        {
+            plan.Save(file, invocation.Error);
+        }
+
+        return code;
+    }
+
+    public static StackPlan Make(Invocation invocation)
+    {
+        var flags = invocation.Flags;
+        var stack = StackFiles.Read(invocation);
+        var request = new StackRequest(invocation, flags.Text("resolve-image"), flags.IsSet("prune"), flags.IsSet("reset-scale")).Make(stack);
+        return new(stack.Name, request, PlanCall.Send(invocation.Context.Client, request));
+    }
+
+    /// <summary>A saved plan, if the swarm would still do the same for it. Tasks come and go meanwhile, and do not count.</summary>
+    public static StackPlan Load(EngineClient client, string file)
+    {
+        var saved = Parse(File.ReadAllBytes(file));
+        if (saved.Text("Format") != Format || saved.At("Request").ValueKind != JsonValueKind.Object)
+        {
+            throw new CliException($"{file} is not a plan: \"stack plan --output FILE\" writes one");
+        }
+
+        var request = saved.At("Request").ToNode();
+        var plan = new StackPlan(saved.Text("Stack"), request, PlanCall.Send(client, request));
+        var (then, now) = (saved.Items("Steps").SelectMany(Facts).ToList(), plan.Steps.SelectMany(Facts).ToList());
+        List<string> differences = [.. then.Except(now).Select(fact => $"\n  planned: {fact}"), .. now.Except(then).Select(fact => $"\n  now:     {fact}")];
+        return differences.Count == 0 ? plan : throw new CliException($"the swarm has changed since this plan was made; nothing was done, plan again:{string.Concat(differences)}");
+    }
+
+    /// <summary>What the request has for a step that removes nothing.</summary>
+    public JsonObject Spec(Json step) => Request.First(list => list.Key.Equals(step.Text("Kind") + "s", StringComparison.OrdinalIgnoreCase)).Value!
+        .AsArray().First(spec => (string?)spec!["Name"] == step.Text("Name"))!.AsObject();
+
+    private static Json Parse(byte[] bytes)
+    {
+        try
+        {
+            return Json.Parse(bytes);
+        }
+        catch (JsonException)
+        {
+            return Json.Absent;
+        }
+    }
+
+    private static IEnumerable<string> Facts(Json step)
+    {
+        var subject = $"{step.Text("Kind")} {step.Text("Name")}";
+        return
+        [
+            $"{subject}: {(step.Text("Action") == "none" ? "leave" : step.Text("Action"))} {step.Text("ID")}".TrimEnd(),
+            .. step.Items("Changes").Select(change => $"{subject}: {change.Text("Field")} from {GoText.Quote(change.Text("From"))} to {GoText.Quote(change.Text("To"))}"),
+            .. step.Items("Moves").Select(service => $"{subject}: moves {service.Text()}"),
+        ];
+    }
+
+    private void Save(string file, TextWriter notes)
+    {
+        var secrets = Steps.Where(step => step.Text("Kind") == "secret").ToLookup(step => step.Text("Action") == "none");
+        foreach (var unchanged in secrets[true])
+        {
+            Spec(unchanged).Remove("Data");
+        }
+
+        const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using var output = new FileStream(file, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = Private });
+        if (!Path.GetFullPath(file).StartsWith("/dev/", StringComparison.Ordinal))
+        {
+            File.SetUnixFileMode(output.SafeFileHandle, Private); // it may have been there before
+        }
+
+        output.Write(Encoding.UTF8.GetBytes(JsonText.Indent(Answer.ToNode().With("Format", Format).With("Stack", Stack).With("Request", (JsonNode)Request).ToJsonString()) + "\n"));
+        if (secrets[false].Any())
+        {
+            notes.WriteLine($"{file} holds the data of {string.Join(", ", secrets[false].Select(step => step.Text("Name")))}: keep it as secret as they are");
+        }
+    }
+}

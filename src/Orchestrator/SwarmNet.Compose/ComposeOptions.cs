@@ -1,0 +1,32 @@
+namespace SwarmNet.Compose;
+
+/// <summary>All that reading depends on. The defaults are this process's files and variables; with others in their place the reader does no IO.</summary>
+public sealed record ComposeOptions
+{
+    /// <summary>The size of the largest file that is read.</summary>
+    public const int MaxFileBytes = 8 << 20;
+
+    /// <summary>Absolute. Where the names of Compose files and <see cref="EnvFiles"/> start; paths inside of the files start at the first file's folder.</summary>
+    public string WorkingDirectory { get; init; } = Directory.GetCurrentDirectory();
+
+    /// <summary>A variable's value; null when it is not set. These win over those of <see cref="EnvFiles"/>.</summary>
+    public Func<string, string?> Environment { get; init; } = System.Environment.GetEnvironmentVariable;
+
+    /// <summary>Files of variables, later ones winning. None: <c>.env</c> beside the first Compose file, if it is there.</summary>
+    public IReadOnlyList<string> EnvFiles { get; init; } = [];
+
+    /// <summary>The active profiles; <c>*</c> is all. None: those that the variable <c>COMPOSE_PROFILES</c> lists.</summary>
+    public IReadOnlyList<string> Profiles { get; init; } = [];
+
+    /// <summary>The project's name. Null: the variable <c>COMPOSE_PROJECT_NAME</c>, else the files' <c>name</c>.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>Leaves values with a <c>$</c> as they are, unchecked, and <c>env_file</c> unread. Such a project can be printed, not deployed.</summary>
+    public bool SkipInterpolation { get; init; }
+
+    /// <summary>
+    /// Opens a file by its absolute path; null when there is none. May throw <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.
+    /// A Compose file can name any path: confine this one when the files are a stranger's.
+    /// </summary>
+    public Func<string, Stream?> OpenFile { get; init; } = path => File.Exists(path) ? File.OpenRead(path) : null;
+}

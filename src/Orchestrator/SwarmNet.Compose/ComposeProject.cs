@@ -1,0 +1,64 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using SwarmNet.Compose.Conversion;
+using SwarmNet.Compose.Loading;
+using SwarmNet.Compose.Yaml;
+
+namespace SwarmNet.Compose;
+
+/// <summary>
+/// An application as Compose files describe it (the Compose Specification, and the formats 2 and 3 before it): checked, interpolated and merged,
+/// with <c>include</c>, <c>extends</c>, <c>env_file</c> and profiles resolved, paths absolute, and every option in its long form. Immutable.
+/// </summary>
+public sealed class ComposeProject
+{
+    private readonly Node _model;
+    private readonly ComposeOptions _options;
+
+    private ComposeProject(Node model, Sources sources)
+    {
+        _model = model;
+        _options = sources.Options;
+        Warnings = sources.Warnings;
+    }
+
+    /// <summary>See <see cref="ComposeOptions.Name"/>; null when nothing names the project.</summary>
+    public string? Name => _model["name"]?.Text;
+
+    /// <summary>Of reading: variables that are not set, for example.</summary>
+    public IReadOnlyList<ComposeWarning> Warnings { get; }
+
+    /// <summary>Reads files, each overriding those before it. One whose name ends in <c>.dab</c> is a bundle of version 0.1.</summary>
+    /// <exception cref="ComposeException">A file is missing or wrong.</exception>
+    public static ComposeProject Load(IReadOnlyList<string> files, ComposeOptions? options = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfZero(files.Count);
+        var sources = new Sources(options ?? new());
+        return new ComposeProject(new ProjectLoader(sources).Load(files), sources);
+    }
+
+    /// <summary>Reads a text as if it were <c>compose.yaml</c> in the working directory.</summary>
+    /// <exception cref="ComposeException">It is wrong, or a file that it names.</exception>
+    public static ComposeProject Parse(string yaml, ComposeOptions? options = null)
+    {
+        options ??= new();
+        var path = Path.GetFullPath("compose.yaml", options.WorkingDirectory);
+        return Load([path], options with { OpenFile = file => file == path ? new MemoryStream(Encoding.UTF8.GetBytes(yaml)) : options.OpenFile(file) });
+    }
+
+    /// <summary>One Compose file that means the same, with sorted keys.</summary>
+    public string ToYaml() => YamlWriter.Write(_model, escapeDollars: !_options.SkipInterpolation);
+
+    /// <summary>The same as a tree, with everything that a swarm has no use for: <c>build</c>, <c>develop</c>, <c>x-</c> extensions. A new copy.</summary>
+    public JsonObject ToJson() => _model.ToJson()!.AsObject();
+
+    /// <summary>What a swarm is to be asked for. Reads the files of secrets, configs and seccomp profiles.</summary>
+    /// <param name="standInImage">
+    /// An image with a shell that takes the place of every service's, to try a file without its registry. Jobs then end at once, the others sleep and are healthy.
+    /// </param>
+    /// <exception cref="ComposeException">The project has no name, refers to what it does not define, or asks for what no swarm can do.</exception>
+    /// <exception cref="InvalidOperationException">It was read with <see cref="ComposeOptions.SkipInterpolation"/>.</exception>
+    public StackSpec ToStack(string? standInImage = null) => _options.SkipInterpolation
+        ? throw new InvalidOperationException("A project that was read without interpolation cannot be deployed.")
+        : StackConverter.Convert(_model, new Sources(_options) { Warnings = [.. Warnings] }, standInImage);
+}

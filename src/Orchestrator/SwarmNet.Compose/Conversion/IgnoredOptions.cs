@@ -1,0 +1,34 @@
+namespace SwarmNet.Compose.Conversion;
+
+/// <summary>Why an option that the conversion did not use has no effect, and what would.</summary>
+internal static class IgnoredOptions
+{
+    public static string Reason(Option option) => option.Key switch
+    {
+        _ when !option.Path.StartsWith("services.", StringComparison.Ordinal) =>
+            option.Path == $"networks.{option.Key}" || option.Path == $"volumes.{option.Key}" ? "no service uses it"
+            : option.Path == "models" ? "a swarm runs no models"
+            : "it does not go with the options beside it; what is external is taken as it is",
+        "build" => "a swarm runs images and builds none; build and push \"image\" first",
+        "develop" or "attach" => "it is for a developer's own machine",
+        "container_name" => "tasks are named after their service; for a further name use networks.NAME.aliases",
+        "expose" => "services on one network reach all of each other's ports",
+        "links" or "external_links" => "services on one network find each other by name; for a further name use networks.NAME.aliases",
+        "ipv4_address" or "ipv6_address" or "mac_address" or "link_local_ips" => "the swarm chooses the addresses of tasks; use the service's name",
+        "volumes_from" => "tasks may be on different nodes; mount a named volume in both services",
+        "volume_driver" => "name the driver under the top-level \"volumes\"",
+        "network_mode" => "only \"host\" is possible, and only without \"networks\"",
+        "ports" => "on the host's network the service's ports are the host's already",
+        "host_ip" => "the port is published on ALL addresses of the nodes",
+        "replicas" or "scale" => "the mode or deploy.replicas decides how many tasks there are",
+        "update_config" or "rollback_config" => "a job is run again, not updated",
+        "restart" when option.Path.Contains(".depends_on.", StringComparison.Ordinal) => "a dependency holds back the first start only",
+        "restart" => "deploy.restart_policy decides",
+        "cpus" or "mem_limit" or "mem_reservation" or "pids_limit" or "cpu_quota" or "cpu_period" => "deploy.resources decides",
+        "cpu_shares" or "cpu_count" or "cpu_percent" or "cpuset" or "memswap_limit" or "mem_swappiness" => "use deploy.resources",
+        "pull_policy" or "pull_refresh_after" => "nodes know always, missing and never",
+        "use_api_socket" => "mount /var/run/docker.sock instead",
+        "source" or "bind" or "volume" or "tmpfs" or "image" or "labels" => "it is not for this kind of mount",
+        _ => "services of a swarm have no such option",
+    };
+}

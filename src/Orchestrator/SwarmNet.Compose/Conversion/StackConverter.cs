@@ -1,0 +1,165 @@
+using System.Text;
+using Docker.DotNet.Models;
+using SwarmNet.Compose.Loading;
+using SwarmNet.Compose.Schema;
+using SwarmNet.Compose.Yaml;
+
+namespace SwarmNet.Compose.Conversion;
+
+/// <summary>
+/// From a model to a stack: its names, networks, secrets and configs. Orders and defaults are those of Docker's client throughout,
+/// so that a stack which one of the two has deployed keeps its tasks when the other deploys it.
+/// </summary>
+internal sealed class StackConverter(Option project, string name, Sources sources)
+{
+    private readonly SortedDictionary<string, NetworksCreateParameters> _networks = new(StringComparer.Ordinal);
+
+    public Sources Sources => sources;
+
+    public static StackSpec Convert(Node model, Sources sources, string? standInImage)
+    {
+        var project = new Option(model.With(("version", null)));
+        var name = project["name"].Text ?? throw project.Error("the stack has no name: give one, or write \"name\" into the file");
+        if (!char.IsAsciiLetterOrDigit(name[0]) || name.Length > 61 || !name.All(c => c != '.' && MapShape.IsNameCharacter(c)))
+        {
+            throw new ComposeException(project["name"].At, $"invalid stack name \"{name}\": expected a letter or digit, then at most 60 of those, '_' and '-'");
+        }
+
+        var stack = new StackConverter(project, name, sources);
+        var order = new StartOrder(project["services"], stack);
+        var services = order.Services.ConvertAll(service => ServiceConverter.Convert(service, stack, order, standInImage));
+        var secrets = stack.Own("secrets").ConvertAll(stack.Secret);
+        var configs = stack.Own("configs").ConvertAll(stack.Config);
+        _ = (project["networks"], project["volumes"]); // so that each unused one is named by itself
+        foreach (var option in project.Unasked())
+        {
+            stack.Ignore(option, IgnoredOptions.Reason(option));
+        }
+
+        return new StackSpec
+        {
+            Name = name,
+            Services = services,
+            Networks = [.. stack._networks.Values],
+            Secrets = secrets,
+            Configs = configs,
+            Warnings = [.. sources.Warnings.OrderBy(warning => warning.Position.File, StringComparer.Ordinal).ThenBy(warning => warning.Position.Line)],
+        };
+    }
+
+    public string Scoped(string key) => $"{name}_{key}";
+
+    /// <summary>The name that a network, volume, secret or config has in the swarm.</summary>
+    public string NameOf(Option definition) => (definition["external"].IsTrue, definition["name"].Text) switch
+    {
+        (_, { } own) => own,
+        (true, _) => definition.Key,
+        _ => Scoped(definition.Key),
+    };
+
+    public SortedDictionary<string, string> Labels(Option owner)
+    {
+        var labels = owner["labels"].Pairs ?? new(StringComparer.Ordinal);
+        labels[StackLabels.Namespace] = name;
+        return labels;
+    }
+
+    public void Ignore(Option option, string reason) => sources.Warn(option.At, $"{option.Path} is ignored: {reason}");
+
+    /// <summary>The top-level definition that <paramref name="user"/> refers to; <paramref name="kind"/> is singular.</summary>
+    public Option Definition(string kind, string key, Option user)
+    {
+        var all = project[kind + "s"];
+        sources.Spend(kind == "volume" ? all[key].Node?.Weight ?? 0 : 0, user.At); // every mount gets a copy
+        return all[key].Exists || (kind, key) is ("network", "default") ? all[key]
+            : throw user.Error($"undefined {kind} \"{key}\"{Spelling.Suggest(key, all.Keys) ?? $": add it to the top-level \"{kind}s\""}");
+    }
+
+    /// <summary>A network's name in the swarm; from now on it is one that is needed.</summary>
+    public string UseNetwork(string key, Option user)
+    {
+        var network = Definition("network", key, user);
+        var target = NameOf(network);
+        if (!network["external"].IsTrue && !_networks.ContainsKey(target))
+        {
+            _networks[target] = Network(network, target);
+        }
+
+        return target;
+    }
+
+    private NetworksCreateParameters Network(Option network, string target)
+    {
+        var driver = network["driver"].Text ?? "overlay";
+        if (driver == "bridge")
+        {
+            Ignore(network["driver"], "a bridge ends at its host, so the network is an overlay");
+            driver = "overlay";
+        }
+
+        var ipam = new IPAM
+        {
+            Driver = network["ipam"]["driver"].Text ?? "default",
+            Options = network["ipam"]["options"].Pairs,
+            Config = network["ipam"]["config"].Items.Select(pool => new IPAMConfig
+            {
+                Subnet = pool["subnet"].Text ?? throw pool.Error("\"subnet\" is missing"),
+                IPRange = pool["ip_range"].Text,
+                Gateway = pool["gateway"].Text,
+                AuxAddress = pool["aux_addresses"].Pairs,
+            }).OrNull(),
+        };
+        return new NetworksCreateParameters
+        {
+            Name = target,
+            Driver = driver,
+            Scope = "swarm",
+            Options = network["driver_opts"].Pairs,
+            Internal = network["internal"].IsTrue,
+            Attachable = network["attachable"].IsTrue,
+            EnableIPv4 = network["enable_ipv4"].Switch == false ? false : null,
+            EnableIPv6 = network["enable_ipv6"].TrueOrNull,
+            IPAM = ipam is { Driver: "default", Options: null, Config: null } ? null : ipam,
+            Labels = Labels(network),
+        };
+    }
+
+    /// <summary>The secrets or configs that are not external, by their names in the swarm.</summary>
+    private List<Option> Own(string section) =>
+    [
+        .. project[section].Entries.GroupBy(NameOf).OrderBy(same => same.Key, StringComparer.Ordinal).SelectMany(same =>
+            same.Where(file => !file["external"].IsTrue).ToList() is var own && own is [var first, var second, ..]
+                ? throw second.Error($"has the name \"{same.Key}\" like {first.Path}: give each a name of its own")
+                : own),
+    ];
+
+    private SwarmSecretSpec Secret(Option secret) => new()
+    {
+        Name = NameOf(secret),
+        Labels = Labels(secret),
+        Templating = Templating(secret),
+        Driver = secret["driver"].Text is { } driver ? new() { Name = driver, Options = secret["driver_opts"].Pairs } : null,
+        Data = secret["driver"].Text is null ? Data(secret, "file, environment") : null,
+    };
+
+    private SwarmConfigSpec Config(Option config) =>
+        new() { Name = NameOf(config), Labels = Labels(config), Templating = Templating(config), Data = Data(config, "file, content, environment") };
+
+    private static SwarmDriver? Templating(Option file) => file["template_driver"].Text is { } driver ? new() { Name = driver } : null;
+
+    private byte[] Data(Option file, string choices)
+    {
+        Option[] ways = [file["file"], file["content"], file["environment"], file["x-base64"]];
+        var way = Array.FindAll(ways, one => one.Exists) is [var only] ? only : throw file.Error($"expected exactly one of {choices} or \"external: true\"");
+        var text = way.Text ?? "";
+        var data = way.Key switch
+        {
+            "file" => sources.Bytes(text, way.At),
+            "content" => Encoding.UTF8.GetBytes(text),
+            "environment" => Encoding.UTF8.GetBytes(way.Node!.Resolved ?? throw way.Error($"the variable {text} is not set")),
+            _ => System.Buffers.Text.Base64.IsValid(text) ? System.Convert.FromBase64String(text) : throw way.Error("expected Base64"),
+        };
+        sources.Spend(way.Key == "environment" ? data.Length : 0, way.At);
+        return data.Length > 0 ? data : throw way.Error("is empty, and a swarm needs at least one byte");
+    }
+}

@@ -1,0 +1,100 @@
+using System.Text;
+using SwarmNet.Compose.Yaml;
+
+namespace SwarmNet.Compose.Loading;
+
+/// <summary>Variables in values (Compose Specification, "Interpolation"). Keys are left alone, and so is what a variable's value has in it.</summary>
+internal static class Interpolation
+{
+    public const int MaxDepth = 32;
+
+    public static Node Apply(Node node, Scope scope) =>
+        scope.Sources.Options.SkipInterpolation ? node
+        : node.Text is null ? node.Select((_, child) => Apply(child, scope))
+        : node.Text.Contains('$', StringComparison.Ordinal) ? Node.Scalar(node.At, Expand(node.Text, node.At, scope)).InPlaceOf(node)
+        : node;
+
+    public static string Expand(ReadOnlySpan<char> text, SourcePosition at, Scope scope, int depth = 0)
+    {
+        if (depth > MaxDepth)
+        {
+            throw new ComposeException(at, $"variables are nested more than {MaxDepth} deep");
+        }
+
+        var result = new StringBuilder();
+        while (text.IndexOf('$') is >= 0 and var dollar)
+        {
+            result.Append(text[..dollar]);
+            text = text[(dollar + 1)..];
+            var length = text is ['{', ..] ? BracedLength(text, at, scope) : text is ['$', ..] ? 1 : NameLength(text);
+            var value = text[..length] switch
+            {
+                "" or "$" => "$",
+                ['{', .. var inner, _] => Substitute(inner, at, scope, depth),
+                var name => Substitute(name, at, scope, depth),
+            };
+            scope.Sources.Spend(value.Length, at);
+            result.Append(value);
+            text = text[length..];
+        }
+
+        return result.Append(text).ToString();
+    }
+
+    private static string Substitute(ReadOnlySpan<char> expression, SourcePosition at, Scope scope, int depth)
+    {
+        var name = expression[..NameLength(expression)].ToString();
+        var value = name.Length > 0 ? scope.Variables(name) : throw Malformed(expression, at);
+        var rest = expression[name.Length..];
+        if (rest is [':', _, ..])
+        {
+            rest = rest[1..];
+            value = value is "" ? null : value;
+        }
+
+        if (rest.IsEmpty && value is null)
+        {
+            scope.Sources.Warn(at, $"the variable {name} is not set and stands for nothing");
+        }
+
+        return rest switch
+        {
+            "" => value ?? "",
+            ['-', .. var fallback] => value ?? Expand(fallback, at, scope, depth + 1),
+            ['+', .. var replacement] => value is null ? "" : Expand(replacement, at, scope, depth + 1),
+            ['?', .. var reason] => value ?? throw new ComposeException(
+                at, $"required variable {name} is missing a value: {(reason.IsEmpty ? "set it, or write it into .env" : Expand(reason, at, scope, depth + 1))}"),
+            _ => throw Malformed(expression, at),
+        };
+    }
+
+    private static int NameLength(ReadOnlySpan<char> text)
+    {
+        var length = 0;
+        while (length < text.Length && (char.IsAsciiLetter(text[length]) || text[length] == '_' || (length > 0 && char.IsAsciiDigit(text[length]))))
+        {
+            length++;
+        }
+
+        return length;
+    }
+
+    /// <summary>Up to the brace that matches, for defaults have templates and JSON in them; when none does, up to the first.</summary>
+    private static int BracedLength(ReadOnlySpan<char> text, SourcePosition at, Scope scope)
+    {
+        for (int i = 0, open = 0; i < text.Length; i++)
+        {
+            open += text[i] == '{' ? 1 : text[i] == '}' ? -1 : 0;
+            if (open == 0)
+            {
+                return i + 1;
+            }
+        }
+
+        scope.Sources.Spend(text.Length, at);
+        return text.IndexOf('}') is > 0 and var first ? first + 1 : throw new ComposeException(at, "${ is not closed: add the }, or write $$ for a dollar sign");
+    }
+
+    private static ComposeException Malformed(ReadOnlySpan<char> expression, SourcePosition at) => new(
+        at, $"expected ${{NAME}}, ${{NAME:-default}}, ${{NAME:?error}} or ${{NAME:+replacement}}, found ${{{expression}}}: write $$ for a dollar sign that is not Compose's");
+}

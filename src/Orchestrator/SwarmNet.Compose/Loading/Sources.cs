@@ -1,0 +1,111 @@
+using System.Text;
+using SwarmNet.Compose.Yaml;
+
+namespace SwarmNet.Compose.Loading;
+
+/// <summary>
+/// One reading's files, warnings and budget. Aliases, variables, ranges, <c>include</c> and <c>extends</c> each let a few lines stand for billions:
+/// all of them pay from the same budget, which bounds time and memory.
+/// </summary>
+internal sealed class Sources(ComposeOptions options)
+{
+    /// <summary>In units of <see cref="Node.Weight"/>.</summary>
+    private const long Budget = 64 << 20;
+    private const int FileWeight = 4096;
+    private const int WarningWeight = 4096;
+    private static readonly UTF8Encoding s_utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    private readonly Dictionary<string, byte[]?> _files = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _said = new(StringComparer.Ordinal);
+    private long _spent;
+
+    public ComposeOptions Options => options;
+
+    public List<ComposeWarning> Warnings { get; init; } = [];
+
+    public void Warn(SourcePosition at, string message)
+    {
+        if (_said.Add(message))
+        {
+            Spend(WarningWeight, at);
+            Warnings.Add(new ComposeWarning(at, message));
+        }
+    }
+
+    public void Spend(long weight, SourcePosition at)
+    {
+        if ((_spent += weight) > Budget)
+        {
+            throw new ComposeException(at, $"with aliases, variables, ranges and other files written out, the project takes more than {Budget >> 20} MiB: split it");
+        }
+    }
+
+    public Node Spend(Node node)
+    {
+        Spend(node.Weight, node.At);
+        return node;
+    }
+
+    /// <summary>An absolute path as messages show it.</summary>
+    public string Display(string path)
+    {
+        var below = options.WorkingDirectory.TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar;
+        return path.Length > below.Length && path.StartsWith(below, StringComparison.Ordinal) ? path[below.Length..] : path;
+    }
+
+    /// <summary>A file's content; empty for one that is missing and not required. Each is opened once, for it may be a pipe.</summary>
+    public byte[] Bytes(string path, SourcePosition namedAt, bool isRequired = true)
+    {
+        if (!_files.TryGetValue(path, out var bytes))
+        {
+            _files[path] = bytes = Open(path, namedAt);
+        }
+
+        Spend(FileWeight + (bytes?.Length ?? 0), namedAt);
+        return bytes ?? (isRequired ? throw new ComposeException(namedAt, $"open {Display(path)}: no such file") : []);
+    }
+
+    /// <summary>The same as text: UTF-8, or what a byte order mark says.</summary>
+    public string Text(string path, SourcePosition namedAt, bool isRequired = true)
+    {
+        try
+        {
+            using var reader = new StreamReader(new MemoryStream(Bytes(path, namedAt, isRequired)), s_utf8);
+            var text = reader.ReadToEnd();
+
+            // The YAML parser takes a NUL for the end, and would lose the rest.
+            return text.Contains('\0', StringComparison.Ordinal) ? throw new DecoderFallbackException() : text;
+        }
+        catch (DecoderFallbackException)
+        {
+            throw new ComposeException(new SourcePosition(Display(path), 0, 0), "expected text in UTF-8");
+        }
+    }
+
+    public List<Node> Documents(string path, SourcePosition namedAt) => new YamlReader(Display(path), Text(path, namedAt), Spend).Read();
+
+    private byte[]? Open(string path, SourcePosition namedAt)
+    {
+        try
+        {
+            using var file = options.OpenFile(path);
+            if (file is null)
+            {
+                return null;
+            }
+
+            using var content = new MemoryStream();
+            Span<byte> chunk = stackalloc byte[4096];
+            while (content.Length <= ComposeOptions.MaxFileBytes && file.Read(chunk) is > 0 and var length)
+            {
+                content.Write(chunk[..length]);
+            }
+
+            return content.Length <= ComposeOptions.MaxFileBytes ? content.ToArray() : throw new IOException($"it is larger than {ComposeOptions.MaxFileBytes >> 20} MiB");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new ComposeException(namedAt, $"read {Display(path)}: {error.Message}");
+        }
+    }
+}

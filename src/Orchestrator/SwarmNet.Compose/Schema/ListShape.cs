@@ -1,0 +1,38 @@
+using System.Globalization;
+using SwarmNet.Compose.Loading;
+using SwarmNet.Compose.Yaml;
+
+namespace SwarmNet.Compose.Schema;
+
+/// <summary>A list. A later file appends to it; an item that has the identity of an earlier one takes its place.</summary>
+internal sealed class ListShape(Shape item) : Shape
+{
+    public Shape Item => item;
+
+    /// <summary>The items of what is no list; null refuses it.</summary>
+    public Func<Node, IEnumerable<Node>?>? ShortForm { get; init; }
+
+    /// <summary>For an item that stands for several: a range of ports.</summary>
+    public Func<Node, IEnumerable<Node>>? Spread { get; init; }
+
+    /// <summary>Of a long form. By default all of it.</summary>
+    public Func<Node, string?>? Identity { get; init; }
+
+    /// <summary>A command: a later file replaces it.</summary>
+    public bool IsReplaced { get; init; }
+
+    protected override Node Normalize(Node node, string path, Scope scope)
+    {
+        var items = node.Kind == NodeKind.List ? node.Items : ShortForm?.Invoke(node) ?? throw Expected("a list", node, ": each item starts with \"- \"");
+        var spread = Spread is null ? null : new ValueShape((one, _) => Node.List(one.At, Spread(one).Select(scope.Sources.Spend)));
+        return Node.List(node.At, items.SelectMany((one, i) =>
+        {
+            var below = Below(path, i.ToString(CultureInfo.InvariantCulture));
+            return (spread?.Read(one, below, scope) is { Kind: NodeKind.List } several ? several.Items : [one]).Select(each => item.Read(each, below, scope));
+        }));
+    }
+
+    protected override Node Combine(Node under, Node over) => IsReplaced ? over : Node.List(
+        over.At,
+        under.Items.Concat(over.Items).GroupBy(one => one.Text ?? Identity?.Invoke(one) ?? one.ToJson()?.ToJsonString()).Select(same => same.Last())).InPlaceOf(over);
+}

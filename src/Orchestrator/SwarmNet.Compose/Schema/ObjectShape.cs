@@ -1,0 +1,68 @@
+using System.Collections;
+using SwarmNet.Compose.Loading;
+using SwarmNet.Compose.Yaml;
+
+namespace SwarmNet.Compose.Schema;
+
+/// <summary>A mapping of known options, and of extensions (<c>x-</c>). An option without a value is as if it were not there.</summary>
+/// <param name="expand">Gives the mapping for a short form, and fills in defaults; sees every value first.</param>
+/// <param name="replacedBy">An option that the others belong to: when a later file changes it, nothing of the earlier ones stays.</param>
+internal sealed class ObjectShape(Func<Node, Scope, Node>? expand = null, string? replacedBy = null) : Shape, IEnumerable<KeyValuePair<string, Shape>>
+{
+    private readonly Dictionary<string, Shape> _options = new(StringComparer.Ordinal);
+    private readonly List<string> _required = [];
+
+    /// <summary>Options of one shape, with blanks between them; <c>!</c> after a name makes it required.</summary>
+    public void Add(string names, Shape shape)
+    {
+        foreach (var name in names.Split(' '))
+        {
+            _options.Add(name.TrimEnd('!'), shape);
+            _required.AddRange(name.EndsWith('!') ? [name[..^1]] : []);
+        }
+    }
+
+    public bool Requires(string option) => _required.Contains(option);
+
+    public IEnumerator<KeyValuePair<string, Shape>> GetEnumerator() => _options.GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    public static bool IsExtension(string key) => key.StartsWith("x-", StringComparison.Ordinal);
+
+    protected override Node Normalize(Node node, string path, Scope scope)
+    {
+        node = node.Kind == NodeKind.Null ? Node.Map(node.At) : node;
+        node = expand?.Invoke(node, scope) ?? node;
+        if (node.Kind != NodeKind.Map)
+        {
+            throw Expected("a mapping", node);
+        }
+
+        var read = node.Select((key, value) => _options.GetValueOrDefault(key) switch
+        {
+            null => IsExtension(key) ? value : throw Error(value.KeyAt, path, $"unknown option \"{key}\"{Advice(key, value)}"),
+            ListShape { IsReplaced: true } when value.Kind == NodeKind.Null => value with { Tag = MergeTag.Reset },
+            _ when value is { Kind: NodeKind.Null, Tag: MergeTag.None } => null,
+            var shape => shape.Read(value, Below(path, key), scope),
+        });
+        return _required.Find(name => read[name] is null or { Tag: MergeTag.Reset }) is { } missing ? throw new FormatException($"\"{missing}\" is missing") : read;
+    }
+
+    protected override Node Combine(Node under, Node over) =>
+        replacedBy is not null && under[replacedBy]?.Text is { } before && over[replacedBy]?.Text is { } after && before != after
+            ? over
+            : under.With(over.Select((key, value) => _options.GetValueOrDefault(key)?.Merge(under[key], value) ?? value).Pairs());
+
+    private string Advice(string key, Node value) =>
+        Home(key) is { } home ? $": it belongs under \"{home}\""
+        : Spelling.Suggest(key, _options.Keys)
+        ?? (value["image"] is not null ? ": if it is a service, it belongs directly under \"services\""
+            : _options.Count <= 12 ? $": expected one of {string.Join(", ", _options.Keys.Where(name => !IsExtension(name)))}"
+            : ": options of your own must start with x-");
+
+    /// <summary>Where below this mapping an option is known: it may lack its indentation.</summary>
+    private string? Home(string key) => _options
+        .Select(option => option.Value is not ObjectShape inner ? null : inner._options.ContainsKey(key) ? option.Key : inner.Home(key) is { } rest ? $"{option.Key}.{rest}" : null)
+        .FirstOrDefault(home => home is not null);
+}

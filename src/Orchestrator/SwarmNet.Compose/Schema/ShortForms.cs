@@ -1,0 +1,113 @@
+using System.Globalization;
+using System.Net;
+using SwarmNet.Compose.Loading;
+using SwarmNet.Compose.Yaml;
+
+namespace SwarmNet.Compose.Schema;
+
+/// <summary>The short syntax of options as their long one, which the schema then checks. What is wrong throws <see cref="FormatException"/>.</summary>
+internal static class ShortForms
+{
+    /// <summary>A text that stands for one option of a mapping.</summary>
+    public static Func<Node, Scope, Node> Just(string option) => (node, _) => node.Kind == NodeKind.Scalar ? Node.Map(node.At, (option, node)) : node;
+
+    /// <summary><c>[[IP:]PUBLISHED:]TARGET[/PROTOCOL]</c>, with ranges.</summary>
+    public static IEnumerable<Node> Ports(Node node)
+    {
+        if (node.Text is null)
+        {
+            return [node];
+        }
+
+        var slash = node.Text.Split('/', 2);
+        var parts = slash[0].Split(':');
+        var address = string.Join(':', parts.SkipLast(2)).Trim('[', ']');
+        var published = parts.Length > 1 ? parts[^2] : "";
+        var outer = PortRange(published);
+        if (PortRange(parts[^1]) is not { } inner || (published.Length > 0 && outer is null) || (address.Length > 0 && !IPAddress.TryParse(address, out _)))
+        {
+            throw Shape.Expected("[PUBLISHED:]TARGET[/PROTOCOL] with ports up to 65535, like 8080:80", node);
+        }
+
+        return inner.Count > 1 && outer is not null && outer.Value.Count != inner.Count
+            ? throw Shape.Expected("two ranges of the same length", node)
+            : Enumerable.Range(0, inner.Count).Select(i => Node.Map(
+                node.At,
+                ("target", node.Part($"{inner.First + i}")),
+                ("published", node.Part(inner.Count == 1 ? published : $"{outer?.First + i}")),
+                ("host_ip", node.Part(address)),
+                ("protocol", node.Part(slash.ElementAtOrDefault(1)))));
+    }
+
+    /// <summary><c>80</c> or <c>8000-8010</c>; null when it is neither.</summary>
+    public static (int First, int Count)? PortRange(string text)
+    {
+        var ends = text.Split('-', 2);
+        return ushort.TryParse(ends[0], NumberStyles.None, CultureInfo.InvariantCulture, out var first)
+            && ushort.TryParse(ends[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var last) && last >= first ? (first, last - first + 1) : null;
+    }
+
+    /// <summary><c>[SOURCE:]TARGET[:OPTIONS]</c>; in both forms the source of a bind mount becomes absolute.</summary>
+    public static Node Mount(Node node, Scope scope)
+    {
+        node = node.Text?.Split(':') switch
+        {
+            null => node,
+            [{ Length: > 0 }] => Node.Map(node.At, ("type", node.Part("volume")), ("target", node)),
+            [{ Length: > 0 } source, { Length: > 0 } target, .. { Length: <= 1 } options] => Mount(node, source, target, options.FirstOrDefault() ?? ""),
+            _ => throw Shape.Expected("[SOURCE:]TARGET[:OPTIONS], like data:/var/lib/data:ro", node),
+        };
+        return "bind".Equals(node["type"]?.Text, StringComparison.OrdinalIgnoreCase) && node["source"] is { Text: not (null or ['{', '{', ..]) } path && !scope.IsUnresolved(path)
+            ? node.With(("source", path.Part(scope.Resolve(path.Text, path.At))))
+            : node;
+    }
+
+    /// <summary><c>HOST[:CONTAINER][:PERMISSIONS]</c>.</summary>
+    public static Node Device(Node node, Scope _) => node.Text?.Split(':', 3) switch
+    {
+        null => node,
+        [var source, ['r' or 'w' or 'm', ..] rights] => Node.Map(node.At, ("source", node.Part(source)), ("permissions", node.Part(rights))),
+        var parts => Node.Map(
+            node.At, ("source", node.Part(parts[0])), ("target", node.Part(parts.ElementAtOrDefault(1))), ("permissions", node.Part(parts.ElementAtOrDefault(2)))),
+    };
+
+    /// <summary>A mapping from names to an address or several.</summary>
+    public static IEnumerable<Node>? Hosts(Node node) => node.Kind != NodeKind.Map ? null : node.Entries.SelectMany(host =>
+        (host.Value.Kind == NodeKind.List ? host.Value.Items : [host.Value]).Select(address => Node.Scalar(address.At, $"{host.Key}={address.Text}")));
+
+    /// <summary><c>NAME=ADDRESS</c> or <c>NAME:ADDRESS</c> as the second, which older readers know too.</summary>
+    public static string? Host(string text) =>
+        text.Split(['=', ':'], 2, StringSplitOptions.TrimEntries) is [{ Length: > 0 } name, var rest] && rest.Trim('[', ']') is { Length: > 0 } address && !address.Any(char.IsWhiteSpace)
+            ? $"{name}:{address}"
+            : null;
+
+    /// <summary>The old <c>external: {name: NAME}</c>.</summary>
+    public static Node External(Node node, Scope _) => node["external"] is not { Kind: NodeKind.Map } external ? node
+        : external.Entries.Keys.Any(key => key != "name") || (external["name"] is { } old && node["name"] is { } name && old.Text != name.Text)
+            ? throw new FormatException("expected \"external: true\", with \"name\" beside it")
+            : node.With(("external", external.Part("true")), ("name", external["name"] ?? node["name"]));
+
+    /// <summary>A build's context is a folder, or the address of a repository.</summary>
+    public static Node BuildContext(Node node, Scope scope) =>
+        Node.Scalar(node.At, ValueShape.TextOf(node).Contains(':', StringComparison.Ordinal) ? node.Text! : scope.Resolve(node.Text!, node.At));
+
+    /// <summary>A seccomp profile that is a file gets its absolute path.</summary>
+    public static Node SecurityOption(Node node, Scope scope) => Node.Scalar(
+        node.At,
+        ValueShape.TextOf(node).Split(['=', ':'], 2) is ["seccomp", not ("unconfined" or "builtin" or ['{', ..]) and var file] ? $"seccomp={scope.Resolve(file, node.At)}" : node.Text!);
+
+    private static Node Mount(Node node, string source, string target, string options)
+    {
+        var mount = Node.Map(node.At, ("type", node.Part(source[0] is '/' or '.' or '~' ? "bind" : "volume")), ("source", node.Part(source)), ("target", node.Part(target)));
+        return options.Split(',', StringSplitOptions.RemoveEmptyEntries).Aggregate(mount, (before, option) => before.With(option switch
+        {
+            "ro" => ("read_only", node.Part("true")),
+            "rw" => ("read_only", null),
+            "nocopy" => ("volume", Node.Map(node.At, ("nocopy", node.Part("true")))),
+            "cached" or "delegated" or "consistent" => ("consistency", node.Part(option)),
+            "z" or "Z" => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("selinux", node.Part(option)))),
+            "shared" or "slave" or "private" or "rshared" or "rslave" or "rprivate" => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("propagation", node.Part(option)))),
+            _ => throw new FormatException($"unknown option \"{option}\" in {node}: expected ro, rw, nocopy, z, Z, or a propagation like rslave"),
+        }));
+    }
+}

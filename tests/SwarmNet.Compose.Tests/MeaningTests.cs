@@ -1,0 +1,73 @@
+using System.Text;
+using static SwarmNet.Compose.Tests.Folder;
+
+namespace SwarmNet.Compose.Tests;
+
+public class MeaningTests
+{
+    private const string Own = "'com.docker.stack.namespace':'shop'";
+
+    [TestCase("container", @"'Command':['/bin/sh','-c','echo \'$HOME\''],'Args':['serve','--port','80'],'Hostname':'web-{{.Task.Slot}}'")]
+    [TestCase("container", "'Env':['A=1','B=x=y','SET=value','UNSET'],'Dir':'/srv','User':'1000:1000','Groups':['10','mail']")]
+    [TestCase("container", Own + ",'swarmnet.devices':'/dev/fuse,/dev/sda:/dev/xvda:r','swarmnet.privileged':'true','swarmnet.pull-policy':'missing','tier':'front'")]
+    [TestCase("container", "'AppArmor':{'Mode':'disabled'},'NoNewPrivileges':true},'Init':true,'StopSignal':'SIGQUIT','TTY':true,'OpenStdin':true,'ReadOnly':true")]
+    [TestCase("container", "'Test':['CMD-SHELL','wget -q localhost'],'Interval':'00:00:05','Timeout':'00:00:02','StartPeriod':'00:01:00'")]
+    [TestCase("container", "'Hosts':['2001:db8::1 new','192.0.2.1 old'],'DNSConfig':{'Nameservers':['192.0.2.53'],'Search':['example.test'],'Options':['ndots:2']}")]
+    [TestCase("container", "'CapabilityAdd':['CAP_NET_ADMIN'],'CapabilityDrop':['ALL'],'Ulimits':[{'Name':'nofile','Hard':2048,'Soft':1024},{'Name':'nproc','Hard':64,'Soft':64}]")]
+    [TestCase("container", "'Networks':[{'Target':'shop_default','Aliases':['web']}],'LogDriver':{'Name':'local','Options':{'max-file':'3'}}")]
+    [TestCase("deploy", "'com.docker.stack.image':'api'," + Own + ",'swarmnet.depends-on':'shop_db:healthy:optional,shop_migrate:completed','team':'web'")]
+    [TestCase("deploy", "'Limits':{'NanoCPUs':500000000,'MemoryBytes':67108864,'Pids':100},'Reservations':{'NanoCPUs':50000000,'MemoryBytes':1536,")]
+    [TestCase("deploy", "'RollbackConfig':{'Parallelism':0,'Delay':'00:00:02','FailureAction':'continue','Monitor':'00:00:03','MaxFailureRatio':0.3,'Order':'start-first'}")]
+    [TestCase("deploy", "'MaxReplicas':2,'Platforms':[{'Architecture':'arm64','OS':'linux'}]")]
+    [TestCase("deploy", "{'NanoCPUs':250000000,'MemoryBytes':1073741824,'Pids':9},'Reservations':{'MemoryBytes':1048576}},'RestartPolicy':{'Condition':'on-failure','MaxAttempts':3}")]
+    [TestCase("deploy", "'Networks':[{'Target':'host'}],'ForceUpdate':0},'Mode':{'ReplicatedJob':{'MaxConcurrent':2,'TotalCompletions':4}}")]
+    [TestCase("resources", "'Source':'data-{{.Task.Slot}}','Target':'/data','ReadOnly':true,'VolumeOptions':{'NoCopy':true,'Labels':{" + Own + ",'keep':'yes'},'DriverConfig'")]
+    [TestCase("resources", "'Source':'/app/html','Target':'/html','BindOptions':{'Propagation':'rslave'}},{'Type':'bind','Source':'/home/me/keys','Target':'/keys'}")]
+    [TestCase("resources", "'Target':'/run','TmpfsOptions':{'SizeBytes':1048576,'Mode':493,'Options':[['exec'],['uid','5']]}},{'Type':'tmpfs','Target':'/dev/shm'")]
+    [TestCase("resources", "'Mode':292},'SecretID':'','SecretName':'shop_token'},{'File':{'Name':'id','UID':'5','GID':'6','Mode':256},'SecretID':'','SecretName':'the-key'}")]
+    [TestCase("resources", "[{'Target':'public','Aliases':['web']},{'Target':'shop_back','Aliases':['site','web']")]
+    [TestCase("resources", "'TargetPort':80,'PublishedPort':8081,'PublishMode':'host'},{'Protocol':'udp','TargetPort':90,'PublishedPort':9000,'PublishMode':'ingress'}")]
+    [TestCase("bundle", "'Image':'example.test/hello','Labels':{" + Own + "},'Command':['sh'],'Args':['-c','echo $HOME'],'Env':['A=1'],'Dir':'/srv','User':'www'")]
+    [TestCase("bundle", "'Ports':[{'Protocol':'tcp','TargetPort':80,'PublishMode':'ingress'}]}}],'Networks':[{'Name':'shop_back','Driver':'overlay'")]
+    public void Options_become_the_specification(string folder, string part) => Assert.That(Show(Load(Corpus.Text(folder)).ToStack()), Does.Contain(part));
+
+    [Test]
+    public void Secrets_and_configs_have_their_data_and_an_export_has_no_secret()
+    {
+        var stack = Load(Corpus.Text("resources")).ToStack();
+        Assert.That(stack.Secrets.Select(secret => Encoding.UTF8.GetString(secret.Data!)), Is.EqualTo(["t0ken\n", "value"]));
+        Assert.That(stack.Configs.Select(config => Encoding.Latin1.GetString(config.Data!)), Is.EqualTo(["\u00ff\0", "listen 80;\nroot $root;\n"]));
+        Assert.That(Show(Load(stack.ToYaml()).ToJson()["secrets"]), Is.EqualTo("{'the-key':{'external':true},'token':{'external':true,'name':'shop_token'}}"));
+    }
+
+    [Test]
+    public void Services_come_after_their_dependencies_and_one_that_must_end_is_not_started_again()
+    {
+        var services = Load("services: {a: {image: a, depends_on: {b: {condition: service_completed_successfully}}}, b: {image: b}}").ToStack().Services;
+        Assert.That(services.Select(service => $"{service.Name} {service.TaskTemplate!.RestartPolicy?.Condition}"), Is.EqualTo(["shop_b on-failure", "shop_a "]));
+        Assert.That(services[0].UpdateConfig!.FailureAction, Is.EqualTo("continue"));
+    }
+
+    [TestCase("build: .", "services.a.build is ignored: a swarm runs images and builds none")]
+    [TestCase("develop: {}", "services.a.develop is ignored")]
+    [TestCase("ports: ['127.0.0.1:80:80', '0.0.0.0:81:81']", "services.a.ports.0.host_ip is ignored: the port is published on ALL addresses")]
+    [TestCase("networks: {default: {ipv4_address: 10.0.0.9}}", "services.a.networks.default.ipv4_address is ignored")]
+    [TestCase("network_mode: 'service:b'", "services.a.network_mode is ignored")]
+    [TestCase("deploy: {mode: global, replicas: 2}", "services.a.deploy.replicas is ignored")]
+    [TestCase("restart: always, deploy: {restart_policy: {delay: 1s}}", "services.a.restart is ignored: deploy.restart_policy decides")]
+    [TestCase("depends_on: [elsewhere]", "services.a.depends_on.elsewhere is ignored: the stack has no such service")]
+    [TestCase("depends_on: [a]", "services.a.depends_on.a is ignored: it closes a circle")]
+    [TestCase("security_opt: [apparmor=mine]", "services.a.security_opt.0 is ignored")]
+    [TestCase("volumes: [{type: tmpfs, target: /t, tmpfs: {mode: 644}}]", "the mode 644 is decimal and means 01204")]
+    public void What_has_no_effect_is_named(string option, string expected) =>
+        Assert.That(Load($"services: {{a: {{image: a, x-own: 1, {option}}}}}").ToStack().Warnings.Single().Message, Does.StartWith(expected));
+
+    [Test]
+    public void A_stand_in_needs_nothing_of_the_real_image()
+    {
+        var services = Load("services: {a: {build: ., user: postgres, command: run, healthcheck: {test: pg_isready}}, b: {image: b, user: '5', deploy: {mode: global-job}}}")
+            .ToStack("busybox").Services.Select(service => Show(service.TaskTemplate!.ContainerSpec)).ToList();
+        Assert.That(services[0], Does.Contain("busybox").And.Contain("sleep").And.Contain("Healthcheck").And.Not.Match("postgres|run|pg_"));
+        Assert.That(services[1], Does.Contain("'exit 0'],'User':'5'"));
+    }
+}
