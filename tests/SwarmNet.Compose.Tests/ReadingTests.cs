@@ -16,6 +16,7 @@ public class ReadingTests
     [TestCase("${NONE:-${EMPTY:-${SET}}}!", "value!")]
     [TestCase("${SET:-${NONE:?not looked at}}", "value")]
     [TestCase("${SET:-{{.Task.Slot}}} ${NONE:-{{.Task.Slot}}}", "value {{.Task.Slot}}")]
+    [TestCase("${NONE:-$2y$05$salt/$SET${NONE}}", "$2y$05$salt/value")]
     [TestCase("${NONE:-{}", "{")]
     [TestCase("${COMPOSE_PROJECT_NAME}", "shop")]
     public void Variables_are_interpolated(string text, string expected) => Assert.That((string?)Service($"user: '{text}'")["user"], Is.EqualTo(expected));

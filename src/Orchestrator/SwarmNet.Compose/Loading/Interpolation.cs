@@ -31,6 +31,7 @@ internal static class Interpolation
             {
                 "" or "$" => "$",
                 ['{', .. var inner, _] => Substitute(inner, at, scope, depth),
+                var name when depth > 0 && scope.Variables(name.ToString()) is null => Keep(name, at, scope),
                 var name => Substitute(name, at, scope, depth),
             };
             scope.Sources.Spend(value.Length, at);
@@ -39,6 +40,13 @@ internal static class Interpolation
         }
 
         return result.Append(text).ToString();
+    }
+
+    /// <summary>Docker's stacks take defaults literally, so people have hashes of passwords in them: <c>${HASH:-$apr1$salt$sum}</c>.</summary>
+    private static string Keep(ReadOnlySpan<char> name, SourcePosition at, Scope scope)
+    {
+        scope.Sources.Warn(at, $"${name} inside of ${{…}} is not set and stays as it is: write $$ for a dollar sign, or ${{{name}}} for a variable");
+        return $"${name}";
     }
 
     private static string Substitute(ReadOnlySpan<char> expression, SourcePosition at, Scope scope, int depth)
