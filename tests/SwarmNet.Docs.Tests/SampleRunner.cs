@@ -73,7 +73,7 @@ internal static class SampleRunner
         }
 
         // Tmds.LibC has a file for each architecture, in folders of their own.
-        foreach (string assembly in Directory.EnumerateFiles(AppContext.BaseDirectory, "SwarmNet.*.dll").Append(typeof(Tmds.Linux.LibC).Assembly.Location))
+        foreach (string assembly in Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll").Prepend(typeof(Tmds.Linux.LibC).Assembly.Location).DistinctBy(Path.GetFileName))
         {
             File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(assembly)), assembly);
         }
