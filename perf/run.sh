@@ -11,11 +11,14 @@ list() {
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, latency, failover, partition); trials=N"
+    echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
     echo "  allocations     [--accept] bytes allocated per operation of all code benchmarks, against perf/allocations.txt: fails when one is more"
     echo "  smoke           [--no-build] starts all of them for a moment each, to see that they still run; prints no figures"
     for project in perf/SwarmNet.*.Benchmarks; do
         name=$(basename "$project" .Benchmarks)
-        printf '  %-15s code benchmarks of %s (time and bytes allocated per operation)\n' "$(tr '[:upper:]' '[:lower:]' <<<"${name#SwarmNet.}")" "$name"
+        word=$(tr '[:upper:]' '[:lower:]' <<<"${name#SwarmNet.}")
+        case $word in dns | raft) word+=-code ;; esac # the plain word is a table's
+        printf '  %-15s code benchmarks of %s (time and bytes allocated per operation)\n' "$word" "$name"
     done
 }
 
@@ -76,6 +79,27 @@ raft() {
     unshare --net sh -c 'ip link set lo up && exec "$@"' sh dotnet perf/SwarmNet.Perf.Raft/bin/Release/net10.0/SwarmNet.Perf.Raft.dll "$@"
 }
 
+dns() {
+    local cpus with=artifacts/unpacked/dns-servers/run
+    packages dnsperf dnsutils dnsmasq-base iproute2 util-linux
+    [ -n "$smoke" ] || scripts/unpack-packages.sh dns-servers unbound bind9 knot nsd || exit 1
+    [ -x $with ] && with=$PWD/$with || with=env
+    build perf/SwarmNet.Perf.Dns
+    cpus=$(awk '/^Cpus_allowed_list/ { print $2 }' /proc/self/status)
+    export SERVER_CPU=${cpus%%[,-]*}
+    if [[ $* =~ stock || ! $* =~ portable|dnsmasq|unbound|bind9|knot|nsd ]]; then
+        packages busybox-static docker.io curl procps
+        export STOCK_SWARM=$PWD/tests/tools/reference-swarm.sh REFSWARM_NAME=$lab-dns REFSWARM_DIR=/tmp/swarmnet-$lab-dns REFSWARM_NET=10.80.0
+        export REFSWARM_IMG=$REFSWARM_DIR/busybox.tar
+        trap '"$STOCK_SWARM" down >/dev/null 2>&1' EXIT
+        taskset -c "$SERVER_CPU" "$STOCK_SWARM" up 1 >&2 || exit 1
+    fi
+    echo "machine: $(nproc) processors, $(uname -r)"
+    echo
+    ulimit -n "$(ulimit -Hn)" # peers take a socket for each open question
+    "$with" unshare --net sh -c 'ip link set lo up && exec "$@"' sh taskset -c "${cpus##*[,-]}" dotnet perf/SwarmNet.Perf.Dns/bin/Release/net10.0/SwarmNet.Perf.Dns.dll "$@"
+}
+
 allocations() {
     local project name worse=0
     for project in perf/SwarmNet.*.Benchmarks; do
@@ -88,7 +112,7 @@ allocations() {
 
 # smoke [--no-build]: each measurement once with its smallest sizes. What needs a tool that is not installed says so and is left out.
 smoke() {
-    local project failed=0 words=(veth peers nftables allocations)
+    local project failed=0 words=(veth peers nftables allocations) peers=(portable)
     [ "${1:-}" != --no-build ] || built=1
     smoke=1 lab=smoke$$
     export SWARMNET_PERF_SMOKE=1 TMPDIR
@@ -109,7 +133,11 @@ smoke() {
     }
     code() { build "$1" && dotnet "$1/bin/Release/net10.0/$(basename "$1").dll" --filter '*' --job dry --inProcess --artifacts "$TMPDIR/artifacts"; }
     for project in perf/SwarmNet.*.Benchmarks; do try "$(basename "$project")" code "$project"; done
+    try "dns allocations" dotnet perf/SwarmNet.Dns.Benchmarks/bin/Release/net10.0/SwarmNet.Dns.Benchmarks.dll --allocations perf/allocations.txt
     if has "raft beside etcd" etcd ip nft; then try raft raft; else try "raft core" raft core; fi
+    has "dns beside dnsmasq" dnsmasq && peers+=(dnsmasq)
+    has "dns beside unbound, bind9, knot and nsd" artifacts/unpacked/dns-servers/run && peers+=(unbound bind9 knot nsd)
+    has dns dnsperf dig ip && try "dns ${peers[*]}" dns zone slow "${peers[@]}"
     has "dataplane ipvs" qemu-system-x86_64 ipvsadm && words+=(ipvs)
     if has "dataplane forwarding" iperf3 wrk nginx curl; then
         words+=(vip changes mesh)
@@ -128,9 +156,10 @@ case "${1:-}" in
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
     raft) shift; raft "$@" ;;
+    dns) shift; dns "$@" ;;
     smoke) shift; smoke "$@" ;;
     *)
-        project=$(ls -d perf/*.Benchmarks 2>/dev/null | grep -i "\.$1\.Benchmarks$" | head -1)
+        project=$(ls -d perf/*.Benchmarks 2>/dev/null | grep -i "\.${1%-code}\.Benchmarks$" | head -1)
         [ -n "$project" ] || { echo "there is no benchmark \"$1\"" >&2; list >&2; exit 2; }
         shift
         exec dotnet run -c Release --project "$project" -- --filter '*' "$@"

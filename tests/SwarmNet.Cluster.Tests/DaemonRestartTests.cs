@@ -9,19 +9,18 @@ public sealed class DaemonRestartTests
     private static readonly string[] _nodes = ["node1", "node2", "node3"];
 
     [Test]
-    public async Task No_request_fails_through_the_mesh_or_a_virtual_address_while_daemons_are_killed_and_started()
+    public async Task No_request_fails_through_the_mesh_a_virtual_address_or_a_name_while_daemons_are_killed_and_started()
     {
         await using var lab = await LabHarness.SwarmAsync(3, "restart");
         (await lab.OnAsync("node1", "swarm", "network", "create", "-d", "overlay", "demo")).Ok();
         (await lab.OnAsync(
-            "node1", "swarm", "service", "create", "--name", "web", "--network", "demo", "--replicas", "3", "-p", "8080:80", "--no-resolve-image",
+            "node1", "swarm", "service", "create", "--name", "web", "--network", "demo", "--replicas", "3", "-p", "8080:80", "--hostname", "web-{{.Task.Slot}}", "--no-resolve-image",
             "busybox", "sh", "-c", "hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www")).Ok();
-        var network = (await lab.OnAsync("node1", "swarm", "network", "inspect", "--format", "{{.Id}}", "demo")).Ok().Text;
-        var vip = (await lab.OnAsync("node1", "swarm", "service", "inspect", "--format", "{{range .Endpoint.VirtualIPs}}{{.NetworkID}}={{.Addr}} {{end}}", "web")).Ok().Text
-            .Split(' ').Single(a => a.StartsWith(network, StringComparison.Ordinal)).Split('=', '/')[1];
+
+        // A question that is lost is not asked again, and one for a name that is forgotten fails.
         (await lab.OnAsync(
-            "node1", "swarm", "service", "create", "--name", "client", "--mode", "global", "--network", "demo", "--no-resolve-image",
-            "busybox", "sh", "-c", $"while :; do timeout 3 wget -q -O /dev/null http://{vip}/ && echo ok || echo failed $(date); sleep 0.1; done")).Ok();
+            "node1", "swarm", "service", "create", "--name", "client", "--mode", "global", "--dns-option", "attempts:1", "--network", "demo", "--no-resolve-image",
+            "busybox", "sh", "-c", "while :; do timeout 3 wget -q -O /dev/null http://web/ http://web-2.demo/ && echo ok || echo failed $(date); sleep 0.1; done")).Ok();
         foreach (var node in _nodes)
         {
             await lab.AnswerersAsync($"http://10.77.0.1{node[^1]}:8080/", 3);
@@ -49,6 +48,13 @@ public sealed class DaemonRestartTests
             // The first ones came before the service was known there.
             inside.AddRange((await lab.OnAsync(node, "swarm", "logs", container)).Ok().Lines.SkipWhile(l => l != "ok"));
         }
+
+        // Last, since a daemon that stays away is soon dead to the others.
+        var client = (await lab.OnAsync("node2", "swarm", "ps", "-q", "--filter", "name=client")).Ok().Text;
+        var pid = (await lab.OnAsync("node2", "swarm", "inspect", "--format", "{{.State.Pid}}", client)).Ok().Text;
+        (await lab.LabAsync(30, "stop", "--kill", "node2")).Ok();
+        var answers = await lab.OnAsync("node2", "nsenter", "-n", "-t", pid, "dig", "+short", "+tries=1", "@127.0.0.11", "_8080._tcp.web", "SRV", "tasks.web", "A", "+tcp");
+        Assert.That(answers.Ok().Lines.ToList(), Has.Count.EqualTo(4).And.Member("0 1 80 web.demo."), "without a daemon");
 
         TestContext.Out.WriteLine($"{mesh.Count} requests from outside, {inside.Count} to the virtual address");
         Assert.Multiple(() =>

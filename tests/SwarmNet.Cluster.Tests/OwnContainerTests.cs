@@ -73,7 +73,8 @@ public sealed class OwnContainerTests
         await DockerAsync("run", "-d", "--name", "shop", "--network", "shop", "--link", "later:soon", "--mac-address", "02:42:ac:11:00:0b", "busybox", "sleep", "1000");
         await DockerAsync("run", "-d", "--name", "later", "--network", "shop", "--ip", "172.28.9.9", "busybox", "sleep", "1000");
         Assert.That(await DockerAsync("inspect", "-f", "{{.NetworkSettings.Networks.shop.IPAddress}} {{.NetworkSettings.Networks.shop.MacAddress}}", "shop"), Is.EqualTo("172.28.5.2 02:42:ac:11:00:0b"));
-        Assert.That(await DockerAsync("exec", "shop", "ping", "-c", "1", "-W", "5", "soon"), Does.Contain("172.28.9.9").And.Contain(" 0% packet loss"));
+        Assert.That(await DockerAsync("exec", "shop", "ping", "-4", "-c", "1", "-W", "5", "soon"), Does.Contain("172.28.9.9").And.Contain(" 0% packet loss"));
+        Assert.That(await DockerAsync("exec", "shop", "ping", "-6", "-c", "1", "-W", "5", "soon"), Does.Contain("fd00:28::ac1c:909").And.Contain(" 0% packet loss"));
         Assert.That(await DockerAsync("exec", "shop", "ping", "-6", "-c", "1", "-W", "5", "later"), Does.Contain("fd00:28::ac1c:909").And.Contain(" 0% packet loss"));
         await DockerAsync("rm", "-f", "web", "db", "other", "shop", "later");
 

@@ -33,6 +33,7 @@ before=$(containers)
 echo "# containers are in scopes, and their limits hold there"
 for id in $(cut -d' ' -f1 <<<"$before"); do systemctl is-active --quiet "swarmnet-$id.scope"; done
 [ "$(systemctl show -P ControlGroup swarmnet.slice)" = /swarmnet.slice ]
+systemctl is-active --quiet 'swarmnet-resolver-*.scope'
 pid=$(head -n 1 <<<"$before" | cut -d' ' -f2)
 group=$(grep -m 1 -E '^(0::|[0-9]+:memory:)' "/proc/$pid/cgroup" | cut -d: -f3)
 [ "$(cat /sys/fs/cgroup"$group"/memory.max /sys/fs/cgroup/memory"$group"/memory.limit_in_bytes 2>/dev/null)" = $((64 << 20)) ]

@@ -1,1 +1,3 @@
-return SwarmNet.Engine.Containers.Shim.ContainerShim.Run(args);
+using SwarmNet.Engine.Names;
+
+return ResolverProcess.IsAsked(args) ? ResolverProcess.Run(args) : SwarmNet.Engine.Containers.Shim.ContainerShim.Run(args);

@@ -4,6 +4,7 @@ using SharpFuzz;
 Action<byte[]> target = args[0] switch
 {
     "Compose" => input => SwarmNet.Compose.Tests.Invariants.Check(input),
+    "Dns" => SwarmNet.Dns.Tests.Core.Invariants.Check,
     var other => throw new ArgumentException($"There is no target {other}."),
 };
 if (args.Length == 1)

@@ -54,7 +54,9 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
     protected static IReadOnlyList<SubnetPool> PoolsOf(DaemonOptions options) => options.AddressPools.Count > 0 ? options.AddressPools : SubnetPool.Defaults;
 
     protected static HostEdge NewEdge(DaemonOptions options, ILoggerFactory loggers) =>
-        new(new HostEdgeOptions { AddressPools = PoolsOf(options) }, loggers.CreateLogger<HostEdge>());
+        new(
+            new HostEdgeOptions { AddressPools = PoolsOf(options), Resolver = new() { Folder = Path.Combine(options.ExecRoot, "resolver"), CgroupParent = options.CgroupParent } },
+            loggers.CreateLogger<HostEdge>());
 
     protected static string NamespacesOf(DaemonOptions options) => Path.Combine(options.ExecRoot, "containers");
 

@@ -24,7 +24,6 @@ public sealed class NetworkNamesTests
             Assert.That(names.Names["tasks.web"], Is.EqualTo(new[] { Address(1), Address(2), Address(3) }));
             Assert.That(names.Names["WWW"], Is.EqualTo(new[] { Vip }), "an alias, in any case");
             Assert.That(names.Names["web.2.task2"], Is.EqualTo(new[] { Address(2) }));
-            Assert.That(names.Reverse[Address(3)], Is.EqualTo("web.3.task3"));
             Assert.That(names.VirtualServices[Vip].Backends, Is.EqualTo(new[] { new Backend(Address(1)), new Backend(Address(2)), new Backend(Address(3)) }));
         });
     }
@@ -37,7 +36,6 @@ public sealed class NetworkNamesTests
         {
             Assert.That(names.Names["tasks.web"], Is.EqualTo(new[] { Address(1) }));
             Assert.That(names.Names["web.2.task2"], Is.Empty);
-            Assert.That(names.Reverse, Does.Not.ContainKey(Address(2)));
             Assert.That(names.VirtualServices[Vip].Backends, Is.EqualTo(new[] { new Backend(Address(1)), new Backend(Address(2), 0) }));
         });
     }
@@ -49,42 +47,6 @@ public sealed class NetworkNamesTests
         Assert.That(names.VirtualServices[Vip].Backends, Is.EqualTo(new[] { new Backend(Address(1), 0) }));
         Assert.That(names.Names.Keys, Is.SupersetOf(new[] { "web", "www", "tasks.web" }), "theirs still: nobody else is asked for them");
         Assert.That(names.Names.Values, Is.All.Empty);
-    }
-
-    [Test]
-    public void The_names_of_a_task_that_starts_are_taken_and_those_that_serve_answer()
-    {
-        var names = NetworkNames.Of([Task(1)], [Task(2), Task(3) with { ServiceName = "db", ServiceId = "service2", VirtualIp = null }]);
-        Assert.Multiple(() =>
-        {
-            Assert.That(names.Names["web"], Is.EqualTo(new[] { Vip }));
-            Assert.That(names.Names["tasks.web"], Is.EqualTo(new[] { Address(1) }));
-            Assert.That(names.Names["db"], Is.Empty);
-            Assert.That(names.VirtualServices[Vip].Backends, Is.EqualTo(new[] { new Backend(Address(1)) }));
-        });
-    }
-
-    [Test]
-    public void Names_that_are_gone_stay_the_networks_for_ten_minutes()
-    {
-        var lapsed = new LapsedNames();
-        var start = DateTimeOffset.UnixEpoch;
-        var (none, web) = (NetworkNames.Of([]), NetworkNames.Of([Task(1)]));
-        lapsed.Update(none, web, start);
-        Assert.That(lapsed.Names, Is.Empty);
-
-        lapsed.Update(web, none, start);
-        Assert.That(lapsed.Names, Is.SupersetOf(new[] { "web", "www", "tasks.web" }));
-        lapsed.Update(none, NetworkNames.Of([Task(2)]), start);
-        Assert.That(lapsed.Names, Is.EquivalentTo(new[] { "web.1.task1", "short1" }), "the service is back by another task");
-        lapsed.Update(NetworkNames.Of([Task(2)]), none, start.AddMinutes(5));
-        Assert.That((lapsed.AreDue(start.AddMinutes(9)), lapsed.AreDue(start.AddMinutes(10))), Is.EqualTo((false, true)));
-        lapsed.Update(none, none, start.AddMinutes(10));
-        Assert.That(lapsed.Names, Does.Contain("web").And.Not.Contain("web.1.task1"), "each from when it went");
-
-        lapsed.Update(NetworkNames.Of(Enumerable.Range(0, LapsedNames.Capacity).Select(n => Task(n % 200) with { Name = $"n{n}", ServiceId = "", TaskAliases = [] })), none, start.AddMinutes(10));
-        Assert.That(lapsed.Names.Count(), Is.EqualTo(LapsedNames.Capacity));
-        Assert.That(lapsed.Names, Does.Not.Contain("web"), "the oldest make room");
     }
 
     [Test]
@@ -147,7 +109,6 @@ public sealed class NetworkNamesTests
             Assert.That(names.Names["web"], Is.EqualTo(new[] { Vip, Vip6 }));
             Assert.That(names.Names["tasks.web"], Is.EqualTo(new[] { Address(1), Address6(1), Address(3) }));
             Assert.That(names.Names["web.1.task1"], Is.EqualTo(new[] { Address(1), Address6(1) }));
-            Assert.That(names.Reverse[Address6(1)], Is.EqualTo("web.1.task1"));
             Assert.That(names.VirtualServices[Vip].Backends, Has.Count.EqualTo(3));
             Assert.That(names.VirtualServices[Vip6].Backends, Is.EqualTo(new[] { new Backend(Address6(1)), new Backend(Address6(2), 0) }));
         });

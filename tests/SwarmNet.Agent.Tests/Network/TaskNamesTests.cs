@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using DnsClient;
 using SwarmNet.Agent.Network;
 using SwarmNet.Dns;
+using SwarmNet.Dns.Linux;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Linux;
 using SwarmNet.Manager.Dispatcher;
@@ -24,7 +26,8 @@ public sealed class TaskNamesTests
     public async Task A_task_on_internal_networks_only_cannot_tell_the_hosts_name_server_anything()
     {
         using var folder = new TemporaryFolder();
-        using var upstream = new FakeUpstream(query => FakeUpstream.Address4(query, "192.0.2.7"), _hostServer);
+        ConcurrentQueue<string> received = [];
+        await using var upstream = Upstream(7, received);
         await File.WriteAllTextAsync(folder["resolv.conf"], $"nameserver {_hostServer.Address}\n");
         await using var network = EncryptedTasks.Open(folder);
         await network.CreateSandboxAsync(TaskOn("inner", "10.55.1.5", Attachment("internal", 1, isInternal: true)), "c1", default);
@@ -34,10 +37,9 @@ public sealed class TaskNamesTests
         {
             var refused = await AskAsync(folder, "inner", transport, "secret.example", QueryType.A);
             Assert.That((refused.Header.ResponseCode, refused.Answers.Count), Is.EqualTo((DnsHeaderResponseCode.ServerFailure, 0)), "as Docker answers");
-            Assert.That(upstream.Received, Is.Empty);
+            Assert.That(received, Does.Not.Contain("secret.example. A"));
             Assert.That(AddressesOf(await AskAsync(folder, "both", transport, "public.example", QueryType.A)), Is.EqualTo(new[] { "192.0.2.7" }));
-            Assert.That(upstream.Received, Is.EqualTo(new[] { transport }));
-            upstream.Received.Clear();
+            Assert.That(received, Is.Not.Empty.And.All.EqualTo("public.example. A"));
         }
 
         await network.ResetAsync(default);
@@ -48,7 +50,8 @@ public sealed class TaskNamesTests
     {
         using var folder = new TemporaryFolder();
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var upstream = new FakeUpstream(query => FakeUpstream.Address4(query, "192.0.2.66"), _hostServer);
+        ConcurrentQueue<string> received = [];
+        await using var upstream = Upstream(66, received);
         await File.WriteAllTextAsync(folder["resolv.conf"], $"nameserver {_hostServer.Address}\n");
         var tables = new MemoryTables();
         await using var network = EncryptedTasks.Open(folder);
@@ -59,7 +62,7 @@ public sealed class TaskNamesTests
         tables.SetEndpoints("open", new NetworkEndpoint("e1", "web.1.x", "web", "s1", null, IPAddress.Parse("10.55.1.9"), [], [], [], IsDisabled: false));
         await UntilAsync("web", "10.55.1.9");
         tables.SetEndpoints("open");
-        upstream.Received.Clear();
+        received.Clear();
         await UntilAsync("web");
 
         // Another service's first task is on this node and not healthy yet.
@@ -72,16 +75,29 @@ public sealed class TaskNamesTests
         // A third one never had a task: only the manager knows of it.
         network.UseServiceNames(new AssignmentsMessage { ServiceNames = { ["open"] = new NameList { Names = { "queue" } } } });
         await UntilAsync("queue");
-        upstream.Received.Clear();
+        received.Clear();
         foreach (var name in new[] { "web", "db", "tasks.web", "db.open", "queue", "tasks.queue", "77.1.55.10.in-addr.arpa" })
         {
             var type = name.EndsWith(".arpa") ? QueryType.PTR : QueryType.A;
             Assert.That((await AskAsync(folder, "client", DnsTransport.Udp, name, type)).Answers, Is.Empty, name);
         }
 
-        Assert.That(upstream.Received, Is.Empty);
+        Assert.That(received, Is.Empty);
         network.UseServiceNames(new AssignmentsMessage { Type = AssignmentsMessage.Types.Type.Complete });
         await UntilAsync("queue", "192.0.2.66");
+
+        await network.EnableServiceAsync("db1", default);
+        Assert.That(AddressesOf(await AskAsync(folder, "client", DnsTransport.Udp, "db", QueryType.A)), Is.EqualTo(new[] { "10.55.1.6" }), "in force when the call returns");
+
+        // A stock engine tells ports on the ingress network alone.
+        var ingress = Attachment("ingress", 2, isInternal: false);
+        (ingress.Network.Spec.Ingress, ingress.Addresses[0]) = (true, "10.55.2.2/24");
+        await network.ConfigureAsync(new Node { Attachments = { ingress } }, default);
+        tables.SetEndpoints("open", Endpoint("web", "10.55.1.9"));
+        await UntilAsync("web", "10.55.1.9");
+        tables.SetEndpoints("ingress", Endpoint("web", "10.55.2.9") with { Ports = [new(6, 8080, 80)] });
+        await Eventually.UntilAsync(
+            () => AskAsync(folder, "client", DnsTransport.Udp, "_8080._tcp.web", QueryType.SRV).GetAwaiter().GetResult().Answers.SrvRecords().Any(srv => srv.Port == 80), deadline.Token);
         await network.ResetAsync(default);
 
         Task UntilAsync(string name, params string[] addresses) => Eventually.UntilAsync(
@@ -105,9 +121,8 @@ public sealed class TaskNamesTests
 
         // Something in the task answers in the resolver's place.
         using var ns = NamespaceOf(folder, "client");
-        using var server = DnsServer.Start();
-        var lies = new ZoneNetwork("open").Add("web", IPAddress.Parse("10.55.1.66")).Add("db", IPAddress.Parse("10.55.1.10"));
-        using var impostor = server.Attach(ns, new ZoneView([lies]), []);
+        await using var server = NamespaceDnsServer.Start();
+        using var impostor = server.Listen(ns, new(_resolver, 0), new DnsZone(DnsName.Root) { "web A 10.55.1.66", "db A 10.55.1.10" });
         using var redirect = DnsRedirect.Open(ns);
         redirect.Set(_resolver, (ushort)impostor.UdpPort, (ushort)impostor.TcpPort);
         Assert.That(await ExamineNamesAsync(repair: false), Is.EqualTo(new[] { "name web resolves to 10.55.1.66 instead of 10.55.1.9" }));
@@ -126,6 +141,13 @@ public sealed class TaskNamesTests
         async Task<string[]> ExamineNamesAsync(bool repair) =>
             [.. (await network.ExamineAsync(repair, default)).Findings.Select(f => $"{f.Repair}").Where(f => !f.Contains("swarmnet_dns"))];
     }
+
+    /// <summary>Every name is 192.0.2.<paramref name="last"/>, for no time: nothing is cached.</summary>
+    private static DnsServer Upstream(byte last, ConcurrentQueue<string> received) => DnsServer.Start(_hostServer, DnsHandler.From(exchange =>
+    {
+        received.Enqueue($"{exchange}");
+        return exchange.Add(DnsSection.Answer, exchange.Name, DnsType.A, 0, [192, 0, 2, last]);
+    }));
 
     private static NetworkEndpoint Endpoint(string service, string address) =>
         new(service, service + ".1.x", service, service, null, IPAddress.Parse(address), [], [], [], IsDisabled: false);

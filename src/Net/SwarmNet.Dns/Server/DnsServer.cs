@@ -1,189 +1,175 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using SwarmNet.Linux;
-using Tmds.Linux;
-using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Dns;
 
-/// <summary>
-/// Serves any number of namespaces from one thread of the process: their sockets are opened inside, watched by one epoll, and local
-/// names are answered on that thread. Forwarding and TCP run on the thread pool.
-/// </summary>
-public sealed unsafe class DnsServer : IDisposable
+/// <summary>Serves a handler at one address and port over UDP and TCP, with the framework's sockets alone. For several addresses start several.</summary>
+public sealed class DnsServer : IAsyncDisposable
 {
-    private const ulong StopKey = 0;
-    private const int MaxDatagramsPerTurn = 64;
+    private const int ReceiveBufferBytes = 4 << 20;
+    private static readonly TimeSpan s_acceptPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly Epoll _epoll = new();
-    private readonly FileDescriptor _stop = new FileDescriptor(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)).OrThrow("eventfd");
-    private readonly ConcurrentDictionary<ulong, DnsEndpoint> _endpoints = new();
-    private readonly ConcurrentDictionary<DnsEndpoint, ulong> _keys = new();
-    private readonly DnsForwarder _forwarder;
-    private readonly Thread _thread;
-    private ulong _lastKey;
-    private ulong _seed;
-    private int _disposed;
+    private readonly DnsResponder _responder;
+    private readonly IDnsHandler _handler;
+    private readonly Socket _udp;
+    private readonly Socket _tcp;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly PendingWork _pending = new();
 
-    private DnsServer(DnsServerOptions options)
+    private DnsServer(IPEndPoint endPoint, IDnsHandler handler, DnsResponder responder, CancellationToken stopping)
     {
-        Options = options;
-        _seed = options.Seed ?? BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8));
-        _forwarder = new DnsForwarder(options.UpstreamTimeout, options.Time);
-        _epoll.Add(_stop, EPOLLIN, StopKey);
-        _thread = new Thread(Loop, 512 * 1024) { IsBackground = true, Name = "dns" };
+        (_handler, _responder) = (handler, responder);
+        (_udp, _tcp) = Bind(endPoint);
+        EndPoint = (IPEndPoint)_tcp.LocalEndPoint!;
+        responder.Options.Logger.Listening(EndPoint);
+        Completion = RunAsync(stopping);
     }
 
-    internal DnsServerOptions Options { get; }
+    /// <summary>Where it listens, with the port that was chosen.</summary>
+    public IPEndPoint EndPoint { get; }
 
-    /// <summary>Starts the serving thread, in the namespace of the process.</summary>
-    public static DnsServer Start(DnsServerOptions? options = null)
+    /// <summary>Ends when the server has stopped, its handlers have returned and its port is free.</summary>
+    public Task Completion { get; }
+
+    /// <summary>Binds, and serves from now on.</summary>
+    /// <param name="endPoint">
+    /// Port 0 chooses one. <c>[::]</c> takes IPv4 too. On such a wildcard UDP answers leave from the address that routing chooses: a host that has several
+    /// towards one client needs a server on each.
+    /// </param>
+    /// <param name="handler">Not disposed by the server.</param>
+    /// <param name="options">Null for the defaults.</param>
+    /// <param name="stopping">Stops the server as disposing does.</param>
+    /// <exception cref="SocketException">The address is in use, not this host's, or not permitted.</exception>
+    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    public static DnsServer Start(IPEndPoint endPoint, IDnsHandler handler, DnsServerOptions? options = null, CancellationToken stopping = default) =>
+        new(endPoint, handler, new DnsResponder(options), stopping);
+
+    /// <summary>Cancels the handlers that are at work, and waits for <see cref="Completion"/>.</summary>
+    public async ValueTask DisposeAsync()
     {
-        var server = new DnsServer(options ?? new DnsServerOptions());
-        server._thread.Start();
-        return server;
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await Completion.ConfigureAwait(false);
     }
 
-    /// <summary>Opens the sockets inside a namespace, where <c>lo</c> must be up, and serves them.</summary>
-    /// <param name="ns">The namespace; null = that of the process. Need not be kept open.</param>
-    /// <param name="zone">What it may resolve; see <see cref="DnsEndpoint.UpdateZone"/>.</param>
-    /// <param name="upstreams">Where other names are forwarded to; the first three count. They are asked from the process's namespace.</param>
-    public DnsEndpoint Attach(NetworkNamespace? ns, ZoneView zone, IReadOnlyList<IPEndPoint> upstreams)
+    private static (Socket Udp, Socket Tcp) Bind(IPEndPoint endPoint)
     {
-        ObjectDisposedException.ThrowIf(_disposed != 0, this);
-        DnsSockets sockets = DnsSockets.Open(ns, Options.ListenAddress);
-        var endpoint = new DnsEndpoint(this, _forwarder, sockets, zone, [.. upstreams.Take(3)]);
-
-        // Even keys are UDP, the odd one that follows is the TCP listener of the same endpoint.
-        ulong key = Interlocked.Add(ref _lastKey, 2);
-        _endpoints[key] = endpoint;
-        _keys[endpoint] = key;
-        _epoll.Add(sockets.Udp, EPOLLIN, key);
-        _epoll.Add(sockets.Tcp, EPOLLIN, key + 1);
-        return endpoint;
-    }
-
-    /// <summary>Detaches all endpoints and ends the thread.</summary>
-    public void Dispose()
-    {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0)
+        for (var attempt = 0; ; attempt++)
         {
-            return;
-        }
-
-        ulong one = 1;
-        _ = write(_stop.Number, &one, sizeof(ulong));
-        _thread.Join();
-        foreach (DnsEndpoint endpoint in _keys.Keys)
-        {
-            endpoint.Dispose();
-        }
-
-        _epoll.Dispose();
-        _stop.Dispose();
-    }
-
-    internal void Detach(DnsEndpoint endpoint)
-    {
-        if (_keys.TryRemove(endpoint, out ulong key))
-        {
-            _endpoints.TryRemove(key, out _);
-            _epoll.Remove(endpoint.Sockets.Udp);
-            _epoll.Remove(endpoint.Sockets.Tcp);
-        }
-    }
-
-    internal ulong NextSeed() => Interlocked.Add(ref _seed, 0x9e3779b97f4a7c15);
-
-    private void Loop()
-    {
-        var random = new DnsRandom(NextSeed());
-        Span<ulong> keys = stackalloc ulong[64];
-        byte[] query = GC.AllocateArray<byte>(ushort.MaxValue, pinned: true);
-        byte[] response = GC.AllocateArray<byte>(DnsCore.MaxUdpLength, pinned: true);
-        while (true)
-        {
-            int count = _epoll.Wait(keys, -1);
-            foreach (ulong key in keys[..count])
+            var (udp, tcp) = (new Socket(endPoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp), new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp));
+            try
             {
-                if (key == StopKey)
+                if (endPoint.Address.Equals(IPAddress.IPv6Any))
                 {
-                    return;
+                    udp.DualMode = tcp.DualMode = true;
                 }
 
-                if (!_endpoints.TryGetValue(key & ~1ul, out DnsEndpoint? endpoint))
+                udp.ReceiveBufferSize = ReceiveBufferBytes;
+                tcp.Bind(endPoint);
+                udp.Bind(tcp.LocalEndPoint!);
+                tcp.Listen();
+                return (udp, tcp);
+            }
+            catch (SocketException error)
+            {
+                udp.Dispose();
+                tcp.Dispose();
+
+                // A port that is free for TCP need not be for UDP.
+                if (endPoint.Port != 0 || error.SocketErrorCode != SocketError.AddressAlreadyInUse || attempt == 20)
                 {
+                    throw new SocketException((int)error.SocketErrorCode, $"DNS cannot be served at {endPoint}: {error.Message}");
+                }
+            }
+        }
+    }
+
+    private async Task RunAsync(CancellationToken stopping)
+    {
+        using var registration = stopping.Register(_stop.Cancel);
+        using Socket udp = _udp, tcp = _tcp;
+        var connections = new DnsTcpConnections(_responder);
+        try
+        {
+            await Task.WhenAll(Task.Run(ReceiveAsync, _stop.Token), Task.Run(() => AcceptAsync(connections), _stop.Token)).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // Stopped.
+        }
+
+        await connections.DisposeAsync().ConfigureAwait(false);
+        await _pending.DrainAsync().ConfigureAwait(false);
+    }
+
+    private async Task ReceiveAsync()
+    {
+        var query = GC.AllocateArray<byte>(DnsServerOptions.MaxQueryLength, pinned: true);
+        var (from, exchange) = (new SocketAddress(EndPoint.AddressFamily), _responder.Rent());
+        while (true)
+        {
+            try
+            {
+                var length = await _udp.ReceiveFromAsync(query, SocketFlags.None, from, _stop.Token).ConfigureAwait(false);
+                var token = _pending.Count < _responder.Options.MaxPendingQuestions ? _stop.Token : new CancellationToken(canceled: true);
+                var answer = _responder.RespondAsync(query.AsSpan(0, length), DnsPeer.From(from.Buffer.Span, from.Family), DnsTransport.Udp, _handler, exchange, token);
+                if (answer.IsCompletedSuccessfully)
+                {
+                    Send(answer.Result, from);
                     continue;
                 }
 
-                try
-                {
-                    if ((key & 1) == 0)
-                    {
-                        ReceiveUdp(endpoint, query, response, ref random);
-                    }
-                    else
-                    {
-                        AcceptTcp(endpoint);
-                    }
-                }
-                catch (ObjectDisposedException)
-                {
-                    // Detached while its event was on the way.
-                }
+                _ = SendLaterAsync(answer, from, exchange);
+                (from, exchange) = (new SocketAddress(EndPoint.AddressFamily), _responder.Rent());
+            }
+            catch (SocketException)
+            {
+                // Windows reports a datagram that is too long, and the ICMP error of an earlier answer.
+                DnsTelemetry.Dropped("socket");
             }
         }
     }
 
-    private static void ReceiveUdp(DnsEndpoint endpoint, byte[] query, byte[] response, ref DnsRandom random)
+    private async Task SendLaterAsync(ValueTask<ReadOnlyMemory<byte>> answer, SocketAddress client, DnsExchange exchange)
     {
-        using BorrowedFd socket = new(endpoint.Sockets.Udp);
-
-        // Bounded, so that one busy namespace does not starve the others; epoll is level-triggered and comes back.
-        for (int i = 0; i < MaxDatagramsPerTurn; i++)
+        _pending.Begin();
+        try
         {
-            sockaddr_in client;
-            socklen_t clientLength = sizeof(sockaddr_in);
-            long length;
-            fixed (byte* p = query)
-            {
-                length = recvfrom(socket, p, query.Length, MSG_DONTWAIT, (sockaddr*)&client, &clientLength);
-            }
-
-            if (length < 0)
-            {
-                return; // EAGAIN, or an ICMP error of an earlier answer: nothing is lost by coming back
-            }
-
-            ReadOnlySpan<byte> message = query.AsSpan(0, (int)length);
-            switch (DnsCore.Answer(message, endpoint.Zone, DnsTransport.Udp, ref random, response, out int answerLength))
-            {
-                case DnsOutcome.Respond:
-                    endpoint.SendUdp(response.AsSpan(0, answerLength), client);
-                    break;
-                case DnsOutcome.Forward:
-                    Forward(endpoint, message.ToArray(), client);
-                    break;
-            }
+            Send(await answer.ConfigureAwait(false), client);
+            _responder.Return(exchange);
+        }
+        finally
+        {
+            _pending.End();
         }
     }
 
-    /// <summary>Runs on the pool, so that no continuation ever runs on the serving thread.</summary>
-    private static void Forward(DnsEndpoint endpoint, byte[] query, sockaddr_in client) =>
-        _ = Task.Run(() => endpoint.ForwardUdpAsync(query, client));
-
-    private static void AcceptTcp(DnsEndpoint endpoint)
+    private void Send(ReadOnlyMemory<byte> answer, SocketAddress client)
     {
-        using BorrowedFd listener = new(endpoint.Sockets.Tcp);
-        int accepted = accept4(listener, null, null, SOCK_CLOEXEC | SOCK_NONBLOCK);
-        if (accepted < 0)
+        try
         {
-            return;
+            _ = answer.IsEmpty ? 0 : _udp.SendTo(answer.Span, SocketFlags.None, client);
         }
+        catch (SocketException)
+        {
+            DnsTelemetry.Dropped("socket");
+        }
+    }
 
-        var socket = new Socket(new SafeSocketHandle(accepted, ownsHandle: true));
-        _ = Task.Run(() => endpoint.ServeTcpAsync(socket));
+    private async Task AcceptAsync(DnsTcpConnections connections)
+    {
+        while (true)
+        {
+            try
+            {
+                connections.Serve(await _tcp.AcceptAsync(_stop.Token).ConfigureAwait(false), _handler);
+            }
+            catch (SocketException error)
+            {
+                // Out of descriptors the same connection would fail again at once.
+                DnsTelemetry.Dropped("socket");
+                var isClients = error.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset;
+                await Task.Delay(isClients ? TimeSpan.Zero : s_acceptPause, _responder.Options.Time, _stop.Token).ConfigureAwait(false);
+            }
+        }
     }
 }

@@ -1,172 +1,111 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+
 namespace SwarmNet.Dns;
 
-/// <summary>
-/// Names on the wire (RFC 1035 §3.1, §4.1.4): labels of a length byte and up to 63 bytes, ended by a zero byte or by a pointer
-/// (two top bits set) to an earlier name.
-/// </summary>
-public static class DnsName
+/// <summary>An absolute domain name, in lower case. Immutable; a text converts to one.</summary>
+public sealed class DnsName : IEquatable<DnsName>
 {
-    /// <summary>Longest name on the wire, in bytes.</summary>
-    public const int MaxWireLength = 255;
+    private readonly byte[] _wire;
 
-    /// <summary>Longest name as text without the last dot, in characters.</summary>
-    public const int MaxTextLength = 253;
-
-    /// <summary>
-    /// Reads the name at <paramref name="offset"/> as text without the last dot (the root is empty). False for bad bytes, including a
-    /// pointer that does not point backwards, and for labels that text cannot say: with a dot or bytes that are not printable ASCII.
-    /// </summary>
-    /// <param name="message">The whole message, for pointers.</param>
-    /// <param name="offset">Where the name starts.</param>
-    /// <param name="text">Receives the characters; at least <see cref="MaxTextLength"/> + 1.</param>
-    /// <param name="length">Number of characters.</param>
-    /// <param name="next">Offset behind the name in the place where it started.</param>
-    public static bool TryRead(ReadOnlySpan<byte> message, int offset, Span<char> text, out int length, out int next)
+    /// <summary>Copies a <see cref="WireName"/>.</summary>
+    /// <exception cref="ArgumentException">It is none.</exception>
+    public DnsName(ReadOnlySpan<byte> wire)
     {
-        length = 0;
-        next = -1;
-        int wireLength = 1;
-        int limit = offset; // a pointer must lead before everything read so far: no loop is possible
-        int position = offset;
-        while (true)
-        {
-            if ((uint)position >= (uint)message.Length)
-            {
-                return false;
-            }
-
-            int count = message[position];
-            if (count == 0)
-            {
-                next = next < 0 ? position + 1 : next;
-                return true;
-            }
-
-            if (count >= 0xc0)
-            {
-                if (position + 1 >= message.Length)
-                {
-                    return false;
-                }
-
-                int target = ((count & 0x3f) << 8) | message[position + 1];
-                if (target >= limit)
-                {
-                    return false;
-                }
-
-                next = next < 0 ? position + 2 : next;
-                limit = target;
-                position = target;
-                continue;
-            }
-
-            wireLength += count + 1;
-            if (count > 63 || wireLength > MaxWireLength || position + 1 + count > message.Length)
-            {
-                return false;
-            }
-
-            if (!AppendLabel(message.Slice(position + 1, count), text, ref length))
-            {
-                return false;
-            }
-
-            position += 1 + count;
-        }
+        _wire = !wire.IsEmpty && WireName.Measure(wire) == wire.Length ? wire.ToArray() : throw new ArgumentException("Not an uncompressed name.", nameof(wire));
+        WireName.ToLower(_wire);
     }
 
-    /// <summary>Skips the name at <paramref name="offset"/> without following pointers; false for bad bytes.</summary>
-    public static bool TrySkip(ReadOnlySpan<byte> message, int offset, out int next)
+    /// <summary>The name <c>.</c>.</summary>
+    public static DnsName Root { get; } = new([0]);
+
+    /// <summary>For dictionaries whose <c>GetAlternateLookup&lt;ReadOnlySpan&lt;byte&gt;&gt;()</c> finds a <see cref="WireName"/> in lower case without allocating.</summary>
+    public static IEqualityComparer<DnsName> Comparer { get; } = new SpanComparer();
+
+    /// <summary>As a <see cref="WireName"/>.</summary>
+    public ReadOnlySpan<byte> Wire => _wire;
+
+    /// <inheritdoc cref="Parse"/>
+    public static implicit operator DnsName(string text) => Parse(text);
+
+    /// <summary>Reads <c>www.example.org</c>, with the escapes <c>\.</c> and <c>\DDD</c> (RFC 1035 §5.1). Without a final dot the name is below the origin, by default the root.</summary>
+    /// <exception cref="FormatException">It is no name.</exception>
+    public static DnsName Parse(string text, DnsName? origin = null) => TryParse(text, out var name, origin) ? name
+        : throw new FormatException($"expected a name of at most 253 characters, in labels of 1 to 63, found \"{text}\"");
+
+    /// <summary><see cref="Parse"/> without the exception.</summary>
+    public static bool TryParse(string text, [NotNullWhen(true)] out DnsName? name, DnsName? origin = null)
     {
-        next = offset;
-        while ((uint)next < (uint)message.Length)
+        name = text == "." ? Root : text == "@" ? origin : null;
+        if (name is not null)
         {
-            int count = message[next];
-            if (count == 0)
-            {
-                next++;
-                return next - offset <= MaxWireLength;
-            }
+            return true;
+        }
 
-            if (count >= 0xc0)
-            {
-                next += 2;
-                return next <= message.Length;
-            }
-
-            if (count > 63)
+        List<byte> wire = [0];
+        var start = 0;
+        for (ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text); !rest.IsEmpty;)
+        {
+            var isDot = rest[0] == '.';
+            if (!Escapes.TryTake(ref rest, out var octet) || (isDot ? wire[start] == 0 : ++wire[start] > WireName.MaxLabelLength))
             {
                 return false;
             }
 
-            next += 1 + count;
+            start = isDot ? wire.Count : start;
+            wire.Add(isDot ? (byte)0 : octet);
         }
 
-        return false;
+        wire.AddRange(wire[start] == 0 ? [] : (origin ?? Root).Wire);
+        name = wire.Count is > 1 and <= WireName.MaxLength ? new DnsName([.. wire]) : null;
+        return name is not null;
     }
 
-    /// <summary>
-    /// Writes text (with or without a last dot) as labels without compression; false when a label is empty or longer than 63 bytes, or
-    /// the whole does not fit.
-    /// </summary>
-    public static bool TryWrite(ReadOnlySpan<char> text, Span<byte> destination, out int written)
+    /// <summary>The name of an address's PTR record (RFC 1035 §3.5, RFC 3596 §2.5).</summary>
+    public static DnsName Reverse(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork
+        ? $"{string.Join('.', Enumerable.Reverse(address.GetAddressBytes()))}.in-addr.arpa"
+        : $"{string.Join('.', Convert.ToHexStringLower(address.GetAddressBytes()).Reverse())}.ip6.arpa";
+
+    /// <inheritdoc/>
+    public bool Equals(DnsName? other) => other is not null && Wire.SequenceEqual(other.Wire);
+
+    /// <inheritdoc/>
+    public override bool Equals(object? obj) => Equals(obj as DnsName);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Hash(Wire);
+
+    /// <summary>With its final dot, and escapes for all that is not plain ASCII.</summary>
+    public override string ToString()
     {
-        written = 0;
-        text = text.EndsWith(".") ? text[..^1] : text;
-        while (!text.IsEmpty)
+        var text = new StringBuilder();
+        for (var rest = Wire; rest[0] != 0; rest = WireName.Parent(rest))
         {
-            int dot = text.IndexOf('.');
-            ReadOnlySpan<char> label = dot < 0 ? text : text[..dot];
-            text = dot < 0 ? default : text[(dot + 1)..];
-            if (label.Length is 0 or > 63 || (dot >= 0 && text.IsEmpty) || written + label.Length + 2 > Math.Min(destination.Length, MaxWireLength))
-            {
-                return false;
-            }
-
-            destination[written++] = (byte)label.Length;
-            foreach (char c in label)
-            {
-                if (c is <= ' ' or > '~')
-                {
-                    return false;
-                }
-
-                destination[written++] = (byte)c;
-            }
+            text.Append(Escapes.Write(rest.Slice(1, rest[0]), special: ". ();@$")).Append('.');
         }
 
-        if (written >= destination.Length)
-        {
-            return false;
-        }
-
-        destination[written++] = 0;
-        return true;
+        return text.Length == 0 ? "." : text.ToString();
     }
 
-    private static bool AppendLabel(ReadOnlySpan<byte> label, Span<char> text, ref int length)
+    private static int Hash(ReadOnlySpan<byte> wire)
     {
-        if (length + label.Length + 1 > text.Length)
-        {
-            return false;
-        }
+        var hash = default(HashCode);
+        hash.AddBytes(wire);
+        return hash.ToHashCode();
+    }
 
-        if (length > 0)
-        {
-            text[length++] = '.';
-        }
+    private sealed class SpanComparer : IEqualityComparer<DnsName>, IAlternateEqualityComparer<ReadOnlySpan<byte>, DnsName>
+    {
+        public bool Equals(DnsName? x, DnsName? y) => x?.Equals(y) ?? y is null;
 
-        foreach (byte b in label)
-        {
-            if (b is <= (byte)' ' or > (byte)'~' or (byte)'.')
-            {
-                return false;
-            }
+        public int GetHashCode(DnsName obj) => Hash(obj.Wire);
 
-            text[length++] = (char)b;
-        }
+        public bool Equals(ReadOnlySpan<byte> alternate, DnsName other) => alternate.SequenceEqual(other.Wire);
 
-        return true;
+        public int GetHashCode(ReadOnlySpan<byte> alternate) => Hash(alternate);
+
+        public DnsName Create(ReadOnlySpan<byte> alternate) => new(alternate);
     }
 }

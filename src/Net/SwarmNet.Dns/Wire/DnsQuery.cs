@@ -1,132 +1,84 @@
-using System.Buffers.Binary;
+using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace SwarmNet.Dns;
 
-/// <summary>
-/// A query with one question (RFC 1035 §4.1); a view of the received bytes.
-/// <code>
-/// 0  ID            2  QR|OPCODE|AA|TC|RD|RA|Z|RCODE
-/// 4  QDCOUNT = 1   6  ANCOUNT   8  NSCOUNT   10  ARCOUNT (an OPT record of RFC 6891 at most matters)
-/// 12 QNAME … QTYPE QCLASS
-/// </code>
-/// </summary>
-public readonly ref struct DnsQuery
+/// <summary>The parts of a query that a server needs, as far as they could be read.</summary>
+internal ref struct DnsQuery
 {
-    /// <summary>Length of the header.</summary>
-    public const int HeaderLength = 12;
+    public const uint DnssecOk = 0x8000;
 
-    /// <summary>Longest query that is taken, in bytes: a question and an OPT record need a few hundred.</summary>
-    public const int MaxLength = 4096;
+    public DnsHeader Header;
 
-    private const ushort QR = 0x8000;
-    private const ushort OpcodeMask = 0x7800;
-    private const ushort RD = 0x0100;
+    /// <summary>As the client spelled it; empty without a question that can be repeated.</summary>
+    public ReadOnlySpan<byte> Name;
+    public DnsType Type;
+    public DnsClass Class;
+    public bool HasEdns;
+    public ushort PayloadSize;
+    public bool IsDnssecOk;
 
-    private DnsQuery(ReadOnlySpan<byte> message, int questionEnd, ushort udpPayloadSize)
+    /// <summary>The client's 8 bytes, then the server's if it has them; or empty.</summary>
+    public ReadOnlySpan<byte> Cookie;
+
+    /// <summary>Anything but NOERROR is the whole answer.</summary>
+    public DnsResponseCode Code;
+
+    /// <summary>False for what gets no answer: less than a header, and responses, with which two servers could keep each other busy for ever.</summary>
+    public static bool TryParse(ReadOnlySpan<byte> message, out DnsQuery query)
     {
-        Message = message;
-        Question = message[HeaderLength..questionEnd];
-        UdpPayloadSize = udpPayloadSize;
-    }
-
-    /// <summary>The whole message.</summary>
-    public ReadOnlySpan<byte> Message { get; }
-
-    /// <summary>Name, type and class as received, to be echoed.</summary>
-    public ReadOnlySpan<byte> Question { get; }
-
-    /// <summary>What the client's OPT record says it can receive; 0 without one.</summary>
-    public ushort UdpPayloadSize { get; }
-
-    /// <summary>ID.</summary>
-    public ushort Id => BinaryPrimitives.ReadUInt16BigEndian(Message);
-
-    /// <summary>RD: the client wants recursion.</summary>
-    public bool RecursionDesired => (BinaryPrimitives.ReadUInt16BigEndian(Message[2..]) & RD) != 0;
-
-    /// <summary>QTYPE.</summary>
-    public DnsType Type => (DnsType)BinaryPrimitives.ReadUInt16BigEndian(Question[^4..]);
-
-    /// <summary>QCLASS; 1 = IN.</summary>
-    public ushort Class => BinaryPrimitives.ReadUInt16BigEndian(Question[^2..]);
-
-    /// <summary>Reads a query.</summary>
-    public static DnsQueryStatus TryParse(ReadOnlySpan<byte> message, out DnsQuery query)
-    {
-        query = default;
-        if (message.Length < HeaderLength)
+        var reader = new DnsReader(message);
+        query = new DnsQuery { Header = reader.Header };
+        if (message.Length < DnsHeader.Length || (reader.Header.Flags & DnsFlags.Response) != 0)
         {
-            return DnsQueryStatus.Ignore;
+            return false;
         }
 
-        ushort flags = BinaryPrimitives.ReadUInt16BigEndian(message[2..]);
-        if ((flags & QR) != 0)
+        var (questions, isWellFormed, version) = (reader.Count(DnsSection.Question), true, 0u);
+        while (reader.TryRead(out var entry))
         {
-            // Answering an answer could make two servers talk for ever.
-            return DnsQueryStatus.Ignore;
-        }
-
-        if ((flags & OpcodeMask) != 0)
-        {
-            return DnsQueryStatus.NotImplemented;
-        }
-
-        if (message.Length > MaxLength
-            || BinaryPrimitives.ReadUInt16BigEndian(message[4..]) != 1
-            || !TrySkipPlainName(message, out int nameEnd)
-            || nameEnd + 4 > message.Length
-            || !TryFindPayloadSize(message, nameEnd + 4, out ushort size))
-        {
-            return DnsQueryStatus.FormatError;
-        }
-
-        query = new DnsQuery(message, nameEnd + 4, size);
-        return DnsQueryStatus.Ok;
-    }
-
-    /// <summary>Reads the name asked for, as <see cref="DnsName.TryRead"/> does.</summary>
-    public bool TryReadName(Span<char> text, out int length) => DnsName.TryRead(Message, HeaderLength, text, out length, out _);
-
-    /// <summary>The question comes first, so a pointer in it has nothing to point at.</summary>
-    private static bool TrySkipPlainName(ReadOnlySpan<byte> message, out int end)
-    {
-        end = HeaderLength;
-        while (end < message.Length && message[end] is > 0 and < 64)
-        {
-            end += 1 + message[end];
-        }
-
-        bool plain = end < message.Length && message[end] == 0 && end - HeaderLength < DnsName.MaxWireLength;
-        end++;
-        return plain;
-    }
-
-    private static bool TryFindPayloadSize(ReadOnlySpan<byte> message, int offset, out ushort size)
-    {
-        size = 0;
-        int records = BinaryPrimitives.ReadUInt16BigEndian(message[6..])
-            + BinaryPrimitives.ReadUInt16BigEndian(message[8..])
-            + BinaryPrimitives.ReadUInt16BigEndian(message[10..]);
-        for (int i = 0; i < records; i++)
-        {
-            // NAME | TYPE u16 | CLASS u16 | TTL u32 | RDLENGTH u16 | RDATA
-            if (!DnsName.TrySkip(message, offset, out int fields) || fields + 10 > message.Length)
+            if (entry.Section == DnsSection.Question && questions == 1)
             {
-                return false;
+                query.Name = message.Slice(entry.Offset, WireName.Measure(message[entry.Offset..]));
+                (query.Type, query.Class) = (entry.Type, entry.Class);
             }
-
-            offset = fields + 10 + BinaryPrimitives.ReadUInt16BigEndian(message[(fields + 8)..]);
-            if (offset > message.Length)
+            else if (entry is { Type: DnsType.OPT, Section: not DnsSection.Question })
             {
-                return false;
-            }
-
-            if (BinaryPrimitives.ReadUInt16BigEndian(message[fields..]) == (ushort)DnsType.OPT)
-            {
-                size = BinaryPrimitives.ReadUInt16BigEndian(message[(fields + 2)..]);
+                // RFC 6891 §6.1.1 to §6.1.3.
+                version = (entry.Ttl >> 16) & 0xff;
+                isWellFormed &= !query.HasEdns && entry.Section == DnsSection.Additional && message[entry.Offset] == 0 && (version != 0 || TryFindCookie(entry.RawData, out query.Cookie));
+                (query.HasEdns, query.PayloadSize, query.IsDnssecOk) = (true, (ushort)entry.Class, (entry.Ttl & DnssecOk) != 0);
             }
         }
 
+        query.Code = query.Header.Opcode != 0 ? DnsResponseCode.NotImplemented
+            : !isWellFormed || !reader.IsComplete ? DnsResponseCode.FormatError
+            : version != 0 ? DnsResponseCode.BadVersion
+            : questions == 0 && !query.Cookie.IsEmpty ? DnsResponseCode.NoError // asks for a cookie alone: RFC 7873 §5.4
+            : query.Name.IsEmpty || query.Type == DnsType.OPT ? DnsResponseCode.FormatError // RFC 9619 §4
+            : query.Type is >= (DnsType)249 and < DnsType.Any ? DnsResponseCode.NotImplemented // keys, transfers, mailboxes
+            : DnsResponseCode.NoError;
         return true;
+    }
+
+    /// <summary>False when the options are malformed. Unknown ones are skipped, and so are further cookies (RFC 7873 §5.2).</summary>
+    private static bool TryFindCookie(ReadOnlySpan<byte> options, out ReadOnlySpan<byte> cookie)
+    {
+        cookie = default;
+        while (options.Length >= 4 && ReadUInt16BigEndian(options[2..]) is var length && 4 + length <= options.Length)
+        {
+            if (cookie.IsEmpty && ReadUInt16BigEndian(options) == DnsCookies.OptionCode)
+            {
+                if (length is not (8 or (>= 16 and <= 40)))
+                {
+                    return false;
+                }
+
+                cookie = options.Slice(4, length);
+            }
+
+            options = options[(4 + length)..];
+        }
+
+        return options.IsEmpty;
     }
 }

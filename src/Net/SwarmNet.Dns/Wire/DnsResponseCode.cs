@@ -20,4 +20,10 @@ public enum DnsResponseCode
 
     /// <summary>REFUSED.</summary>
     Refused = 5,
+
+    /// <summary>BADVERS (RFC 6891 §9); needs EDNS.</summary>
+    BadVersion = 16,
+
+    /// <summary>BADCOOKIE (RFC 7873 §8); needs EDNS.</summary>
+    BadCookie = 23,
 }

@@ -32,7 +32,8 @@ public sealed class DnsRedirect : IDisposable
     /// <param name="server">A loopback address, for example 127.0.0.11.</param>
     /// <param name="udpPort">Where the resolver listens for UDP; 0 = no redirection.</param>
     /// <param name="tcpPort">Where it listens for TCP; 0 = no redirection.</param>
-    public void Set(IPAddress server, ushort udpPort, ushort tcpPort)
+    /// <param name="keepFlows">The ports are those of before: questions that are under way get their answers.</param>
+    public void Set(IPAddress server, ushort udpPort, ushort tcpPort, bool keepFlows = false)
     {
         uint address = server.ToUInt32();
         lock (_lock)
@@ -42,8 +43,11 @@ public sealed class DnsRedirect : IDisposable
             AddRedirect(_wanted, address, 17, udpPort);
             AddRedirect(_wanted, address, 6, tcpPort);
             _wanted.Execute(_socket);
-            // A resolver that was restarted has other ports; flows to the old ones would hang until they time out.
-            ConntrackTable.Delete(_socket, new ConntrackFilter { OriginalDestination = server, OriginalDestinationPort = 53 });
+            if (!keepFlows)
+            {
+                // A resolver that was restarted has other ports; flows to the old ones would hang until they time out.
+                ConntrackTable.Delete(_socket, new ConntrackFilter { OriginalDestination = server, OriginalDestinationPort = 53 });
+            }
         }
     }
 

@@ -4,6 +4,7 @@ using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Protocol;
+using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Agent.Executor;
 
@@ -145,7 +146,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
     {
         try
         {
-            _sandbox = await _network.CreateSandboxAsync(_task, id, cancellationToken);
+            _sandbox = await _network.CreateSandboxAsync(WithHostname(), id, cancellationToken);
             await _network.EnableServiceAsync(_task.Id, cancellationToken);
         }
         catch (TaskException e)
@@ -155,9 +156,21 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         }
     }
 
+    /// <summary>The task with the host name that its container has, which is one of its names on its networks.</summary>
+    private SwarmTask WithHostname()
+    {
+        var named = _task.Clone();
+        if (named.Spec.Container is { } spec && spec.Hostname.Contains('{', StringComparison.Ordinal))
+        {
+            spec.Hostname = new TaskTemplate(named, executor.Describe()).Expand(spec.Hostname);
+        }
+
+        return named;
+    }
+
     private async Task JoinNetworkAsync(string id, CancellationToken cancellationToken)
     {
-        var sandbox = await _network.CreateSandboxAsync(_task, id, cancellationToken);
+        var sandbox = await _network.CreateSandboxAsync(WithHostname(), id, cancellationToken);
         _sandbox = sandbox;
         await _engine.ConnectAsync(id, TaskContainer.SandboxOf(_task, sandbox), cancellationToken);
     }

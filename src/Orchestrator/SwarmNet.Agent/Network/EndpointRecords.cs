@@ -10,6 +10,12 @@ namespace SwarmNet.Agent.Network;
 /// <summary>The records of the shared tables as bytes and back. Foreign bytes are not to be trusted: what makes no sense is null.</summary>
 internal static class EndpointRecords
 {
+    /// <summary>A record is to fit a datagram, whatever ranges a service publishes.</summary>
+    public const int MaxServicePorts = 16;
+
+    /// <summary>A longer record does without what only SRV needs, rather than risk not being announced.</summary>
+    private const int RoomyBytes = 1000;
+
     public static byte[] ToBytes(PeerEntry peer) => new PeerRecord
     {
         EndpointIp = $"{peer.Address}/{peer.PrefixLength}",
@@ -31,15 +37,17 @@ internal static class EndpointRecords
             EndpointIp6 = endpoint.Address6?.ToString() ?? "",
             VirtualIp6 = endpoint.VirtualIp6?.ToString() ?? "",
         };
-        record.IngressPorts.Add(endpoint.Ports.Select(p => new PortConfig
-        {
-            Protocol = p.Protocol switch { 17 => PortProtocol.Udp, 132 => PortProtocol.Sctp, _ => PortProtocol.Tcp },
-            PublishedPort = p.Published,
-            TargetPort = p.Target,
-        }));
+        record.IngressPorts.Add(endpoint.Ports.Select(ToRecord));
+        record.ServicePorts.Add(endpoint.ServicePorts.Select(ToRecord));
         record.Aliases.Add(endpoint.Aliases);
         record.TaskAliases.Add(endpoint.TaskAliases);
         record.Policy = ToRecord(endpoint.Policy);
+        if (record.CalculateSize() > RoomyBytes)
+        {
+            record.ServicePorts.Clear();
+            record.IngressPorts.ToList().ForEach(port => port.Name = "");
+        }
+
         return record.ToByteArray();
     }
 
@@ -84,15 +92,13 @@ internal static class EndpointRecords
                 record.ServiceId,
                 IPAddress.TryParse(record.VirtualIp, out var vip) ? vip : null,
                 address,
-                [.. record.IngressPorts
-                    .Where(p => p.PublishedPort is > 0 and <= ushort.MaxValue && p.TargetPort is > 0 and <= ushort.MaxValue)
-                    .Select(p => new PublishedPort(
-                        p.Protocol switch { PortProtocol.Udp => 17, PortProtocol.Sctp => 132, _ => 6 }, (ushort)p.PublishedPort, (ushort)p.TargetPort))],
+                [.. ParsePorts(record.IngressPorts).Where(p => p.Published > 0)],
                 [.. record.Aliases],
                 [.. record.TaskAliases],
                 record.ServiceDisabled)
             {
                 Policy = ParsePolicy(record.Policy),
+                ServicePorts = [.. ParsePorts(record.ServicePorts).Take(MaxServicePorts)],
                 Address6 = Parse6(record.EndpointIp6),
                 VirtualIp6 = Parse6(record.VirtualIp6),
             };
@@ -102,6 +108,18 @@ internal static class EndpointRecords
             return null;
         }
     }
+
+    private static PortConfig ToRecord(PublishedPort port) => new()
+    {
+        Name = port.Name,
+        Protocol = port.Protocol switch { 17 => PortProtocol.Udp, 132 => PortProtocol.Sctp, _ => PortProtocol.Tcp },
+        PublishedPort = port.Published,
+        TargetPort = port.Target,
+    };
+
+    private static IEnumerable<PublishedPort> ParsePorts(IEnumerable<PortConfig> ports) => ports
+        .Where(p => p.PublishedPort <= ushort.MaxValue && p.TargetPort is > 0 and <= ushort.MaxValue)
+        .Select(p => new PublishedPort(p.Protocol switch { PortProtocol.Udp => 17, PortProtocol.Sctp => 132, _ => 6 }, (ushort)p.PublishedPort, (ushort)p.TargetPort, p.Name));
 
     private static IPAddress? Parse6(string text) =>
         IPAddress.TryParse(text, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 && address.ScopeId == 0 ? address : null;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Gossip;
@@ -18,6 +19,9 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
     private readonly TableSubscription _subscription;
     private readonly Channel<Func<Task>> _queue = Channel.CreateUnbounded<Func<Task>>(new UnboundedChannelOptions { SingleReader = true });
     private readonly Dictionary<(string Network, string Table, string Key), byte[]> _own = []; // the queue's
+
+    /// <summary>A record that has not changed stays the same endpoint, which <see cref="EndpointNames"/> passes over.</summary>
+    private readonly ConditionalWeakTable<TableEntry, NetworkEndpoint?> _parsed = [];
     private readonly Task _loops;
     private readonly ulong _restarts;
     private volatile GossipTables? _before;
@@ -64,7 +68,7 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
         [.. Foreign(networkId, PeerTable).Select(e => EndpointRecords.ParsePeer(e.Key, e.Value, e.LamportTime)).OfType<PeerEntry>()];
 
     public IReadOnlyCollection<NetworkEndpoint> Endpoints(string networkId) =>
-        [.. Foreign(networkId, EndpointTable).Select(e => EndpointRecords.ParseEndpoint(e.Key, e.Value)).OfType<NetworkEndpoint>()];
+        [.. Foreign(networkId, EndpointTable).Select(entry => _parsed.GetValue(entry, static e => EndpointRecords.ParseEndpoint(e.Key, e.Value))).OfType<NetworkEndpoint>()];
 
     /// <summary>Ends when everything announced so far is in the node's own tables.</summary>
     public Task FlushAsync()

@@ -12,7 +12,7 @@ internal sealed class LapsedNames
     /// <summary>Other nodes choose the names: of more than these the oldest are forgotten.</summary>
     public const int Capacity = 4096;
 
-    private List<(string Name, DateTimeOffset Until)> _lapsed = [];
+    private readonly List<(string Name, DateTimeOffset Until)> _lapsed = [];
 
     /// <summary>Those of the last <see cref="Update"/>.</summary>
     public IEnumerable<string> Names => _lapsed.Select(lapsed => lapsed.Name);
@@ -20,11 +20,11 @@ internal sealed class LapsedNames
     /// <summary>Whether one of them has had its time.</summary>
     public bool AreDue(DateTimeOffset now) => _lapsed.Count > 0 && _lapsed[0].Until <= now;
 
-    /// <summary>The network has other names now.</summary>
-    public void Update(NetworkNames before, NetworkNames after, DateTimeOffset now) => _lapsed =
-    [
-        .. _lapsed.Where(lapsed => lapsed.Until > now && !after.Names.ContainsKey(lapsed.Name))
-            .Concat(before.Names.Keys.Where(name => !after.Names.ContainsKey(name)).Select(name => (name, now + Lifetime)))
-            .TakeLast(Capacity),
-    ];
+    /// <summary>Endpoints with these names are gone. That others may still have them does no harm.</summary>
+    public void Update(IReadOnlySet<string> gone, DateTimeOffset now)
+    {
+        _lapsed.RemoveAll(lapsed => lapsed.Until <= now || gone.Contains(lapsed.Name));
+        _lapsed.AddRange(gone.Select(name => (name, now + Lifetime)));
+        _lapsed.RemoveRange(0, Math.Max(0, _lapsed.Count - Capacity));
+    }
 }

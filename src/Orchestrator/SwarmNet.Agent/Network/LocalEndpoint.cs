@@ -1,4 +1,5 @@
 using System.Net;
+using SwarmNet.Engine.Names;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Network;
@@ -72,13 +73,11 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
     {
         var vip = task.Endpoint?.VirtualIps.FirstOrDefault(v => v.NetworkId == attachment.Network.Id)?.Addr;
         var isIngress = attachment.Network.Spec?.Ingress == true;
-        var ports = isIngress
-            ? task.Endpoint?.Ports
-                .Where(p => p.PublishMode == PublishMode.Ingress && p.PublishedPort != 0)
-                .Select(p => new PublishedPort(ProtocolNumber(p.Protocol), (ushort)p.PublishedPort, (ushort)p.TargetPort)).ToList()
-            : null;
+        var byIsInMesh = (task.Endpoint?.Ports ?? []).ToLookup(
+            p => isIngress && p.PublishMode == PublishMode.Ingress && p.PublishedPort != 0,
+            p => new PublishedPort(ProtocolNumber(p.Protocol), (ushort)p.PublishedPort, (ushort)p.TargetPort, p.Name.Length > ServicePorts.MaxNameLength ? "" : p.Name));
         var aliases = new List<string> { containerId[..Math.Min(12, containerId.Length)] };
-        if (task.Spec?.Container?.Hostname is { Length: > 0 } hostname && !hostname.Contains('{', StringComparison.Ordinal))
+        if (task.Spec?.Container?.Hostname is { Length: > 0 } hostname)
         {
             aliases.Add(hostname);
         }
@@ -96,12 +95,13 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
             task.ServiceId,
             vip is not null && TryParse(vip, out var virtualIp, out _) ? virtualIp : null,
             address,
-            ports ?? [],
+            [.. byIsInMesh[true]],
             [.. attachment.Aliases],
             aliases,
             IsDisabled: false)
         {
             Policy = EndpointPolicy.Of(task),
+            ServicePorts = [.. byIsInMesh[false].Take(EndpointRecords.MaxServicePorts)],
         };
     }
 

@@ -31,6 +31,9 @@ public sealed record NetworkEndpoint(
     /// <summary>The service's virtual IPv6 address; null likewise.</summary>
     public IPAddress? VirtualIp6 { get; init; }
 
+    /// <summary>Its service's ports that are not in <see cref="Ports"/>, for SRV records. Stock engines tell none.</summary>
+    public IReadOnlyList<PublishedPort> ServicePorts { get; init; } = [];
+
     /// <summary>How its service is balanced; unless its owner said more, as a stock engine does.</summary>
     public EndpointPolicy Policy { get; init; } = EndpointPolicy.Stock;
 }
@@ -39,4 +42,5 @@ public sealed record NetworkEndpoint(
 /// <param name="Protocol">IP protocol number: 6 TCP, 17 UDP, 132 SCTP.</param>
 /// <param name="Published">Port on every node.</param>
 /// <param name="Target">Port in the task.</param>
-public readonly record struct PublishedPort(byte Protocol, ushort Published, ushort Target);
+/// <param name="Name">For SRV records; may be empty.</param>
+public readonly record struct PublishedPort(byte Protocol, ushort Published, ushort Target, string Name = "");

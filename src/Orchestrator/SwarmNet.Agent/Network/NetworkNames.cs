@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using SwarmNet.Dns;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Mesh;
 using MeshPort = SwarmNet.Overlay.Mesh.PublishedPort;
@@ -14,21 +13,21 @@ namespace SwarmNet.Agent.Network;
 public sealed class NetworkNames
 {
     private readonly Dictionary<string, List<IPAddress>> _names = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Dictionary<IPAddress, string> _reverse = [];
     private readonly Dictionary<IPAddress, VirtualService> _virtual = [];
     private readonly Dictionary<PublishedPortKey, MeshPort> _published = [];
+    private readonly Lazy<IReadOnlyDictionary<string, List<IPAddress>>> _computed;
 
-    private NetworkNames()
+    private NetworkNames(List<NetworkEndpoint> endpoints) => _computed = new(() =>
     {
-    }
+        endpoints.ForEach(AddNames);
+        return _names;
+    });
 
     /// <summary>
-    /// Names (without regard to case) and their addresses: services, <c>tasks.</c>services, aliases, tasks. One of which nothing serves, or not yet, has none.
+    /// Names (without regard to case) and their addresses: services, <c>tasks.</c>services, aliases, tasks. One of which nothing serves has none.
+    /// Computed when it is asked for: this is what the doctor checks the resolver against.
     /// </summary>
-    public IReadOnlyDictionary<string, List<IPAddress>> Names => _names;
-
-    /// <summary>The task's name behind an address.</summary>
-    public IReadOnlyDictionary<IPAddress, string> Reverse => _reverse;
+    public IReadOnlyDictionary<string, List<IPAddress>> Names => _computed.Value;
 
     /// <summary>Virtual addresses and the endpoints that answer them; those that are stopping are drained.</summary>
     public IReadOnlyDictionary<IPAddress, VirtualService> VirtualServices => _virtual;
@@ -37,60 +36,14 @@ public sealed class NetworkNames
     public IReadOnlyDictionary<PublishedPortKey, MeshPort> PublishedPorts => _published;
 
     /// <summary>Computes the meaning of <paramref name="endpoints"/>. Two records of one address (an owner that restarted) count once.</summary>
-    /// <param name="endpoints">What is announced.</param>
-    /// <param name="starting">What will be: its names are taken, and mean nothing yet.</param>
-    public static NetworkNames Of(IEnumerable<NetworkEndpoint> endpoints, IEnumerable<NetworkEndpoint>? starting = null)
+    public static NetworkNames Of(IEnumerable<NetworkEndpoint> endpoints)
     {
-        var result = new NetworkNames();
         var ordered = endpoints.OrderBy(e => e.Address, AddressComparer.Instance).ThenBy(e => e.Id, StringComparer.Ordinal).ToList();
-        foreach (var endpoint in ordered)
-        {
-            result.AddNames(endpoint);
-        }
-
-        foreach (var endpoint in starting ?? [])
-        {
-            result.AddNames(endpoint, own: null, service: null);
-        }
+        var result = new NetworkNames(ordered);
 
         // Those that serve before those that only finish what they have: of two records of one address the first counts.
         result.AddBackends([.. ordered.Where(e => e.ServiceId.Length > 0).OrderBy(e => e.IsDisabled)]);
         return result;
-    }
-
-    /// <summary>The names as a resolver serves them.</summary>
-    /// <param name="network">What it is called, and its subnets.</param>
-    /// <param name="reserved">Further names that are its own, without an address.</param>
-    internal ZoneNetwork ToZone(OverlayParameters network, IEnumerable<string> reserved)
-    {
-        var zone = new ZoneNetwork(network.Name);
-        foreach (var (name, addresses) in _names)
-        {
-            zone.Add(name);
-            addresses.ForEach(address => zone.Add(name, address));
-        }
-
-        foreach (var name in reserved)
-        {
-            zone.Add(name);
-        }
-
-        foreach (var subnet in network.Subnets)
-        {
-            zone.AddSubnet(new IPNetwork(subnet.Subnet.Network, subnet.Subnet.Length));
-        }
-
-        if (network.Subnet6 is { } subnet6)
-        {
-            zone.AddSubnet(subnet6);
-        }
-
-        foreach (var (address, name) in _reverse)
-        {
-            zone.AddReverse(address, name);
-        }
-
-        return zone;
     }
 
     private void AddNames(NetworkEndpoint endpoint)
@@ -114,11 +67,6 @@ public sealed class NetworkNames
         foreach (var alias in endpoint.TaskAliases)
         {
             AddName(alias, own);
-        }
-
-        if (own is not null && endpoint.Name.Length > 0)
-        {
-            _reverse.TryAdd(own, endpoint.Name);
         }
 
         if (endpoint.ServiceId.Length == 0)

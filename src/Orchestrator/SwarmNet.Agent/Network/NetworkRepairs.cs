@@ -102,7 +102,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
             return;
         }
 
-        if (network.LapsedNames.AreDue(_time.GetUtcNow()))
+        if (network.Told.Lapsed.AreDue(_time.GetUtcNow()))
         {
             _overlays.RefreshSoon(id);
         }
@@ -143,7 +143,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
         // Nothing that can be put right from here.
         Examine(findings, scope, false, () => ChecksumErrors.Inspect(sandbox.Namespace));
         Examine(findings, scope, repair, () => (sandbox.Balancer ?? sandbox.Shared?.Balancer)?.Repair(inspectOnly: !repair) ?? []);
-        Examine(findings, scope, repair, () => sandbox.DnsRedirect?.Repair(inspectOnly: !repair) ?? []);
+        Examine(findings, scope, repair, () => sandbox.Resolver?.Repair(inspectOnly: !repair) ?? []);
         Examine(findings, scope, repair, () => sandbox.ReturnPath?.Repair(inspectOnly: !repair) ?? []);
         Examine(findings, scope, repair, () => sandbox.Shared?.Lent.Repair(!repair) ?? []);
         return 1;

@@ -163,6 +163,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
             NetworkNamespace.Delete(path);
         }
 
+        _edge.Resolver.Check();
         Resumption.Clear();
     }
 
@@ -233,11 +234,16 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
 
     private async Task ChangeServiceAsync(string taskId, Action<LocalEndpoint> change, CancellationToken cancellationToken)
     {
-        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
-        if (_sandboxes.ChangeService(taskId, change))
+        using (await _gate.EnterAsync(cancellationToken).ConfigureAwait(false))
         {
-            Resumption.TakenUp(taskId);
+            if (_sandboxes.ChangeService(taskId, change))
+            {
+                Resumption.TakenUp(taskId);
+            }
         }
+
+        // In force before the task's state is reported. Tasks that start or stop together get through the gate in between, and share one pass.
+        await _gate.RunAsync(_overlays.RefreshStale, CancellationToken.None).ConfigureAwait(false);
     }
 
     [LoggerMessage(3000, LogLevel.Error, "Sandbox of task {TaskId} cannot be built")]

@@ -31,6 +31,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     private readonly ServiceNames _serviceNames = new();
     private IEndpointTables? _tables;
 
+    /// <summary>By service: stock engines tell its ports on the ingress network alone.</summary>
+    private Dictionary<string, IReadOnlyList<PublishedPort>> _stockPorts = [];
+
     public OverlayNetworks(NodeNetworkOptions options, NetworkGate gate, TunnelSecurity security, HostEdge edge, TimeProvider time, ILogger logger)
     {
         (_options, _gate, _security, _edge, _time) = (options, gate, security, edge, time);
@@ -58,6 +61,23 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
     /// <summary>Brings a network up to date a moment later; all of them for an empty id.</summary>
     public void RefreshSoon(string networkId) => _refresh.Request(networkId);
+
+    /// <summary>Brings those up to date now in which an endpoint of this node has changed.</summary>
+    public void RefreshStale()
+    {
+        foreach (var network in _networks.Values.Where(n => n.IsStale).ToList())
+        {
+            try
+            {
+                Refresh(network);
+            }
+            catch (Exception)
+            {
+                // No fault of the task's: the loop says what is wrong, and keeps trying.
+                RefreshSoon(network.Parameters.Id);
+            }
+        }
+    }
 
     /// <summary>Needs no gate.</summary>
     public void UseServiceNames(AssignmentsMessage message) => _serviceNames.Apply(message).ForEach(_refresh.Request);
@@ -154,7 +174,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 NamespacePath = PathOf(parameters.Id),
             });
             _security.Mark(parameters, overlay);
-            state = new OverlayState(parameters, message.ToByteArray(), overlay) { Remembered = remembered };
+            state = new OverlayState(parameters, message.ToByteArray(), overlay) { Remembered = remembered, Told = new(parameters.Id, _edge.Resolver.Claim(parameters.Id)) };
             _networks.Add(parameters.Id, state);
             _tables?.Join(parameters.Id);
             Refresh(state);
@@ -172,6 +192,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         }
 
         _tables?.Leave(network.Parameters.Id);
+        _edge.Resolver.Clear(network.Parameters.Id);
         network.Overlay.Delete();
         _security.Release(network.Parameters);
         Changed?.Invoke(network.Parameters.Id);
@@ -276,19 +297,45 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
     private void Refresh(OverlayState network)
     {
-        var id = network.Parameters.Id;
-        var before = network.Names;
-        network.Names = NetworkNames.Of(EndpointsOf(network), network.Local.Values.Where(e => !e.IsEnabled).Select(e => e.Service).OfType<NetworkEndpoint>());
-        network.LapsedNames.Update(before, network.Names, _time.GetUtcNow());
+        var endpoints = EndpointsOf(network).ToList();
+        (network.Names, network.IsStale) = (NetworkNames.Of(endpoints), false);
         var peers = PeersOf(network).ToList();
         _security.SetPeers(network.Parameters, peers);
         network.Overlay.SetPeers([.. peers.SelectMany(ToPeers)]);
-        network.Zone = network.Names.ToZone(network.Parameters, network.LapsedNames.Names.Concat(_serviceNames.On(id)));
-        Changed?.Invoke(id);
+        try
+        {
+            Changed?.Invoke(network.Parameters.Id);
+        }
+        finally
+        {
+            // After the balancers, so that a virtual address works when its name does.
+            RefreshNames(network, endpoints);
+        }
+
         if (network.Parameters.IsIngress)
         {
             RefreshMesh();
         }
+    }
+
+    private void RefreshNames(OverlayState network, List<NetworkEndpoint> endpoints)
+    {
+        if (network.Parameters.IsIngress)
+        {
+            var before = _stockPorts;
+            _stockPorts = endpoints.Where(e => e.Policy == EndpointPolicy.Stock).DistinctBy(e => e.ServiceId).ToDictionary(e => e.ServiceId, e => e.Ports);
+            if (before.Count != _stockPorts.Count || before.Any(service => !service.Value.SequenceEqual(_stockPorts.GetValueOrDefault(service.Key, []))))
+            {
+                RefreshSoon("");
+            }
+        }
+
+        HashSet<NetworkEndpoint> named =
+        [
+            .. endpoints.Select(e => e is { Ports: [], ServicePorts: [] } && _stockPorts.TryGetValue(e.ServiceId, out var ports) ? e with { ServicePorts = ports } : e),
+            .. network.Local.Values.Where(e => e is { IsEnabled: false, Service: not null }).Select(e => e.Service! with { IsDisabled = true }),
+        ];
+        _edge.Resolver.Change(network.Told.Update(named, _serviceNames.On(network.Parameters.Id), _time.GetUtcNow()));
     }
 
     private void RefreshMesh()

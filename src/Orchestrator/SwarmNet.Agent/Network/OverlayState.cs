@@ -1,4 +1,4 @@
-using SwarmNet.Dns;
+using SwarmNet.Engine.Names;
 using SwarmNet.Overlay.Networks;
 
 namespace SwarmNet.Agent.Network;
@@ -24,11 +24,19 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
     /// <summary>What all endpoints, of this node and the others, mean.</summary>
     public NetworkNames Names { get; set; } = NetworkNames.Of([]);
 
-    /// <summary>Names that endpoints had a while ago.</summary>
-    public LapsedNames LapsedNames { get; } = new();
+    /// <summary>What the resolver has been told of them.</summary>
+    public required EndpointNames Told { get; init; }
 
-    /// <summary>All of these as the resolver serves them.</summary>
-    public ZoneNetwork Zone { get; set; } = new(parameters.Name);
+    /// <summary>Whether one of this node's endpoints has changed since.</summary>
+    public bool IsStale { get; set; }
+
+    /// <summary>For the resolvers of those who are on it.</summary>
+    public NetworkView View { get; } = new()
+    {
+        Id = parameters.Id,
+        Name = parameters.Name,
+        Subnets = { parameters.Subnets.Select(s => $"{s.Subnet.Network}/{s.Subnet.Length}").Append(parameters.Subnet6?.ToString()).OfType<string>() },
+    };
 
     /// <summary>What was in force before the daemon was restarted; null once it no longer counts.</summary>
     public Remembrance? Remembered { get; set; }

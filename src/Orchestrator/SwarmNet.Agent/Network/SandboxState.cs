@@ -1,5 +1,5 @@
 using System.Net;
-using SwarmNet.Dns;
+using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Mesh;
@@ -34,11 +34,8 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Null for a sandbox without overlay networks: it has no services to reach by virtual address.</summary>
     public IServiceBalancer? Balancer { get; set; }
 
-    /// <summary>Null for one without any networks.</summary>
-    public DnsRedirect? DnsRedirect { get; set; }
-
-    /// <summary>Null likewise: it asks the host's name servers.</summary>
-    public DnsEndpoint? Dns { get; set; }
+    /// <summary>Null for one without any networks: it asks the host's name servers.</summary>
+    public SandboxResolver? Resolver { get; set; }
 
     /// <summary>Null for a task that is not on the ingress network.</summary>
     public ReturnPath? ReturnPath { get; set; }
@@ -48,9 +45,8 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
 
     public void Dispose()
     {
-        Dns?.Dispose();
+        Resolver?.Dispose();
         ReturnPath?.Dispose();
-        DnsRedirect?.Dispose();
         Balancer?.Dispose();
         Namespace.Dispose();
     }

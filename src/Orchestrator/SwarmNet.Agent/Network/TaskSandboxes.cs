@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using SwarmNet.Dns;
+using SwarmNet.Engine.Names;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 using SwarmNet.Overlay;
@@ -17,7 +17,6 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
     public const string Prefix = "task-";
 
     private readonly Dictionary<string, SandboxState> _sandboxes = new(StringComparer.Ordinal);
-    private readonly DnsServer _dns = DnsServer.Start();
 
     public IEnumerable<SandboxState> All => _sandboxes.Values;
 
@@ -78,8 +77,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         {
             change(endpoint);
             overlays.Announce(overlays[endpoint.NetworkId], endpoint);
-            // Many tasks start or stop together: their networks are brought up to date once, a moment later.
-            overlays.RefreshSoon(endpoint.NetworkId);
+            overlays[endpoint.NetworkId].IsStale = true;
         }
 
         return true;
@@ -103,6 +101,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         }
         else if (File.Exists(PathOf(taskId)))
         {
+            edge.Resolver.Close(PathOf(taskId));
             EndpointNamespace.Delete(PathOf(taskId));
             overlays.DropLost(taskId);
         }
@@ -113,6 +112,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
     {
         foreach (var path in Directory.GetFiles(options.NamespaceDirectory, Prefix + "*").Where(path => !taskIds.Contains(Path.GetFileName(path)[Prefix.Length..])))
         {
+            edge.Resolver.Close(path);
             EndpointNamespace.Delete(path);
         }
     }
@@ -134,7 +134,6 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
     /// <summary>Lets go of everything and removes nothing.</summary>
     public void Dispose()
     {
-        _dns.Dispose();
         foreach (var owner in All.Select(sandbox => (IDisposable?)sandbox.Shared ?? sandbox).Distinct())
         {
             owner.Dispose();
@@ -155,7 +154,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
 
             sandbox.Result = equip() with { OwnAddresses = lans.Of(sandbox).ToDictionary(lan => lan.Network.Id, lan => $"{lan.Members[task.Id].Address}/{lan.Subnet.Length}") };
             Update(sandbox);
-            UpdateLanNames();
+            sandbox.Shared?.Lent.ShowNames(ViewsOf(sandbox));
         }
         catch when (isAdopted)
         {
@@ -174,11 +173,9 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         {
             var network = overlays[endpoint.NetworkId];
             overlays.Announce(network, endpoint);
-            if (endpoint.Service is { ServiceName: var service } && !network.Names.Names.ContainsKey(service))
-            {
-                // The name is taken from now on, though nothing answers to it.
-                overlays.RefreshSoon(endpoint.NetworkId);
-            }
+
+            // Its names are taken from now on, though nothing answers to them.
+            overlays.RefreshSoon(endpoint.NetworkId);
         }
 
         return sandbox.Result;
@@ -214,9 +211,10 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         if (hasNetworks)
         {
             // The host's name servers are asked from the host: for a task without a way out that would be one (CVE-2024-29018).
-            sandbox.Dns = _dns.Attach(ns, new ZoneView(ZonesOf(sandbox)), gateway is null && onLans.TrueForAll(a => a.Network.Spec.Internal) ? [] : resolvConf.Upstreams);
-            sandbox.DnsRedirect = DnsRedirect.Open(ns);
-            sandbox.DnsRedirect.Set(ContainerResolver.Address, (ushort)sandbox.Dns.UdpPort, (ushort)sandbox.Dns.TcpPort);
+            var isInternal = gateway is null && onLans.TrueForAll(a => a.Network.Spec.Internal);
+            sandbox.Resolver = new SandboxResolver(edge.Resolver, ns);
+            sandbox.Resolver.ShowSwarm(ViewsOf(sandbox));
+            sandbox.Resolver.Open([], isInternal ? null : options.ResolvConfPath, task.Spec?.Container?.DnsConfig);
         }
 
         var members = lans.Of(sandbox).Select(lan => lan.Members[task.Id]).ToList();
@@ -236,15 +234,16 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         {
             edge.Unpublish(sandbox.TaskId);
             sandbox.Dispose();
+            edge.Resolver.Close(PathOf(sandbox.TaskId));
             // The links go with the namespace; nothing waits for them.
             NetworkNamespace.Delete(PathOf(sandbox.TaskId));
         }
         else if (shared.Leave(sandbox.TaskId))
         {
             Update(sandbox);
+            shared.Lent.ShowNames(ViewsOf(sandbox));
         }
 
-        UpdateLanNames();
         foreach (var endpoint in sandbox.Endpoints)
         {
             overlays.Detach(endpoint, sandbox.TaskId);
@@ -255,7 +254,6 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
     private void LetGo(SandboxState sandbox)
     {
         lans.Leave(sandbox, isKept: true);
-        UpdateLanNames();
         sandbox.Dispose();
         foreach (var endpoint in sandbox.Endpoints)
         {
@@ -266,26 +264,19 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         }
     }
 
-    /// <summary>A sandbox's view: the services and names of all networks that it is on.</summary>
+    /// <summary>A sandbox's view: the services of all networks that it is on.</summary>
     private void Update(SandboxState sandbox)
     {
         (sandbox.Balancer ?? sandbox.Shared?.Balancer)?.SetServices(
             [.. overlays.InLookupOrder(sandbox.NetworkIds).SelectMany(n => n.Names.VirtualServices).DistinctBy(service => service.Key).Select(service => service.Value)]);
-        sandbox.Dns?.UpdateZone(new ZoneView(ZonesOf(sandbox)));
-        sandbox.Shared?.Lent.ShowNames([.. ZonesOf(sandbox)]);
         sandbox.ReturnPath?.SetEntries(overlays.EntryNodes(overlays[IngressOf(sandbox)!.NetworkId]));
-    }
-
-    private void UpdateLanNames()
-    {
-        foreach (var (_, message) in lans.All)
-        {
-            Update(message.Id);
-        }
     }
 
     private LocalEndpoint? IngressOf(SandboxState sandbox) => sandbox.Endpoints.FirstOrDefault(e => overlays[e.NetworkId].Parameters.IsIngress);
 
-    private IEnumerable<ZoneNetwork> ZonesOf(SandboxState sandbox) =>
-        overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Zone).Concat(lans.Among(sandbox.NetworkIds).Select(lan => lan.ToZone()));
+    private List<NetworkView> ViewsOf(SandboxState sandbox) =>
+    [
+        .. overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.View),
+        .. lans.Among(sandbox.NetworkIds).Select(lan => lan.ViewOf(sandbox.Shared?.Attachments.Keys.FirstOrDefault(lan.Members.ContainsKey) ?? sandbox.TaskId)),
+    ];
 }

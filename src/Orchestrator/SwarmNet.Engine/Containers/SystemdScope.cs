@@ -25,7 +25,7 @@ internal static class SystemdScope
         $"/{string.Concat(parent.Trim('/').Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'))}.slice/swarmnet-{id}.scope";
 
     /// <summary>Makes the scope with this process in it, and returns when it is there. Throws <see cref="IOException"/> when systemd cannot be asked, or refuses.</summary>
-    public static async Task StartAsync(string path, int pid)
+    public static async Task StartAsync(string path, int pid, string description = "A container of SwarmNet")
     {
         var names = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         var (slice, unit) = (names[^2], names[^1]);
@@ -57,7 +57,7 @@ internal static class SystemdScope
                 ObserverFlags.None,
                 emitOnCapturedContext: false);
             await bus.CallMethodAsync(Call(bus, "Subscribe")).WaitAsync(s_patience);
-            await bus.CallMethodAsync(StartTransientUnit(bus, unit, slice, pid)).WaitAsync(s_patience);
+            await bus.CallMethodAsync(StartTransientUnit(bus, unit, slice, pid, description)).WaitAsync(s_patience);
             var result = await ended.Task.WaitAsync(s_patience);
             if (result != "done")
             {
@@ -77,7 +77,7 @@ internal static class SystemdScope
         return writer.CreateMessage();
     }
 
-    private static MessageBuffer StartTransientUnit(DBusConnection bus, string unit, string slice, int pid)
+    private static MessageBuffer StartTransientUnit(DBusConnection bus, string unit, string slice, int pid, string description)
     {
         using var writer = bus.GetMessageWriter();
         writer.WriteMethodCallHeader(Service, ManagerPath, Manager, "StartTransientUnit", "ssa(sv)a(sa(sv))");
@@ -88,7 +88,7 @@ internal static class SystemdScope
         {
             ("PIDs", VariantValue.Array(new[] { (uint)pid })),
             ("Slice", slice),
-            ("Description", "A container of SwarmNet"),
+            ("Description", description),
 
             // The OCI runtime makes groups in it, with limits of their own.
             ("Delegate", true),

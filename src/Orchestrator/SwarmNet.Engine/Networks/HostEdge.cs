@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Names;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
@@ -11,7 +12,7 @@ using SwarmNet.Overlay.Repairs;
 namespace SwarmNet.Engine.Networks;
 
 /// <summary>
-/// Where the containers of a host meet the world: the gateway that is their way out, and the ports that are published on the host. There is one of it, for tasks and for
+/// Where the containers of a host meet the world: the gateway that is their way out, their resolver, and the ports that are published on the host. There is one of it, for tasks and for
 /// containers that people run. Nothing is made before somebody needs it. Thread-safe.
 /// </summary>
 public sealed partial class HostEdge : IAsyncDisposable
@@ -31,10 +32,11 @@ public sealed partial class HostEdge : IAsyncDisposable
     private RoutingMesh? _mesh;
     private HostWatch? _watch;
 
-    /// <summary>Prepares it; the host is not touched.</summary>
+    /// <summary>Prepares it, and takes up a resolver process that runs; the host is not touched.</summary>
     public HostEdge(HostEdgeOptions options, ILogger<HostEdge> logger)
     {
         (_options, _logger) = (options, logger);
+        Resolver = new HostResolver(options.Resolver, logger);
 
         // Nothing waits for what they answer.
         _guards = new RefreshLoop(AdmitAsync, TimeSpan.FromMilliseconds(10), logger);
@@ -42,6 +44,8 @@ public sealed partial class HostEdge : IAsyncDisposable
 
     /// <summary>Tables of the host's rules were changed, by whomever. Whoever listens looks after all of them; else what is here is put right.</summary>
     public event Func<IReadOnlySet<string>, CancellationToken, Task>? TablesChanged;
+
+    internal HostResolver Resolver { get; }
 
     /// <summary>Subnets that the way out must not have: those of networks that only containers see.</summary>
     internal Func<IReadOnlyList<IPv4Prefix>> TakenSubnets { get; set; } = static () => [];
@@ -223,6 +227,7 @@ public sealed partial class HostEdge : IAsyncDisposable
 
         await _guards.DisposeAsync().ConfigureAwait(false);
         await _proxy.DisposeAsync().ConfigureAwait(false);
+        Resolver.Dispose();
         _mesh?.Dispose();
         _gateway?.Dispose();
     }

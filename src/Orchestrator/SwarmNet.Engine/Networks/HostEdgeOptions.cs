@@ -1,3 +1,4 @@
+using SwarmNet.Engine.Names;
 using SwarmNet.Overlay.Gateway;
 
 namespace SwarmNet.Engine.Networks;
@@ -13,6 +14,9 @@ public sealed record HostEdgeOptions
 
     /// <summary>The host's interface on a swarm's ingress network, where it has one.</summary>
     public string IngressInterface { get; init; } = "swarm_ingress";
+
+    /// <summary>The process that answers containers' DNS questions; null = a thread of this one, so that answers end with it.</summary>
+    public ResolverOptions? Resolver { get; init; }
 
     /// <summary>MTU in bytes; null = that of the link with the host's default route, or 1500 without one.</summary>
     public int? Mtu { get; init; }

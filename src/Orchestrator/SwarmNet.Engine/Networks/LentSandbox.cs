@@ -1,5 +1,5 @@
-using SwarmNet.Dns;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Names;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Engine.Networks;
@@ -18,5 +18,5 @@ internal sealed record LentSandbox(
     string Interface,
     IReadOnlyList<string> Aliases,
     IReadOnlyList<string> NetworkIds,
-    Action<IReadOnlyList<ZoneNetwork>> ShowNames,
+    Action<IReadOnlyList<NetworkView>> ShowNames,
     Func<bool, IReadOnlyList<Repair>> Repair);

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Dns;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Names;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
@@ -23,7 +24,6 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     private readonly HostEdge _edge;
     private readonly TimeProvider _time;
     private readonly LocalNetworkStore _store;
-    private readonly DnsServer _dns = DnsServer.Start();
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly Dictionary<string, LocalSegment> _segments = new(StringComparer.Ordinal);
     private readonly Dictionary<string, LocalSandbox> _sandboxes = new(StringComparer.Ordinal);
@@ -88,6 +88,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             else if (File.Exists(PathOf(containerId)))
             {
                 // Of an earlier start, whose container has ended since.
+                _edge.Resolver.Close(PathOf(containerId));
                 EndpointNamespace.Delete(PathOf(containerId));
             }
         }
@@ -110,7 +111,6 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             segment.Dispose();
         }
 
-        _dns.Dispose();
         _gate.Dispose();
         return ValueTask.CompletedTask;
     }
@@ -128,7 +128,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
     /// <summary>Null when the container has no sandbox, or no such lease.</summary>
     internal Task<LentSandbox?> LendAsync(string containerId, string leaseId) => UnderGateAsync(() => Find(containerId, leaseId) is not var (sandbox, end) ? null : new LentSandbox(
-        sandbox.Container, PathOf(containerId), end.Interface, end.Aliases, [.. sandbox.Leased.Select(e => e.NetworkId)], sandbox.Resolver.ShowLeased, inspectOnly => Repair(sandbox, inspectOnly)));
+        sandbox.Container, PathOf(containerId), end.Interface, end.Aliases, [.. sandbox.Leased.Select(e => e.NetworkId)], sandbox.Resolver.ShowSwarm, inspectOnly => Repair(sandbox, inspectOnly)));
 
     /// <summary>Removes the interface of a lease that has ended; false when the container has no such lease.</summary>
     internal Task<bool> RevokeAsync(string containerId, string leaseId) => UnderGateAsync(() =>
@@ -167,7 +167,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         {
             return operation();
         }
-        catch (Exception e) when (e is OverlayException or LinuxException or NetlinkException)
+        catch (Exception e) when (e is OverlayException or LinuxException or NetlinkException or IOException)
         {
             throw Explained(e);
         }
@@ -206,14 +206,12 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         }
 
         var present = _sandboxes.GetValueOrDefault(container.Id);
-
-        // First: others may have names for it.
-        var sandbox = _sandboxes[container.Id] = present ?? new LocalSandbox(container, OpenNamespace(container.Id), _dns);
+        var sandbox = _sandboxes[container.Id] = present ?? new LocalSandbox(container, OpenNamespace(container.Id), _edge.Resolver);
         try
         {
             if (present is null && leased.Count > 0)
             {
-                sandbox.Resolver.AwaitLeased(_time);
+                sandbox.Resolver.AwaitSwarm(_time);
             }
 
             Arrange(sandbox, container, leased);
@@ -259,8 +257,6 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     {
         var networks = NetworksOf(container.Config.Host, leased);
         sandbox.Container = container;
-        sandbox.Names = [container.Name, container.Id, container.Id[..12]];
-        sandbox.Links = [.. networks.SelectMany(network => RequestOf(container, network).Links, (network, link) => (network, link))];
         foreach (var (id, segment) in _segments.Where(s => !networks.Exists(n => n.Id == s.Key)).ToList())
         {
             Leave(sandbox, id, segment);
@@ -269,10 +265,14 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         foreach (var network in networks.Where(n => !n.IsPredefined))
         {
             var segment = SegmentOf(network);
-            if (!segment.Members.ContainsKey(sandbox.ContainerId))
+            var (request, before) = (RequestOf(container, network), container.Endpoints.FirstOrDefault(e => e.NetworkId == network.Id));
+            List<string> names = [container.Name, .. request.Aliases, container.Id[..12]];
+            if (segment.Members.TryGetValue(sandbox.ContainerId, out var member))
             {
-                var (request, before) = (RequestOf(container, network), container.Endpoints.FirstOrDefault(e => e.NetworkId == network.Id));
-                List<string> names = [container.Name, .. request.Aliases, container.Id[..12]];
+                segment.Members[sandbox.ContainerId] = member with { Names = names };
+            }
+            else
+            {
                 segment.Join(sandbox.ContainerId, sandbox.Namespace, sandbox.NameInterface(network.Id, before?.Interface), names, request, before is { Addresses.Count: > 0 } ? before.Addresses[0] : "");
             }
         }
@@ -289,11 +289,11 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         ArrangeGateway(sandbox, container, bridge, needsGateway);
         var ports = Publish(sandbox, container, networks);
         var resolver = ResolverOf(container);
-        UpdateNames();
         if (networks.Count + leased.Count > 0 || sandbox.Resolver.IsOpen)
         {
             // The host's name servers are asked from the host: they may be on its loopback interface, where no container comes.
-            sandbox.Resolver.Open(networks.TrueForAll(n => n.IsInternal) && leased.All(end => end.Lease!.IsInternal) ? [] : resolver.Upstreams);
+            var isInternal = networks.TrueForAll(n => n.IsInternal) && leased.All(end => end.Lease!.IsInternal);
+            sandbox.Resolver.Open(ViewsOf(sandbox, networks), isInternal ? null : _options.ResolvConfPath, container.Config.Spec.DnsConfig);
         }
 
         List<ContainerEndpoint> endpoints =
@@ -443,29 +443,24 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
         sandbox.SetLeased([]);
         sandbox.Dispose();
+        _edge.Resolver.Close(PathOf(sandbox.ContainerId));
         NetworkNamespace.Delete(PathOf(sandbox.ContainerId));
-
-        UpdateNames();
     }
 
-    private List<ZoneNetwork> ZonesOf(LocalSandbox sandbox) => [.. _segments.Values.Where(s => s.Members.ContainsKey(sandbox.ContainerId)).Select(s => s.ToZone()), .. sandbox.Links.Select(ZoneOf)];
-
-    /// <summary>A link's name; without an address while the other container is not there.</summary>
-    private ZoneNetwork ZoneOf((LocalNetwork Network, ContainerLink Link) linked)
-    {
-        var (network, link) = linked;
-        var zone = new ZoneNetwork(network.Name).Add(link.Alias);
-        var address = _sandboxes.Values.FirstOrDefault(other => other.Names.Contains(link.Container)) is not { } sandbox ? null
-            : network.IsPredefined ? sandbox.IsOpen ? sandbox.GatewayAddress : null
-            : _segments.GetValueOrDefault(network.Id)?.Members.GetValueOrDefault(sandbox.ContainerId)?.Address;
-        return address is null ? zone : zone.Add(link.Alias, address);
-    }
-
-    private void UpdateNames()
-    {
-        foreach (var sandbox in _sandboxes.Values)
+    /// <summary>Its networks, then its links. On the default bridge only links see names.</summary>
+    private List<NetworkView> ViewsOf(LocalSandbox sandbox, List<LocalNetwork> networks) =>
+    [
+        .. networks.Select(network => !network.IsPredefined ? _segments[network.Id].ViewOf(sandbox.ContainerId)
+            : new() { Id = network.Id, IsHidden = true, Member = NameEntry.Of([sandbox.Container.Name, sandbox.ContainerId[..12]], [sandbox.GatewayAddress]) }),
+        .. networks.SelectMany(network => RequestOf(sandbox.Container, network).Links, (network, link) => new NetworkView
         {
-            sandbox.Resolver.ShowLocal(ZonesOf(sandbox));
-        }
-    }
+            Id = network.Id,
+            Name = network.Name,
+            IsHidden = true,
+            LinkAlias = link.Alias,
+
+            // A whole id is too long for a label.
+            LinkTarget = link.Container.Length == 64 && link.Container.All(char.IsAsciiHexDigit) ? link.Container[..12] : link.Container,
+        }),
+    ];
 }

@@ -1,13 +1,13 @@
 using System.Net;
-using SwarmNet.Dns;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Names;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 
 namespace SwarmNet.Engine.Networks;
 
 /// <summary>One container's network namespace and what serves it.</summary>
-internal sealed class LocalSandbox(ContainerRecord container, NetworkNamespace ns, DnsServer dns) : IDisposable
+internal sealed class LocalSandbox(ContainerRecord container, NetworkNamespace ns, HostResolver resolver) : IDisposable
 {
     public string ContainerId => Container.Id;
 
@@ -15,12 +15,6 @@ internal sealed class LocalSandbox(ContainerRecord container, NetworkNamespace n
     public ContainerRecord Container { get; set; } = container;
 
     public NetworkNamespace Namespace { get; } = ns;
-
-    /// <summary>What links call its container.</summary>
-    public IReadOnlyList<string> Names { get; set; } = [];
-
-    /// <summary>Its own names for others, with the network on which they are.</summary>
-    public IReadOnlyList<(LocalNetwork Network, ContainerLink Link)> Links { get; set; } = [];
 
     /// <summary>Its interface's address on the host's gateway; null where it has no way out.</summary>
     public IPAddress? GatewayAddress { get; set; }
@@ -34,7 +28,7 @@ internal sealed class LocalSandbox(ContainerRecord container, NetworkNamespace n
     /// <summary>Its ends of networks that are not this host's.</summary>
     public IReadOnlyList<ContainerEndpoint> Leased { get; private set; } = [];
 
-    public SandboxResolver Resolver { get; } = new(dns, ns);
+    public SandboxResolver Resolver { get; } = new(resolver, ns);
 
     /// <summary>What the container was told.</summary>
     public Sandbox Result { get; set; } = null!;
@@ -72,6 +66,7 @@ internal sealed class LocalSandbox(ContainerRecord container, NetworkNamespace n
 
     public void RemoveInterface(ContainerEndpoint end)
     {
+        Resolver.Hide(end.NetworkId);
         using var links = Rtnetlink.Open(Namespace);
         links.Execute(new RtnetlinkBatch().DeleteLink(end.Interface, ignoreMissing: true));
     }

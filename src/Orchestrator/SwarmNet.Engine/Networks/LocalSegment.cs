@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
-using SwarmNet.Dns;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Names;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
@@ -111,23 +111,13 @@ internal abstract class LocalSegment : IDisposable
     /// <summary>An IPv4 address as a number, by which they are in order.</summary>
     public static uint NumberOf(IPAddress address) => BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes());
 
-    public ZoneNetwork ToZone()
+    /// <summary>For the resolver of a member, which brings its own names to the others.</summary>
+    public NetworkView ViewOf(string owner) => new()
     {
-        var zone = new ZoneNetwork(Network.Name);
-        foreach (var member in Members.Values)
-        {
-            foreach (var name in member.Names)
-            {
-                zone.Add(name, member.Address);
-                if (member.Address6 is not null)
-                {
-                    zone.Add(name, member.Address6);
-                }
-            }
-        }
-
-        return zone;
-    }
+        Id = Network.Id,
+        Name = Network.Name,
+        Member = Members.TryGetValue(owner, out var member) ? NameEntry.Of(member.Names, [member.Address, member.Address6]) : Google.Protobuf.ByteString.Empty,
+    };
 
     /// <summary>Removes what it has on the host; nobody is on it any more.</summary>
     public abstract void Delete();

@@ -1,62 +1,68 @@
-using System.Net;
 using SwarmNet.Dns;
+using SwarmNet.Engine.Names;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Repairs;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Networks;
 
-/// <summary>A container's resolver: the names of this host's networks, then those of networks on which it has a lease, then other servers. Thread-safe.</summary>
-internal sealed class SandboxResolver(DnsServer server, NetworkNamespace ns) : IDisposable
+/// <summary>One namespace's use of the host's resolver: the names of this host's networks, then those of the swarm's, then other servers. Thread-safe.</summary>
+internal sealed class SandboxResolver(HostResolver host, NetworkNamespace ns) : IDisposable
 {
     // The giver of a lease may never come: its swarm is locked, or was left.
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
-    private IReadOnlyList<ZoneNetwork> _local = [];
-    private IReadOnlyList<ZoneNetwork> _leased = [];
-    private IReadOnlyList<IPEndPoint> _upstreams = [];
-    private DnsEndpoint? _dns;
+    private IReadOnlyList<NetworkView> _local = [];
+
+    /// <summary>What an earlier daemon has shown counts until this one knows better.</summary>
+    private IReadOnlyList<NetworkView> _swarm = host.ViewOf(ns)?.Swarm ?? [];
+    private SandboxView _outside = new();
     private DnsRedirect? _redirect;
     private ITimer? _waiting;
 
-    public bool IsOpen => _dns is not null;
+    public bool IsOpen => _redirect is not null;
 
-    /// <summary>Answers from now on, and asks these servers for what it does not know.</summary>
-    public void Open(IReadOnlyList<IPEndPoint> upstreams)
+    /// <summary>Answers from now on.</summary>
+    /// <param name="local">Its networks of this host.</param>
+    /// <param name="resolvConfPath">Names the host's servers; null when nobody outside is to be asked.</param>
+    /// <param name="own">May name others.</param>
+    public void Open(IReadOnlyList<NetworkView> local, string? resolvConfPath, ContainerSpec.Types.DNSConfig? own)
     {
         lock (_lock)
         {
-            _upstreams = upstreams;
-            _dns ??= server.Attach(ns, ZoneView.Empty, []);
-            Apply();
+            var servers = new ResolvConf([], [], []).With(own).Upstreams.Select(server => server.Address.ToString());
+            (_local, _outside) = (local, resolvConfPath is null ? new() : new() { ResolvConf = Path.GetFullPath(resolvConfPath), Servers = { servers } });
+            var wasServed = host.ViewOf(ns) is not null;
+            var sockets = host.Show(ns, View());
             if (_redirect is null)
             {
                 _redirect = DnsRedirect.Open(ns);
-                _redirect.Set(ContainerResolver.Address, (ushort)_dns.UdpPort, (ushort)_dns.TcpPort);
+                _redirect.Set(ContainerResolver.Address, (ushort)sockets.UdpEndPoint.Port, (ushort)sockets.TcpEndPoint.Port, keepFlows: wasServed);
             }
         }
     }
 
-    /// <summary>Asks nobody else until <see cref="ShowLeased"/>, for a while: outside somebody may answer to the name of a service.</summary>
-    public void AwaitLeased(TimeProvider time)
+    /// <summary>Without names of the swarm, asks nobody else until <see cref="ShowSwarm"/>, for a while: outside somebody may answer to the name of a service.</summary>
+    public void AwaitSwarm(TimeProvider time)
     {
         lock (_lock)
         {
-            _waiting = time.CreateTimer(_ => EndWaiting(null), null, s_patience, Timeout.InfiniteTimeSpan);
+            _waiting = _swarm.Count > 0 ? null : time.CreateTimer(_ => EndWaiting(null), null, s_patience, Timeout.InfiniteTimeSpan);
         }
     }
 
-    public void ShowLocal(IReadOnlyList<ZoneNetwork> zones)
+    public void ShowSwarm(IReadOnlyList<NetworkView> networks) => EndWaiting(networks);
+
+    /// <summary>Its place on a network of the swarm has ended, be it one that this daemon never heard of.</summary>
+    public void Hide(string networkId)
     {
         lock (_lock)
         {
-            _local = zones;
-            Apply();
+            EndWaiting([.. _swarm.Where(network => network.Id != networkId)]);
         }
     }
-
-    public void ShowLeased(IReadOnlyList<ZoneNetwork> zones) => EndWaiting(zones);
 
     public IReadOnlyList<Repair> Repair(bool inspectOnly)
     {
@@ -66,30 +72,29 @@ internal sealed class SandboxResolver(DnsServer server, NetworkNamespace ns) : I
         }
     }
 
+    /// <summary>Answers go on, until <see cref="HostResolver.Close"/>.</summary>
     public void Dispose()
     {
         lock (_lock)
         {
             _waiting?.Dispose();
-            _dns?.Dispose();
             _redirect?.Dispose();
-            (_dns, _redirect) = (null, null);
+            _redirect = null;
         }
     }
 
-    private void EndWaiting(IReadOnlyList<ZoneNetwork>? zones)
+    private void EndWaiting(IReadOnlyList<NetworkView>? networks)
     {
         lock (_lock)
         {
             _waiting?.Dispose();
-            (_leased, _waiting) = (zones ?? _leased, null);
-            Apply();
+            (_swarm, _waiting) = (networks ?? _swarm, null);
+            if (IsOpen && host.ViewOf(ns) is not null)
+            {
+                host.Show(ns, View());
+            }
         }
     }
 
-    private void Apply()
-    {
-        _dns?.UpdateZone(new ZoneView(_local.Concat(_leased)));
-        _dns?.UpdateUpstreams(_waiting is null ? _upstreams : []);
-    }
+    private SandboxView View() => new(_waiting is null ? _outside : new()) { Local = { _local }, Swarm = { _swarm } };
 }

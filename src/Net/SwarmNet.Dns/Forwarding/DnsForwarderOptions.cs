@@ -1,0 +1,30 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace SwarmNet.Dns;
+
+/// <summary>Settings of a <see cref="DnsForwarder"/>.</summary>
+public sealed record DnsForwarderOptions
+{
+    /// <summary>For one question, with all servers and repeats; up to a minute. The default is below the 5 s that C libraries wait.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(4);
+
+    /// <summary>Questions that may wait, of all clients together. A client's address gets another place while it holds fewer than are free: half of them at most.</summary>
+    public int MaxPendingQuestions { get; init; } = 16_384;
+
+    /// <summary>Spells names in random case, which a forger has to guess too ("0x20"). A server that does not keep the spelling is asked again over TCP.</summary>
+    public bool RandomizeCase { get; init; }
+
+    /// <summary>Hears of the servers in use, and of those that fall silent and come back.</summary>
+    public ILogger Logger { get; init; } = NullLogger.Instance;
+
+    /// <summary>Of round trips and timeouts.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    internal DnsForwarderOptions Checked() => this switch
+    {
+        { Timeout.TotalMinutes: <= 0 or > 1 } => throw new ArgumentException($"{nameof(Timeout)} must be above 0 and at most a minute, not {Timeout}."),
+        { MaxPendingQuestions: < 1 } => throw new ArgumentException($"{nameof(MaxPendingQuestions)} must be at least 1, not {MaxPendingQuestions}."),
+        _ => this,
+    };
+}

@@ -1,0 +1,48 @@
+using Microsoft.Extensions.Logging;
+
+namespace SwarmNet.Dns;
+
+/// <summary>Handlers made of functions and of other handlers.</summary>
+public static class DnsHandler
+{
+    /// <summary>Asks one after the other until one answers: put a zone before the one that it is below.</summary>
+    public static IDnsHandler Chain(params IEnumerable<IDnsHandler> handlers)
+    {
+        var all = handlers.ToArray();
+        return From(async (exchange, cancellationToken) =>
+        {
+            foreach (var handler in all)
+            {
+                if (await handler.HandleAsync(exchange, cancellationToken).ConfigureAwait(false))
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        });
+    }
+
+    /// <summary>A function that does at once what <see cref="IDnsHandler.HandleAsync"/> does.</summary>
+    public static IDnsHandler From(Func<DnsExchange, bool> handle) => new Function((exchange, _) => new(handle(exchange)));
+
+    /// <summary>A function as <see cref="IDnsHandler.HandleAsync"/>.</summary>
+    public static IDnsHandler From(Func<DnsExchange, CancellationToken, ValueTask<bool>> handle) => new Function(handle);
+
+    /// <summary>Logs each question that <paramref name="inner"/> answers, with client and code, as information.</summary>
+    public static IDnsHandler Logged(this IDnsHandler inner, ILogger logger) => From(async (exchange, cancellationToken) =>
+    {
+        var isAnswered = await inner.HandleAsync(exchange, cancellationToken).ConfigureAwait(false);
+        if (isAnswered)
+        {
+            logger.Answered(exchange);
+        }
+
+        return isAnswered;
+    });
+
+    private sealed class Function(Func<DnsExchange, CancellationToken, ValueTask<bool>> handle) : IDnsHandler
+    {
+        public ValueTask<bool> HandleAsync(DnsExchange exchange, CancellationToken cancellationToken) => handle(exchange, cancellationToken);
+    }
+}

@@ -1,0 +1,73 @@
+using Google.Protobuf;
+using SwarmNet.Engine.Names;
+
+namespace SwarmNet.Agent.Network;
+
+/// <summary>Turns the endpoints of one network into changes of its table in the resolver. Only those that have come or gone are encoded and sent. No IO.</summary>
+/// <param name="networkId">The network.</param>
+/// <param name="inherited">What the table has from an earlier daemon.</param>
+internal sealed class EndpointNames(string networkId, List<ByteString> inherited)
+{
+    /// <summary>The table, and how many want each entry: all tasks of a service bring that of its virtual address.</summary>
+    private readonly Dictionary<ByteString, int> _wanted = inherited.ToDictionary(entry => entry, _ => 1);
+    private HashSet<NetworkEndpoint> _endpoints = [];
+    private HashSet<string> _taken = [];
+
+    public LapsedNames Lapsed { get; } = new();
+
+    /// <summary>What differs from the last time.</summary>
+    /// <param name="endpoints">All; those that do not serve yet as disabled.</param>
+    /// <param name="serviceNames">Taken even without an endpoint. Null before a manager has told: until then inherited names stay taken.</param>
+    /// <param name="now">For names that linger.</param>
+    public TableChange Update(HashSet<NetworkEndpoint> endpoints, IEnumerable<string>? serviceNames, DateTimeOffset now)
+    {
+        var (come, gone) = (Without(endpoints, _endpoints), Without(_endpoints, endpoints));
+        Lapsed.Update(gone.SelectMany(NamesOf).Except(come.SelectMany(NamesOf)).ToHashSet(), now);
+        HashSet<string> taken = [.. Lapsed.Names, .. serviceNames ?? []];
+        var change = new TableChange { NetworkId = networkId };
+        foreach (var entry in come.SelectMany(EntriesOf).Concat(Without(taken, _taken).Select(Taken)))
+        {
+            if ((_wanted[entry] = _wanted.GetValueOrDefault(entry) + 1) == 1)
+            {
+                change.Added.Add(entry);
+            }
+        }
+
+        foreach (var entry in gone.SelectMany(EntriesOf).Concat(Without(_taken, taken).Select(Taken)).Concat(inherited.Where(IsSuperseded)))
+        {
+            if (--_wanted[entry] == 0)
+            {
+                _wanted.Remove(entry);
+                change.Removed.Add(entry);
+            }
+        }
+
+        inherited.RemoveAll(IsSuperseded);
+        (_endpoints, _taken) = (endpoints, taken);
+        return change;
+
+        bool IsSuperseded(ByteString entry) => serviceNames is not null || !NameEntry.First(entry.Span, NameEntry.Address).IsEmpty;
+    }
+
+    private static List<T> Without<T>(HashSet<T> these, HashSet<T> those) => [.. these.Where(one => !those.Contains(one))];
+
+    private static ByteString Taken(string name) => NameEntry.Of([name], []);
+
+    private static IEnumerable<string> ServiceNamesOf(NetworkEndpoint e) => e.ServiceId.Length == 0 ? [] : e.Aliases.Prepend(e.ServiceName).Where(name => name.Length > 0);
+
+    private static IEnumerable<string> OwnNamesOf(NetworkEndpoint e) => [e.Name, .. e.TaskAliases, .. ServiceNamesOf(e).Select(name => "tasks." + name)];
+
+    private static IEnumerable<string> NamesOf(NetworkEndpoint e) => OwnNamesOf(e).Concat(ServiceNamesOf(e));
+
+    private static ByteString[] EntriesOf(NetworkEndpoint e)
+    {
+        var ports = e.Ports.Concat(e.ServicePorts).Select(port => ServicePorts.Field(port.Protocol, port.Target, port.Published, port.Name));
+        return e.IsDisabled ? [NameEntry.Of(NamesOf(e), [])]
+            : e is { VirtualIp: null, VirtualIp6: null } ? [NameEntry.Of(NamesOf(e), [e.Address, e.Address6], ports)]
+            :
+            [
+                NameEntry.Of(ServiceNamesOf(e), [e.VirtualIp ?? e.Address, e.Address6 is null ? null : e.VirtualIp6 ?? e.Address6], ports),
+                NameEntry.Of(OwnNamesOf(e), [e.Address, e.Address6], ports),
+            ];
+    }
+}
