@@ -16,6 +16,8 @@ if (args.Except(measurements).Except(peers).FirstOrDefault() is { } unknown)
     return 2;
 }
 
+// On its one processor the pool has one thread, which may be the one that waits for dnsperf: the upstream would stand still until a second is added.
+ThreadPool.SetMinThreads(4, 4);
 string folder = Environment.CurrentDirectory = Directory.CreateTempSubdirectory("swarmnet-perf-dns-").FullName;
 try
 {
