@@ -12,12 +12,14 @@ list() {
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, latency, failover, partition); trials=N"
     echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
+    echo "  gossip          pools of 50 and 100 processes, ours beside serf agent: one table"
+    echo "  gossip-sim      [members=N] [loss=SHARE] [latency=MILLISECONDS] [seed=N] a simulated pool: updates, deaths, bytes, false accusations"
     echo "  allocations     [--accept] bytes allocated per operation of all code benchmarks, against perf/allocations.txt: fails when one is more"
     echo "  smoke           [--no-build] starts all of them for a moment each, to see that they still run; prints no figures"
     for project in perf/SwarmNet.*.Benchmarks; do
         name=$(basename "$project" .Benchmarks)
         word=$(tr '[:upper:]' '[:lower:]' <<<"${name#SwarmNet.}")
-        case $word in dns | raft) word+=-code ;; esac # the plain word is a table's
+        case $word in dns | gossip | raft) word+=-code ;; esac # the plain word is a table's
         printf '  %-15s code benchmarks of %s (time and bytes allocated per operation)\n' "$word" "$name"
     done
 }
@@ -100,6 +102,23 @@ dns() {
     "$with" unshare --net sh -c 'ip link set lo up && exec "$@"' sh taskset -c "${cpus##*[,-]}" dotnet perf/SwarmNet.Perf.Dns/bin/Release/net10.0/SwarmNet.Perf.Dns.dll "$@"
 }
 
+gossip() {
+    local name=SwarmNet.Perf.Gossip
+    packages serf iproute2 util-linux
+    echo "machine: $(nproc) processors, $(uname -r); $(serf version | head -1)"
+    echo
+    if [ -n "$smoke" ]; then
+        build perf/$name && dotnet perf/$name/bin/Release/net10.0/$name.dll
+    else
+        dotnet publish perf/$name -c Release -o artifacts/perf-gossip -v q -nologo >&2 && artifacts/perf-gossip/$name
+    fi
+}
+
+gossip_sim() {
+    build perf/SwarmNet.Gossip.Simulator
+    dotnet perf/SwarmNet.Gossip.Simulator/bin/Release/net10.0/SwarmNet.Gossip.Simulator.dll "$@"
+}
+
 allocations() {
     local project name worse=0
     for project in perf/SwarmNet.*.Benchmarks; do
@@ -133,7 +152,11 @@ smoke() {
     }
     code() { build "$1" && dotnet "$1/bin/Release/net10.0/$(basename "$1").dll" --filter '*' --job dry --inProcess --artifacts "$TMPDIR/artifacts"; }
     for project in perf/SwarmNet.*.Benchmarks; do try "$(basename "$project")" code "$project"; done
-    try "dns allocations" dotnet perf/SwarmNet.Dns.Benchmarks/bin/Release/net10.0/SwarmNet.Dns.Benchmarks.dll --allocations perf/allocations.txt
+    for project in SwarmNet.{Dns,Gossip}.Benchmarks; do
+        try "$project allocations" dotnet "perf/$project/bin/Release/net10.0/$project.dll" --allocations perf/allocations.txt
+    done
+    has gossip serf ip && try gossip gossip
+    try gossip-sim gossip_sim
     if has "raft beside etcd" etcd ip nft; then try raft raft; else try "raft core" raft core; fi
     has "dns beside dnsmasq" dnsmasq && peers+=(dnsmasq)
     has "dns beside unbound, bind9, knot and nsd" artifacts/unpacked/dns-servers/run && peers+=(unbound bind9 knot nsd)
@@ -157,6 +180,8 @@ case "${1:-}" in
     dataplane) shift; dataplane "$@" ;;
     raft) shift; raft "$@" ;;
     dns) shift; dns "$@" ;;
+    gossip) gossip ;;
+    gossip-sim) shift; gossip_sim "$@" ;;
     smoke) shift; smoke "$@" ;;
     *)
         project=$(ls -d perf/*.Benchmarks 2>/dev/null | grep -i "\.${1%-code}\.Benchmarks$" | head -1)

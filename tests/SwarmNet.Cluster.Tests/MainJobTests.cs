@@ -164,6 +164,7 @@ public sealed class MainJobTests(string engine)
         (await _lab!.LabAsync(30, "stop", "--power-off", "node3")).Ok();
         await LabHarness.UntilAsync(
             async () => (await _lab!.OnAsync("node1", "swarm", "node", "ls", "--format", "{{.Hostname}} {{.Status}}")).Lines.Contains("node3 Down"), "node3 is Down");
+        Assert.That((await _lab.SwarmAsync("node1", "node", "inspect", "--format", "{{.Status.Message}}", "node3")).Ok().Text, Does.Contain("neither gossip nor the leader"));
         await _lab!.ReplicasAsync("web", "5/5");
         var nodes = (await _lab!.OnAsync("node1", "swarm", "service", "ps", "--filter", "desired-state=running", "--format", "{{.Node}}", "web")).Ok().Lines;
         Assert.That(nodes, Has.None.EqualTo("node3"));

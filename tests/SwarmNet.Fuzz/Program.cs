@@ -5,6 +5,7 @@ Action<byte[]> target = args[0] switch
 {
     "Compose" => input => SwarmNet.Compose.Tests.Invariants.Check(input),
     "Dns" => SwarmNet.Dns.Tests.Core.Invariants.Check,
+    "Gossip" => SwarmNet.Gossip.Tests.Invariants.Check,
     var other => throw new ArgumentException($"There is no target {other}."),
 };
 if (args.Length == 1)

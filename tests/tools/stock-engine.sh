@@ -4,6 +4,7 @@
 #
 #   stock-engine.sh up   DIR NAME OUTER INNER   start; addresses OUTER/24 (here) and INNER/24 (the engine's eth0); busybox loaded
 #   stock-engine.sh up   DIR NAME NETNS:BRIDGE INNER    the same, on a bridge in the network namespace of that path
+#   stock-engine.sh crash DIR NAME              kill all its processes; its data stay for "boot", which takes the arguments of "up"
 #   stock-engine.sh down DIR NAME               end it, by pid; remove namespaces, link, cgroups, data
 #
 # NAME: at most 8 characters, unique on the machine. The engine's socket is DIR/run/docker.sock, its log DIR/dockerd.log.
@@ -17,12 +18,19 @@ wait_gone() { local p=$1 k; for k in $(seq 200); do alive "$p" || return 0; slee
 down() {
   local p
   p=$(rd "$D/dockerd.pid"); alive "$p" && { kill -TERM "$p"; wait_gone "$p" || kill -KILL "$p"; }
+  crash
+  rm -rf "$D"
+}
+
+crash() {
+  local p
   p=$(rd "$D/init.pid"); alive "$p" && { kill -KILL "$p"; wait_gone "$p"; }
   p=$(rd "$D/unshare.pid"); [ -n "$p" ] && wait_gone "$p"
   ip link del "$NAME-o" 2>/dev/null
+  ip -n "$NAME" link del eth0 2>/dev/null
   ip netns del "$NAME" 2>/dev/null
   for c in /sys/fs/cgroup/*/"$NAME" /sys/fs/cgroup/"$NAME"; do [ -d "$c" ] && find "$c" -depth -type d -exec rmdir {} + 2>/dev/null; done
-  rm -rf "$D"
+  rm -rf "${D:?}/run" "$D"/*.pid
 }
 
 up() {
@@ -93,6 +101,8 @@ INIT
 
 case "$1" in
 up) down; up "$4" "$5";;
+boot) up "$4" "$5";;
+crash) crash;;
 down) down;;
-*) sed -n '2,9p' "$0"; exit 2;;
+*) sed -n '2,10p' "$0"; exit 2;;
 esac

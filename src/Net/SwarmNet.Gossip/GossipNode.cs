@@ -1,232 +1,206 @@
-using System.Collections.Immutable;
-using System.Net;
-using System.Net.Sockets;
-using System.Security.Cryptography;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Channels;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
-using SwarmNet.Gossip.NetworkDb;
 using SwarmNet.Gossip.Node;
 using SwarmNet.Gossip.Swim;
 using SwarmNet.Gossip.Wire;
 
 namespace SwarmNet.Gossip;
 
-/// <summary>
-/// A running member of a pool: owns a UDP and a TCP socket and one loop that feeds the cores. All members may be called from any thread;
-/// commands are done in the order they were called when their task ends.
-/// </summary>
-public sealed partial class GossipNode : IAsyncDisposable
+/// <summary>A running member of a pool, with a UDP socket, a TCP socket and a thread. Thread-safe. Once it is stopped, what would send throws <see cref="ObjectDisposedException"/>.</summary>
+public sealed class GossipNode : IAsyncDisposable
 {
-    private const int InputCapacity = 2048;
-    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(50);
+    /// <summary>For <see cref="SendReliableAsync"/>: a little under 20 MiB.</summary>
+    public const int MaxReliableBytes = StreamCodec.MaxBytes - MessageWriter.FixedBytes;
 
-    private readonly GossipOptions _options;
-    private readonly TimeProvider _time;
-    private readonly ILogger _logger;
-    private readonly byte[] _label;
-    private readonly long _start;
-    private readonly Socket _udp;
-    private readonly Socket _tcp;
-    private readonly SwimCore _swim;
-    private readonly NetworkDbCore? _tables;
-    private readonly ITimer _timer;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Channel<NodeInput> _inputs = Channel.CreateBounded<NodeInput>(new BoundedChannelOptions(InputCapacity) { SingleReader = true });
-    private readonly List<TableSubscription> _subscriptions = [];
-    private readonly List<IPEndPoint> _seeds = [];
-    private readonly Task _loops;
-    private KeyRing _keys;
-    private Member[] _members = [];
-    private ImmutableDictionary<(string NetworkId, string Table), ImmutableDictionary<string, TableEntry>> _entries =
-        ImmutableDictionary<(string NetworkId, string Table), ImmutableDictionary<string, TableEntry>>.Empty;
+    private const int MaxUnreadEvents = 1 << 18;
 
-    private int _disposed;
+    private readonly SwimContext _context;
 
-    private GossipNode(GossipOptions options)
+    /// <summary>Its host is not started yet.</summary>
+    internal GossipNode(GossipOptions options)
     {
-        if ((options.AdvertiseAddress ?? options.BindAddress) is var own && (own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any)))
-        {
-            throw new GossipException($"Others cannot reach {own}; set AdvertiseAddress to an address of this host.");
-        }
-
-        _options = options;
-        _time = options.TimeProvider;
-        _logger = options.Logger ?? NullLogger.Instance;
-        _label = Encoding.UTF8.GetBytes(options.Label);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(_label.Length, byte.MaxValue, nameof(options));
-        _keys = new KeyRing(options.Keys);
-        _start = _time.GetTimestamp();
-        (_udp, _tcp) = SocketHelper.Bind(new IPEndPoint(options.BindAddress, options.Port));
-        int port = ((IPEndPoint)_tcp.LocalEndPoint!).Port;
-        EndPoint = new IPEndPoint(options.AdvertiseAddress ?? options.BindAddress, port);
-        int seed = options.Seed ?? RandomNumberGenerator.GetInt32(int.MaxValue);
-        int layerBytes = PacketCodec.CrcBytes + KeyRing.OverheadBytes + (_label.Length > 0 ? 2 + _label.Length : 0);
-        _tables = options.Tables ? new NetworkDbCore(options.NodeName, EndPoint, options.Timers, layerBytes, seed, Now) : null;
-        SwimOptions swim = new()
-        {
-            Name = options.NodeName,
-            EndPoint = EndPoint,
-            Seed = seed,
-            Meta = options.IsResuming ? NetworkDbCore.ResumingMeta.ToArray() : options.Meta,
-            // Whoever finds the earlier process dead before it hears of this one hides the entries.
-            IsMetaUrgent = options.IsResuming,
-            Version = options.Version,
-            Timers = options.Timers,
-            LayerBytes = layerBytes,
-        };
-        _swim = new SwimCore(swim, (ISwimDelegate?)_tables ?? new NoTables(), Now);
-        _timer = _time.CreateTimer(static state => ((GossipNode)state!)._inputs.Writer.TryWrite(default), this, s_tick, s_tick);
-        Publish();
-        _loops = Task.WhenAll(Loop(OwnAsync), Loop(ReceiveAsync), Loop(AcceptAsync), Loop(RejoinAsync));
+        options.Validate();
+        Host = new(options);
+        using var turn = Host.Enter();
+        (_context, MaxMessageBytes) = (turn.Core.Context, turn.Core.Outbox.MaxUserBytes);
+        turn.Core.Schedule(Seeds = new(Host, _context));
+        GossipTelemetry.Nodes[this] = true;
     }
 
-    /// <summary>Where others reach this node.</summary>
-    public IPEndPoint EndPoint { get; }
+    /// <summary>This node as others see it.</summary>
+    public Member Self => _context.Members.Self;
 
-    /// <summary>This node's name in the pool.</summary>
-    public string NodeName => _options.NodeName;
+    /// <summary>A copy of the list, in no order: this node included, and those that failed or left until they are forgotten.</summary>
+    public IReadOnlyList<Member> Members => _context.Members.ToArray();
 
-    /// <summary>All members known, this one included, failed ones until they are forgotten; a snapshot.</summary>
-    public IReadOnlyList<Member> Members => Volatile.Read(ref _members);
+    /// <summary>0 when this node keeps up. It rises when the node misses answers, is accused or runs late; the node then waits this plus one times as long before it accuses.</summary>
+    public int HealthScore => _context.Health;
+
+    /// <summary>For <see cref="Send"/> and <see cref="Broadcast"/>: 1361 with the defaults.</summary>
+    public int MaxMessageBytes { get; }
+
+    /// <summary>Broadcasts that have transmissions left, those about members included.</summary>
+    public int QueuedBroadcasts => Host.Run(static core => core.Outbox.Count);
+
+    /// <summary>The keys in use; others take effect at once.</summary>
+    public Keyring Keyring
+    {
+        get => _context.Layers.Keyring;
+        set => _context.Layers = _context.Layers with { Keyring = value };
+    }
 
     /// <summary>Ends when the node is disposed; faults when a broken invariant made it stop: dispose it then, and start another one under a new name.</summary>
-    public Task Completion => _loops;
+    public Task Completion => Host.Completion;
 
-    /// <summary>Raised after <see cref="Members"/> changed, on the node's loop: return quickly.</summary>
-    public event Action? MembersChanged;
+    internal CoreHost Host { get; }
 
-    private TimeSpan Now => _time.GetElapsedTime(_start);
-
-    /// <summary>A random name of 12 hexadecimal digits.</summary>
-    public static string NewNodeName() => RandomNumberGenerator.GetHexString(12, lowercase: true);
+    internal Seeds Seeds { get; }
 
     /// <summary>Opens the sockets and starts as a pool of one.</summary>
+    /// <exception cref="ArgumentException">An option is out of its range.</exception>
     /// <exception cref="GossipException">The address cannot be listened on.</exception>
-    public static Task<GossipNode> StartAsync(GossipOptions options, CancellationToken cancellationToken = default)
+    public static GossipNode Start(GossipOptions options)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        return Task.FromResult(new GossipNode(options));
+        GossipNode node = new(options);
+        node.Host.Start();
+        return node;
+    }
+
+    /// <summary>Null when no member has that name.</summary>
+    public Member? Find(string name) => Host.Run(core => core.Context.Members.Find(Encoding.UTF8.GetBytes(name)));
+
+    /// <summary>
+    /// Exchanges states with all addresses of the seeds but its own, and returns how many answered. The seeds replace those of an earlier call, and are resolved and asked
+    /// again: every 5 probe intervals while this node is alone, and every 60 one that is no member.
+    /// </summary>
+    /// <param name="seeds">Host names or addresses, with <c>:PORT</c> unless that is the one in this node's options.</param>
+    /// <param name="cancellationToken">Ends this attempt.</param>
+    /// <exception cref="ArgumentException">One has another form.</exception>
+    /// <exception cref="GossipException">None answered, and there was one to ask. They are remembered all the same.</exception>
+    public Task<int> JoinAsync(IEnumerable<string> seeds, CancellationToken cancellationToken = default)
+    {
+        ThrowIfStopped();
+        return Seeds.JoinAsync(seeds, cancellationToken);
+    }
+
+    /// <summary>First <see cref="MemberEventKind.Joined"/> for each other live member, then every change, until the node stops.</summary>
+    /// <exception cref="GossipException">The reader is 262,144 events behind.</exception>
+    public async IAsyncEnumerable<MemberEvent> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var events = Channel.CreateBounded<MemberEvent>(MaxUnreadEvents);
+        Action<MemberEvent> tell = change =>
+            _ = events.Writer.TryWrite(change) || events.Writer.TryComplete(new GossipException("Events were not read in time; watch again for the present members."));
+        using (Host.Enter())
+        {
+            Members.Where(member => member.IsLive && member.Key != Self.Key).ToList().ForEach(member => tell(new(MemberEventKind.Joined, member)));
+            _context.Delegates.Changed += tell;
+        }
+
+        try
+        {
+            using var stop = Host.Stopping.Register(() => events.Writer.TryComplete());
+            await foreach (var change in events.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            {
+                yield return change;
+            }
+        }
+        finally
+        {
+            _context.Delegates.Changed -= tell;
+        }
+    }
+
+    /// <summary>Ends a suspicion early, for a caller that has other evidence: the member fails, and all are told. If it lives, it refutes that and joins again.</summary>
+    /// <returns>False, and nothing happens, unless a member of that name is suspect.</returns>
+    public bool FailSuspect(string name)
+    {
+        using var turn = Host.Enter();
+        if (Host.Stopping.IsCancellationRequested || _context.Members.Find(Encoding.UTF8.GetBytes(name)) is not { State: MemberState.Suspect } suspect)
+        {
+            return false;
+        }
+
+        turn.Core.Membership.Dead(suspect.Utf8Name, suspect.Incarnation, Self.Utf8Name);
+        return true;
+    }
+
+    /// <summary>Describes this node otherwise, and tells all.</summary>
+    /// <exception cref="ArgumentException">More than 512 bytes.</exception>
+    public void SetMeta(ReadOnlySpan<byte> meta)
+    {
+        GossipOptions.Within(meta.Length, 0, Member.MaxMetaBytes);
+        ThrowIfStopped();
+        using var turn = Host.Enter();
+        turn.Core.Membership.SetMeta(meta);
     }
 
     /// <summary>
-    /// Joins the pool of the given members; returns how many of them answered. They are remembered: when none of them is alive any more, joining
-    /// is tried again from time to time.
+    /// Gossips a message to a few members, and so to all if their <see cref="IMessageDelegate"/> passes it on. In no order and without a promise: of more than
+    /// 4096 that wait, the most transmitted is dropped.
     /// </summary>
-    /// <exception cref="GossipException">None answered (and there was one to ask). They are remembered all the same.</exception>
-    public async Task<int> JoinAsync(IReadOnlyList<IPEndPoint> seeds, CancellationToken cancellationToken = default)
+    /// <param name="message">It is copied.</param>
+    /// <param name="subject">The message replaces a waiting one with an equal subject.</param>
+    /// <exception cref="ArgumentException">More than <see cref="MaxMessageBytes"/>.</exception>
+    public void Broadcast(ReadOnlySpan<byte> message, object? subject = null)
     {
-        lock (_seeds)
-        {
-            _seeds.Clear();
-            _seeds.AddRange(seeds.Where(seed => !seed.Equals(EndPoint)));
-        }
-
-        return await JoinSeedsAsync(cancellationToken);
+        GossipOptions.Within(message.Length, 1, MaxMessageBytes);
+        ThrowIfStopped();
+        using var turn = Host.Enter();
+        turn.Core.Outbox.Broadcast(message, subject);
     }
 
-    /// <summary>Says goodbye, waits until it is sent (at most a few seconds), and stops taking part. Dispose afterwards.</summary>
+    /// <summary>One UDP packet to one member; it may be lost.</summary>
+    /// <exception cref="ArgumentException">More than <see cref="MaxMessageBytes"/>.</exception>
+    public void Send(Member member, ReadOnlySpan<byte> message)
+    {
+        GossipOptions.Within(message.Length, 1, MaxMessageBytes);
+        ThrowIfStopped();
+        using var turn = Host.Enter();
+        turn.Core.Outbox.SendUser(member, message);
+    }
+
+    /// <summary>By TCP. Ends when the member closes the connection, which it does when its delegate has had the message. The protocol has no receipt: one that dies just then looks the same.</summary>
+    /// <exception cref="ArgumentException">More than <see cref="MaxReliableBytes"/>.</exception>
+    /// <exception cref="GossipException">It cannot be reached, or refused.</exception>
+    public async Task SendReliableAsync(Member member, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default)
+    {
+        GossipOptions.Within(message.Length, 1, MaxReliableBytes);
+        ThrowIfStopped();
+        if (await Host.Streams.ExchangeAsync(member.Address, MessageWriter.UserStream(message.Span), cancellationToken).ConfigureAwait(false) is { } reason)
+        {
+            throw new GossipException($"A message to {member} failed: {reason}.");
+        }
+    }
+
+    /// <summary>Exchanges states with one member now, by TCP: afterwards each knows what the other does.</summary>
+    /// <exception cref="GossipException">It cannot be reached, or refused.</exception>
+    public async Task PushPullAsync(Member member, CancellationToken cancellationToken = default)
+    {
+        ThrowIfStopped();
+        if (await Host.Streams.ExchangeAsync(member.Address, Host.Run(static core => core.PushPull.Encode(isJoin: false)), cancellationToken).ConfigureAwait(false) is { } reason)
+        {
+            throw new GossipException($"The exchange with {member} failed: {reason}.");
+        }
+    }
+
+    /// <summary>Says goodbye, and waits the few rounds of gossip until that is sent. Dispose afterwards.</summary>
     public async Task LeaveAsync(CancellationToken cancellationToken = default)
     {
-        if (_tables is not null)
+        Host.Run(static core => core.Membership.Leave());
+        while (!Host.Stopping.IsCancellationRequested && !Host.Run(static core => core.Membership.HasLeft))
         {
-            await RunAsync(() => _tables.LeaveCluster(), cancellationToken);
-            await WaitAsync(() => _tables.IsLeaveSent, TimeSpan.FromSeconds(5), cancellationToken);
-        }
-
-        await RunAsync(() => _swim.Leave(Now), cancellationToken);
-        await WaitAsync(() => _swim.HasLeft, TimeSpan.FromSeconds(1), cancellationToken);
-    }
-
-    /// <summary>Whether every member that shares a network with this one has sent its tables since this node started.</summary>
-    public Task<bool> IsSyncedAsync(CancellationToken cancellationToken = default) => RunAsync(() => Tables.IsSynced, cancellationToken);
-
-    /// <summary>
-    /// What an earlier process at this address announced is announced again: waits (at most a few seconds) until that is sent, then lets the others drop
-    /// the earlier one's entries. Nothing to do unless <see cref="GossipOptions.IsResuming"/>.
-    /// </summary>
-    public async Task EndResumeAsync(CancellationToken cancellationToken = default)
-    {
-        if (_options.IsResuming)
-        {
-            await WaitAsync(() => Tables.IsQuiet, TimeSpan.FromSeconds(5), cancellationToken);
-            await RunAsync(() => _swim.ChangeMeta([]), cancellationToken);
+            await Task.Delay(_context.Profile.GossipInterval / 4, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Replaces the keys: the first encrypts from now on, all decrypt. Empty = no encryption.</summary>
-    public void SetKeys(IReadOnlyList<byte[]> keys) => Volatile.Write(ref _keys, new KeyRing(keys));
-
-    /// <summary>Attaches this node to a network: its tables are fetched from, and shared with, the others on it.</summary>
-    public Task JoinNetworkAsync(string networkId, CancellationToken cancellationToken = default) =>
-        RunAsync(() => Tables.JoinNetwork(networkId), cancellationToken);
-
-    /// <summary>Detaches: own entries are deleted everywhere, others' are forgotten here.</summary>
-    public Task LeaveNetworkAsync(string networkId, CancellationToken cancellationToken = default) =>
-        RunAsync(() => Tables.LeaveNetwork(networkId, Now), cancellationToken);
-
-    /// <summary>Adds an entry of this node to a table of a network that it is attached to.</summary>
-    /// <exception cref="GossipException">Not attached, or the key is taken.</exception>
-    public Task CreateEntryAsync(string networkId, string table, string key, byte[] value, CancellationToken cancellationToken = default) =>
-        RunAsync(() => Tables.CreateEntry(networkId, table, key, value), cancellationToken);
-
-    /// <summary>Changes an entry of this node.</summary>
-    /// <exception cref="GossipException">There is no such entry of this node.</exception>
-    public Task UpdateEntryAsync(string networkId, string table, string key, byte[] value, CancellationToken cancellationToken = default) =>
-        RunAsync(() => Tables.UpdateEntry(networkId, table, key, value), cancellationToken);
-
-    /// <summary>Removes an entry of this node.</summary>
-    /// <exception cref="GossipException">There is no such entry of this node.</exception>
-    public Task DeleteEntryAsync(string networkId, string table, string key, CancellationToken cancellationToken = default) =>
-        RunAsync(() => Tables.DeleteEntry(networkId, table, key, Now), cancellationToken);
-
-    /// <summary>The entries of a table by key, own ones included, those of failed members not; a snapshot.</summary>
-    public IReadOnlyDictionary<string, TableEntry> Entries(string networkId, string table) =>
-        Volatile.Read(ref _entries).GetValueOrDefault((networkId, table), ImmutableDictionary<string, TableEntry>.Empty);
-
-    /// <summary>Events about others' entries from now on. Subscribe first, then read <see cref="Entries"/>.</summary>
-    public TableSubscription Subscribe()
-    {
-        TableSubscription subscription = new(Unsubscribe);
-        lock (_subscriptions)
-        {
-            if (_stopping.IsCancellationRequested)
-            {
-                subscription.Complete();
-            }
-
-            _subscriptions.Add(subscription);
-        }
-
-        return subscription;
-    }
-
-    /// <summary>Stops at once, without a goodbye: others will find this node dead. Call <see cref="LeaveAsync"/> first for a goodbye.</summary>
+    /// <summary>Stops at once: without <see cref="LeaveAsync"/> others will find this node dead.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) == 0)
-        {
-            await _timer.DisposeAsync();
-            await _stopping.CancelAsync();
-            _inputs.Writer.TryComplete();
-            _udp.Dispose();
-            _tcp.Dispose();
-        }
-
-        await _loops.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await WaitForExchangesAsync();
+        GossipTelemetry.Nodes.TryRemove(this, out _);
+        await Host.DisposeAsync().ConfigureAwait(false);
+        await Seeds.Asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private NetworkDbCore Tables => _tables ?? throw new GossipException("This node runs without tables; set Tables in its options.");
-
-    private void Unsubscribe(TableSubscription subscription)
-    {
-        lock (_subscriptions)
-        {
-            _subscriptions.Remove(subscription);
-        }
-
-        subscription.Complete();
-    }
+    private void ThrowIfStopped() => ObjectDisposedException.ThrowIf(Host.Stopping.IsCancellationRequested, this);
 }

@@ -1,13 +1,13 @@
 namespace SwarmNet.Gossip;
 
-/// <summary>
-/// The six version bytes a member announces: memberlist's protocol (min, max, current), then the delegate's: Docker 0,0,0; Serf 2,5,4. Members
-/// whose ranges do not meet cannot be in one pool.
-/// </summary>
-/// <param name="DelegateMin">Least delegate version understood.</param>
-/// <param name="DelegateMax">Largest delegate version understood.</param>
-/// <param name="DelegateCurrent">Delegate version spoken.</param>
-public readonly record struct GossipVersion(byte DelegateMin, byte DelegateMax, byte DelegateCurrent)
+/// <summary>The versions of a protocol that a member understands, and the one it speaks.</summary>
+/// <param name="Min">The least that it understands.</param>
+/// <param name="Max">The largest.</param>
+/// <param name="Current">What it speaks.</param>
+public readonly record struct GossipVersion(byte Min, byte Max, byte Current)
 {
-    internal byte[] ToBytes() => [1, 5, 2, DelegateMin, DelegateMax, DelegateCurrent];
+    /// <summary>For example "2 (understands 1 to 5)".</summary>
+    public override string ToString() => $"{Current} (understands {Min} to {Max})";
+
+    internal bool Meets(GossipVersion other) => other.Current >= Min && other.Current <= Max && Current >= other.Min && Current <= other.Max;
 }

@@ -35,6 +35,7 @@ internal sealed partial class ManagerRole(NodePlace place)
         StateDirectory = place.Options.SwarmState,
         AdvertiseAddr = advertiseAddr,
         Api = () => place.ForwardedApi,
+        Witness = new GossipWitness(() => place.Member?.Gossip.Node),
         LoggerFactory = place.Loggers,
     };
 

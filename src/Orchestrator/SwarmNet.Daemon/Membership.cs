@@ -42,6 +42,8 @@ internal sealed class Membership : IAsyncDisposable
 
     public NodeNetwork Network => _network;
 
+    public NodeGossip Gossip => _gossip;
+
     public AgentSession Session => _session;
 
     /// <summary>Starts all parts. When one fails, those before it are stopped again.</summary>
@@ -105,6 +107,7 @@ internal sealed class Membership : IAsyncDisposable
                 Managers = managers,
                 Logs = new TaskLogs(engine.Containers),
                 Images = images,
+                Digests = gossip.Digests,
                 IsJoining = isJoining,
                 Loggers = loggers,
             }));

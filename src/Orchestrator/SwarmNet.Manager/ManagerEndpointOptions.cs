@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
+using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Raft;
 using SwarmNet.Manager.Store;
 
@@ -28,6 +29,9 @@ public sealed class ManagerEndpointOptions
 
     /// <summary>Answers requests to the Engine API that another manager passes on to the leader; null = there is no such API.</summary>
     internal Func<RequestDelegate?> Api { get; init; } = () => null;
+
+    /// <summary>Lets the leader find a dead host early; null = only by three missed heartbeats.</summary>
+    public IHostWitness? Witness { get; init; }
 
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;

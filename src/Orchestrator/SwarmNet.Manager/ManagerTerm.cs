@@ -12,7 +12,7 @@ internal sealed class ManagerTerm : IDisposable
 
     private ManagerTerm(ManagerEndpointOptions options, ILogger logger)
     {
-        Dispatcher = new DispatcherService(options.Store, options.Certificate().Identity.NodeId, options.Time, options.Random, logger, _ended.Token);
+        Dispatcher = new DispatcherService(options.Store, options.Certificate().Identity.NodeId, options.Time, options.Random, options.Witness, logger, _ended.Token);
         Logs = new LogBrokerService(options.Store, _ended.Token);
         Images = new ImageBrokerService(options.Store, options.Time, _ended.Token);
     }

@@ -106,6 +106,7 @@ public sealed partial class SwarmManager : IAsyncDisposable
                 Leader = _link,
                 AcceptRaft = _connections.AcceptAsync,
                 Api = _options.Api,
+                Witness = _options.Witness,
                 Time = _options.TimeProvider,
                 Loggers = _options.LoggerFactory,
             },

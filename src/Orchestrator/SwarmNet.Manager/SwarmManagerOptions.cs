@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
+using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager;
@@ -48,6 +49,9 @@ public sealed record SwarmManagerOptions
 
     /// <summary>Answers requests to the Engine API that another manager passes on to this one while it leads.</summary>
     public Func<RequestDelegate?> Api { get; init; } = () => null;
+
+    /// <summary>Lets the leader find a dead host early; null = only by three missed heartbeats.</summary>
+    public IHostWitness? Witness { get; init; }
 
     /// <summary>The clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;

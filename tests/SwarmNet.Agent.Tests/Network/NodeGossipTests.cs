@@ -20,7 +20,7 @@ public sealed class NodeGossipTests
     public async Task A_gossip_node_that_fails_is_replaced_and_joins_again(CancellationToken cancellationToken)
     {
         using var folder = new TemporaryFolder();
-        await using var seed = await StartAsync("127.77.1.1", cancellationToken);
+        await using var seed = Start("127.77.1.1");
         await using var edge = new HostEdge(new HostEdgeOptions(), NullLogger<HostEdge>.Instance);
         await using var network = new NodeNetwork(
             new NodeNetworkOptions { NamespaceDirectory = folder.Path, MemoryDirectory = folder.Path, TunnelAddress = IPAddress.Loopback },
@@ -31,45 +31,44 @@ public sealed class NodeGossipTests
         var message = new SessionMessage { Managers = { new WeightedPeer { Peer = new Peer { Addr = "127.77.1.1:2377" } } } };
         message.NetworkBootstrapKeys.Add(new EncryptionKey { Subsystem = "networking:gossip", Key = ByteString.CopyFrom(_key) });
         await gossip.ConfigureAsync(message, cancellationToken);
-        await UntilAsync(() => Alive() is not null && gossip.Node!.Members.Count == 2, cancellationToken);
+        await UntilAsync(() => IsKnown() && gossip.Node!.Members.Count == 2, cancellationToken);
         for (var i = 0; i < 2; i++)
         {
             var failed = gossip.Node!;
-            failed.MembersChanged += () => throw new InvalidOperationException("a broken invariant");
-            await using var other = await StartAsync($"127.77.1.{i + 3}", cancellationToken);
-            await other.JoinAsync([seed.EndPoint], cancellationToken);
+            failed.Host.Stop(new InvalidOperationException("a broken invariant"));
             await UntilAsync(() => failed.Completion.IsFaulted, cancellationToken);
-            await UntilAsync(() => Alive() is { } name && name != failed.NodeName && gossip.Node!.NodeName == name, cancellationToken);
+            await UntilAsync(() => gossip.Node != failed && IsKnown(), cancellationToken);
         }
 
-        string? Alive() => seed.Members.FirstOrDefault(m => m.State == MemberState.Alive && m.EndPoint.Address.Equals(address))?.Name;
+        bool IsKnown() => seed.Node.Find(gossip.Node!.Self.Name) is { State: MemberState.Alive, Meta.IsEmpty: true };
     }
 
     [Test]
     public async Task What_was_known_stays_while_a_new_gossip_node_hears_the_others(CancellationToken cancellationToken)
     {
-        await using var other = await StartAsync("127.77.2.1", cancellationToken);
+        await using var other = Start("127.77.2.1");
         await using var others = new GossipTables(other, NullLogger.Instance);
         others.Join("net");
         others.AnnouncePeer("net", EndpointKey.Of(5, "net", "theirs"), Peer("192.0.2.1"));
-        var failed = await StartAsync("127.77.2.2", cancellationToken);
+        var failed = Start("127.77.2.2");
         await using var before = new GossipTables(failed, NullLogger.Instance);
         before.Join("net");
         before.AnnouncePeer("net", EndpointKey.Of(5, "net", "ours"), Peer("192.0.2.2"));
-        await failed.JoinAsync([other.EndPoint], cancellationToken);
+        await failed.Node.JoinAsync(["127.77.2.1"], cancellationToken);
         await UntilAsync(() => before.Peers("net").Count == 1 && others.Peers("net").Count == 1, cancellationToken);
         await failed.DisposeAsync();
 
-        await using var again = await StartAsync("127.77.2.2", cancellationToken, isResuming: true);
+        await using var again = Start("127.77.2.2", isResuming: true);
         await using var after = new GossipTables(again, NullLogger.Instance, before);
         after.Join("net");
         after.AnnouncePeer("net", EndpointKey.Of(5, "net", "ours"), Peer("192.0.2.2"));
         Assert.That(after.Peers("net").Single().TunnelEnd, Is.EqualTo(IPAddress.Parse("192.0.2.1")), "before it has heard anybody");
-        await again.JoinAsync([other.EndPoint], cancellationToken);
+        await again.Node.JoinAsync(["127.77.2.1"], cancellationToken);
         await UntilAsync(() => Only().Key == EndpointKey.Of(6, "net", "ours"), cancellationToken);
-        await again.EndResumeAsync(cancellationToken);
+        Assert.That(other.Find("net", "overlay_peer_table", EndpointKey.Of(5, "net", "ours")), Is.Not.Null, "held while it resumes");
+        await GossipHandover.ResumeAsync(again, () => UntilAsync(() => again.IsSynced("net"), cancellationToken), cancellationToken);
         after.EndTakeover();
-        await UntilAsync(() => other.Entries("net", "overlay_peer_table").Values.All(e => e.OwnerNode != failed.NodeName), cancellationToken);
+        await UntilAsync(() => other.Entries("net", "overlay_peer_table").All(e => e.OwnerNode != failed.Node.Self.Name), cancellationToken);
         Assert.That(Only().Key, Is.EqualTo(EndpointKey.Of(6, "net", "ours")));
         after.Withdraw("net", EndpointKey.Of(5, "net", "ours"));
         await UntilAsync(() => others.Peers("net").Count == 0, cancellationToken);
@@ -81,8 +80,8 @@ public sealed class NodeGossipTests
 
     private static PeerEntry Peer(string vtep) => new(IPAddress.Parse("10.0.1.5"), 24, MacAddress.Parse("02:42:0a:00:01:05"), IPAddress.Parse(vtep));
 
-    private static Task<GossipNode> StartAsync(string address, CancellationToken cancellationToken, bool isResuming = false) => GossipNode.StartAsync(
-        new GossipOptions { NodeName = GossipNode.NewNodeName(), BindAddress = IPAddress.Parse(address), Keys = [_key], IsResuming = isResuming }, cancellationToken);
+    private static NetworkDb Start(string address, bool isResuming = false) =>
+        GossipHandover.Start(new GossipOptions { BindAddress = IPAddress.Parse(address), Keyring = new(_key) }, isResuming);
 
     private static async Task UntilAsync(Func<bool> condition, CancellationToken cancellationToken)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Dispatcher;
@@ -41,6 +42,15 @@ public sealed class AgentSessionTests
         Assert.That(node.Description.TlsInfo.TrustRoot.Span.SequenceEqual(manager.Ca.CertificatePem.Span));
         Assert.That(node.Description.TlsInfo.CertIssuerSubject.Span.SequenceEqual(certificate.Certificate.IssuerName.RawData));
         Assert.That(NodeSecurity.Load(_state).Certificate.Identity, Is.EqualTo(certificate.Identity));
+    }
+
+    [Test]
+    public async Task A_node_that_the_gossip_has_lost_beats_when_it_is_asked(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync(configure: cluster => cluster.Spec.Dispatcher.HeartbeatPeriod.Seconds = 3600, witness: new ClosedPort());
+        var host = new TestHost();
+        await using var session = await ConnectAsync(manager, host, cancellationToken);
+        await Eventually.UntilAsync(() => host.SessionMessages.Any(message => message.HeartbeatsAsked >= 2), cancellationToken);
     }
 
     [Test]
@@ -288,4 +298,22 @@ public sealed class AgentSessionTests
             Random = new Random(1),
             Time = time ?? TimeProvider.System,
         });
+
+    /// <summary>Loses the node anew whenever the leader has stopped probing it, which only a heartbeat brings about.</summary>
+    private sealed class ClosedPort : IHostWitness
+    {
+        private int _quietRounds;
+
+        public IReadOnlyCollection<IPAddress> Lost() => ++_quietRounds == 2 ? [] : [IPAddress.Loopback];
+
+        public IReadOnlyList<IPAddress> Alive() => [IPAddress.IPv6Loopback];
+
+        public void GiveUp(IPAddress host) => Assert.Fail("its heartbeats flow");
+
+        public Task<bool> ProbeAsync(IPAddress host)
+        {
+            _quietRounds = 0;
+            return System.Threading.Tasks.Task.FromResult(false);
+        }
+    }
 }

@@ -1,11 +1,8 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using Google.Protobuf;
-using SwarmNet.Gossip.NetworkDb;
 using SwarmNet.Gossip.Node;
 using SwarmNet.Gossip.Wire;
-using Proto = SwarmNet.Gossip.Protos;
 
 namespace SwarmNet.Gossip.Tests;
 
@@ -17,23 +14,14 @@ public class HostilePeerTests
     private const int AnnouncedBytes = 20 << 20;
 
     // Longer than the test: nothing here may depend on connections that run out of time.
-    private static readonly GossipTimers s_patient = new() { StreamTimeout = TimeSpan.FromMinutes(30) };
+    private static readonly GossipProfile s_patient = new() { StreamTimeout = TimeSpan.FromMinutes(30) };
 
     [Test]
-    public async Task Strangers_hold_little_memory_and_a_large_member_joins_meanwhile(
+    public async Task Strangers_hold_little_memory_and_a_member_joins_and_sends_much_meanwhile(
         [Values("127.0.0.1", "127.0.0.2")] string attacker, CancellationToken cancellationToken)
     {
-        await using GossipNode node = await StartAsync();
-        await using GossipNode member = await StartAsync();
-        await node.JoinNetworkAsync("net", cancellationToken);
-        await member.JoinNetworkAsync("net", cancellationToken);
-        byte[] value = new byte[300];
-        for (int i = 0; i < 3000; i++)
-        {
-            Random.Shared.NextBytes(value);
-            await member.CreateEntryAsync("net", "endpoints", $"endpoint {i}", [.. value], cancellationToken);
-        }
-
+        await using GossipNode node = Start();
+        await using GossipNode member = Start();
         long before = GC.GetTotalMemory(forceFullCollection: true);
         List<Socket> strangers = [];
         try
@@ -53,8 +41,8 @@ public class HostilePeerTests
             }
 
             await GossipNodeTests.UntilAsync(() => GC.GetTotalMemory(forceFullCollection: true) - before < 100 << 20, cancellationToken);
-            Assert.That(await member.JoinAsync([node.EndPoint], cancellationToken), Is.EqualTo(1));
-            await GossipNodeTests.UntilAsync(() => node.Entries("net", "endpoints").Count == 3000, cancellationToken);
+            Assert.That(await member.JoinAsync([$"{node.Self.EndPoint}"], cancellationToken), Is.EqualTo(1));
+            await member.SendReliableAsync(node.Self, System.Security.Cryptography.RandomNumberGenerator.GetBytes(1 << 20), cancellationToken);
         }
         finally
         {
@@ -89,68 +77,49 @@ public class HostilePeerTests
     }
 
     [Test]
-    public void A_packet_that_expands_a_thousandfold_costs_nothing()
+    public void A_packet_that_expands_a_thousandfold_is_refused()
     {
-        SimulatedPool pool = SwimSimulationTests.NewPool(2);
-        byte[] once = PacketCodec.Compress(new byte[8 << 20]);
-        byte[] inner = PacketCodec.Compress(new byte[60_000]);
-        byte[] nested = PacketCodec.Compound([.. Enumerable.Repeat(inner, 140)]);
-        foreach (byte[] packet in new[] { once, nested, PacketCodec.Compress(nested) })
-        {
-            Assert.That(packet, Has.Length.LessThan(PacketCodec.MaxBytes));
-            long before = GC.GetAllocatedBytesForCurrentThread();
-            pool.Nodes[0].Swim.HandlePacket(packet, pool.Nodes[1].EndPoint, pool.Now);
-            Assert.That(GC.GetAllocatedBytesForCurrentThread() - before, Is.LessThan(1 << 20));
-        }
+        Layers layers = new(Keyring.Empty, []);
+        var packet = LayerTests.Seal(new byte[8 << 20], layers);
+        Assert.That(packet, Has.Length.LessThan(PacketCodec.MaxBytes));
+        Assert.That(LayerTests.Open(packet, layers), Is.Null);
     }
 
     [Test]
-    public void Millions_of_empty_parts_are_not_taken_apart()
+    public void Mutated_packets_and_streams_never_make_a_core_throw_or_outgrow_its_limit()
     {
-        SimulatedPool pool = SwimSimulationTests.NewPool(1);
-        byte[] parts = new byte[10_000_000];
-        for (int i = 0; i < parts.Length; i += 2)
+        var seed = TestSeed.Next();
+        Random random = new(seed);
+        Invariants invariants = new(new(new byte[16]));
+        var core = invariants.Core;
+        var (self, layers, buffer) = (core.Context.Members.Self, core.Context.Layers, new byte[MessageWriter.MaxBytes]);
+        Member other = new("other"u8) { Address = new(2, 2), Incarnation = 1, ProtocolVersion = self.ProtocolVersion, Meta = new byte[99] };
+        byte[][] samples =
+        [
+            .. new[] { self, other }.SelectMany(member => new byte[][]
+            {
+                [.. MessageWriter.Ping(buffer, 1, member.Utf8Name)], [.. MessageWriter.IndirectPing(buffer, 1, member, true)], [.. MessageWriter.Ack(buffer, 1, 2, [3])],
+                [.. MessageWriter.Accusation(buffer, MessageType.Suspect, member, "x"u8)], [.. MessageWriter.Accusation(buffer, MessageType.Dead, member, "x"u8)],
+                [.. MessageWriter.Alive(buffer, member)], MessageWriter.PushPull([member], [1], true).ToArray(), MessageWriter.UserStream([1]).ToArray(),
+            }).SelectMany(message => new byte[][]
+            {
+                message, [7, 1, 0, (byte)message.Length, .. message], LayerTests.Seal(message, new(Keyring.Empty, [])), StreamCodec.Seal(message, layers, true).ToArray(),
+            }),
+        ];
+        for (var i = 0; i < 50_000; i++)
         {
-            // Field 1, length-delimited, 0 bytes.
-            parts[i] = 0x0A;
-        }
+            byte[] bytes = [.. samples[random.Next(samples.Length)]];
+            for (var flips = random.Next(4); flips > 0; flips--)
+            {
+                bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
+            }
 
-        byte[] message = new Proto.GossipMessage { Type = Proto.MessageType.Compound, Data = ByteString.CopyFrom(parts) }.ToByteArray();
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        pool.Nodes[0].Tables.UserMessage(message, pool.Now);
-        Assert.That(GC.GetAllocatedBytesForCurrentThread() - before, Is.LessThan(2 * message.Length), "a copy of the bytes, no objects");
-        Assert.That(ProtobufFields.AreFew(message), "it is large, but of two fields itself");
+            bytes = i % 4 == 0 ? bytes[..random.Next(bytes.Length)] : bytes;
+            Assert.That(() => invariants.Feed(bytes, TimeSpan.FromMilliseconds(5 * i)), Throws.Nothing, $"seed {seed}, step {i}");
+        }
     }
 
-    [Test]
-    public void Versions_of_any_length_and_names_without_end_do_no_harm()
-    {
-        SimulatedPool pool = SwimSimulationTests.NewPool(2);
-        byte[] buffer = new byte[4096];
-        void Hear(string name, int vsnBytes)
-        {
-            int length = MessageWriter.Alive(buffer, 1, name, new IPEndPoint(IPAddress.Parse("10.9.9.9"), 7946), [], vsnBytes == 6 ? new GossipVersion().ToBytes() : new byte[vsnBytes]);
-            pool.Nodes[0].Swim.HandlePacket(buffer.AsSpan(0, length), pool.Nodes[1].EndPoint, pool.Now);
-        }
-
-        Assert.That(() => Hear("long", 3000), Throws.Nothing, "an exception here ends the node");
-        Assert.That(pool.Nodes[0].StateOf("long"), Is.Null);
-        for (int i = 0; i < 10_100; i++)
-        {
-            Hear($"made up {i}", 6);
-        }
-
-        Assert.That(pool.Nodes[0].Swim.Members, Has.Count.EqualTo(10_000));
-    }
-
-    private static Task<GossipNode> StartAsync() => GossipNode.StartAsync(new GossipOptions
-    {
-        NodeName = GossipNode.NewNodeName(),
-        BindAddress = IPAddress.Loopback,
-        Port = 0,
-        Keys = [new byte[16]],
-        Timers = s_patient,
-    });
+    private static GossipNode Start() => GossipNode.Start(new() { BindAddress = IPAddress.Loopback, Port = 0, Keyring = new(new byte[16]), Profile = s_patient });
 
     // The node may close the connection at any moment.
     private static async Task<Socket> DialAsync(GossipNode node, string from, byte[] bytes, CancellationToken cancellationToken)
@@ -159,7 +128,7 @@ public class HostilePeerTests
         try
         {
             socket.Bind(new IPEndPoint(IPAddress.Parse(from), 0));
-            await socket.ConnectAsync(node.EndPoint, cancellationToken);
+            await socket.ConnectAsync(node.Self.EndPoint, cancellationToken);
             for (ReadOnlyMemory<byte> rest = bytes; !rest.IsEmpty;)
             {
                 rest = rest[await socket.SendAsync(rest, cancellationToken)..];

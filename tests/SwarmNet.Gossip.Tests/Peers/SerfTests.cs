@@ -2,81 +2,126 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using SwarmNet.Gossip.Wire;
 
 namespace SwarmNet.Gossip.Tests;
 
 /// <summary>A stock `serf agent` as the second witness of the wire format (Debian package serf).</summary>
-[Category("Peers"), CancelAfter(60_000)]
+[Category("Peers"), CancelAfter(60_000), Parallelizable(ParallelScope.All)]
 public class SerfTests
 {
     private static readonly byte[] s_key = [.. Enumerable.Range(1, 16).Select(i => (byte)i)];
+    private static int s_hosts;
 
     [Test]
-    public async Task Serf_accepts_us_and_sees_us_fail([Values] bool encrypted, CancellationToken cancellationToken)
+    public async Task Serf_sees_us_join_fail_return_and_leave([Values] bool encrypted, [Values] bool fast, CancellationToken cancellationToken)
     {
-        await using SerfAgent serf = await SerfAgent.StartAsync("127.0.0.2", encrypted ? s_key : null, cancellationToken);
-        await using (GossipNode node = await StartAsync(encrypted))
-        {
-            await node.JoinAsync([serf.EndPoint], cancellationToken);
-            await GossipNodeTests.UntilAsync(() => node.Members.Any(member => member.Name == "serf" && member.State == MemberState.Alive), cancellationToken);
-            await serf.UntilMemberAsync(node.NodeName, "alive", cancellationToken);
-            // Long enough for probes in both directions: each must stay alive for the other.
-            Stopwatch watch = Stopwatch.StartNew();
-            while (watch.Elapsed < TimeSpan.FromSeconds(4))
-            {
-                Assert.That(node.Members.Single(member => member.Name == "serf").State, Is.EqualTo(MemberState.Alive));
-                await Task.Delay(100, cancellationToken);
-            }
+        await using var serf = await SerfAgent.StartAsync(encrypted ? s_key : null, cancellationToken);
+        Acks acks = new();
+        var options = Options(encrypted) with { Profile = fast ? GossipProfile.Fast : GossipProfile.Local, Pings = acks };
+        await using var node = await serf.JoinAsync(options, cancellationToken);
+        await GossipNodeTests.UntilAsync(() => acks.Given >= 3 && acks.Taken >= 3, cancellationToken);
+        Assert.That(await serf.RunAsync(["members"], cancellationToken), Does.Match("ours .*alive"));
+        await node.DisposeAsync();
+        await serf.UntilMemberAsync("ours", "failed", cancellationToken);
+        await using var again = await serf.JoinAsync(options with { Port = node.Self.EndPoint.Port }, cancellationToken);
+        await again.LeaveAsync(cancellationToken);
 
-            Assert.That(await serf.MembersAsync(cancellationToken), Does.Match($"{node.NodeName} .*alive"));
+        // Serf says "left" only after a message of its own layer.
+        await serf.UntilMemberAsync("ours", "failed", cancellationToken);
+    }
+
+    [Test]
+    public async Task We_see_serf_fail_return_and_leave(CancellationToken cancellationToken)
+    {
+        await using var serf = await SerfAgent.StartAsync(null, cancellationToken);
+        await using var node = await serf.JoinAsync(Options(false), cancellationToken);
+        serf.Kill();
+        await UntilAsync(MemberState.Dead);
+        await using var again = await SerfAgent.StartAsync(null, cancellationToken, serf.EndPoint);
+        await again.RunAsync(["join", $"{node.Self.EndPoint}"], cancellationToken);
+        await UntilAsync(MemberState.Alive);
+        await again.RunAsync(["leave"], cancellationToken);
+        await UntilAsync(MemberState.Left);
+
+        Task UntilAsync(MemberState state) => GossipNodeTests.UntilAsync(() => node.Find("serf")?.State == state, cancellationToken);
+    }
+
+    [Test]
+    public async Task Serf_answers_a_ping_by_tcp_and_states_that_fill_the_lzw_table_cross_both_ways(CancellationToken cancellationToken)
+    {
+        await using var serf = await SerfAgent.StartAsync(s_key, cancellationToken);
+        await using var node = await serf.JoinAsync(Options(true), cancellationToken);
+        var address = MemberAddress.From(serf.EndPoint);
+        Assert.That(await node.Host.Streams.ExchangeAsync(address, MessageWriter.Ping(new byte[99], 1, "serf"u8).ToArray(), cancellationToken), Is.Null);
+        Random random = new(TestSeed.Next());
+        Member[] members = [.. Enumerable.Range(0, 100).Select(_ => new Member(random.GetItems("0123456789abcdef"u8, 250))
+        {
+            Address = node.Self.Address,
+            Incarnation = 1,
+            ProtocolVersion = node.Self.ProtocolVersion,
+            DelegateVersion = node.Self.DelegateVersion,
+        })];
+        Assert.That(await node.Host.Streams.ExchangeAsync(address, MessageWriter.PushPull(members, [], false), cancellationToken), Is.Null);
+        await serf.UntilMemberAsync(members[^1].Name, "", cancellationToken);
+        await using var late = await serf.JoinAsync(Options(true) with { Name = "late" }, cancellationToken);
+        Assert.That(late.Members.Select(member => member.Name).Intersect(members.Select(member => member.Name)).Count(), Is.GreaterThan(50), "the made-up ones fail one by one");
+    }
+
+    [Test]
+    public async Task Keys_rotate_in_a_mixed_pool(CancellationToken cancellationToken)
+    {
+        await using var serf = await SerfAgent.StartAsync(s_key, cancellationToken);
+        Acks acks = new();
+        await using var node = await serf.JoinAsync(Options(true) with { Pings = acks }, cancellationToken);
+        var next = new byte[32];
+        foreach (var (step, key, ring) in new (string, byte[], Keyring)[] { ("-install", next, new(s_key, next)), ("-use", next, new(next, s_key)), ("-remove", s_key, new(next)) })
+        {
+            node.Keyring = ring;
+            await serf.RunAsync(["keys", step, Convert.ToBase64String(key)], cancellationToken);
+            var before = acks.Taken;
+            await GossipNodeTests.UntilAsync(() => acks.Taken > before, cancellationToken);
+        }
+    }
+
+    private static IPAddress NextAddress() => new([127, 0, 14, (byte)Interlocked.Increment(ref s_hosts)]);
+
+    private static GossipOptions Options(bool encrypted) => new()
+    {
+        Name = "ours",
+        BindAddress = NextAddress(),
+        Port = 0,
+        Profile = GossipProfile.Fast,
+        Keyring = encrypted ? new(s_key) : Keyring.Empty,
+        DelegateVersion = new(2, 5, 4),
+    };
+
+    private sealed class Acks : IPingDelegate
+    {
+        public int Given { get; private set; }
+
+        public int Taken { get; private set; }
+
+        public int WriteAckPayload(Span<byte> payload)
+        {
+            Given++;
+            return 0;
         }
 
-        await serf.UntilMemberGoneAsync(cancellationToken);
+        public void OnAck(Member member, TimeSpan roundTrip, ReadOnlySpan<byte> payload) => Taken++;
     }
-
-    [Test]
-    public async Task We_see_serf_leave(CancellationToken cancellationToken)
-    {
-        await using SerfAgent serf = await SerfAgent.StartAsync("127.0.0.3", null, cancellationToken);
-        await using GossipNode node = await StartAsync(false);
-        await node.JoinAsync([serf.EndPoint], cancellationToken);
-        await GossipNodeTests.UntilAsync(() => node.Members.Any(member => member.Name == "serf"), cancellationToken);
-        await serf.LeaveAsync(cancellationToken);
-        await GossipNodeTests.UntilAsync(() => node.Members.Any(member => member.Name == "serf" && member.State == MemberState.Left), cancellationToken);
-    }
-
-    [Test]
-    public async Task Serf_is_found_dead_when_killed(CancellationToken cancellationToken)
-    {
-        await using SerfAgent serf = await SerfAgent.StartAsync("127.0.0.4", null, cancellationToken);
-        await using GossipNode node = await StartAsync(false);
-        await node.JoinAsync([serf.EndPoint], cancellationToken);
-        await GossipNodeTests.UntilAsync(() => node.Members.Any(member => member.Name == "serf"), cancellationToken);
-        serf.Kill();
-        await GossipNodeTests.UntilAsync(() => node.Members.Any(member => member.Name == "serf" && member.State == MemberState.Dead), cancellationToken);
-    }
-
-    private static Task<GossipNode> StartAsync(bool encrypted) => GossipNode.StartAsync(new GossipOptions
-    {
-        NodeName = "ours-" + GossipNode.NewNodeName(),
-        BindAddress = IPAddress.Parse("127.0.0.1"),
-        Port = 0,
-        Keys = encrypted ? [s_key] : [],
-        Version = new GossipVersion(2, 5, 4),
-        Meta = [0xFF, 0x80],
-        Tables = false,
-    });
 
     private sealed class SerfAgent(Process process, IPEndPoint endPoint, string rpc) : IAsyncDisposable
     {
         public IPEndPoint EndPoint => endPoint;
 
-        public static async Task<SerfAgent> StartAsync(string address, byte[]? key, CancellationToken cancellationToken)
+        public static async Task<SerfAgent> StartAsync(byte[]? key, CancellationToken cancellationToken, IPEndPoint? at = null)
         {
-            int port = FreePort(address);
+            string address = $"{at?.Address ?? NextAddress()}";
+            int port = at?.Port ?? FreePort(address);
             string rpc = string.Create(CultureInfo.InvariantCulture, $"{address}:{FreePort(address)}");
             ProcessStartInfo start = new("serf", [
-                "agent", "-node", "serf", "-bind", string.Create(CultureInfo.InvariantCulture, $"{address}:{port}"), "-rpc-addr", rpc, "-profile", "lan",
+                "agent", "-node", "serf", "-bind", string.Create(CultureInfo.InvariantCulture, $"{address}:{port}"), "-rpc-addr", rpc, "-profile", "local",
                 .. key is null ? (string[])[] : ["-encrypt", Convert.ToBase64String(key)],
             ])
             {
@@ -84,11 +129,12 @@ public class SerfTests
                 RedirectStandardError = true,
             };
             Process process = Process.Start(start) ?? throw new InvalidOperationException("serf does not start; install the Debian package serf.");
-            process.OutputDataReceived += (_, line) => TestContext.Progress.WriteLine(line.Data);
+            var log = TestContext.Out;
+            process.OutputDataReceived += (_, line) => log.WriteLine(line.Data);
             process.BeginErrorReadLine();
             process.BeginOutputReadLine();
             SerfAgent agent = new(process, new IPEndPoint(IPAddress.Parse(address), port), rpc);
-            while (!(await agent.MembersAsync(cancellationToken)).Contains("alive", StringComparison.Ordinal))
+            while (!(await agent.RunAsync(["members"], cancellationToken)).Contains("alive", StringComparison.Ordinal))
             {
                 await Task.Delay(50, cancellationToken);
             }
@@ -96,20 +142,24 @@ public class SerfTests
             return agent;
         }
 
-        public Task<string> MembersAsync(CancellationToken cancellationToken) => SerfAsync(cancellationToken, "members", "-rpc-addr", rpc);
+        public Task<string> RunAsync(string[] command, CancellationToken cancellationToken) => SerfAsync(cancellationToken, [command[0], "-rpc-addr", rpc, .. command[1..]]);
 
-        public Task LeaveAsync(CancellationToken cancellationToken) => SerfAsync(cancellationToken, "leave", "-rpc-addr", rpc);
+        public async Task<GossipNode> JoinAsync(GossipOptions options, CancellationToken cancellationToken)
+        {
+            var node = GossipNode.Start(options);
+            await node.JoinAsync([$"{endPoint}"], cancellationToken);
+            await UntilMemberAsync(options.Name, "alive", cancellationToken);
+            return node;
+        }
 
         public async Task UntilMemberAsync(string name, string state, CancellationToken cancellationToken)
         {
-            while (!(await MembersAsync(cancellationToken)).Split('\n').Any(line =>
+            while (!(await RunAsync(["members"], cancellationToken)).Split('\n').Any(line =>
                 line.StartsWith(name, StringComparison.Ordinal) && line.Contains(state, StringComparison.Ordinal)))
             {
                 await Task.Delay(100, cancellationToken);
             }
         }
-
-        public Task UntilMemberGoneAsync(CancellationToken cancellationToken) => UntilMemberAsync("ours-", "failed", cancellationToken);
 
         public void Kill() => process.Kill();
 

@@ -1,4 +1,4 @@
-using System.Text;
+using System.Buffers;
 using SwarmNet.Gossip.Wire;
 
 namespace SwarmNet.Gossip.Tests;
@@ -13,7 +13,7 @@ public class LayerTests
     [Test]
     public void A_checked_packet_is_type_check_and_message()
     {
-        byte[] packet = PacketCodec.Seal("123456789"u8.ToArray(), compress: false, crc: true, KeyRing.Empty, []);
+        byte[] packet = Seal("123456789"u8, new(Keyring.Empty, []), crc: true);
         Assert.That(packet, Is.EqualTo((byte[])[12, 0xCB, 0xF4, 0x39, 0x26, .. "123456789"u8]));
     }
 
@@ -21,10 +21,10 @@ public class LayerTests
     public void Lzw_known_bytes()
     {
         // 9-bit codes, least significant bits first: clear 256, end 257.
-        Assert.That(Lzw.Encode([]), Is.EqualTo(new byte[] { 0x00, 0x03, 0x02 }));
+        Assert.That(Encode([]), Is.EqualTo(new byte[] { 0x00, 0x03, 0x02 }));
         // clear, 'a' (97), 258 (= "aa", defined by itself), end
-        Assert.That(Lzw.Encode("aaa"u8), Is.EqualTo(Pack(256, 97, 258, 257)));
-        Assert.That(Lzw.TryDecode(Pack(97, 258, 257), 100, out byte[] decoded), "a leading clear is not demanded");
+        Assert.That(Encode("aaa"u8), Is.EqualTo(Pack(256, 97, 258, 257)));
+        Assert.That(TryDecode(Pack(97, 258, 257), 100, out byte[] decoded), "a leading clear is not demanded");
         Assert.That(decoded, Is.EqualTo("aaa"u8.ToArray()));
     }
 
@@ -40,10 +40,10 @@ public class LayerTests
             byte[] text = [.. Enumerable.Range(0, length).Select(i => (byte)"the quick brown fox "[(int)((long)i * i % 20)])];
             foreach (byte[] data in new[] { noise, text, new byte[length] })
             {
-                byte[] encoded = Lzw.Encode(data);
-                Assert.That(Lzw.TryDecode(encoded, length, out byte[] decoded), $"seed {seed}, {length} bytes");
+                byte[] encoded = Encode(data);
+                Assert.That(TryDecode(encoded, length, out byte[] decoded), $"seed {seed}, {length} bytes");
                 Assert.That(decoded.AsSpan().SequenceEqual(data), $"seed {seed}, {length} bytes");
-                Assert.That(length == 0 || !Lzw.TryDecode(encoded, length - 1, out _), "the limit holds");
+                Assert.That(length == 0 || !TryDecode(encoded, length - 1, out _), "the limit holds");
             }
         }
     }
@@ -51,117 +51,82 @@ public class LayerTests
     [Test]
     public void Compound_splits_into_what_was_joined_and_a_cut_tail_is_dropped()
     {
-        byte[][] messages = [[1], [2, 2], [3, 3, 3]];
-        byte[] packet = PacketCodec.Compound(messages);
-        Assert.That(Convert.ToHexString(packet), Is.EqualTo("0703" + "000100020003" + "01" + "0202" + "030303"));
-        List<Range> ranges = [];
-        Assert.That(PacketCodec.TrySplit(packet.AsSpan(1), ranges));
-        Assert.That(ranges.Select(range => packet[1..][range]), Is.EqualTo(messages));
-        ranges.Clear();
-        Assert.That(PacketCodec.TrySplit(packet.AsSpan(1, packet.Length - 2), ranges));
-        Assert.That(ranges, Has.Count.EqualTo(2));
-        Assert.That(PacketCodec.TrySplit(packet.AsSpan(1, 4), ranges), Is.False);
+        CompoundWriter writer = new(new byte[1000]);
+        Assert.That(writer.TryAdd([1]) && writer.TryAdd([2, 2]) && !writer.TryAdd(new byte[1000]));
+        var packet = writer.Finish();
+        Assert.That(Convert.ToHexString(packet), Is.EqualTo("0702" + "00010002" + "01" + "0202"));
+        CompoundReader whole = new(packet), cut = new(packet[..^1]);
+        Assert.That(whole.TryRead(out var first) && first is [1] && whole.TryRead(out var second) && second is [2, 2]);
+        Assert.That((cut.TryRead(out _), cut.TryRead(out _), new CompoundReader(packet[..4]).TryRead(out _)), Is.EqualTo((true, false, false)));
     }
 
     [Test]
-    public void All_layers_of_a_packet_come_off_again([Values] bool compress, [Values] bool crc, [Values] bool encrypt, [Values] bool label)
+    public void All_layers_come_off_packets_and_off_streams_at_every_split([Values] bool compress, [Values] bool crc, [Values(-1, 0, 1)] int encryption, [Values] bool label)
     {
-        byte[] message = Encoding.ASCII.GetBytes("\u0008" + string.Concat(Enumerable.Repeat("gossip ", 50)));
-        KeyRing keys = encrypt ? new KeyRing([s_one]) : KeyRing.Empty;
-        byte[] packet = PacketCodec.Seal(message, compress, crc, keys, label ? s_label : []);
-        Assert.That(PacketCodec.TryOpen(packet, keys, label ? s_label : [], out byte[] opened));
-        if (compress)
-        {
-            Assert.That(opened[0], Is.EqualTo((byte)MessageType.Compress));
-            Assert.That(packet.Length, Is.LessThan(message.Length));
-            Assert.That(PacketCodec.TryDecompress(opened.AsSpan(1), message.Length, out opened));
-        }
-
-        Assert.That(opened, Is.EqualTo(message));
-        Assert.That(PacketCodec.TryOpen(packet, keys, label ? [] : s_label, out _), Is.False, "the label must be the expected one");
+        var message = MessageWriter.UserStream(new byte[300]).ToArray();
+        Layers layers = new(encryption < 0 ? Keyring.Empty : new(s_one), label ? s_label : [], compress, (byte)Math.Abs(encryption));
+        var packet = Seal(message, layers, crc);
+        Assert.That(Open(packet, layers), Is.EqualTo(message));
+        Assert.That(packet.Length < message.Length, Is.EqualTo(compress));
+        Assert.That(Open(packet, layers with { Label = label ? [] : s_label }), Is.Null);
         packet[^1] ^= 1;
-        Assert.That(PacketCodec.TryOpen(packet, keys, label ? s_label : [], out _), Is.EqualTo(!encrypt && !crc));
+        Assert.That((!crc && encryption < 0) || Open(packet, layers) is null);
+
+        var stream = StreamCodec.Seal(message, layers, isRequest: true);
+        Assert.That(Enumerable.Range(0, stream.Length).Select(length => StreamCodec.Open(stream[..length], layers, true, out _)), Is.All.EqualTo(WireStatus.NeedsMore));
+        Assert.That(StreamCodec.Open(stream, layers, true, out var opened), Is.EqualTo(WireStatus.Complete));
+        Assert.That(opened.ToArray(), Is.EqualTo(message));
+        Assert.That(StreamCodec.Open(stream, layers with { Keyring = new(s_two) }, true, out _), Is.EqualTo(encryption < 0 ? WireStatus.NotEncrypted : WireStatus.WrongKey));
     }
 
     [Test]
-    public void Any_key_of_the_ring_decrypts_and_the_first_encrypts()
+    public void Neighbouring_steps_towards_encryption_and_of_a_rotation_understand_each_other()
     {
-        byte[] message = [8, 1, 2, 3];
-        byte[] packet = PacketCodec.Seal(message, false, false, new KeyRing([s_one]), []);
-        Assert.That(packet, Has.Length.EqualTo(message.Length + 29));
-        Assert.That(packet[0], Is.EqualTo(1));
-        Assert.That(PacketCodec.TryOpen(packet, new KeyRing([s_two, s_one]), [], out byte[] opened));
-        Assert.That(opened, Is.EqualTo(message));
-        Assert.That(PacketCodec.TryOpen(packet, new KeyRing([s_two]), [], out _), Is.False);
-        Assert.That(PacketCodec.TryOpen(message, new KeyRing([s_one]), [], out _), Is.False, "plain packets are dropped once there are keys");
-        Assert.That(() => new KeyRing([new byte[15]]), Throws.ArgumentException.With.Message.Contains("16, 24 or 32"));
-    }
-
-    [Test]
-    public void Version_0_with_padding_is_read()
-    {
-        byte[] padded = [8, 9, 9, .. Enumerable.Repeat((byte)13, 13)];
-        byte[] packet = new byte[padded.Length + 29];
-        new KeyRing([s_one]).Encrypt(padded, [], packet);
-        packet[0] = 0;
-        Assert.That(PacketCodec.TryOpen(packet, new KeyRing([s_one]), [], out byte[] opened));
-        Assert.That(opened, Is.EqualTo(new byte[] { 8, 9, 9 }));
-    }
-
-    [Test]
-    public void A_stream_message_is_found_at_every_split([Values] bool compress, [Values] bool encrypt)
-    {
-        byte[] buffer = new byte[600];
-        byte[] message = buffer[..MessageWriter.UserStream(buffer, Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("state ", 60))))];
-        KeyRing keys = encrypt ? new KeyRing([s_two]) : KeyRing.Empty;
-        byte[] stream = StreamCodec.Seal(message, compress, keys, [], dialled: true);
-        for (int length = 0; length < stream.Length; length++)
-        {
-            Assert.That(StreamCodec.TryOpen(stream.AsSpan(0, length), keys, [], out _), Is.EqualTo(StreamStatus.NeedsMore), $"at {length}");
-        }
-
-        Assert.That(StreamCodec.TryOpen(stream, keys, [], out byte[] opened), Is.EqualTo(StreamStatus.Complete));
-        Assert.That(opened, Is.EqualTo(message));
-        Assert.That(StreamCodec.TryOpen(stream, encrypt ? KeyRing.Empty : new KeyRing([s_two]), [], out _),
-            Is.EqualTo(encrypt ? StreamStatus.Invalid : StreamStatus.NotEncrypted));
-    }
-
-    [Test]
-    public void Hostile_bytes_never_throw()
-    {
-        int seed = TestSeed.Next();
-        Random random = new(seed);
-        byte[] scratch = new byte[1024];
-        byte[][] seeds =
+        Keyring first = new(s_one), both = first.With(s_two), turned = both.WithPrimary(s_two);
+        Layers[] steps =
         [
-            PacketCodec.Compound([[1, 2, 3], [4, 5]]),
-            PacketCodec.Compress(new byte[300]),
-            scratch[..MessageWriter.PushPullHeader(scratch, 2, 5, true)],
-            PacketCodec.Seal([2, 0x80], false, true, KeyRing.Empty, []),
-            StreamCodec.Seal([6, 0x80], true, new KeyRing([s_one]), [], true),
+            new(Keyring.Empty, []), new(first, [], VerifyIncoming: false, VerifyOutgoing: false), new(first, [], VerifyIncoming: false),
+            new(first, []), new(both, []), new(turned, []), new(turned.Without(s_one), []),
         ];
-        for (int i = 0; i < 30_000; i++)
-        {
-            byte[] bytes = [.. seeds[random.Next(seeds.Length)]];
-            for (int flips = random.Next(1, 8); flips > 0; flips--)
-            {
-                bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
-            }
+        bool Hears(int from, int to) => Open(Seal([8, 1], steps[from]), steps[to]) is [8, 1];
+        Assert.That(Enumerable.Range(1, 6).Select(i => Hears(i, i - 1) && Hears(i - 1, i)), Is.All.True);
+        Assert.That(new[] { Hears(1, 3), Hears(5, 3), Hears(4, 6) }, Is.All.False);
+        Assert.That(() => first.Without(s_one), Throws.ArgumentException);
+        Assert.That(() => first.WithPrimary(s_two), Throws.ArgumentException);
+        Assert.That(() => new Keyring(new byte[15]), Throws.ArgumentException.With.Message.Contains("16, 24 or 32"));
+    }
 
-            bytes = bytes[..random.Next(bytes.Length + 1)];
-            Assert.That(
-                () =>
-                {
-                    PacketCodec.TryOpen(bytes, KeyRing.Empty, [], out _);
-                    PacketCodec.TryOpen(bytes, new KeyRing([s_one]), s_label, out _);
-                    PacketCodec.TryDecompress(bytes, PacketCodec.MaxBytes, out _);
-                    PacketCodec.TrySplit(bytes, []);
-                    StreamCodec.TryOpen(bytes, KeyRing.Empty, [], out _);
-                    StreamCodec.TryOpen(bytes, new KeyRing([s_one]), [], out _);
-                },
-                Throws.Nothing,
-                $"seed {seed}: {Convert.ToHexString(bytes)}");
-        }
+    [Test]
+    public void Version_0_pads_to_whole_blocks()
+    {
+        Layers layers = new(new(s_one), [], EncryptionVersion: 0);
+        var packet = Seal([8, 9, 9], layers);
+        packet[0]++;
+        Assert.That(Open(packet, layers), Is.EqualTo((byte[])[8, 9, 9, .. Enumerable.Repeat((byte)13, 13)]));
+    }
+
+    internal static byte[] Seal(ReadOnlySpan<byte> message, Layers layers, bool crc = false)
+    {
+        var packet = new byte[message.Length + layers.OverheadBytes];
+        return packet[..PacketCodec.Seal(message, layers, crc, packet)];
+    }
+
+    internal static byte[]? Open(byte[] packet, Layers layers) =>
+        PacketCodec.Open(packet, layers, new byte[2 * PacketCodec.MaxBytes], out var message) == WireStatus.Complete ? message.ToArray() : null;
+
+    private static byte[] Encode(ReadOnlySpan<byte> data)
+    {
+        var codes = new byte[(2 * data.Length) + 8];
+        Assert.That(Lzw.TryEncode(data, codes, out var length));
+        return codes[..length];
+    }
+
+    private static bool TryDecode(byte[] codes, int limit, out byte[] data)
+    {
+        data = new byte[limit];
+        var status = Lzw.Decode(codes, data, out var length);
+        data = data[..length];
+        return status == OperationStatus.Done;
     }
 
     private static byte[] Pack(params int[] codes)

@@ -6,54 +6,30 @@ namespace SwarmNet.Gossip.Tests;
 
 public class MessageTests
 {
-    private static readonly IPAddress s_address = IPAddress.Parse("10.0.0.7");
+    private static readonly Member s_member = new("bob"u8) { Address = MemberAddress.From(IPEndPoint.Parse("10.0.0.7:7946")), Incarnation = 2, ProtocolVersion = new(1, 5, 2) };
 
     [Test]
-    public void Ack_as_go_writes_it()
+    public void Known_bytes()
     {
-        byte[] buffer = new byte[64];
-        int length = MessageWriter.Ack(buffer, 300);
-        // 02, map of 2: "Payload" nil, "SeqNo" u16 300
-        Assert.That(Convert.ToHexString(buffer, 0, length), Is.EqualTo("02" + "82" + "A7" + Hex("Payload") + "C0" + "A5" + Hex("SeqNo") + "CD012C"));
-    }
-
-    [Test]
-    public void Ping_has_its_keys_in_ascii_order()
-    {
-        byte[] buffer = new byte[256];
-        int length = MessageWriter.Ping(buffer, 1, "bob", s_address, 7946, "alice");
-        Assert.That(Convert.ToHexString(buffer, 0, length), Is.EqualTo(
-            "00" + "85" + "A4" + Hex("Node") + "A3" + Hex("bob") + "A5" + Hex("SeqNo") + "01" + "AA" + Hex("SourceAddr") + "A4" + "0A000007"
-            + "AA" + Hex("SourceNode") + "A5" + Hex("alice") + "AA" + Hex("SourcePort") + "CD1F0A"));
-    }
-
-    [Test]
-    public void Alive_has_raw_versions_and_nil_meta_and_long_names_use_raw16()
-    {
-        byte[] buffer = new byte[512];
-        string name = new('n', 40);
-        int length = MessageWriter.Alive(buffer, 2, name, new IPEndPoint(s_address, 7946), [], new GossipVersion().ToBytes());
-        Assert.That(Convert.ToHexString(buffer, 0, length), Is.EqualTo(
-            "04" + "86" + "A4" + Hex("Addr") + "A4" + "0A000007" + "AB" + Hex("Incarnation") + "02" + "A4" + Hex("Meta") + "C0"
-            + "A4" + Hex("Node") + "DA0028" + Hex(name) + "A4" + Hex("Port") + "CD1F0A" + "A3" + Hex("Vsn") + "A6" + "010502000000"));
+        var buffer = new byte[MessageWriter.MaxBytes];
+        Assert.That(Convert.ToHexString(MessageWriter.Ack(buffer, 300)), Is.EqualTo($"0281A5{Hex("SeqNo")}CD012C"));
+        Assert.That(Convert.ToHexString(MessageWriter.Ping(buffer, 1, new byte[40])), Is.EqualTo($"0082A4{Hex("Node")}DA0028{new string('0', 80)}A5{Hex("SeqNo")}01"), "raw16, never str8");
+        Assert.That(Convert.ToHexString(MessageWriter.Alive(buffer, s_member)), Is.EqualTo(
+            $"0486A4{Hex("Addr")}A40A000007AB{Hex("Incarnation")}02A4{Hex("Meta")}A0A4{Hex("Node")}A3{Hex("bob")}A4{Hex("Port")}CD1F0AA3{Hex("Vsn")}A6010502000000"));
     }
 
     [Test]
     public void Every_message_comes_back()
     {
-        byte[] buffer = new byte[1024];
-        IPEndPoint target = new(IPAddress.Parse("fd00::9"), 9000);
-        MessageFields fields = Read(buffer, MessageWriter.IndirectPing(buffer, 70_000, "t", target, nack: true, s_address, 7946, "me"));
-        Assert.That((fields.SeqNo, Text(fields.Node), new IPAddress(fields.Target), fields.Port, fields.Nack, fields.SourcePort, Text(fields.SourceNode)),
-            Is.EqualTo((70_000u, "t", target.Address, (ushort)9000, true, (ushort)7946, "me")));
-        fields = Read(buffer, MessageWriter.Nack(buffer, uint.MaxValue));
-        Assert.That(fields.SeqNo, Is.EqualTo(uint.MaxValue));
-        fields = Read(buffer, MessageWriter.Accusation(buffer, MessageType.Dead, 9, "gone", "judge"));
-        Assert.That((fields.Incarnation, Text(fields.Node), Text(fields.From)), Is.EqualTo((9u, "gone", "judge")));
-        fields = Read(buffer, MessageWriter.PushPullHeader(buffer, 3, 77, join: true));
-        Assert.That((fields.Nodes, fields.UserStateLen, fields.Join), Is.EqualTo((3, 77, true)));
-        fields = Read(buffer, MessageWriter.Error(buffer, "no"));
-        Assert.That(Text(fields.Error), Is.EqualTo("no"));
+        var buffer = new byte[MessageWriter.MaxBytes];
+        var fields = Read(MessageWriter.IndirectPing(buffer, 70_000, s_member, wantsNack: true));
+        Assert.That((fields.SeqNo, Text(fields.Node), MemberAddress.Read(fields.Target, fields.Port)!.Value, fields.Nack), Is.EqualTo((70_000u, "bob", s_member.Address, true)));
+        Assert.That(Read(MessageWriter.Nack(buffer, uint.MaxValue)).SeqNo, Is.EqualTo(uint.MaxValue));
+        fields = Read(MessageWriter.Accusation(buffer, MessageType.Dead, s_member, "judge"u8));
+        Assert.That((fields.Incarnation, Text(fields.Node), Text(fields.From)), Is.EqualTo((2u, "bob", "judge")));
+        fields = Read(MessageWriter.PushPull([], new byte[77], isJoin: true).Span[..^77]);
+        Assert.That((fields.UserStateLen, fields.Join), Is.EqualTo((77, true)));
+        Assert.That(Text(Read(MessageWriter.Error("no").Span).Error), Is.EqualTo("no"));
     }
 
     [TestCase("81A55365714E6F05", 5u, Description = "fixint")]
@@ -92,8 +68,8 @@ public class MessageTests
             long before = GC.GetAllocatedBytesForCurrentThread();
             for (uint i = 0; i < 2000; i++)
             {
-                Read(buffer, MessageWriter.Ping(buffer, i, "3f2a77b01c9d", s_address, 7946, "90ab77b01c9d"));
-                Read(buffer, MessageWriter.Ack(buffer, i));
+                Read(MessageWriter.Ping(buffer, i, "3f2a77b01c9d"u8));
+                Read(MessageWriter.Ack(buffer, i));
             }
 
             least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
@@ -102,11 +78,11 @@ public class MessageTests
         Assert.That(least, Is.Zero);
     }
 
-    private static MessageFields Read(byte[] buffer, int length)
+    private static MessageFields Read(ReadOnlySpan<byte> message)
     {
-        MsgPackReader reader = new(buffer.AsSpan(1, length - 1));
+        MsgPackReader reader = new(message[1..]);
         bool read = MessageFields.TryRead(ref reader, out MessageFields fields);
-        if (!read || reader.Position != length - 1)
+        if (!read || reader.Position != message.Length - 1)
         {
             throw new AssertionException("the message does not come back");
         }

@@ -78,6 +78,33 @@ public sealed class DispatcherTests
     }
 
     [Test]
+    public async Task A_heartbeat_fetches_the_digest_of_the_tasks_that_serve(CancellationToken cancellationToken)
+    {
+        var time = new ManualTime();
+        await using var manager = await TestManager.StartAsync(time);
+        using var node = await manager.AddNodeAsync("node1");
+        using var session = new DispatcherClient(node).Session(Hello(), cancellationToken: cancellationToken);
+        var request = new HeartbeatRequest { SessionId = (await session.ReadAsync(cancellationToken))!.SessionId, DigestsWanted = { "net" } };
+        await manager.CreateAsync(On(1, TaskState.Running, TaskState.Running), On(2, TaskState.Starting, TaskState.Running), On(3, TaskState.Running, TaskState.Shutdown));
+        var digest = AddressDigest.Of([System.Net.IPAddress.Parse("10.0.1.1")]);
+        Assert.That(await AskAsync(), Is.EqualTo(digest));
+        await manager.UpdateAsync(manager.Store.View.Nodes.Get("node1")!, stored => stored.Status.State = NodeState.Down);
+        Assert.That(await AskAsync(), Is.EqualTo(digest), "not computed for each heartbeat");
+        time.Advance(TimeSpan.FromSeconds(6));
+        Assert.That(await AskAsync(), Is.Zero);
+
+        async Task<ulong> AskAsync() => (await new DispatcherClient(node).HeartbeatAsync(request, cancellationToken: cancellationToken)).NetworkDigests["net"];
+
+        static SwarmTask On(int number, TaskState state, TaskState desired)
+        {
+            var task = Task($"t{number}");
+            (task.ServiceId, task.Status.State, task.DesiredState) = ("web", state, desired);
+            task.Networks.Add(new NetworkAttachment { Network = new() { Id = "net" }, Addresses = { $"10.0.1.{number}/24" } });
+            return task;
+        }
+    }
+
+    [Test]
     public async Task A_period_of_zero_is_never_told(CancellationToken cancellationToken)
     {
         await using var manager = await TestManager.StartAsync(configure: cluster => cluster.Spec.Dispatcher = null);

@@ -12,7 +12,7 @@ public sealed class SessionTableTests
         var table = new SessionTable();
         var session = table.Register("n1", "s1", Seconds(0), s_grace)!;
         Assert.That(table.TakeExpired(Seconds(14)), Is.Empty);
-        table.Beat(session, Seconds(14), s_grace);
+        table.Beat(session, Seconds(14), s_grace, TimeSpan.FromSeconds(5), beatsOnRequest: false);
         Assert.That(table.TakeExpired(Seconds(28)), Is.Empty);
         Assert.That(table.TakeExpired(Seconds(29)), Is.EqualTo(new[] { session }));
         Assert.That(session.Ended.IsCancellationRequested);

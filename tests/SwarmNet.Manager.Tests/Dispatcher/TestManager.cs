@@ -18,6 +18,7 @@ public sealed class TestManager : IAsyncDisposable
 
     private readonly TimeProvider _time;
     private IPEndPoint _listen;
+    private IHostWitness? _witness;
 
     private TestManager(TimeProvider time, IPAddress address)
     {
@@ -48,9 +49,9 @@ public sealed class TestManager : IAsyncDisposable
 
     public JoinToken ManagerToken => Token(Store.View.Cluster!.RootCa.JoinTokens.Manager);
 
-    public static async Task<TestManager> StartAsync(TimeProvider? time = null, Action<Cluster>? configure = null, IPAddress? address = null)
+    public static async Task<TestManager> StartAsync(TimeProvider? time = null, Action<Cluster>? configure = null, IPAddress? address = null, IHostWitness? witness = null)
     {
-        var manager = new TestManager(time ?? TimeProvider.System, address ?? IPAddress.Loopback);
+        var manager = new TestManager(time ?? TimeProvider.System, address ?? IPAddress.Loopback) { _witness = witness };
         using var random = RandomNumberGenerator.Create();
         var cluster = new Cluster
         {
@@ -98,7 +99,7 @@ public sealed class TestManager : IAsyncDisposable
     public async Task ListenAsync()
     {
         Endpoint = await ManagerEndpoint.StartAsync(
-            new ManagerEndpointOptions { ListenEndPoint = _listen, Store = Store, Certificate = () => Certificate, Time = _time, Random = new Random(1) },
+            new ManagerEndpointOptions { ListenEndPoint = _listen, Store = Store, Certificate = () => Certificate, Time = _time, Random = new Random(1), Witness = _witness },
             default);
         await Endpoint.LeadAsync(default);
         _listen = Endpoint.LocalEndPoint;

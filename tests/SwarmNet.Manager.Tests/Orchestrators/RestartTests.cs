@@ -173,6 +173,19 @@ public sealed class RestartTests
         _cluster.AdvanceUntil(() => _cluster.Running(id).Count(task => task.NodeId == "n2") == 4, TimeSpan.FromSeconds(23), "all run on n2");
     }
 
+    [TestCase(false, ExpectedResult = 4)]
+    [TestCase(true, ExpectedResult = 2)]
+    public int Tasks_of_a_node_that_is_down_wait_only_for_a_delay_that_is_named(bool isNamed)
+    {
+        var id = RunningService(4);
+        _cluster.UpdateService(id, spec => spec.Task.Restart = isNamed ? new RestartPolicy { Condition = RestartPolicy.Types.Condition.RestartOnAny, Delay = new() { Seconds = 5 } } : null);
+        _cluster.Advance(TimeSpan.FromMinutes(1));
+        _cluster.Nodes[0].Kill();
+        _cluster.UpdateNode("n1", node => node.Status.State = NodeState.Down);
+        _cluster.Advance(TimeSpan.FromSeconds(3));
+        return _cluster.Running(id).Count(task => task.NodeId == "n2");
+    }
+
     [Test]
     public void Draining_moves_tasks_without_the_delay()
     {

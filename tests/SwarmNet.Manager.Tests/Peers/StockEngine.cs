@@ -5,9 +5,12 @@ namespace SwarmNet.Manager.Peers;
 /// <summary>A stock dockerd in namespaces of its own (Debian packages docker.io and docker-cli, busybox-static, iproute2, curl).</summary>
 internal sealed class StockEngine : IAsyncDisposable
 {
+    private static int s_started;
+
     // Short enough for a link's name, and different in every test process.
-    private readonly string _name = $"se{Environment.ProcessId % 1_000_000}";
+    private readonly string _name = $"s{(char)('a' + (Interlocked.Increment(ref s_started) % 26))}{Environment.ProcessId % 1_000_000}";
     private readonly string _folder;
+    private string _outer = "";
 
     private StockEngine(string innerAddress)
     {
@@ -43,13 +46,18 @@ internal sealed class StockEngine : IAsyncDisposable
     public async Task<(int ExitCode, string Output)> DockerAsync(CancellationToken cancellationToken, params string[] arguments)
         => await RunAsync("docker", ["-H", $"unix://{_folder}/run/docker.sock", .. arguments], cancellationToken);
 
+    /// <summary>As when its host loses power.</summary>
+    public Task CrashAsync(CancellationToken cancellationToken) => ScriptAsync("crash", cancellationToken);
+
+    public Task BootAsync(CancellationToken cancellationToken) => ScriptAsync("boot", cancellationToken, _outer, InnerAddress);
+
     public async ValueTask DisposeAsync() => await ScriptAsync("down", CancellationToken.None);
 
     private async Task<StockEngine> UpAsync(string outer, CancellationToken cancellationToken)
     {
         try
         {
-            await ScriptAsync("up", cancellationToken, outer, InnerAddress);
+            await ScriptAsync("up", cancellationToken, _outer = outer, InnerAddress);
             return this;
         }
         catch

@@ -1,77 +1,114 @@
+using System.Numerics;
+using SwarmNet.Gossip.Wire;
+
 namespace SwarmNet.Gossip.Swim;
 
 /// <summary>
-/// Messages that wait for their transmissions. Order: fewest transmissions, then longer, then newer. A new message about a subject replaces
-/// the old one. Bounded: the oldest of the most transmitted ones go first.
+/// Messages that wait for their transmissions: the least transmitted go first, and of those the newest. A list for each number of transmissions and an index by subject make the cost
+/// of a packet independent of the queue's length. Items are used again.
 /// </summary>
-internal sealed class BroadcastQueue(int retransmitMultiplier)
+/// <param name="capacity">When it is full, the message that would go last makes way.</param>
+internal sealed class BroadcastQueue(int capacity)
 {
-    private const int Capacity = 4096;
+    /// <summary>After so many messages that did not fit, a packet counts as full.</summary>
+    private const int MaxMisfits = 8;
+    private const int MaxSpare = 256;
 
-    private readonly List<Item> _items = [];
-    private long _nextId;
+    private readonly List<LinkedList<Item>> _byTransmissions = [];
+    private readonly Dictionary<object, LinkedListNode<Item>> _bySubject = [];
+    private readonly LinkedList<Item> _taken = [];
+    private readonly LinkedList<Item> _spare = [];
 
-    public int Count => _items.Count;
+    public int Count { get; private set; }
 
-    public void Add(string subject, byte[] message)
+    /// <summary>Copies a message, which replaces the one about an equal subject.</summary>
+    public void Add(object? subject, ReadOnlySpan<byte> message)
     {
-        _items.RemoveAll(item => item.Subject == subject);
-        if (_items.Count == Capacity)
+        if (subject is not null && _bySubject.TryGetValue(subject, out var replaced))
         {
-            _items.Remove(_items.MaxBy(static item => (item.Transmits, -item.Id))!);
+            Remove(replaced);
+        }
+        else if (Count == capacity)
+        {
+            Remove(_byTransmissions.FindLast(static list => list.Count > 0)!.Last!);
+            GossipTelemetry.Dropped("QueueFull");
         }
 
-        _items.Add(new Item(subject, message, _nextId++));
+        var node = _spare.First ?? new(new(null, [], 0, 0));
+        var bytes = node.Value.Bytes.Length >= message.Length ? node.Value.Bytes : new byte[BitOperations.RoundUpToPowerOf2((uint)message.Length)];
+        message.CopyTo(bytes);
+        node.Value = new(subject, bytes, message.Length, 0);
+        Move(node, ListOf(0));
+        Count++;
+        if (subject is not null)
+        {
+            _bySubject.Add(subject, node);
+        }
     }
 
-    public bool Contains(string subject) => _items.Exists(item => item.Subject == subject);
+    /// <summary>Null when nothing about it is queued.</summary>
+    public int? TransmissionsOf(object subject) => _bySubject.GetValueOrDefault(subject)?.Value.Transmissions;
 
-    /// <summary>How often the message about a subject was handed out; null when it is not queued (any more).</summary>
-    public int? Transmits(string subject) => _items.Find(item => item.Subject == subject)?.Transmits;
-
-    public void Clear() => _items.Clear();
-
-    /// <summary>Adds what fits to <paramref name="messages"/> and counts a transmission of each; returns the bytes used.</summary>
-    public int Take(int overheadBytes, int bytes, int members, List<byte[]> messages)
+    /// <summary>Adds what fits to a packet. A message that has had <paramref name="limit"/> transmissions is done.</summary>
+    public void Fill<TSink>(ref TSink packet, int limit)
+        where TSink : IMessageSink, allows ref struct
     {
-        if (_items.Count == 0)
+        for (int i = 0, misfits = 0; _taken.Count < Count && i < _byTransmissions.Count; i++)
         {
-            return 0;
-        }
-
-        int limit = retransmitMultiplier * (int)Math.Ceiling(Math.Log10(members + 1));
-        _items.Sort(Compare);
-        int used = 0;
-        for (int i = 0; i < _items.Count && used + overheadBytes < bytes; i++)
-        {
-            Item item = _items[i];
-            if (used + overheadBytes + item.Message.Length <= bytes)
+            for (var next = _byTransmissions[i].First; next is { } node && misfits < MaxMisfits;)
             {
-                used += overheadBytes + item.Message.Length;
-                messages.Add(item.Message);
-                item.Transmits++;
+                next = node.Next;
+                if (packet.TryAdd(node.Value.Bytes.AsSpan(0, node.Value.Length)))
+                {
+                    Move(node, _taken);
+                }
+                else
+                {
+                    misfits++;
+                }
             }
         }
 
-        _items.RemoveAll(item => item.Transmits >= limit);
-        return used;
+        while (_taken.First is { } node)
+        {
+            if (++node.ValueRef.Transmissions < limit)
+            {
+                Move(node, ListOf(node.Value.Transmissions));
+            }
+            else
+            {
+                Remove(node);
+            }
+        }
     }
 
-    private static int Compare(Item a, Item b)
+    private static void Move(LinkedListNode<Item> node, LinkedList<Item>? list)
     {
-        int order = a.Transmits.CompareTo(b.Transmits);
-        order = order != 0 ? order : b.Message.Length.CompareTo(a.Message.Length);
-        return order != 0 ? order : b.Id.CompareTo(a.Id);
+        node.List?.Remove(node);
+        list?.AddFirst(node);
     }
 
-    private sealed class Item(string subject, byte[] message, long id)
+    private LinkedList<Item> ListOf(int transmissions)
     {
-        public string Subject => subject;
+        if (transmissions == _byTransmissions.Count)
+        {
+            _byTransmissions.Add([]);
+        }
 
-        public byte[] Message => message;
-
-        public long Id => id;
-
-        public int Transmits { get; set; }
+        return _byTransmissions[transmissions];
     }
+
+    private void Remove(LinkedListNode<Item> node)
+    {
+        if (node.Value.Subject is { } subject)
+        {
+            _bySubject.Remove(subject);
+            node.ValueRef.Subject = null;
+        }
+
+        Move(node, _spare.Count < MaxSpare ? _spare : null);
+        Count--;
+    }
+
+    private record struct Item(object? Subject, byte[] Bytes, int Length, int Transmissions);
 }

@@ -1,40 +1,41 @@
 namespace SwarmNet.Gossip.Swim;
 
-/// <summary>The timer of a suspicion: shorter with every independent confirmation (Lifeguard, "local health aware suspicion").</summary>
+/// <summary>The timer of a suspicion: shorter with every independent confirmation (Lifeguard, section IV-B), longer at a node that seems slow itself.</summary>
 internal sealed class Suspicion
 {
-    private readonly HashSet<string> _confirmations = [];
-    private readonly TimeSpan _start;
+    private readonly List<ulong> _accusers;
     private readonly TimeSpan _min;
     private readonly TimeSpan _max;
     private readonly int _expected;
 
-    // members: all known ones, the dead included.
-    public Suspicion(string from, GossipTimers timers, int members, TimeSpan now)
+    public Suspicion(ulong accuser, GossipProfile profile, int liveMembers, int health, TimeSpan now)
     {
-        _confirmations.Add(from);
-        _start = now;
-        _min = timers.SuspicionMultiplier * Math.Max(1, Math.Log10(Math.Max(1, members))) * timers.ProbeInterval;
-        _max = timers.SuspicionMaxMultiplier * _min;
-        int expected = timers.SuspicionMultiplier - 2;
-        _expected = members - 2 < expected ? 0 : expected;
+        var scaled = profile.ScaledSuspicion(liveMembers);
+        _accusers = [accuser];
+        _expected = liveMembers < profile.SuspicionMultiplier ? 0 : profile.SuspicionMultiplier - 2;
+        _min = (profile.ConfirmedSuspicion ?? scaled) * (health + 1);
+        _max = new(Math.Max(_min.Ticks, profile.SuspicionMaxMultiplier * scaled.Ticks));
+        Due = now + Timeout;
     }
 
-    public TimeSpan Due
-    {
-        get
-        {
-            if (_expected == 0)
-            {
-                return _start + _min;
-            }
+    public TimeSpan Due { get; set; }
 
-            double part = Math.Log(_confirmations.Count) / Math.Log(_expected + 1);
-            TimeSpan timeout = _max - (part * (_max - _min));
-            return _start + (timeout < _min ? _min : timeout);
-        }
-    }
+    /// <summary>This node has probed the suspect itself.</summary>
+    public bool IsProbed { get; set; }
+
+    private TimeSpan Timeout => _expected < 1 ? _min : _max - (Math.Log(_accusers.Count, _expected + 1) * (_max - _min));
 
     /// <summary>True when this is news that should be passed on.</summary>
-    public bool Confirm(string from) => _confirmations.Count <= _expected && _confirmations.Add(from);
+    public bool Confirm(ulong accuser)
+    {
+        if (_accusers.Count > _expected || _accusers.Contains(accuser))
+        {
+            return false;
+        }
+
+        Due -= Timeout;
+        _accusers.Add(accuser);
+        Due += Timeout;
+        return true;
+    }
 }

@@ -1,273 +1,214 @@
-using System.Net;
 using System.Text;
 using SwarmNet.Gossip.Wire;
 
 namespace SwarmNet.Gossip.Swim;
 
 /// <summary>
-/// The membership protocol (SWIM with Lifeguard, memberlist's form) as a state machine: no sockets, no clock. Feed packets, acks and states;
-/// call <see cref="Tick"/> at least every few tens of milliseconds; then drain <see cref="TryTake"/>. Time is since any fixed start.
+/// SWIM (Das, Gupta, Motivala 2002) with Lifeguard (Dadgar, Phillips, Currey 2018) in memberlist's form, as a state machine: no sockets, no clock, one caller at a time.
+/// Its owner says the time, hands in what has arrived, and calls <see cref="Tick"/> when that is <see cref="Due"/>.
 /// </summary>
-internal sealed partial class SwimCore
+internal sealed class SwimCore
 {
-    private const int MaxNameBytes = 255;
-    private const int MaxMetaBytes = 512;
+    /// <summary>memberlist puts a compound into another one when broadcasts ride on it.</summary>
+    private const int MaxDepth = 2;
+    private const int MaxErrorBytes = 1024;
+    private const int MaxPayloadBytes = 512;
 
-    /// <summary>Members known, dead ones included; names beyond that are ignored, whoever makes them up.</summary>
-    private const int MaxMembers = 10_000;
+    private readonly Prober _prober;
+    private readonly Relays _relays;
+    private readonly List<IScheduled> _scheduled;
 
-    // A restart must not become a storm in a large pool.
-    private const int MaxUrgent = 128;
-
-    private readonly SwimOptions _options;
-    private readonly ISwimDelegate _delegate;
-    private readonly Random _random;
-    private readonly Dictionary<string, MemberRecord> _members = [];
-    private readonly BroadcastQueue _broadcasts;
-    private readonly Queue<SwimOutput> _outputs = new();
-    private readonly MemberRecord _self;
-    private readonly byte[] _vsn;
-    private int _awareness;
-    private bool _leaving;
-    private int _urgentLeft;
-    private TimeSpan _nextGossip;
-    private TimeSpan _nextPushPull;
-
-    public SwimCore(SwimOptions options, ISwimDelegate swimDelegate, TimeSpan now)
+    public SwimCore(SwimContext context)
     {
-        if (Encoding.UTF8.GetByteCount(options.Name) is 0 or > MaxNameBytes)
+        (Context, Outbox) = (context, new(context));
+        Membership = new(context, Outbox.News);
+        (PushPull, _prober, _relays) = (new(context, Membership, Outbox.News), new(context, Membership, Outbox), new(context, Outbox));
+        _scheduled = [_prober, _relays, Membership, PushPull, Outbox];
+        if (context.Members.Count == 1)
         {
-            throw new ArgumentException($"The name '{options.Name}' must have 1 to {MaxNameBytes} bytes.", nameof(options));
+            Membership.Announce(context.Members.Self);
         }
-
-        if (options.Meta.Length > MaxMetaBytes)
-        {
-            throw new ArgumentException($"The meta data has {options.Meta.Length} bytes; at most {MaxMetaBytes} are allowed.", nameof(options));
-        }
-
-        _options = options;
-        _urgentLeft = options.IsMetaUrgent ? MaxUrgent : 0;
-        _delegate = swimDelegate;
-        _random = new Random(options.Seed);
-        _broadcasts = new BroadcastQueue(Timers.RetransmitMultiplier);
-        _vsn = options.Version.ToBytes();
-        _self = new MemberRecord(options.Name, options.EndPoint)
-        {
-            Incarnation = 1,
-            State = MemberState.Alive,
-            StateChange = now,
-            Meta = options.Meta,
-            Vsn = _vsn,
-        };
-        _members.Add(options.Name, _self);
-        BroadcastAlive(_self);
-        // Each job starts at a random moment of its interval, so that members do not act in step.
-        _nextProbe = now + (_random.NextDouble() * Timers.ProbeInterval);
-        _nextGossip = now + (_random.NextDouble() * Timers.GossipInterval);
-        _nextPushPull = now + (_random.NextDouble() * Timers.PushPullInterval);
     }
 
-    public IReadOnlyCollection<MemberRecord> Members => _members.Values;
+    public SwimContext Context { get; }
 
-    /// <summary>Counts up whenever a member appears, goes or changes state, address or meta data.</summary>
-    public long Revision { get; private set; }
+    public Outbox Outbox { get; }
 
-    /// <summary>After <see cref="Leave"/>: whether the news has been sent once (or there is nobody to send it to).</summary>
-    public bool HasLeft => _leaving && (_broadcasts.Transmits(_self.Name) is null or > 0 || !_members.Values.Any(IsOtherAlive));
+    public Membership Membership { get; }
 
-    private GossipTimers Timers => _options.Timers;
+    public PushPull PushPull { get; }
 
-    public bool TryTake(out SwimOutput output) => _outputs.TryDequeue(out output);
-
-    public bool TryGetMember(string name, out MemberRecord? member) => _members.TryGetValue(name, out member);
-
-    /// <summary>Does what is due.</summary>
-    public void Tick(TimeSpan now)
+    /// <summary>Never in the past, and at most a probe away. Any call may make it earlier.</summary>
+    public TimeSpan Due
     {
-        TickProbe(now);
-        TickRelays(now);
-        TickSuspicions(now);
-        if (now >= _nextGossip)
+        get
         {
-            _nextGossip = now + Timers.GossipInterval;
-            Gossip(now);
+            var due = long.MaxValue;
+            foreach (var part in _scheduled)
+            {
+                due = Math.Min(due, part.Due.Ticks);
+            }
+
+            return new(Math.Max(due, Context.Now.Ticks));
+        }
+    }
+
+    /// <summary>Has what rides on the membership run by the same clock, before the round of gossip.</summary>
+    public void Schedule(IScheduled part) => _scheduled.Insert(_scheduled.Count - 1, part);
+
+    /// <summary>Before every other call. A node that comes late has stood still, which must not be held against others.</summary>
+    public void Advance(TimeSpan now)
+    {
+        if (now - Due is var pause && pause > Context.Profile.ProbeTimeout / 2)
+        {
+            _prober.Postpone(pause);
+            Membership.Postpone(pause);
+            Context.Health++;
         }
 
-        if (now >= _nextPushPull)
+        Context.Now = now;
+    }
+
+    public void Tick()
+    {
+        foreach (var part in _scheduled)
         {
-            _nextPushPull = now + PushPullInterval();
-            if (PickRandom(1, static member => member.State == MemberState.Alive) is [var partner])
+            if (part.Due <= Context.Now)
             {
-                _outputs.Enqueue(new SwimOutput(SwimOutputKind.PushPull, partner.EndPoint, [], partner.Name, 0, false));
+                part.Tick();
             }
         }
     }
 
-    /// <summary>Says goodbye: broadcasts that this node leaves. Go on ticking until <see cref="HasLeft"/>.</summary>
-    public void Leave(TimeSpan now)
+    /// <summary>A datagram as it came.</summary>
+    public void HandlePacket(ReadOnlySpan<byte> packet, MemberAddress source)
     {
-        if (!_leaving)
+        using PooledBytes scratch = new(2 * PacketCodec.MaxBytes);
+        var status = PacketCodec.Open(packet, Context.Layers, scratch.Span, out var message);
+        var hasAnswered = false;
+        if (status != WireStatus.Complete || !Handle(message, source, 0, ref hasAnswered))
         {
-            _leaving = true;
-            HandleDead(_self.Incarnation, _self.Name, _self.Name, now);
+            Context.Strangers.Report(source, status == WireStatus.Complete ? WireStatus.Malformed : status, Context.Now);
         }
     }
 
-    /// <summary>Describes this node otherwise, and tells all.</summary>
-    public void ChangeMeta(byte[] meta)
+    /// <summary>What <see cref="StreamCodec.Open"/> made of a connection that another one opened. Returns the plain answer, which may be empty.</summary>
+    public ReadOnlyMemory<byte> HandleRequest(WireStatus status, ReadOnlySpan<byte> message, MemberAddress source)
     {
-        if (!_leaving && !meta.AsSpan().SequenceEqual(_self.Meta))
-        {
-            _self.Meta = meta;
-            _urgentLeft = 0;
-            _self.Incarnation = checked(_self.Incarnation + 1);
-            Revision++;
-            BroadcastAlive(_self);
-        }
-    }
-
-    /// <summary>Takes a plain message from a UDP packet; whatever cannot be read is dropped.</summary>
-    public void HandlePacket(ReadOnlySpan<byte> message, IPEndPoint source, TimeSpan now) => HandlePacket(message, source, now, depth: 0);
-
-    private void HandlePacket(ReadOnlySpan<byte> message, IPEndPoint source, TimeSpan now, int depth)
-    {
-        // compress(compound(message)) is the deepest that senders make.
-        if (message.IsEmpty || depth > 3)
-        {
-            return;
-        }
-
-        ReadOnlySpan<byte> body = message[1..];
-        switch ((MessageType)message[0])
-        {
-            case MessageType.Compound:
-                List<Range> parts = [];
-                if (PacketCodec.TrySplit(body, parts))
-                {
-                    foreach (Range part in parts)
-                    {
-                        HandlePacket(body[part], source, now, depth + 1);
-                    }
-                }
-
-                break;
-            case MessageType.Compress when depth == 0:
-                // Senders compress last. Further inside, each one would multiply the work that a packet makes.
-                if (PacketCodec.TryDecompress(body, PacketCodec.MaxBytes, out byte[] plain))
-                {
-                    HandlePacket(plain, source, now, depth + 1);
-                }
-
-                break;
-            case MessageType.User:
-                _delegate.UserMessage(body, now);
-                break;
-            default:
-                MsgPackReader reader = new(body);
-                if (MessageFields.TryRead(ref reader, out MessageFields fields))
-                {
-                    HandleFields((MessageType)message[0], fields, source, now);
-                }
-
-                break;
-        }
-    }
-
-    private void HandleFields(MessageType type, in MessageFields fields, IPEndPoint source, TimeSpan now)
-    {
-        switch (type)
+        switch (Read(status == WireStatus.Complete ? message : default, out var header, out var body))
         {
             case MessageType.Ping:
-                HandlePing(fields, source);
-                break;
-            case MessageType.IndirectPing:
-                HandleIndirectPing(fields, source, now);
-                break;
-            case MessageType.Ack:
-                HandleAck(fields.SeqNo, now);
-                break;
-            case MessageType.Nack:
-                HandleNack(fields.SeqNo);
-                break;
-            case MessageType.Alive when TryName(fields.Node, out string node) && TryEndPoint(fields.Addr, fields.Port, out IPEndPoint? endPoint):
-                HandleAlive(fields.Incarnation, node, endPoint!, fields.Meta, fields.Vsn, now);
-                break;
-            case MessageType.Suspect when TryName(fields.Node, out string node) && TryName(fields.From, out string from):
-                HandleSuspect(fields.Incarnation, node, from, now);
-                break;
-            case MessageType.Dead when TryName(fields.Node, out string node) && TryName(fields.From, out string from):
-                HandleDead(fields.Incarnation, node, from, now);
-                break;
+                return IsForUs(header) ? MessageWriter.Ack(stackalloc byte[MessageWriter.FixedBytes], header.SeqNo).ToArray() : [];
+            case MessageType.User:
+                HandleUser(body[..header.UserMsgLen]);
+                return default;
+            case MessageType.PushPull:
+                // From before the merge: the other side must see what was believed of it.
+                var state = PushPull.Encode(header.Join);
+                if (PushPull.Merge(header, body) is not { } reason)
+                {
+                    return state;
+                }
+
+                Context.Strangers.Report(source, reason, Context.Now);
+                return MessageWriter.Error(reason);
+            default:
+                Context.Strangers.Report(source, status == WireStatus.Complete ? WireStatus.Malformed : status, Context.Now);
+                return MessageWriter.Error("the keys or labels differ, or the message cannot be read");
         }
     }
 
-    private void Gossip(TimeSpan now)
+    /// <summary>The same for the answer to a request of this node. Returns what is wrong with it, or null.</summary>
+    public string? HandleAnswer(WireStatus status, ReadOnlySpan<byte> message)
     {
-        List<MemberRecord> targets = PickRandom(Timers.GossipNodes, member =>
-            member.State is MemberState.Alive or MemberState.Suspect
-            || (member.State == MemberState.Dead && now - member.StateChange <= Timers.GossipToTheDead));
-        foreach (MemberRecord target in targets)
+        switch (Read(status == WireStatus.Complete ? message : default, out var header, out var body))
         {
-            // memberlist: 2 bytes of compound header, 2 more per message; a user message has a type byte besides.
-            int bytes = Timers.PacketBytes - _options.LayerBytes - 2;
-            List<byte[]> messages = [];
-            int used = _broadcasts.Take(2, bytes, _members.Count, messages);
-            int own = messages.Count;
-            _delegate.GetBroadcasts(3, bytes - used, messages);
-            for (int i = own; i < messages.Count; i++)
-            {
-                messages[i] = [(byte)MessageType.User, .. messages[i]];
-            }
-
-            if (messages.Count == 0)
-            {
-                return;
-            }
-
-            for (int first = 0; first < messages.Count; first += byte.MaxValue)
-            {
-                SendPacket(target, PacketCodec.Compound(messages.GetRange(first, Math.Min(byte.MaxValue, messages.Count - first))));
-            }
+            case MessageType.Ack:
+                _prober.Ack(header, isByTcp: true);
+                return null;
+            case MessageType.PushPull:
+                return PushPull.Merge(header, body);
+            case MessageType.Error:
+                return $"it refused: {Encoding.UTF8.GetString(header.Error[..Math.Min(header.Error.Length, MaxErrorBytes)])}";
+            default:
+                return status == WireStatus.NeedsMore ? "it closed the connection without an answer" : Strangers.Explain(status);
         }
     }
 
-    private void SendPacket(MemberRecord target, byte[] message) =>
-        _outputs.Enqueue(new SwimOutput(SwimOutputKind.Packet, target.EndPoint, message, target.Name, 0, target.ProtocolMax >= 5));
-
-    private void SendPacket(IPEndPoint target, byte[] message) =>
-        _outputs.Enqueue(new SwimOutput(SwimOutputKind.Packet, target, message, "", 0, false));
-
-    private bool IsOtherAlive(MemberRecord member) => member != _self && !member.IsDeadOrLeft;
-
-    private TimeSpan PushPullInterval()
+    private static MessageType? Read(ReadOnlySpan<byte> message, out MessageFields fields, out ReadOnlySpan<byte> rest)
     {
-        // Above 32 members the interval grows, so that the traffic of the whole does not.
-        double factor = _members.Count <= 32 ? 1 : Math.Ceiling(Math.Log2(_members.Count) - 5) + 1;
-        return factor * Timers.PushPullInterval;
+        MsgPackReader reader = new(message.IsEmpty ? default : message[1..]);
+        var isRead = MessageFields.TryRead(ref reader, out fields);
+        rest = isRead ? message[(1 + reader.Position)..] : default;
+        return isRead ? (MessageType)message[0] : null;
     }
 
-    private List<MemberRecord> PickRandom(int count, Func<MemberRecord, bool> filter)
+    /// <summary>A packet gets one answer, however many pings are in it: its source may be forged.</summary>
+    private bool Handle(ReadOnlySpan<byte> message, MemberAddress source, int depth, ref bool hasAnswered)
     {
-        MemberRecord[] candidates = [.. _members.Values.Where(member => member != _self && filter(member))];
-        _random.Shuffle(candidates);
-        return [.. candidates.Take(count)];
+        if (message is [(byte)MessageType.Compound, ..] && depth < MaxDepth)
+        {
+            var isWhole = true;
+            for (CompoundReader parts = new(message); parts.TryRead(out var part);)
+            {
+                isWhole &= Handle(part, source, depth + 1, ref hasAnswered);
+            }
+
+            return isWhole;
+        }
+
+        if (message is [(byte)MessageType.User, .. var user])
+        {
+            HandleUser(user);
+            return true;
+        }
+
+        switch (Read(message, out var fields, out _))
+        {
+            case MessageType.Ping when !hasAnswered:
+                Answer(fields, MemberAddress.Read(fields.SourceAddr, fields.SourcePort) ?? source);
+                return hasAnswered = true;
+            case MessageType.IndirectPing when !hasAnswered:
+                _relays.Start(fields, MemberAddress.Read(fields.SourceAddr, fields.SourcePort) ?? source);
+                return hasAnswered = true;
+            case MessageType.Ack when _prober.Ack(fields, isByTcp: false) is { } probed:
+                PushPull.Compare(probed, fields.Digest);
+                return true;
+            case MessageType.Ack:
+                _relays.Ack(fields.SeqNo);
+                return true;
+            case MessageType.Nack:
+                _prober.Nack(fields.SeqNo);
+                return true;
+            case MessageType.Alive:
+                Membership.Alive(fields);
+                return true;
+            case MessageType.Suspect when Member.IsName(fields.From):
+                Membership.Suspect(fields.Node, fields.Incarnation, fields.From);
+                return true;
+            case MessageType.Dead when Member.IsName(fields.From):
+                Membership.Dead(fields.Node, fields.Incarnation, fields.From);
+                return true;
+            default:
+                return false;
+        }
     }
 
-    private static bool TryName(ReadOnlySpan<byte> bytes, out string name)
+    private void Answer(in MessageFields ping, MemberAddress sender)
     {
-        bool valid = bytes.Length is > 0 and <= MaxNameBytes && System.Text.Unicode.Utf8.IsValid(bytes);
-        name = valid ? Encoding.UTF8.GetString(bytes) : "";
-        return valid;
+        if (IsForUs(ping))
+        {
+            Outbox.Send(sender, MessageWriter.Ack(stackalloc byte[MessageWriter.MaxBytes], ping.SeqNo, PushPull.Digest, Context.Delegates.AckPayload(stackalloc byte[MaxPayloadBytes])));
+        }
     }
 
-    private static bool TryEndPoint(ReadOnlySpan<byte> address, ushort port, out IPEndPoint? endPoint)
+    private bool IsForUs(in MessageFields ping) => ping.Node.IsEmpty || ping.Node.SequenceEqual(Context.Members.Self.Utf8Name);
+
+    private void HandleUser(ReadOnlySpan<byte> message)
     {
-        endPoint = address.Length is 4 or 16 && port != 0 ? new IPEndPoint(Normalize(new IPAddress(address)), port) : null;
-        return endPoint is not null;
+        if (Context.Delegates.OnMessage(message) && message.Length <= Outbox.MaxUserBytes)
+        {
+            Outbox.Broadcast(message, null);
+        }
     }
-
-    // Go sends IPv4 in either form.
-    private static IPAddress Normalize(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-
-    private static byte[] Trim(byte[] buffer, int length) => buffer[..length];
 }

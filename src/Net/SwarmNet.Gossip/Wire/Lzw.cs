@@ -1,228 +1,137 @@
+using System.Buffers;
+using System.Numerics;
+using System.Runtime.CompilerServices;
+
 namespace SwarmNet.Gossip.Wire;
 
-/// <summary>LZW as Go's compress/lzw writes it: least significant bits first, 8-bit literals, codes of 9 to 12 bits, clear 256, end 257.</summary>
+/// <summary>
+/// LZW as Go's compress/lzw writes it: least significant bits first, 8-bit literals, codes of 9 to 12 bits, clear 256, end 257. Its tables are on the stack.
+/// </summary>
 internal static class Lzw
 {
     private const int Clear = 256;
     private const int End = 257;
-    private const int MinWidth = 9;
     private const int MaxWidth = 12;
     private const int MaxCode = (1 << MaxWidth) - 1;
-    private const int None = -1;
 
-    /// <summary>False when the bytes are no LZW stream with an end, or expand beyond <paramref name="maxBytes"/>.</summary>
-    public static bool TryDecode(ReadOnlySpan<byte> source, int maxBytes, out byte[] decoded)
+    [SkipLocalsInit]
+    public static OperationStatus Decode(ReadOnlySpan<byte> source, Span<byte> destination, out int length)
     {
-        decoded = [];
-        ushort[] prefix = new ushort[1 << MaxWidth];
-        byte[] suffix = new byte[1 << MaxWidth];
-        byte[] chain = new byte[1 << MaxWidth];
-        byte[] output = new byte[Math.Min(maxBytes, Math.Max(256, source.Length * 3))];
-        int length = 0;
-        uint bits = 0;
-        int bitCount = 0;
-        int width = MinWidth;
-        int next = End;
-        int overflow = 1 << MinWidth;
-        int last = None;
-        int position = 0;
+        // A code stands for an earlier expansion and the first byte of the next one, which are in the output already.
+        Span<int> starts = stackalloc int[MaxCode + 2];
+        var (bits, count, read, written, highest) = (0, 0, 0, 0, End);
+        length = 0;
         while (true)
         {
-            while (bitCount < width)
+            var width = Width(highest);
+            for (; count < width && read < source.Length; count += 8)
             {
-                if (position == source.Length)
-                {
-                    return false;
-                }
-
-                bits |= (uint)source[position++] << bitCount;
-                bitCount += 8;
+                bits |= source[read++] << count;
             }
 
-            int code = (int)(bits & ((1u << width) - 1));
-            bits >>= width;
-            bitCount -= width;
-            if (code == Clear)
+            var code = bits & ((1 << width) - 1);
+            (bits, count) = (bits >> width, count - width);
+            if (count < 0 || code > highest)
             {
-                width = MinWidth;
-                next = End;
-                overflow = 1 << MinWidth;
-                last = None;
-                continue;
+                return OperationStatus.InvalidData;
             }
 
             if (code == End)
             {
-                decoded = output[..length];
-                return true;
+                length = written;
+                return OperationStatus.Done;
             }
 
-            if (code > next || (code == next && last == None))
+            if (code == Clear)
             {
-                return false;
-            }
-
-            // Expand backwards into the end of chain.
-            int start = chain.Length;
-            int c = code;
-            if (code == next)
-            {
-                // The code being defined: the last expansion and its own first byte.
-                c = last;
-                while (c >= Clear)
-                {
-                    c = prefix[c];
-                }
-
-                chain[--start] = (byte)c;
-                c = last;
-            }
-
-            while (c >= Clear)
-            {
-                chain[--start] = suffix[c];
-                c = prefix[c];
-            }
-
-            chain[--start] = (byte)c;
-            int count = chain.Length - start;
-            if (count > maxBytes - length)
-            {
-                return false;
-            }
-
-            if (length + count > output.Length)
-            {
-                Array.Resize(ref output, Math.Min(maxBytes, Math.Max(length + count, output.Length * 2)));
-            }
-
-            chain.AsSpan(start).CopyTo(output.AsSpan(length));
-            length += count;
-            if (last != None)
-            {
-                suffix[next] = (byte)c;
-                prefix[next] = (ushort)last;
-            }
-
-            last = code;
-            if (++next >= overflow)
-            {
-                if (width == MaxWidth)
-                {
-                    // The table is full until the encoder clears it.
-                    last = None;
-                    next--;
-                }
-                else
-                {
-                    width++;
-                    overflow = 1 << width;
-                }
-            }
-        }
-    }
-
-    public static byte[] Encode(ReadOnlySpan<byte> source)
-    {
-        BitWriter writer = new(source.Length + 64);
-        Dictionary<int, int> table = [];
-        int width = MinWidth;
-        int next = End;
-        int overflow = 1 << MinWidth;
-        writer.Write(Clear, width);
-        int code = None;
-        foreach (byte literal in source)
-        {
-            if (code == None)
-            {
-                code = literal;
+                highest = End;
                 continue;
             }
 
-            int key = (code << 8) | literal;
-            if (table.TryGetValue(key, out int known))
+            if (highest <= MaxCode)
             {
-                code = known;
-                continue;
+                starts[++highest] = written;
             }
 
-            writer.Write(code, width);
-            code = literal;
-            if (AdvanceCode(ref writer, table, ref width, ref next, ref overflow))
+            var (first, last) = code < Clear ? (0, 0) : (starts[code], starts[code + 1]);
+            if (last - first >= destination.Length - written)
             {
-                table[key] = next;
+                return OperationStatus.DestinationTooSmall;
+            }
+
+            // Byte by byte: the newest code ends with its own first byte.
+            for (var i = first; i <= last; i++)
+            {
+                destination[written++] = code < Clear ? (byte)code : destination[i];
+            }
+        }
+    }
+
+    /// <summary>False when the destination is too short.</summary>
+    public static bool TryEncode(ReadOnlySpan<byte> source, Span<byte> destination, out int length)
+    {
+        // Open addressing, at most half full. A slot has the prefix's code, the literal, and the code of both.
+        var order = Math.Min(MaxWidth + 1, BitOperations.Log2((uint)source.Length) + 2);
+        Span<uint> table = stackalloc uint[1 << order];
+        BitWriter writer = new(destination);
+        var highest = End;
+        writer.Write(Clear, Width(highest));
+        for (var read = 0; read < source.Length;)
+        {
+            uint code = source[read++];
+            for (; read < source.Length; read++)
+            {
+                var key = (code << 8) | source[read];
+                var slot = (int)((key * 0x9E3779B1) >> (32 - order));
+                while (table[slot] != 0 && table[slot] >> MaxWidth != key)
+                {
+                    slot = (slot + 1) & (table.Length - 1);
+                }
+
+                if (table[slot] == 0)
+                {
+                    table[slot] = (key << MaxWidth) | (uint)(highest + 1);
+                    break;
+                }
+
+                code = table[slot] & MaxCode;
+            }
+
+            writer.Write(code, Width(highest));
+            if (++highest == MaxCode)
+            {
+                writer.Write(Clear, MaxWidth);
+                table.Clear();
+                highest = End;
             }
         }
 
-        if (code != None)
-        {
-            writer.Write(code, width);
-            AdvanceCode(ref writer, table, ref width, ref next, ref overflow);
-        }
-
-        writer.Write(End, width);
-        return writer.Finish();
+        // Seven bits more fill the last byte.
+        writer.Write(End, Width(highest) + 7);
+        length = writer.Length;
+        return length <= destination.Length;
     }
 
-    // False when the codes ran out and the table was cleared.
-    private static bool AdvanceCode(ref BitWriter writer, Dictionary<int, int> table, ref int width, ref int next, ref int overflow)
+    private static int Width(int highest) => Math.Min(MaxWidth, BitOperations.Log2((uint)highest) + 1);
+
+    private ref struct BitWriter(Span<byte> destination)
     {
-        if (++next == overflow)
-        {
-            width++;
-            overflow <<= 1;
-        }
-
-        if (next != MaxCode)
-        {
-            return true;
-        }
-
-        writer.Write(Clear, width);
-        width = MinWidth;
-        next = End;
-        overflow = 1 << MinWidth;
-        table.Clear();
-        return false;
-    }
-
-    private struct BitWriter(int capacity)
-    {
-        private byte[] _bytes = new byte[capacity];
-        private int _length;
+        private readonly Span<byte> _destination = destination;
         private uint _bits;
         private int _count;
 
-        public void Write(int code, int width)
+        public int Length { get; private set; }
+
+        public void Write(uint code, int width)
         {
-            _bits |= (uint)code << _count;
-            _count += width;
-            while (_count >= 8)
+            _bits |= code << _count;
+            for (_count += width; _count >= 8; _count -= 8, _bits >>= 8, Length++)
             {
-                Add((byte)_bits);
-                _bits >>= 8;
-                _count -= 8;
+                if (Length < _destination.Length)
+                {
+                    _destination[Length] = (byte)_bits;
+                }
             }
-        }
-
-        public byte[] Finish()
-        {
-            if (_count > 0)
-            {
-                Add((byte)_bits);
-            }
-
-            return _bytes[.._length];
-        }
-
-        private void Add(byte value)
-        {
-            if (_length == _bytes.Length)
-            {
-                Array.Resize(ref _bytes, _length * 2);
-            }
-
-            _bytes[_length++] = value;
         }
     }
 }

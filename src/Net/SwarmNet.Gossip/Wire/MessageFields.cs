@@ -23,10 +23,16 @@ internal ref struct MessageFields
     public ReadOnlySpan<byte> Vsn;
     public ReadOnlySpan<byte> Target;
     public ReadOnlySpan<byte> SourceAddr;
-    public ReadOnlySpan<byte> SourceNode;
     public ReadOnlySpan<byte> Payload;
     public ReadOnlySpan<byte> Buf;
     public ReadOnlySpan<byte> Error;
+
+    /// <summary>Of an ack, and not in memberlist: see <see cref="GossipProfile.ComparesDigests"/>.</summary>
+    public uint Digest;
+
+    public readonly GossipVersion ProtocolVersion => Vsn.Length < 6 ? default : new(Vsn[0], Vsn[1], Vsn[2]);
+
+    public readonly GossipVersion DelegateVersion => Vsn.Length < 6 ? default : new(Vsn[3], Vsn[4], Vsn[5]);
 
     /// <summary>Reads one map. The push/pull state's "Name" is read as <see cref="Node"/>.</summary>
     public static bool TryRead(scoped ref MsgPackReader reader, out MessageFields fields)
@@ -63,7 +69,7 @@ internal ref struct MessageFields
         _ when key.SequenceEqual("Payload"u8) => reader.TryReadRaw(out Payload),
         _ when key.SequenceEqual("SourceAddr"u8) => reader.TryReadRaw(out SourceAddr),
         _ when key.SequenceEqual("SourcePort"u8) => TryReadUInt16(ref reader, out SourcePort),
-        _ when key.SequenceEqual("SourceNode"u8) => reader.TryReadRaw(out SourceNode),
+        _ when key.SequenceEqual("D"u8) => TryReadUInt32(ref reader, out Digest),
         _ when key.SequenceEqual("Target"u8) => reader.TryReadRaw(out Target),
         _ when key.SequenceEqual("Nack"u8) => reader.TryReadBool(out Nack),
         _ when key.SequenceEqual("State"u8) => TryReadByte(ref reader, out State),

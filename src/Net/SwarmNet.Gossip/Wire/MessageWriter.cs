@@ -1,170 +1,142 @@
-using System.Net;
-using System.Text;
-
 namespace SwarmNet.Gossip.Wire;
 
 /// <summary>
-/// Writes memberlist messages, type byte first, map keys in ASCII order. Each method returns the bytes written and allocates nothing; the
-/// destination needs <see cref="MaxBytes"/> for the names and data given.
+/// Writes memberlist's messages, type byte first, map keys in ASCII order; those of packets into a buffer of <see cref="MaxBytes"/>. What readers can do without is left out:
+/// an empty payload, and the source of a ping, which the packet has.
 /// </summary>
 internal static class MessageWriter
 {
-    /// <summary>More than the fixed parts of any message.</summary>
-    public static int MaxBytes(int nameBytes, int dataBytes = 0) => 192 + nameBytes + dataBytes;
+    /// <summary>Of any message beside its names and data.</summary>
+    public const int FixedBytes = 96;
 
-    public static int Ping(Span<byte> destination, uint seqNo, string node, IPAddress source, ushort sourcePort, string sourceNode)
+    public const int MaxBytes = FixedBytes + Member.MaxNameBytes + Member.MaxMetaBytes;
+
+    public static ReadOnlySpan<byte> Ping(Span<byte> buffer, uint seqNo, scoped ReadOnlySpan<byte> node)
     {
-        Span<byte> address = stackalloc byte[16];
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)MessageType.Ping);
-        writer.WriteMapHeader(5);
+        var writer = Start(buffer, MessageType.Ping, 2);
         writer.WriteField("Node"u8, node);
         writer.WriteField("SeqNo"u8, seqNo);
-        writer.WriteField("SourceAddr"u8, Bytes(source, address));
-        writer.WriteField("SourceNode"u8, sourceNode);
-        writer.WriteField("SourcePort"u8, sourcePort);
-        return writer.Position;
+        return buffer[..writer.Position];
     }
 
-    public static int IndirectPing(
-        Span<byte> destination, uint seqNo, string node, IPEndPoint target, bool nack, IPAddress source, ushort sourcePort, string sourceNode)
+    public static ReadOnlySpan<byte> IndirectPing(Span<byte> buffer, uint seqNo, Member target, bool wantsNack)
     {
-        Span<byte> address = stackalloc byte[16];
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)MessageType.IndirectPing);
-        writer.WriteMapHeader(8);
-        writer.WriteField("Nack"u8, nack);
-        writer.WriteField("Node"u8, node);
-        writer.WriteField("Port"u8, (ushort)target.Port);
+        var writer = Start(buffer, MessageType.IndirectPing, 5);
+        writer.WriteField("Nack"u8, wantsNack);
+        writer.WriteField("Node"u8, target.Utf8Name);
+        writer.WriteField("Port"u8, target.Address.Port);
         writer.WriteField("SeqNo"u8, seqNo);
-        writer.WriteField("SourceAddr"u8, Bytes(source, address));
-        writer.WriteField("SourceNode"u8, sourceNode);
-        writer.WriteField("SourcePort"u8, sourcePort);
-        writer.WriteField("Target"u8, Bytes(target.Address, address));
-        return writer.Position;
+        writer.WriteField("Target"u8, target.Address.Write(stackalloc byte[16]));
+        return buffer[..writer.Position];
     }
 
-    public static int Ack(Span<byte> destination, uint seqNo)
+    public static ReadOnlySpan<byte> Ack(Span<byte> buffer, uint seqNo, uint digest = 0, scoped ReadOnlySpan<byte> payload = default)
     {
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)MessageType.Ack);
-        writer.WriteMapHeader(2);
-        writer.WriteNil("Payload"u8);
+        var writer = Start(buffer, MessageType.Ack, 1 + (digest == 0 ? 0 : 1) + (payload.IsEmpty ? 0 : 1));
+        if (digest != 0)
+        {
+            writer.WriteField("D"u8, digest);
+        }
+
+        if (!payload.IsEmpty)
+        {
+            writer.WriteField("Payload"u8, payload);
+        }
+
         writer.WriteField("SeqNo"u8, seqNo);
-        return writer.Position;
+        return buffer[..writer.Position];
     }
 
-    public static int Nack(Span<byte> destination, uint seqNo)
+    public static ReadOnlySpan<byte> Nack(Span<byte> buffer, uint seqNo)
     {
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)MessageType.Nack);
-        writer.WriteMapHeader(1);
+        var writer = Start(buffer, MessageType.Nack, 1);
         writer.WriteField("SeqNo"u8, seqNo);
-        return writer.Position;
+        return buffer[..writer.Position];
     }
 
     /// <summary>A suspect or dead message.</summary>
-    public static int Accusation(Span<byte> destination, MessageType type, uint incarnation, string node, string from)
+    public static ReadOnlySpan<byte> Accusation(Span<byte> buffer, MessageType type, Member member, scoped ReadOnlySpan<byte> from)
     {
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)type);
-        writer.WriteMapHeader(3);
+        var writer = Start(buffer, type, 3);
         writer.WriteField("From"u8, from);
-        writer.WriteField("Incarnation"u8, incarnation);
-        writer.WriteField("Node"u8, node);
-        return writer.Position;
+        writer.WriteField("Incarnation"u8, member.Incarnation);
+        writer.WriteField("Node"u8, member.Utf8Name);
+        return buffer[..writer.Position];
     }
 
-    public static int Alive(Span<byte> destination, uint incarnation, string node, IPEndPoint endPoint, ReadOnlySpan<byte> meta, ReadOnlySpan<byte> vsn)
+    public static ReadOnlySpan<byte> Alive(Span<byte> buffer, Member member)
     {
-        Span<byte> address = stackalloc byte[16];
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)MessageType.Alive);
-        writer.WriteMapHeader(6);
-        writer.WriteField("Addr"u8, Bytes(endPoint.Address, address));
-        writer.WriteField("Incarnation"u8, incarnation);
-        WriteMeta(ref writer, meta);
-        writer.WriteField("Node"u8, node);
-        writer.WriteField("Port"u8, (ushort)endPoint.Port);
-        writer.WriteField("Vsn"u8, vsn);
-        return writer.Position;
+        var writer = Start(buffer, MessageType.Alive, 6);
+        Describe(ref writer, member, isState: false);
+        return buffer[..writer.Position];
     }
 
-    public static int PushPullHeader(Span<byte> destination, int nodes, int userStateBytes, bool join)
+    public static ReadOnlyMemory<byte> PushPull(IReadOnlyList<Member> members, ReadOnlySpan<byte> userState, bool isJoin)
     {
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)MessageType.PushPull);
-        writer.WriteMapHeader(3);
-        writer.WriteField("Join"u8, join);
-        writer.WriteField("Nodes"u8, (ulong)nodes);
-        writer.WriteField("UserStateLen"u8, (ulong)userStateBytes);
-        return writer.Position;
-    }
+        var buffer = new byte[FixedBytes + members.Sum(member => FixedBytes + member.Utf8Name.Length + member.Meta.Length) + userState.Length];
+        var writer = Start(buffer, MessageType.PushPull, 3);
+        writer.WriteField("Join"u8, isJoin);
+        writer.WriteField("Nodes"u8, (ulong)members.Count);
+        writer.WriteField("UserStateLen"u8, (ulong)userState.Length);
+        foreach (var member in members)
+        {
+            writer.WriteMapHeader(7);
+            Describe(ref writer, member, isState: true);
+        }
 
-    /// <summary>A node of a push/pull; no type byte.</summary>
-    public static int PushPullNode(
-        Span<byte> destination, uint incarnation, string name, IPEndPoint endPoint, byte state, ReadOnlySpan<byte> meta, ReadOnlySpan<byte> vsn)
-    {
-        Span<byte> address = stackalloc byte[16];
-        MsgPackWriter writer = new(destination);
-        writer.WriteMapHeader(7);
-        writer.WriteField("Addr"u8, Bytes(endPoint.Address, address));
-        writer.WriteField("Incarnation"u8, incarnation);
-        WriteMeta(ref writer, meta);
-        writer.WriteField("Name"u8, name);
-        writer.WriteField("Port"u8, (ushort)endPoint.Port);
-        writer.WriteField("State"u8, state);
-        writer.WriteField("Vsn"u8, vsn);
-        return writer.Position;
+        writer.WriteBytes(userState);
+        return buffer.AsMemory(0, writer.Position);
     }
 
     /// <summary>The TCP form of a user message: header map, then the bytes.</summary>
-    public static int UserStream(Span<byte> destination, ReadOnlySpan<byte> message)
+    public static ReadOnlyMemory<byte> UserStream(ReadOnlySpan<byte> message)
     {
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)MessageType.User);
-        writer.WriteMapHeader(1);
+        var buffer = new byte[FixedBytes + message.Length];
+        var writer = Start(buffer, MessageType.User, 1);
         writer.WriteField("UserMsgLen"u8, (ulong)message.Length);
         writer.WriteBytes(message);
-        return writer.Position;
+        return buffer.AsMemory(0, writer.Position);
     }
 
-    public static int Error(Span<byte> destination, string error)
+    public static ReadOnlyMemory<byte> Error(string error)
     {
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)MessageType.Error);
-        writer.WriteMapHeader(1);
-        writer.WriteField("Error"u8, error);
-        return writer.Position;
+        var text = System.Text.Encoding.UTF8.GetBytes(error);
+        var buffer = new byte[FixedBytes + text.Length];
+        var writer = Start(buffer, MessageType.Error, 1);
+        writer.WriteField("Error"u8, text);
+        return buffer.AsMemory(0, writer.Position);
     }
 
-    public static int Compress(Span<byte> destination, ReadOnlySpan<byte> compressed)
+    /// <summary>The codes may stand in the buffer, behind room for the header.</summary>
+    public static int Compress(Span<byte> buffer, ReadOnlySpan<byte> codes)
     {
-        MsgPackWriter writer = new(destination);
-        writer.WriteByte((byte)MessageType.Compress);
-        writer.WriteMapHeader(2);
+        var writer = Start(buffer, MessageType.Compress, 2);
         writer.WriteField("Algo"u8, 0ul);
-        writer.WriteField("Buf"u8, compressed);
+        writer.WriteField("Buf"u8, codes);
         return writer.Position;
     }
 
-    public static int NameBytes(string name) => Encoding.UTF8.GetByteCount(name);
-
-    private static void WriteMeta(ref MsgPackWriter writer, ReadOnlySpan<byte> meta)
+    private static MsgPackWriter Start(Span<byte> buffer, MessageType type, int fields)
     {
-        if (meta.IsEmpty)
-        {
-            writer.WriteNil("Meta"u8);
-        }
-        else
-        {
-            writer.WriteField("Meta"u8, meta);
-        }
+        MsgPackWriter writer = new(buffer);
+        writer.WriteByte((byte)type);
+        writer.WriteMapHeader(fields);
+        return writer;
     }
 
-    private static ReadOnlySpan<byte> Bytes(IPAddress address, Span<byte> buffer)
+    private static void Describe(ref MsgPackWriter writer, Member member, bool isState)
     {
-        address.TryWriteBytes(buffer, out int written);
-        return buffer[..written];
+        writer.WriteField("Addr"u8, member.Address.Write(stackalloc byte[16]));
+        writer.WriteField("Incarnation"u8, member.Incarnation);
+        writer.WriteField("Meta"u8, member.Meta.Span);
+        writer.WriteField(isState ? "Name"u8 : "Node"u8, member.Utf8Name);
+        writer.WriteField("Port"u8, member.Address.Port);
+        if (isState)
+        {
+            writer.WriteField("State"u8, (ulong)member.State);
+        }
+
+        var (protocol, program) = (member.ProtocolVersion, member.DelegateVersion);
+        writer.WriteField("Vsn"u8, [protocol.Min, protocol.Max, protocol.Current, program.Min, program.Max, program.Current]);
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 
 namespace SwarmNet.Gossip.Wire;
 
@@ -30,20 +29,6 @@ internal ref struct MsgPackWriter(Span<byte> destination)
     {
         WriteRaw(key);
         WriteRaw(value);
-    }
-
-    public void WriteField(scoped ReadOnlySpan<byte> key, string value)
-    {
-        WriteRaw(key);
-        int bytes = Encoding.UTF8.GetByteCount(value);
-        WriteRawHeader(bytes);
-        Position += Encoding.UTF8.GetBytes(value, _destination[Position..]);
-    }
-
-    public void WriteNil(scoped ReadOnlySpan<byte> key)
-    {
-        WriteRaw(key);
-        WriteByte(0xC0);
     }
 
     public void WriteBytes(scoped ReadOnlySpan<byte> value)

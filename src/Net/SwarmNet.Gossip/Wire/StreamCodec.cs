@@ -1,149 +1,106 @@
+using System.Buffers;
 using System.Buffers.Binary;
 
 namespace SwarmNet.Gossip.Wire;
 
-/// <summary>The layers of a TCP message, outermost first: label (dialling side only), encryption, compression.</summary>
+/// <summary>The layers of a TCP message, outermost first: label (of requests only), encryption, compression.</summary>
 internal static class StreamCodec
 {
-    /// <summary>Largest message taken or sent, plain or compressed: the state limit of memberlist.</summary>
+    /// <summary>Largest plain message: the state limit of memberlist.</summary>
     public const int MaxBytes = 20 << 20;
 
-    /// <summary>The same with its layers: label, encryption.</summary>
-    public const int MaxSealedBytes = MaxBytes + 2 + byte.MaxValue + EncryptHeaderBytes;
+    /// <summary>The same with its layers.</summary>
+    public const int MaxSealedBytes = MaxBytes + 512;
 
     private const int EncryptHeaderBytes = 5;
 
-    /// <summary>Wraps a plain message.</summary>
-    public static byte[] Seal(byte[] message, bool compress, KeyRing keys, ReadOnlySpan<byte> label, bool dialled)
+    public static ReadOnlyMemory<byte> Seal(ReadOnlySpan<byte> message, Layers layers, bool isRequest)
     {
-        if (compress)
+        var stream = new byte[message.Length + layers.OverheadBytes + EncryptHeaderBytes];
+        var start = isRequest ? layers.WriteLabel(stream) : 0;
+        var rest = stream.AsSpan(start);
+        if (!layers.Encrypts)
         {
-            message = PacketCodec.Compress(message);
+            return stream.AsMemory(0, start + layers.Compress(message, rest));
         }
 
-        int labelBytes = dialled && !label.IsEmpty ? 2 + label.Length : 0;
-        if (keys.IsEmpty)
-        {
-            byte[] whole = new byte[labelBytes + message.Length];
-            PacketCodec.WriteLabel(whole, dialled ? label : default);
-            message.CopyTo(whole, labelBytes);
-            return whole;
-        }
-
-        byte[] sealedBytes = new byte[labelBytes + EncryptHeaderBytes + message.Length + KeyRing.OverheadBytes];
-        PacketCodec.WriteLabel(sealedBytes, dialled ? label : default);
-        Span<byte> rest = sealedBytes.AsSpan(labelBytes);
+        var length = layers.Compress(message, rest[(EncryptHeaderBytes + Keyring.HeaderBytes)..]);
         rest[0] = (byte)MessageType.Encrypt;
-        BinaryPrimitives.WriteUInt32BigEndian(rest[1..], (uint)(message.Length + KeyRing.OverheadBytes));
-        keys.Encrypt(message, Additional(rest[..EncryptHeaderBytes], label), rest[EncryptHeaderBytes..]);
-        return sealedBytes;
+        BinaryPrimitives.WriteInt32BigEndian(rest[1..], Keyring.EncryptedLength(length, layers.EncryptionVersion));
+        length = layers.Keyring.Encrypt(rest[EncryptHeaderBytes..], length, layers.EncryptionVersion, [.. rest[..EncryptHeaderBytes], .. layers.Label]);
+        return stream.AsMemory(0, start + EncryptHeaderBytes + length);
     }
 
-    /// <summary>Finds the plain message in the bytes received so far (after the label).</summary>
-    public static StreamStatus TryOpen(ReadOnlySpan<byte> source, KeyRing keys, ReadOnlySpan<byte> label, out byte[] message)
+    /// <summary>Finds the plain message in the bytes received so far, of which it may be a part.</summary>
+    public static WireStatus Open(ReadOnlyMemory<byte> received, Layers layers, bool isRequest, out ReadOnlyMemory<byte> message)
     {
-        message = [];
-        if (source.IsEmpty)
+        message = default;
+        if (received.IsEmpty || (received.Span is [(byte)MessageType.Label, .. var label] && (label.IsEmpty || label.Length <= label[0] + 1)))
         {
-            return StreamStatus.NeedsMore;
+            return WireStatus.NeedsMore;
         }
 
-        bool encrypted = source[0] == (byte)MessageType.Encrypt;
-        if (encrypted == keys.IsEmpty)
+        if (isRequest && !layers.HasLabel(received.Span))
         {
-            return encrypted ? StreamStatus.Invalid : StreamStatus.NotEncrypted;
+            return WireStatus.WrongLabel;
         }
 
-        if (!encrypted)
+        message = received[(isRequest ? layers.LabelBytes : 0)..];
+        var source = message.Span;
+        if (source[0] != (byte)MessageType.Encrypt)
         {
-            return TryUnwrap(source, final: false, out message);
+            return layers.TakesPlain ? Unwrap(ref message) : WireStatus.NotEncrypted;
         }
 
-        if (source.Length < EncryptHeaderBytes)
+        var length = source.Length < EncryptHeaderBytes ? 0 : BinaryPrimitives.ReadUInt32BigEndian(source[1..]);
+        if (length > MaxSealedBytes || source.Length < EncryptHeaderBytes + length)
         {
-            return StreamStatus.NeedsMore;
+            return length > MaxSealedBytes ? WireStatus.Malformed : WireStatus.NeedsMore;
         }
 
-        uint length = BinaryPrimitives.ReadUInt32BigEndian(source[1..]);
-        if (length > MaxBytes)
-        {
-            return StreamStatus.Invalid;
-        }
-
-        if (source.Length < EncryptHeaderBytes + length)
-        {
-            return StreamStatus.NeedsMore;
-        }
-
-        byte[] additional = Additional(source[..EncryptHeaderBytes], label);
-        return keys.TryDecrypt(source.Slice(EncryptHeaderBytes, (int)length), additional, out byte[] plain)
-            ? TryUnwrap(plain, final: true, out message) : StreamStatus.Invalid;
+        var plain = new byte[length];
+        var decrypted = layers.Keyring.Decrypt(source.Slice(EncryptHeaderBytes, plain.Length), [.. source[..EncryptHeaderBytes], .. layers.Label], plain);
+        message = plain.AsMemory(0, Math.Max(0, decrypted));
+        return decrypted < 0 ? WireStatus.WrongKey : Unwrap(ref message) == WireStatus.Complete ? WireStatus.Complete : WireStatus.Malformed;
     }
 
-    private static StreamStatus TryUnwrap(ReadOnlySpan<byte> source, bool final, out byte[] message)
+    private static WireStatus Unwrap(ref ReadOnlyMemory<byte> message)
     {
-        message = [];
-        StreamStatus status = Measure(source, out int length);
-        if (status == StreamStatus.NeedsMore && final)
-        {
-            return StreamStatus.Invalid;
-        }
-
-        if (status != StreamStatus.Complete)
+        var status = Measure(message.Span);
+        if (status != WireStatus.Complete || message.Span[0] != (byte)MessageType.Compress)
         {
             return status;
         }
 
-        if (source[0] != (byte)MessageType.Compress)
+        // Nothing says how long it will be.
+        for (var size = 6L * message.Length; ; size *= 4)
         {
-            message = source[..length].ToArray();
-            return StreamStatus.Complete;
+            var plain = new byte[Math.Min(size, MaxBytes)];
+            var outcome = Layers.Decompress(message.Span, plain, out var length);
+            if (outcome != OperationStatus.DestinationTooSmall || size >= MaxBytes)
+            {
+                message = plain.AsMemory(0, length);
+                return outcome == OperationStatus.Done && Measure(message.Span) == WireStatus.Complete ? WireStatus.Complete : WireStatus.Malformed;
+            }
         }
-
-        bool whole = PacketCodec.TryDecompress(source[1..length], MaxBytes, out message)
-            && Measure(message, out _) == StreamStatus.Complete && message[0] != (byte)MessageType.Compress;
-        return whole ? StreamStatus.Complete : StreamStatus.Invalid;
     }
 
-    // The length of the message at the start of the bytes, type byte included.
-    private static StreamStatus Measure(ReadOnlySpan<byte> source, out int length)
+    /// <summary>Whether a message is all there: only its own fields tell.</summary>
+    private static WireStatus Measure(ReadOnlySpan<byte> source)
     {
-        length = 0;
-        if (source.IsEmpty)
+        if (source.IsEmpty || (MessageType)source[0] is not (MessageType.Ping or MessageType.Ack or MessageType.PushPull or MessageType.User or MessageType.Compress or MessageType.Error))
         {
-            return StreamStatus.NeedsMore;
-        }
-
-        MessageType type = (MessageType)source[0];
-        if (type is not (MessageType.Ping or MessageType.Ack or MessageType.PushPull or MessageType.User or MessageType.Compress or MessageType.Error))
-        {
-            return StreamStatus.Invalid;
+            return WireStatus.Malformed;
         }
 
         MsgPackReader reader = new(source[1..]);
-        if (!MessageFields.TryRead(ref reader, out MessageFields fields))
+        var isRead = MessageFields.TryRead(ref reader, out var fields);
+        for (var i = 0; isRead && i < fields.Nodes; i++)
         {
-            return reader.NeedsMore && source.Length < MaxBytes ? StreamStatus.NeedsMore : StreamStatus.Invalid;
+            isRead = reader.TrySkip();
         }
 
-        int nodes = type == MessageType.PushPull ? fields.Nodes : 0;
-        int tail = type == MessageType.PushPull ? fields.UserStateLen : type == MessageType.User ? fields.UserMsgLen : 0;
-        if (tail > MaxBytes)
-        {
-            return StreamStatus.Invalid;
-        }
-
-        for (int i = 0; i < nodes; i++)
-        {
-            if (!reader.TrySkip())
-            {
-                return reader.NeedsMore && source.Length < MaxBytes ? StreamStatus.NeedsMore : StreamStatus.Invalid;
-            }
-        }
-
-        length = 1 + reader.Position + tail;
-        return source.Length >= length ? StreamStatus.Complete : StreamStatus.NeedsMore;
+        var length = 1L + reader.Position + fields.UserStateLen + fields.UserMsgLen;
+        return length > MaxBytes || !(isRead || reader.NeedsMore) ? WireStatus.Malformed : isRead && source.Length >= length ? WireStatus.Complete : WireStatus.NeedsMore;
     }
-
-    private static byte[] Additional(ReadOnlySpan<byte> header, ReadOnlySpan<byte> label) => [.. header, .. label];
 }

@@ -1,58 +1,46 @@
 using System.Runtime.CompilerServices;
-using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Gossip;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Network;
 
-/// <summary>
-/// The endpoint tables on a gossip node, in Docker's records. Own announcements are put in order by one queue; foreign ones are read from the
-/// node's snapshots.
-/// </summary>
+/// <summary>The endpoint tables on a gossip node, in Docker's records.</summary>
 internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
 {
     private const string EndpointTable = "endpoint_table";
     private const string PeerTable = "overlay_peer_table";
 
-    private readonly GossipNode _node;
+    private readonly NetworkDb _db;
     private readonly ILogger _logger;
     private readonly TableSubscription _subscription;
-    private readonly Channel<Func<Task>> _queue = Channel.CreateUnbounded<Func<Task>>(new UnboundedChannelOptions { SingleReader = true });
-    private readonly Dictionary<(string Network, string Table, string Key), byte[]> _own = []; // the queue's
+    private readonly Lock _announcing = new();
 
     /// <summary>A record that has not changed stays the same endpoint, which <see cref="EndpointNames"/> passes over.</summary>
     private readonly ConditionalWeakTable<TableEntry, NetworkEndpoint?> _parsed = [];
-    private readonly Task _loops;
+    private readonly Task _listening;
     private readonly ulong _restarts;
     private volatile GossipTables? _before;
 
-    /// <param name="node">Has the tables.</param>
+    /// <param name="db">Has the tables.</param>
     /// <param name="logger">Where failures go.</param>
     /// <param name="before">Those of this node's failed gossip node, whose place this one takes; null = there was none.</param>
-    public GossipTables(GossipNode node, ILogger logger, GossipTables? before = null)
+    public GossipTables(NetworkDb db, ILogger logger, GossipTables? before = null)
     {
-        _node = node;
+        _db = db;
         _logger = logger;
         _restarts = before is null ? 0 : before._restarts + 1;
         // One that did not live to hear the others has nothing better than its predecessor.
         _before = before?._before ?? before;
-        _subscription = node.Subscribe();
-        _loops = Task.WhenAll(Task.Run(SendAsync), Task.Run(ListenAsync));
+        _subscription = db.Subscribe();
+        _listening = Task.Run(ListenAsync);
     }
 
     public event Action<string>? Changed;
 
-    public void Join(string networkId) => Enqueue(() => _node.JoinNetworkAsync(networkId));
+    public void Join(string networkId) => Announce(() => _db.JoinNetwork(networkId));
 
-    public void Leave(string networkId) => Enqueue(async () =>
-    {
-        foreach (var key in _own.Keys.Where(o => o.Network == networkId).ToList())
-        {
-            _own.Remove(key);
-        }
-
-        await _node.LeaveNetworkAsync(networkId).ConfigureAwait(false);
-    });
+    public void Leave(string networkId) => Announce(() => _db.LeaveNetwork(networkId));
 
     public void AnnouncePeer(string networkId, string endpointId, PeerEntry peer) => Put(networkId, PeerTable, endpointId, EndpointRecords.ToBytes(peer));
 
@@ -68,18 +56,15 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
         [.. Foreign(networkId, PeerTable).Select(e => EndpointRecords.ParsePeer(e.Key, e.Value, e.LamportTime)).OfType<PeerEntry>()];
 
     public IReadOnlyCollection<NetworkEndpoint> Endpoints(string networkId) =>
-        [.. Foreign(networkId, EndpointTable).Select(entry => _parsed.GetValue(entry, static e => EndpointRecords.ParseEndpoint(e.Key, e.Value))).OfType<NetworkEndpoint>()];
+        [.. Parse(Foreign(networkId, EndpointTable))];
 
-    /// <summary>Ends when everything announced so far is in the node's own tables.</summary>
-    public Task FlushAsync()
+    /// <summary>The <see cref="AddressDigest"/> of the services' tasks that serve, this node's included; and of those among them that the table of peers has too.</summary>
+    public (ulong Endpoints, ulong Peers) Digests(string networkId)
     {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Enqueue(() =>
-        {
-            done.SetResult();
-            return Task.CompletedTask;
-        });
-        return done.Task;
+        var serving = Parse(EndpointKey.Newest(_db.Entries(networkId, EndpointTable), static e => e.Key))
+            .Where(e => e is { ServiceId.Length: > 0, IsDisabled: false }).Select(e => e.Address).ToList();
+        var peers = _db.Entries(networkId, PeerTable).Select(e => EndpointRecords.ParsePeer(e.Key, e.Value, e.LamportTime)).OfType<PeerEntry>();
+        return (AddressDigest.Of(serving), AddressDigest.Of(serving.Intersect(peers.Select(peer => peer.Address))));
     }
 
     /// <summary>Whether what a failed gossip node had heard still counts.</summary>
@@ -97,62 +82,62 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _queue.Writer.TryComplete();
         _subscription.Dispose();
-        await _loops.ConfigureAwait(false);
+        await _listening.ConfigureAwait(false);
     }
+
+    private IEnumerable<NetworkEndpoint> Parse(IEnumerable<TableEntry> entries) =>
+        entries.Select(entry => _parsed.GetValue(entry, static e => EndpointRecords.ParseEndpoint(e.Key, e.Value))).OfType<NetworkEndpoint>();
 
     private IEnumerable<TableEntry> Foreign(string networkId, string table) =>
         EndpointKey.Newest([.. Heard(networkId, table), .. _before?.Heard(networkId, table) ?? []], static e => e.Key);
 
-    private IEnumerable<TableEntry> Heard(string networkId, string table) => _node.Entries(networkId, table).Values.Where(e => e.OwnerNode != _node.NodeName);
+    private IEnumerable<TableEntry> Heard(string networkId, string table) => _db.Entries(networkId, table).Where(e => e.OwnerNode != _db.Node.Self.Name);
 
-    private void Put(string networkId, string table, string endpointId, byte[] bytes) => Enqueue(async () =>
+    private void Put(string networkId, string table, string endpointId, byte[] bytes) => Announce(() =>
     {
         var key = EndpointKey.Later(endpointId, _restarts);
-        if (!_own.TryGetValue((networkId, table, key), out var before))
+        if (_db.Find(networkId, table, key) is not { } before)
         {
-            await _node.CreateEntryAsync(networkId, table, key, bytes).ConfigureAwait(false);
+            _db.CreateEntry(networkId, table, key, bytes);
         }
-        else if (before.AsSpan().SequenceEqual(bytes))
+        else if (before.Value.Span.SequenceEqual(bytes))
         {
             return;
         }
         else if (table == PeerTable)
         {
             // Docker's engines take an update in this table for a removal (libnetwork handleDriverTableEvent).
-            await _node.DeleteEntryAsync(networkId, table, key).ConfigureAwait(false);
-            _own.Remove((networkId, table, key));
-            await _node.CreateEntryAsync(networkId, table, key, bytes).ConfigureAwait(false);
+            _db.DeleteEntry(networkId, table, key);
+            _db.CreateEntry(networkId, table, key, bytes);
         }
         else
         {
-            await _node.UpdateEntryAsync(networkId, table, key, bytes).ConfigureAwait(false);
+            _db.UpdateEntry(networkId, table, key, bytes);
         }
-
-        _own[(networkId, table, key)] = bytes;
     });
 
-    private void Delete(string networkId, string table, string endpointId) => Enqueue(() =>
+    private void Delete(string networkId, string table, string endpointId) => Announce(() =>
     {
-        var key = EndpointKey.Later(endpointId, _restarts);
-        return _own.Remove((networkId, table, key)) ? _node.DeleteEntryAsync(networkId, table, key) : Task.CompletedTask;
-    });
-
-    private void Enqueue(Func<Task> send) => _queue.Writer.TryWrite(send);
-
-    private async Task SendAsync()
-    {
-        await foreach (var send in _queue.Reader.ReadAllAsync().ConfigureAwait(false))
+        if (_db.Find(networkId, table, EndpointKey.Later(endpointId, _restarts)) is { } entry)
         {
-            try
+            _db.DeleteEntry(networkId, table, entry.Key);
+        }
+    });
+
+    private void Announce(Action change)
+    {
+        try
+        {
+            lock (_announcing)
             {
-                await send().ConfigureAwait(false);
+                change();
             }
-            catch (Exception e)
-            {
-                LogNotAnnounced(e.Message);
-            }
+        }
+        catch (Exception e) when (e is GossipException or ArgumentException or ObjectDisposedException)
+        {
+            // If the node has failed, the next one is told everything again.
+            LogNotAnnounced(e.Message);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Session;
 using SwarmNet.Gossip;
 using SwarmNet.Protocol;
 
@@ -17,6 +18,11 @@ namespace SwarmNet.Agent.Network;
 public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAddress advertise, ILoggerFactory loggers) : IAsyncDisposable
 {
     private const string Subsystem = "networking:gossip";
+    private const int MaxMembers = 10_000;
+    private const int PollsPerAudit = 10;
+
+    /// <summary>Quick to suspect, slow to give up: the tasks of a daemon that is away for 12 s run on, and keep their names and routes.</summary>
+    private static readonly GossipProfile _profile = GossipProfile.Fast with { ConfirmedSuspicion = TimeSpan.FromSeconds(13) };
 
     /// <summary>After a restart: how long what was before counts while others, or own tasks, do not answer.</summary>
     private static readonly TimeSpan _resumePatience = TimeSpan.FromSeconds(20);
@@ -29,16 +35,19 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     private readonly ILogger _logger = loggers.CreateLogger<NodeGossip>();
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _stop = new();
-    private GossipNode? _node;
+    private NetworkDb? _db;
     private GossipTables? _tables;
-    private IReadOnlyList<byte[]> _keys = [];
+    private Keyring _keys = Keyring.Empty;
     private ulong _newestKey;
     private HashSet<IPEndPoint> _seeds = [];
     private Task _joining = Task.CompletedTask;
     private Task? _running;
 
     /// <summary>This node in the pool; null before the first keys came.</summary>
-    internal GossipNode? Node => _node;
+    public GossipNode? Node => _db?.Node;
+
+    /// <summary>For the session, which fetches what the tables are compared with.</summary>
+    public DigestExchange Digests { get; } = new();
 
     /// <summary>Takes what a session message says of keys and managers.</summary>
     public async Task ConfigureAsync(SessionMessage message, CancellationToken cancellationToken)
@@ -52,22 +61,22 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                 return;
             }
 
-            _keys = [.. inOrder.Select(k => k.Key.ToByteArray())];
+            _keys = new(inOrder.Select(k => k.Key.ToByteArray()));
             var newest = inOrder.Max(k => k.LamportTime);
-            if (_node is null)
+            if (_db is null)
             {
                 await StartAsync(cancellationToken).ConfigureAwait(false);
             }
             else if (newest > _newestKey)
             {
-                _node.SetKeys(_keys);
+                _db.Node.Keyring = _keys;
             }
 
             _newestKey = newest;
             Join(message.Managers);
             _running ??= RunAsync();
         }
-        catch (GossipException e)
+        catch (Exception e) when (e is GossipException or ArgumentException)
         {
             LogNotStarted(e.Message);
         }
@@ -80,9 +89,9 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     /// <summary>Says goodbye, so that others do not wait for this node to be suspected.</summary>
     public async Task LeaveAsync(CancellationToken cancellationToken)
     {
-        if (_node is not null)
+        if (_db is not null)
         {
-            await _node.LeaveAsync(cancellationToken).ConfigureAwait(false);
+            await _db.LeaveAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -97,9 +106,9 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             await _tables.DisposeAsync().ConfigureAwait(false);
         }
 
-        if (_node is not null)
+        if (_db is not null)
         {
-            await _node.DisposeAsync().ConfigureAwait(false);
+            await _db.DisposeAsync().ConfigureAwait(false);
         }
 
         _stop.Dispose();
@@ -109,18 +118,18 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     private async Task StartAsync(CancellationToken cancellationToken)
     {
         var before = _tables;
-        _node = await GossipNode.StartAsync(
+        _db = GossipHandover.Start(
             new GossipOptions
             {
-                NodeName = GossipNode.NewNodeName(),
                 BindAddress = bind,
                 AdvertiseAddress = advertise,
-                Keys = _keys,
-                IsResuming = network.Resumption.IsResuming || before is not null,
+                Profile = _profile,
+                Keyring = _keys,
+                MaxMembers = MaxMembers,
                 Logger = loggers.CreateLogger<GossipNode>(),
             },
-            cancellationToken).ConfigureAwait(false);
-        _tables = new GossipTables(_node, _logger, before);
+            isResuming: network.Resumption.IsResuming || before is not null);
+        _tables = new GossipTables(_db, _logger, before);
         await network.UseTablesAsync(_tables, cancellationToken).ConfigureAwait(false);
     }
 
@@ -131,12 +140,12 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
         {
             try
             {
-                if (!_node!.Completion.IsCompleted)
+                if (!_db!.Node.Completion.IsCompleted)
                 {
-                    await FollowAsync(_node, _tables!).ConfigureAwait(false);
-                    await _node.Completion.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await FollowAsync(_db, _tables!).ConfigureAwait(false);
+                    await _db.Node.Completion.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     _stop.Token.ThrowIfCancellationRequested();
-                    LogFailed(_node.Completion.Exception);
+                    LogFailed(_db.Node.Completion.Exception);
                 }
 
                 await Task.Delay(_restartPause, _stop.Token).ConfigureAwait(false);
@@ -160,9 +169,9 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
         try
         {
             // A few will do; the only manager has no other seeds.
-            List<IPEndPoint> seeds = [.. _seeds, .. OthersOf(_node!).Take(3)];
+            List<IPEndPoint> seeds = [.. _seeds, .. OthersOf(Node!).Take(3)];
             await _tables!.DisposeAsync().ConfigureAwait(false);
-            await _node!.DisposeAsync().ConfigureAwait(false);
+            await _db!.DisposeAsync().ConfigureAwait(false);
             await StartAsync(_stop.Token).ConfigureAwait(false);
             _joining = JoinAsync(seeds);
         }
@@ -172,46 +181,34 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
         }
     }
 
-    /// <summary>Ends the resumption of a restart when all is known again, and from then on notes for the next one where the others are.</summary>
-    private async Task FollowAsync(GossipNode node, GossipTables tables)
+    /// <summary>Ends the resumption of a restart when all is known again, and from then on audits the tables and notes for the next one where the others are.</summary>
+    private async Task FollowAsync(NetworkDb db, GossipTables tables)
     {
+        var node = db.Node;
         try
         {
-            var limit = Stopwatch.StartNew();
-            if (network.Resumption.IsResuming)
+            if (network.Resumption.IsResuming || tables.IsTakingOver)
             {
-                // Where nobody can be reached there is nothing better than what is remembered, for a while.
-                while (limit.Elapsed < _resumePatience && !(_joining.IsCompleted && IsAnybodyThere(node) && await HasHeardAllAsync(node, tables).ConfigureAwait(false)))
-                {
-                    await Task.Delay(_resumePoll, _stop.Token).ConfigureAwait(false);
-                }
-
-                tables.EndTakeover();
-                await network.Resumption.ForgetForeignAsync(_stop.Token).ConfigureAwait(false);
-                while (limit.Elapsed < _resumePatience && !await network.Resumption.AreTasksTakenUpAsync(_stop.Token).ConfigureAwait(false))
-                {
-                    await Task.Delay(_resumePoll, _stop.Token).ConfigureAwait(false);
-                }
-
-                await network.Resumption.EndResumeAsync(_stop.Token).ConfigureAwait(false);
-                await tables.FlushAsync().WaitAsync(_stop.Token).ConfigureAwait(false);
-                await node.EndResumeAsync(_stop.Token).ConfigureAwait(false);
-                LogResumed(limit.ElapsedMilliseconds);
-            }
-            else if (tables.IsTakingOver)
-            {
-                while (limit.Elapsed < _resumePatience && !(_joining.IsCompleted && IsAnybodyThere(node) && await HasHeardAllAsync(node, tables).ConfigureAwait(false)))
-                {
-                    await Task.Delay(_resumePoll, _stop.Token).ConfigureAwait(false);
-                }
-
-                tables.EndTakeover();
-                await node.EndResumeAsync(_stop.Token).ConfigureAwait(false);
+                var time = Stopwatch.StartNew();
+                await GossipHandover.ResumeAsync(db, () => CatchUpAsync(db, tables), _stop.Token).ConfigureAwait(false);
+                LogResumed(time.ElapsedMilliseconds);
             }
 
             var known = new HashSet<IPEndPoint>();
-            while (!node.Completion.IsCompleted)
+            var audit = new TableAudit(tables.Digests, _logger);
+            for (var poll = 0; !node.Completion.IsCompleted; poll = (poll + 1) % PollsPerAudit)
             {
+                if (poll == 0)
+                {
+                    Digests.Ask(db.Networks);
+                }
+
+                foreach (var networkId in Digests.TakeAnswer() is { } truth ? audit.Compare(truth) : [])
+                {
+                    await network.AnnounceAllAsync(networkId, _stop.Token).ConfigureAwait(false);
+                    db.Resync(networkId);
+                }
+
                 var members = OthersOf(node).ToHashSet();
                 if (!members.SetEquals(known) && members.Count > 0)
                 {
@@ -222,7 +219,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                 await Task.Delay(_membersPoll, _stop.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or GossipException)
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {
             // This one, or the node, is stopping.
         }
@@ -230,14 +227,30 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
 
     private bool IsAnybodyThere(GossipNode node) => _seeds.Count == 0 || OthersOf(node).Any();
 
-    private async Task<bool> HasHeardAllAsync(GossipNode node, GossipTables tables)
+    private async Task CatchUpAsync(NetworkDb db, GossipTables tables)
     {
-        await tables.FlushAsync().WaitAsync(_stop.Token).ConfigureAwait(false);
-        return await node.IsSyncedAsync(_stop.Token).ConfigureAwait(false);
+        // Where nobody can be reached there is nothing better than what is remembered, for a while.
+        var limit = Stopwatch.StartNew();
+        while (limit.Elapsed < _resumePatience && !(_joining.IsCompleted && IsAnybodyThere(db.Node) && db.Networks.All(db.IsSynced)))
+        {
+            await Task.Delay(_resumePoll, _stop.Token).ConfigureAwait(false);
+        }
+
+        tables.EndTakeover();
+        if (network.Resumption.IsResuming)
+        {
+            await network.Resumption.ForgetForeignAsync(_stop.Token).ConfigureAwait(false);
+            while (limit.Elapsed < _resumePatience && !await network.Resumption.AreTasksTakenUpAsync(_stop.Token).ConfigureAwait(false))
+            {
+                await Task.Delay(_resumePoll, _stop.Token).ConfigureAwait(false);
+            }
+
+            await network.Resumption.EndResumeAsync(_stop.Token).ConfigureAwait(false);
+        }
     }
 
     private static IEnumerable<IPEndPoint> OthersOf(GossipNode node) =>
-        node.Members.Where(m => m.Name != node.NodeName && m.State == MemberState.Alive).Select(m => m.EndPoint).Where(e => !e.Equals(node.EndPoint));
+        node.Members.Where(m => m.State == MemberState.Alive).Select(m => m.EndPoint).Where(e => !e.Equals(node.Self.EndPoint));
 
     private void Join(IEnumerable<WeightedPeer> managers)
     {
@@ -261,16 +274,16 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     {
         try
         {
-            await _node!.JoinAsync(seeds, _stop.Token).ConfigureAwait(false);
+            await Node!.JoinAsync(seeds.Select(seed => seed.ToString()), _stop.Token).ConfigureAwait(false);
         }
         catch (GossipException e)
         {
             // The node remembers them and tries again.
             LogNotJoined(e.Message);
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {
-            // Stopping.
+            // This one, or the node, is stopping.
         }
     }
 

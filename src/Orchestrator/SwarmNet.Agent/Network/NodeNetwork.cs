@@ -201,6 +201,9 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     /// <summary>The shared tables are reachable: announce what this node has, and hear of the others.</summary>
     internal Task UseTablesAsync(IEndpointTables tables, CancellationToken cancellationToken) => _gate.RunAsync(() => _overlays.UseTables(tables), cancellationToken);
 
+    /// <inheritdoc cref="OverlayNetworks.AnnounceAll"/>
+    internal Task AnnounceAllAsync(string networkId, CancellationToken cancellationToken) => _gate.RunAsync(() => _overlays.AnnounceAll(networkId), cancellationToken);
+
     /// <summary>A power cut takes the mounts away and leaves their files.</summary>
     private static void RemoveDeadPins(string folder)
     {

@@ -90,6 +90,15 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         foreach (var network in _networks.Values)
         {
             tables.Join(network.Parameters.Id);
+            AnnounceAll(network.Parameters.Id);
+        }
+    }
+
+    /// <summary>Announces what the tables lack of this node's endpoints in a network, if it is still in use.</summary>
+    public void AnnounceAll(string networkId)
+    {
+        if (_networks.TryGetValue(networkId, out var network))
+        {
             foreach (var endpoint in network.Local.Values)
             {
                 Announce(network, endpoint);

@@ -151,7 +151,10 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         try
         {
             using var connection = new SessionConnection(
-                peer.Addr, _options.Security.Certificate, _options.Host, _statuses, _options.Logs, _options.Images, _options.Time, _logger, OnMessageAsync);
+                peer.Addr, _options.Security.Certificate, _options.Host, _statuses, _options.Logs, _options.Images, _options.Time, _logger, OnMessageAsync)
+            {
+                Digests = _options.Digests,
+            };
             try
             {
                 var session = connection.RunAsync(_sessionId, ending.Token);

@@ -24,6 +24,9 @@ public sealed class AgentSessionOptions
     /// <summary>Images from and for other nodes; null for none.</summary>
     public PeerImages? Images { get; init; }
 
+    /// <summary>Questions for the digests of networks; null for none.</summary>
+    public DigestExchange? Digests { get; init; }
+
     /// <summary>The node is joining: when the first manager's certificate is not good, give up instead of trying on.</summary>
     public bool IsJoining { get; init; }
 

@@ -48,6 +48,8 @@ internal sealed partial class SessionConnection : IDisposable
         _logs = new LogPublisher(new LogBroker.LogBrokerClient(_channel), certificate.Identity.NodeId, logs, logger);
     }
 
+    public DigestExchange? Digests { get; init; }
+
     /// <summary>The id that the manager gave, or the previous one until it has.</summary>
     public string SessionId { get; private set; } = "";
 
@@ -74,7 +76,7 @@ internal sealed partial class SessionConnection : IDisposable
         [
             // Before the assignments, whose tasks may need it.
             _images?.RunAsync(new ImageBrokerLink(new(_channel), new(_bulk)), ending.Token) ?? Task.Delay(Timeout.Infinite, ending.Token),
-            ReadMessagesAsync(messages, ending.Token),
+            ReadMessagesAsync(messages, first.HeartbeatsAsked, ending.Token),
             HeartbeatAsync(ending.Token),
             AssignmentsAsync(ending.Token),
             ReportAsync(ending.Token),
@@ -112,10 +114,16 @@ internal sealed partial class SessionConnection : IDisposable
         }
     }
 
-    private async Task ReadMessagesAsync(IAsyncStreamReader<SessionMessage> messages, CancellationToken cancellationToken)
+    private async Task ReadMessagesAsync(IAsyncStreamReader<SessionMessage> messages, uint heartbeatsAsked, CancellationToken cancellationToken)
     {
         await foreach (var message in messages.ReadAllAsync(cancellationToken))
         {
+            if (message.HeartbeatsAsked != heartbeatsAsked)
+            {
+                heartbeatsAsked = message.HeartbeatsAsked;
+                await BeatAsync(cancellationToken);
+            }
+
             await _onMessage(message, cancellationToken);
         }
 
@@ -127,10 +135,22 @@ internal sealed partial class SessionConnection : IDisposable
     {
         while (true)
         {
-            var response = await _dispatcher.HeartbeatAsync(new HeartbeatRequest { SessionId = SessionId }, Options(cancellationToken));
+            var response = await BeatAsync(cancellationToken);
             var period = response.Period?.ToTimeSpan() ?? TimeSpan.Zero;
             await Task.Delay(period > TimeSpan.Zero ? period : s_callTimeout, _time, cancellationToken);
         }
+    }
+
+    private async Task<HeartbeatResponse> BeatAsync(CancellationToken cancellationToken)
+    {
+        var request = new HeartbeatRequest { SessionId = SessionId, BeatsOnRequest = true, DigestsWanted = { Digests?.TakeQuestion() ?? [] } };
+        var response = await _dispatcher.HeartbeatAsync(request, Options(cancellationToken));
+        if (response.NetworkDigests.Count > 0)
+        {
+            Digests?.Answer(response.NetworkDigests);
+        }
+
+        return response;
     }
 
     private async Task AssignmentsAsync(CancellationToken cancellationToken)

@@ -124,10 +124,12 @@ internal sealed partial class DispatcherService
             while (true)
             {
                 await Task.Delay(s_tick, _time, cancellationToken);
+                _lostHosts?.Look(_store.View, Now, s_tick, Period);
                 var expired = _sessions.TakeExpired(Now);
                 try
                 {
                     await _store.UpdateBatchAsync(expired, MarkDown, cancellationToken);
+                    _lostHosts?.GiveUp(_store.View);
                 }
                 catch (Exception failure) when (failure is not OperationCanceledException)
                 {
@@ -155,10 +157,11 @@ internal sealed partial class DispatcherService
         }
 
         var reason = session.HasLeft ? "the node has left the swarm"
+            : session.IsLost ? "heartbeat failure: the host answers neither gossip nor the leader"
             : session.IsExpected ? "heartbeat failure for node in \"unknown\" state"
             : "heartbeat failure";
         SetState(transaction, session.NodeId, NodeState.Down, reason);
-        NodeDown(session.NodeId);
+        NodeDown(session.NodeId, reason);
     }
 
     private Task MarkReadyAsync(string nodeId, NodeDescription? description, string address, CancellationToken cancellationToken) => _store.UpdateAsync(

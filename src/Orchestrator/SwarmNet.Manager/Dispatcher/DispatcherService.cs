@@ -28,7 +28,9 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     private readonly SessionMessages _messages = new();
     private readonly NodeSignals _sessionSignals = new();
     private readonly NodeSignals _assignmentSignals = new();
+    private readonly NetworkDigests _digests = new();
     private readonly StatusBatch _statuses;
+    private readonly LostHosts? _lostHosts;
     private readonly CancellationToken _ended;
 
     /// <summary>A dispatcher over a loaded store.</summary>
@@ -36,13 +38,15 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     /// <param name="managerId">This manager's node id, noted in the statuses that it writes.</param>
     /// <param name="time">The clock.</param>
     /// <param name="random">Spreads heartbeats.</param>
+    /// <param name="witness">Knows of dead hosts before their grace is over; null = nobody does.</param>
     /// <param name="logger">Where changes of nodes are told.</param>
     /// <param name="ended">Cancelled when the term is over: every stream ends with Aborted <c>node must disconnect</c>.</param>
-    public DispatcherService(ClusterStore store, string managerId, TimeProvider time, Random random, ILogger logger, CancellationToken ended)
+    public DispatcherService(ClusterStore store, string managerId, TimeProvider time, Random random, IHostWitness? witness, ILogger logger, CancellationToken ended)
     {
         (_store, _time, _random, _logger, _ended) = (store, time, random, logger, ended);
         _started = time.GetTimestamp();
         _statuses = new StatusBatch(store, managerId, time, logger);
+        _lostHosts = witness is null ? null : new LostHosts(witness, _sessions, _sessionSignals);
     }
 
     // Monotonic: a clock that is set must not take nodes down.
@@ -59,6 +63,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         while (true)
         {
             var message = _messages.Build(_store.View, nodeId, session.SessionId);
+            message?.HeartbeatsAsked = session.BeatsAsked;
             if (message is null && sent is null)
             {
                 _sessions.Remove(nodeId);
@@ -107,10 +112,16 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         }
         else
         {
-            _sessions.Beat(session, Now, Grace(period));
+            _sessions.Beat(session, Now, Grace(period), period, request.BeatsOnRequest);
         }
 
-        return Task.FromResult(new HeartbeatResponse { Period = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(period) });
+        var response = new HeartbeatResponse { Period = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(period) };
+        foreach (var networkId in request.DigestsWanted.Take(AddressDigest.MaxNetworks))
+        {
+            response.NetworkDigests[networkId] = _digests.Of(networkId, _store.View, Now);
+        }
+
+        return Task.FromResult(response);
     }
 
     /// <inheritdoc/>

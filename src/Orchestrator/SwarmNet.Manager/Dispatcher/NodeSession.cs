@@ -17,6 +17,20 @@ internal sealed class NodeSession(string nodeId, string sessionId, TimeSpan expi
     /// <summary>When the node counts as down unless it beats before; on the dispatcher's monotonic clock.</summary>
     public TimeSpan ExpiresAt { get; set; } = expiresAt;
 
+    /// <summary>When the next heartbeat should come, on the same clock.</summary>
+    public TimeSpan BeatDueAt { get; set; } = expiresAt;
+
+    /// <summary>Heartbeats so far.</summary>
+    public long Beats { get; set; }
+
+    /// <summary>Whether the node beats at once when <see cref="BeatsAsked"/> changes; a stock engine does not.</summary>
+    public bool BeatsOnRequest { get; set; }
+
+    public uint BeatsAsked { get; set; }
+
+    /// <summary>It was ended by <see cref="LostHosts"/>.</summary>
+    public bool IsLost { get; set; }
+
     /// <summary>The node has said that it leaves the swarm.</summary>
     public bool HasLeft { get; set; }
 

@@ -32,6 +32,7 @@ internal sealed class SessionMessages
     public static bool Differ(SessionMessage before, SessionMessage after)
         => !before.Managers.Equals(after.Managers)
             || !before.NetworkBootstrapKeys.Equals(after.NetworkBootstrapKeys)
+            || before.HeartbeatsAsked != after.HeartbeatsAsked
             || !before.RootCa.Equals(after.RootCa)
             || (!ReferenceEquals(before.Node, after.Node) && !Stable(before.Node).Equals(Stable(after.Node)));
 

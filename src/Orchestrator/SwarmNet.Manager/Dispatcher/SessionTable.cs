@@ -90,21 +90,53 @@ internal sealed class SessionTable
     }
 
     /// <summary>Whether the node has a session.</summary>
-    public bool IsRegistered(string nodeId)
+    public bool IsRegistered(string nodeId) => Of(nodeId) is not null;
+
+    /// <summary>The node's session, or null.</summary>
+    public NodeSession? Of(string nodeId)
     {
         lock (_lock)
         {
-            return _sessions.TryGetValue(nodeId, out var session) && !session.IsExpected;
+            return _sessions.TryGetValue(nodeId, out var session) && !session.IsExpected ? session : null;
         }
     }
 
-    /// <summary>Puts the session's end off.</summary>
-    public void Beat(NodeSession session, TimeSpan now, TimeSpan grace)
+    /// <summary>Puts the session's end off; the next beat is due after <paramref name="period"/>.</summary>
+    public void Beat(NodeSession session, TimeSpan now, TimeSpan grace, TimeSpan period, bool beatsOnRequest)
     {
         lock (_lock)
         {
             // One that was on its way when the node left does not bring it back.
             session.ExpiresAt = session.HasLeft ? session.ExpiresAt : now + grace;
+            (session.BeatDueAt, session.BeatsOnRequest, session.IsLost) = (now + period, beatsOnRequest, false);
+            session.Beats++;
+        }
+    }
+
+    /// <summary>Makes a heartbeat due now, if the node beats on request. Returns its beats so far.</summary>
+    public long AskForBeat(NodeSession session, TimeSpan now)
+    {
+        lock (_lock)
+        {
+            if (session.BeatsOnRequest)
+            {
+                session.BeatDueAt = now;
+                session.BeatsAsked++;
+            }
+
+            return session.Beats;
+        }
+    }
+
+    /// <summary>The node's host is gone: its session's time is up, unless it has more than <paramref name="beats"/> by now.</summary>
+    public void Lose(NodeSession session, long beats, TimeSpan now)
+    {
+        lock (_lock)
+        {
+            if (session.Beats == beats)
+            {
+                (session.IsLost, session.ExpiresAt) = (true, now);
+            }
         }
     }
 

@@ -95,11 +95,12 @@ internal static class SlotRestarter
         }
     }
 
-    /// <summary>The task that takes over from one that ended: after the policy's delay, but at once when its node was drained.</summary>
+    /// <summary>The task that takes over from one that ended: after the policy's delay, but at once when its node was drained, or is down and no delay is named.</summary>
     private static SwarmTask Replacement(StoreView view, Service service, Slot slot, SwarmTask ended, DateTimeOffset now)
     {
         var task = TaskFactory.Create(view, service, slot, TaskState.Ready, now);
-        if (view.Nodes.Get(ended.NodeId)?.Spec?.Availability != NodeAvailability.Drain)
+        var node = view.Nodes.Get(ended.NodeId);
+        if (node?.Spec?.Availability != NodeAvailability.Drain && (node?.Status?.State != NodeState.Down || task.Spec.Restart?.Delay is not null))
         {
             task.Lineage.StartAfter = (now + RestartRules.Delay(task.Spec)).ToTimestamp();
         }

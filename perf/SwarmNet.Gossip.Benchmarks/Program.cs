@@ -1,0 +1,3 @@
+using SwarmNet.Perf;
+
+return AllocationBaseline.Run(typeof(Program).Assembly, args);

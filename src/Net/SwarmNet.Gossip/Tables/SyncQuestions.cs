@@ -1,0 +1,138 @@
+using SwarmNet.Gossip.Swim;
+
+namespace SwarmNet.Gossip.Tables;
+
+/// <summary>
+/// The bulk syncs that this node begins. An answer says whose entries its sender has; a node asks one peer after the other until none is left unheard, which among
+/// peers that are up to date takes two. It asks once more for what was on its way meanwhile, and from then on every push/pull interval.
+/// </summary>
+internal sealed class SyncQuestions(TableContext context) : IScheduled
+{
+    /// <summary>In gossip intervals: until another peer is asked too, and until the news of a join has gone round.</summary>
+    private const int Patience = 5;
+    private const int Settling = 10;
+
+    private readonly HashSet<Network> _busy = [];
+    private TimeSpan _nextRegular = context.Swim.Context.Stagger(context.Profile.PushPullInterval);
+
+    public StreamLane Lane { get; } = new(context, "question", 4);
+
+    public TimeSpan Due => context.Networks.Count > 0 && _nextRegular < Lane.Due ? _nextRegular : Lane.Due;
+
+    public void Wake(Network network)
+    {
+        _busy.Add(network);
+        Lane.Wake();
+    }
+
+    public void Forget(Network network) => _busy.Remove(network);
+
+    /// <summary>With so many peers, whoever they are.</summary>
+    public void Sync(Network network, int peers)
+    {
+        network.SyncsWanted = Math.Max(network.SyncsWanted, Math.Min(peers, network.Peers.Count));
+        Wake(network);
+    }
+
+    /// <summary>With this very peer.</summary>
+    public void Want(Network network, Attachment peer)
+    {
+        peer.IsWanted = true;
+        network.Unheard.Add(peer);
+        Wake(network);
+    }
+
+    /// <summary>A peer's tables have come.</summary>
+    public void Heard(Network network, Attachment sender, bool isAnswer)
+    {
+        sender.IsWanted = false;
+        network.Unheard.Remove(sender);
+        if (isAnswer && sender.Unanswered.Count > 0)
+        {
+            sender.Unanswered = default;
+            network.AnswersWanted = Math.Max(0, Math.Min(network.AnswersWanted, network.Peers.Count) - 1);
+
+            // When many join at once, the pause lets each answer speak for more of them.
+            network.NextQuestion = context.Now + (context.Profile.GossipInterval / 2);
+        }
+
+        Wake(network);
+    }
+
+    public void Tick()
+    {
+        if (context.Now >= _nextRegular)
+        {
+            _nextRegular = context.Now + context.Profile.PushPullInterval;
+            foreach (var network in context.Networks.Values)
+            {
+                network.Refused = 0;
+                Sync(network, 1);
+            }
+        }
+
+        Lane.Sleep();
+        _busy.RemoveWhere(network => network.Peers.Count == 0 || Advance(network));
+    }
+
+    private static bool WantsAnybody(Network network) => network.AnswersWanted + network.SyncsWanted > 0;
+
+    /// <summary>True when nothing is left to do.</summary>
+    private bool Advance(Network network)
+    {
+        network.SettlesAt ??= network.IsSynced ? context.Now + (Settling * context.Profile.GossipInterval) : null;
+        if (network is { IsSettled: false, SettlesAt: { } time } && Lane.HasCome(time))
+        {
+            (network.IsSettled, network.SyncsWanted) = (true, Math.Max(1, network.SyncsWanted));
+        }
+
+        if (network.IsSynced && network.SyncsWanted == 0)
+        {
+            return network.IsSettled;
+        }
+
+        if (!Lane.IsFull && Lane.HasCome(network.NextQuestion))
+        {
+            if ((Choose(network.Unheard) ?? (WantsAnybody(network) ? Choose(network.Peers) : null)) is { } chosen)
+            {
+                Ask(chosen.Peer);
+            }
+
+            Lane.HasCome(context.Now + (Patience * context.Profile.GossipInterval));
+        }
+
+        return false;
+    }
+
+    private Attachment? Choose(RandomSet<Attachment> peers)
+    {
+        for (var left = peers.Count; left > 0; left--)
+        {
+            if (peers.Next(context.Random) is { Peer.Member.State: MemberState.Alive } next && Lane.HasCome(next.Unanswered.Until) && Lane.Admits(next.Peer))
+            {
+                return next;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>For all networks in which it can help.</summary>
+    private void Ask(Peer peer)
+    {
+        var patience = Patience * context.Profile.GossipInterval;
+        List<string> ids = [];
+        foreach (var (id, attachment) in peer.Attachments)
+        {
+            if (ids.Count < BulkSync.MaxNetworks && !attachment.IsLeaving && context.Networks.TryGetValue(id, out var network) && network.NextQuestion <= context.Now
+                && (WantsAnybody(network) || network.Unheard.Contains(attachment)))
+            {
+                ids.Add(id);
+                (network.NextQuestion, network.SyncsWanted) = (context.Now + patience, Math.Max(0, network.SyncsWanted - 1));
+                attachment.Unanswered = (Math.Min(attachment.Unanswered.Count + 1, 5), context.Now + (patience * (1 << attachment.Unanswered.Count)));
+            }
+        }
+
+        Lane.Send(peer, BulkSync.Write(context, ids, isUnsolicited: true));
+    }
+}

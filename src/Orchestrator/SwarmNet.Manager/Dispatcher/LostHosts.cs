@@ -1,0 +1,99 @@
+using System.Net;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Dispatcher;
+
+/// <summary>
+/// Ends a session before its grace is over when three witnesses agree: the gossip has lost the host, the host answers no probe while another one does, and a
+/// heartbeat is overdue. After one sign of life the grace holds, until the gossip finds the host and loses it again. Not thread-safe.
+/// </summary>
+internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, NodeSignals sessionSignals)
+{
+    /// <summary>Bounds the sockets. More hosts than this, or than a third, do not die together: the network is at fault.</summary>
+    private const int MaxLost = 32;
+
+    private static readonly TimeSpan s_minPatience = TimeSpan.FromSeconds(1.5);
+
+    private Dictionary<NodeSession, Inquiry> _inquiries = [];
+    private int _control;
+
+    /// <summary>One round. It counts for one <paramref name="tick"/> however late it comes: a leader that stood still has heard nothing meanwhile.</summary>
+    public void Look(StoreView view, TimeSpan now, TimeSpan tick, TimeSpan heartbeatPeriod)
+    {
+        var lost = witness.Lost();
+        if (lost.Count == 0)
+        {
+            _inquiries.Clear();
+            return;
+        }
+
+        // Those that are down already count too, or a partition would be taken down a few at a time.
+        var alive = witness.Alive();
+        if (alive.Count == 0 || lost.Count > Math.Min(MaxLost, (lost.Count + alive.Count + 1) / 3))
+        {
+            _inquiries.Clear();
+            return;
+        }
+
+        Open(view, lost, now);
+        var patience = new TimeSpan(Math.Max(s_minPatience.Ticks, (heartbeatPeriod * 0.3).Ticks));
+        Task<bool>? control = null;
+        var probes = new Dictionary<IPAddress, Task<bool>>();
+        foreach (var (session, inquiry) in _inquiries)
+        {
+            if (session.Beats != inquiry.Beats || inquiry.Probes.Exists(IsAnswered))
+            {
+                continue;
+            }
+
+            if (inquiry.Controls.Count(IsAnswered) * tick >= patience)
+            {
+                sessions.Lose(session, inquiry.Beats, now);
+                continue;
+            }
+
+            inquiry.Probes.Add(probes[inquiry.Host] = probes.GetValueOrDefault(inquiry.Host) ?? witness.ProbeAsync(inquiry.Host));
+            if (session.BeatDueAt <= now)
+            {
+                inquiry.Controls.Add(control ??= witness.ProbeAsync(alive[_control = (_control + 1) % alive.Count]));
+            }
+        }
+    }
+
+    /// <summary>Tells the gossip of those that the last round has ended, once the store has them Down: a leader without a majority says nothing.</summary>
+    public void GiveUp(StoreView view)
+    {
+        foreach (var (session, inquiry) in _inquiries)
+        {
+            if (session.IsLost && view.Nodes.Get(session.NodeId)?.Status?.State == NodeState.Down)
+            {
+                witness.GiveUp(inquiry.Host);
+            }
+        }
+    }
+
+    private static bool IsAnswered(Task<bool> probe) => probe is { IsCompletedSuccessfully: true, Result: true };
+
+    private void Open(StoreView view, IReadOnlyCollection<IPAddress> lost, TimeSpan now)
+    {
+        var hosts = lost.ToDictionary(host => host.ToString());
+        (var before, _inquiries) = (_inquiries, []);
+        foreach (var node in view.Nodes.All)
+        {
+            if (hosts.TryGetValue(node.Status?.Addr ?? "", out var host) && sessions.Of(node.Id) is { } session)
+            {
+                if (!before.TryGetValue(session, out var inquiry))
+                {
+                    inquiry = new(host, sessions.AskForBeat(session, now), [], []);
+                    sessionSignals.Raise(node.Id);
+                }
+
+                _inquiries[session] = inquiry;
+            }
+        }
+    }
+
+    /// <summary>The session's beats when it began; the probes of its host; and those of other hosts, one for each round in which a beat was due.</summary>
+    private sealed record Inquiry(IPAddress Host, long Beats, List<Task<bool>> Probes, List<Task<bool>> Controls);
+}

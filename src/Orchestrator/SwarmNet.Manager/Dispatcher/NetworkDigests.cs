@@ -1,0 +1,36 @@
+using System.Net;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Dispatcher;
+
+/// <summary>What the gossip's tables should hold. One pass over the tasks serves all nodes for five seconds, and until the store changes. Thread-safe.</summary>
+internal sealed class NetworkDigests
+{
+    private static readonly TimeSpan s_life = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private Dictionary<string, ulong> _digests = [];
+    private ulong _index;
+    private TimeSpan _validUntil;
+
+    /// <summary>The <see cref="AddressDigest"/> of the services' tasks that run on a network.</summary>
+    public ulong Of(string networkId, StoreView view, TimeSpan now)
+    {
+        lock (_lock)
+        {
+            if (view.Index != _index && now >= _validUntil)
+            {
+                (_index, _validUntil) = (view.Index, now + s_life);
+                _digests = view.Tasks.All
+                    .Where(task => task is { ServiceId.Length: > 0, Status.State: TaskState.Running, DesiredState: < TaskState.Shutdown })
+                    .Where(task => view.Nodes.Get(task.NodeId) is { } node && node.Status?.State != NodeState.Down)
+                    .SelectMany(task => task.Networks)
+                    .GroupBy(attachment => attachment.Network.Id, attachment => IPAddress.TryParse(attachment.Addresses.FirstOrDefault()?.Split('/')[0], out var address) ? address : null)
+                    .ToDictionary(network => network.Key, network => AddressDigest.Of(network.OfType<IPAddress>()));
+            }
+
+            return _digests.GetValueOrDefault(networkId);
+        }
+    }
+}
