@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Live;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Passing;
 using SwarmNet.EngineApi.Plans;
@@ -132,6 +133,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. new SystemRoutes(options, () => Quietly(cluster), tunnel).All,
             .. new SwarmRoutes(options.Node, cluster).All,
             .. new BackupRoutes(options.Node, cluster).All,
+            .. new LiveRoutes(cluster, options.Node, options.Time).All,
             .. ApiRoute.OfSwarm(new NodeRoutes(cluster).All),
             .. ApiRoute.OfSwarm(services.All),
             .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs).All, reads: RouteScope.Leader),
