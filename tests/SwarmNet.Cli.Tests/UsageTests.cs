@@ -6,7 +6,7 @@ namespace SwarmNet.Cli.Tests;
 [TestFixture]
 internal sealed class UsageTests
 {
-    private static readonly string[] s_newFlags = ["--health-start-interval", "--oom-score-adj", "--allow-privileged", "--privileged", "--device", "--device-add", "--device-rm", "--dry-run"];
+    private static readonly string[] s_newFlags = ["--health-start-interval", "--oom-score-adj", "--allow-privileged", "--privileged", "--device", "--device-add", "--device-rm", "--dry-run", "--cluster", "--reach"];
 
     public static IEnumerable<Transcript> Refusals() => Transcript.Read("00-usage-errors.txt")
         .Where(step => !step.Error.StartsWith("Error response from daemon", StringComparison.Ordinal)
@@ -169,6 +169,7 @@ internal sealed class UsageTests
         // Ours alone.
         lines.RemoveAll(line => line.StartsWith("  doctor ", StringComparison.Ordinal));
         lines.RemoveAll(line => line.Contains(" Make a new version of ", StringComparison.Ordinal) || line.Contains(" Format of --dry-run ", StringComparison.Ordinal));
+        lines.RemoveAll(line => Regex.IsMatch(line, "^  (exec|stats) .* of a service$"));
         foreach (var flag in s_newFlags)
         {
             var at = lines.FindIndex(line => line.StartsWith($"      {flag} ", StringComparison.Ordinal));

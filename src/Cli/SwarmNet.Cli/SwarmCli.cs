@@ -3,6 +3,7 @@ using Microsoft.Win32.SafeHandles;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Lab;
 
@@ -48,6 +49,7 @@ internal static class SwarmCli
             ImageCommands.Tag,
             ImageCommands.RemoveImage,
             ImageSearch.Command,
+            ClusterPrune.Command,
             RegistryCommands.Login,
             RegistryCommands.Logout,
             SystemCommands.Group,

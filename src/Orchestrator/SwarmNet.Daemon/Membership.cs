@@ -7,6 +7,7 @@ using SwarmNet.Agent.Session;
 using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Ca;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Daemon;
 
@@ -107,6 +108,7 @@ internal sealed class Membership : IAsyncDisposable
                 Managers = managers,
                 Logs = new TaskLogs(engine.Containers),
                 Images = images,
+                TunnelSocket = EngineApiServer.TunnelSocketBeside(current.AtStart.Socket),
                 Digests = gossip.Digests,
                 IsJoining = isJoining,
                 Loggers = loggers,

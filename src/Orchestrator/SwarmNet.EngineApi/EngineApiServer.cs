@@ -11,6 +11,7 @@ using SwarmNet.EngineApi.Live;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Passing;
 using SwarmNet.EngineApi.Plans;
+using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Linux;
@@ -49,7 +50,8 @@ public sealed class EngineApiServer : IAsyncDisposable
     internal static async Task<EngineApiServer> StartAsync(
         EngineApiOptions options, Func<ClusterAccess> cluster, CancellationToken cancellationToken)
     {
-        ApiListener[] listeners = [new ApiListener(new UnixDomainSocketEndPoint(options.SocketPath), null), .. options.Listeners];
+        var ofTunnels = new ApiListener(new UnixDomainSocketEndPoint(TunnelSocketBeside(options.SocketPath)), null);
+        ApiListener[] listeners = [new ApiListener(new UnixDomainSocketEndPoint(options.SocketPath), null), ofTunnels, .. options.Listeners];
         var sockets = listeners.Select(listener => listener.EndPoint).OfType<UnixDomainSocketEndPoint>().Select(socket => socket.ToString()).ToList();
         sockets.ForEach(ReplaceStaleSocket);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -66,6 +68,11 @@ public sealed class EngineApiServer : IAsyncDisposable
                 {
                     listen.Protocols = HttpProtocols.Http1;
                     HalfClose.Use(listen);
+                    if (listener == ofTunnels)
+                    {
+                        ReachTable.Use(listen);
+                    }
+
                     if (listener.Tls is { } tls)
                     {
                         listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(tls) });
@@ -76,6 +83,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         var application = builder.Build();
         var tunnel = options.OtherEngine is { } other ? new EngineTunnel(other, options.MaxVersion) : null;
         var router = new ApiRouter(
+            new ReachRoutes(options, cluster, () => Quietly(cluster), new NodeClient(options, cluster), tunnel),
             Routes(options, cluster, tunnel),
             options.MaxVersion,
             tunnel,
@@ -100,6 +108,9 @@ public sealed class EngineApiServer : IAsyncDisposable
         var pump = new StoreEventPump(() => Quietly(cluster)?.Store, options.Events, options.Time);
         return new EngineApiServer(application, pump.RunAsync(stopping.Token), stopping, sockets, tunnel);
     }
+
+    /// <summary>The socket, beside the API's own, at which managers' tunnels end. It serves only what managers may ask of a node.</summary>
+    public static string TunnelSocketBeside(string socketPath) => Path.ChangeExtension(socketPath, "node");
 
     /// <summary>Stops: open requests are cut off, the sockets are removed.</summary>
     public async ValueTask DisposeAsync()
@@ -126,6 +137,7 @@ public sealed class EngineApiServer : IAsyncDisposable
 
     private static List<ApiRoute> RoutesOfSwarm(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel)
     {
+        AskNode askNode = new NodeClient(options, cluster).AskAsync;
         var networks = new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel);
         var services = new ServiceRoutes(cluster, options.Networks);
         return
@@ -138,6 +150,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. ApiRoute.OfSwarm(services.All),
             .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs).All, reads: RouteScope.Leader),
             .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),
+            .. ApiRoute.OfSwarm(new ClusterRoutes(cluster, askNode, options.Time).All),
             .. ApiRoute.OfSwarm(networks.All, reads: RouteScope.NodeAndSwarm),
             .. new NetworkDoctorRoutes(options.Node, options.Engine.Hostname).All,
             .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),

@@ -15,6 +15,7 @@ using SwarmNet.Ca;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Health;
 using SwarmNet.Manager.Logs;
+using SwarmNet.Manager.Reach;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 using SwarmNet.Raft;
@@ -22,7 +23,7 @@ using SwarmNet.Raft;
 namespace SwarmNet.Manager;
 
 /// <summary>
-/// A manager's port 2377, over mutual TLS: Raft's connections by their ALPN name, Health, and the leader's services, which a manager that does not
+/// A manager's port 2377, over mutual TLS: Raft's connections by their ALPN name, Health, tunnels, and the leader's services, which a manager that does not
 /// lead passes on to the one that does. Every manager listens all the time; a term of leadership begins and ends on top of that.
 /// </summary>
 public sealed class ManagerEndpoint : IAsyncDisposable
@@ -43,7 +44,8 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         _logger = options.Loggers?.CreateLogger<ManagerEndpoint>() ?? (ILogger)NullLogger.Instance;
         _limits = new CallerLimits(options.Time);
         var protocols = new Dictionary<string, ConnectionDelegate> { [RaftTransport.ApplicationProtocol] = AcceptRaftAsync };
-        _app = ManagerHost.Build(options, () => _term ?? throw new RpcException(NotLeader), _logger, listen =>
+        Tunnels = new NodeTunnels(options, () => LocalEndPoint);
+        _app = ManagerHost.Build(options, Tunnels, () => _term ?? throw new RpcException(NotLeader), _logger, listen =>
         {
             listen.UseSwarmTls(options.Certificate, options.AcceptRaft is null ? null : protocols);
             listen.Use(_limits.Connect);
@@ -56,6 +58,9 @@ public sealed class ManagerEndpoint : IAsyncDisposable
 
     /// <summary>Output of tasks anywhere in the swarm; null on a manager that does not lead.</summary>
     public LogBrokerService? Logs => _term?.Logs;
+
+    /// <summary>Connections to the Engine API of other nodes.</summary>
+    public NodeTunnels Tunnels { get; }
 
     /// <summary>The address listened on, with the real port.</summary>
     public IPEndPoint LocalEndPoint { get; private set; } = null!;
@@ -120,6 +125,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         }
         finally
         {
+            Tunnels.Dispose();
             await _app.StopAsync(cancellationToken);
         }
     }
@@ -197,7 +203,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         do
         {
             changed = Changed;
-            if (_term is not null || method.ServiceType == typeof(HealthService))
+            if (_term is not null || method.ServiceType == typeof(HealthService) || method.ServiceType == typeof(TunnelService))
             {
                 if (isForwarded && !IsKnownManager(http))
                 {

@@ -12,6 +12,7 @@ using SwarmNet.Manager.Health;
 using SwarmNet.Manager.Images;
 using SwarmNet.Manager.Logs;
 using SwarmNet.Manager.Raft;
+using SwarmNet.Manager.Reach;
 
 namespace SwarmNet.Manager;
 
@@ -19,7 +20,7 @@ namespace SwarmNet.Manager;
 internal static class ManagerHost
 {
     /// <summary>Adds the services that belong to a term of leadership, as <paramref name="term"/> finds it when a call comes, and the others.</summary>
-    public static WebApplication Build(ManagerEndpointOptions options, Func<ManagerTerm> term, ILogger logger, Action<ListenOptions> listen)
+    public static WebApplication Build(ManagerEndpointOptions options, NodeTunnels tunnels, Func<ManagerTerm> term, ILogger logger, Action<ListenOptions> listen)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
@@ -39,7 +40,9 @@ internal static class ManagerHost
             .AddSingleton(new NodeCaService(options.Store, options.Time))
             .AddSingleton(new ResourceAllocatorService(options.Store))
             .AddSingleton(new MembershipService(options.Store, options.Certificate))
+            .AddSingleton(new TunnelService(tunnels))
             .AddTransient(_ => term().Dispatcher)
+            .AddTransient(_ => term().Tunnels)
             .AddTransient(_ => term().Images)
             .AddTransient(_ => term().Logs);
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
@@ -65,6 +68,8 @@ internal static class ManagerHost
         app.MapGrpcService<DispatcherService>();
         app.MapGrpcService<LogBrokerService>();
         app.MapGrpcService<ImageBrokerService>();
+        app.MapGrpcService<TunnelBrokerService>();
+        app.MapGrpcService<TunnelService>();
     }
 
     private static void Limit(KestrelServerOptions options)

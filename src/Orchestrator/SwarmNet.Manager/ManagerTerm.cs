@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Images;
 using SwarmNet.Manager.Logs;
+using SwarmNet.Manager.Reach;
 
 namespace SwarmNet.Manager;
 
@@ -15,6 +16,7 @@ internal sealed class ManagerTerm : IDisposable
         Dispatcher = new DispatcherService(options.Store, options.Certificate().Identity.NodeId, options.Time, options.Random, options.Witness, logger, _ended.Token);
         Logs = new LogBrokerService(options.Store, _ended.Token);
         Images = new ImageBrokerService(options.Store, options.Time, _ended.Token);
+        Tunnels = new TunnelBrokerService(options.Store, _ended.Token);
     }
 
     public DispatcherService Dispatcher { get; }
@@ -22,6 +24,8 @@ internal sealed class ManagerTerm : IDisposable
     public LogBrokerService Logs { get; }
 
     public ImageBrokerService Images { get; }
+
+    public TunnelBrokerService Tunnels { get; }
 
     /// <summary>Starts the dispatcher's term. Throws <see cref="Store.StoreException"/> when this manager leads no more.</summary>
     public static async Task<ManagerTerm> StartAsync(ManagerEndpointOptions options, ILogger logger, CancellationToken cancellationToken)

@@ -7,6 +7,7 @@ using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Logs;
 using SwarmNet.Manager.Raft;
+using SwarmNet.Manager.Reach;
 using SwarmNet.Manager.Scheduler;
 using SwarmNet.Manager.Store;
 using SwarmNet.Raft;
@@ -81,6 +82,9 @@ public sealed partial class SwarmManager : IAsyncDisposable
 
     /// <summary>Output of tasks anywhere in the swarm; null on a manager that does not lead.</summary>
     public LogBrokerService? Logs => _endpoint?.Logs;
+
+    /// <summary>Connections to the Engine API of other nodes; null before <see cref="ListenAsync"/>.</summary>
+    public NodeTunnels? Tunnels => _endpoint?.Tunnels;
 
     /// <summary>The address that the port listens on; null before <see cref="ListenAsync"/>.</summary>
     public IPEndPoint? LocalEndPoint => _endpoint?.LocalEndPoint;

@@ -70,6 +70,10 @@ internal sealed class TestEngine : IAsyncDisposable
         return await StartAsync(status, store, configure);
     }
 
+    /// <summary>The API of a manager that has a port; the store stays that manager's.</summary>
+    public static Task<TestEngine> StartOverAsync(ClusterAccess manager, Func<EngineApiOptions, EngineApiOptions> configure) =>
+        StartAsync(new SwarmNodeStatus(LocalNodeState.Active, manager.NodeId, "", "", []), null, configure, manager);
+
     public async Task<(int Status, string Body, HttpResponseMessage Response)> SendAsync(
         string method, string path, string? body = null, string contentType = "application/json")
     {
@@ -108,7 +112,7 @@ internal sealed class TestEngine : IAsyncDisposable
     }
 
     private static async Task<TestEngine> StartAsync(
-        SwarmNodeStatus status, ClusterStore? store, Func<EngineApiOptions, EngineApiOptions>? configure)
+        SwarmNodeStatus status, ClusterStore? store, Func<EngineApiOptions, EngineApiOptions>? configure, ClusterAccess? manager = null)
     {
         var folder = Directory.CreateTempSubdirectory("swarmnet-api-");
         var socket = Path.Combine(folder.FullName, "swarm.sock");
@@ -132,7 +136,7 @@ internal sealed class TestEngine : IAsyncDisposable
         options = configure?.Invoke(options) ?? options;
         var server = await EngineApiServer.StartAsync(
             options,
-            () => store is null ? ClusterAccess.Of(node) : new ClusterAccess(store, new ControlApi(store), status.NodeId),
+            () => store is null ? manager ?? ClusterAccess.Of(node) : new ClusterAccess(store, new ControlApi(store), status.NodeId),
             CancellationToken.None);
         return new TestEngine(server, folder, socket, node, store);
     }

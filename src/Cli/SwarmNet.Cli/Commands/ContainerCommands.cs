@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -188,12 +189,10 @@ internal static class ContainerCommands
             query.Add(("size", "1"));
         }
 
-        var containers = invocation.Context.Client.Get(Filters.FromFlag(flags).AppendTo("/containers/json", query.ToArray())).Items();
         var truncate = !flags.IsSet("no-trunc");
-        ListFormat.Write(
-            invocation, ListFormat.Asked(flags), flags.IsSet("size") ? Table + "\t{{.Size}}" : Table, s_headers,
-            containers.Select(container => Row(invocation, container, truncate)));
-        return 0;
+        return ClusterList.Show(
+            invocation, "containers", Filters.FromFlag(flags).AppendTo("", query.ToArray()), flags.IsSet("size") ? Table + "\t{{.Size}}" : Table, s_headers,
+            container => [Row(invocation, container, truncate)]);
     }
 
     private static string NameOf(Json container) =>
@@ -202,7 +201,7 @@ internal static class ContainerCommands
     private static TemplateRow Row(Invocation invocation, Json container, bool truncate)
     {
         var command = container.Text("Command");
-        var created = DateTimeOffset.FromUnixTimeSeconds(container.Number("Created"));
+        var created = PrettyTime.OfUnixSeconds(container.Number("Created"));
         var image = container.Text("Image");
         var row = new TemplateRow("*formatter.ContainerContext")
         {

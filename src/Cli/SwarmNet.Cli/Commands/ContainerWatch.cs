@@ -1,6 +1,7 @@
 using System.Globalization;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -112,34 +113,55 @@ internal static class ContainerWatch
         }
     }
 
+    /// <summary><c>service stats</c>.</summary>
+    internal static int ShowServiceStats(Invocation invocation) => Repeat(
+        invocation,
+        () => ClusterList.Ask(() => invocation.Context.Client.Get($"/swarmnet/services/{Query.Escape(invocation.Args[0])}/stats")),
+        answer => ClusterList.Write(
+            invocation, answer, invocation.Flags.Text("format"), Table, s_headers, stats => [Row(stats.Text("id"), stats, !invocation.Flags.IsSet("no-trunc"))]));
+
     private static int ShowStats(Invocation invocation)
     {
         var (flags, client) = (invocation.Flags, invocation.Context.Client);
-        using var interrupt = new CancellationTokenSource();
-        using var registration = invocation.Context.CatchInterrupt(interrupt);
-        var isOnce = flags.IsSet("no-stream");
-        do
+        return Repeat(invocation, Read, rows =>
+        {
+            ListFormat.Write(invocation, flags.Text("format"), Table, s_headers, rows);
+            return 0;
+        });
+
+        List<TemplateRow> Read()
         {
             var names = invocation.Args.Count > 0 ? invocation.Args
                 : [.. client.Get(flags.IsSet("all") ? "/containers/json?all=1" : "/containers/json").Items().Select(container => container.Text("Id"))];
 
             // Each looks for a second.
             var asked = names.Select(name => Task.Run(() => (Name: name, Answer: client.Get($"/containers/{Query.Escape(name)}/stats?stream=0")))).ToArray();
-            var rows = asked.Select(task => task.GetAwaiter().GetResult()).Select(found => Row(found.Name, found.Answer, !flags.IsSet("no-trunc"))).ToList();
+            return [.. asked.Select(task => task.GetAwaiter().GetResult()).Select(found => Row(found.Name, found.Answer, !flags.IsSet("no-trunc")))];
+        }
+    }
+
+    /// <summary>Reads and shows at most once a second, until interrupted; the exit code of the last time.</summary>
+    private static int Repeat<T>(Invocation invocation, Func<T> read, Func<T, int> show)
+    {
+        using var interrupt = new CancellationTokenSource();
+        using var registration = invocation.Context.CatchInterrupt(interrupt);
+        var isOnce = invocation.Flags.IsSet("no-stream");
+        while (true)
+        {
+            var next = Environment.TickCount64 + 1000;
+            var found = read();
             if (!isOnce && invocation.Context.OutputIsTerminal)
             {
                 invocation.Out.Write(ClearScreen);
             }
 
-            ListFormat.Write(invocation, flags.Text("format"), Table, s_headers, rows);
+            var exitCode = show(found);
             invocation.Out.Flush();
-            if (rows.Count == 0)
+            if (isOnce || interrupt.Token.WaitHandle.WaitOne((int)Math.Max(0, next - Environment.TickCount64)))
             {
-                interrupt.Token.WaitHandle.WaitOne(TimeSpan.FromSeconds(1));
+                return exitCode;
             }
         }
-        while (!isOnce && !interrupt.IsCancellationRequested);
-        return 0;
     }
 
     /// <summary>As Docker's client computes them: memory without files that nobody used lately, 100 % for each processor.</summary>

@@ -3,6 +3,7 @@ using System.Text.Json;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -134,12 +135,10 @@ internal static class ImageCommands
 
         var digests = flags.IsSet("digests");
         var truncate = !flags.IsSet("no-trunc");
-        var images = invocation.Context.Client.Get(flags.IsSet("all") ? filters.AppendTo("/images/json", ("all", "1")) : filters.AppendTo("/images/json")).Items();
-        ListFormat.Write(
-            invocation, ListFormat.Asked(flags),
+        return ClusterList.Show(
+            invocation, "images", flags.IsSet("all") ? filters.AppendTo("", ("all", "1")) : filters.AppendTo(""),
             "{{.Repository}}\t{{.Tag}}\t" + (digests ? "{{.Digest}}\t" : "") + "{{.ID}}\t{{.CreatedSince}}\t{{.Size}}", s_headers,
-            images.SelectMany(image => Rows(invocation, image, truncate, digests)));
-        return 0;
+            image => Rows(invocation, image, truncate, digests));
     }
 
     /// <summary>One row for each name: each tag, with --digests once for each digest of its repository, then repositories that have a digest alone.</summary>
@@ -156,7 +155,7 @@ internal static class ImageCommands
 
     private static TemplateRow Row(Invocation invocation, Json image, string repository, string tag, string digest, bool truncate)
     {
-        var created = DateTimeOffset.FromUnixTimeSeconds(image.Number("Created"));
+        var created = PrettyTime.OfUnixSeconds(image.Number("Created"));
         var size = Humanize.Size(image.Number("Size"), 3);
         return new TemplateRow("*formatter.imageContext")
         {

@@ -7,6 +7,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -25,6 +26,8 @@ internal static class ServiceCommands
         Short = "Manage Swarm services",
         Commands =
         [
+            ServiceReach.Exec,
+            ServiceReach.Stats,
             new Command
             {
                 Use = "create [OPTIONS] IMAGE [COMMAND] [ARG...]", Short = "Create a new service", Arguments = ArgumentCount.AtLeast(1), Interspersed = false,

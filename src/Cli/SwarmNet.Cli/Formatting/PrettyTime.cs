@@ -5,6 +5,10 @@ namespace SwarmNet.Cli.Formatting;
 /// <summary>Times of the API for people.</summary>
 internal static class PrettyTime
 {
+    /// <summary>The nearest time there is: one node's nonsense must not cost a list of all.</summary>
+    public static DateTimeOffset OfUnixSeconds(long seconds) =>
+        DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, DateTimeOffset.MinValue.ToUnixTimeSeconds(), DateTimeOffset.MaxValue.ToUnixTimeSeconds()));
+
     /// <summary>An RFC 3339 time as Docker's <c>--pretty</c> prints it: <c>2026-11-21 01:08:21.224204036 +0000 utc</c>.</summary>
     public static string Format(string time) => GoFormat(time).ToLowerInvariant();
 

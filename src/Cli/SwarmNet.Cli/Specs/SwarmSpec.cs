@@ -9,9 +9,9 @@ internal static class SwarmSpec
     /// <summary>What init sends: only what was asked for, zero elsewhere.</summary>
     public static Spec New(FlagSet flags)
     {
-        if (flags.IsSet("force-new-cluster") && flags.Changed("allow-privileged"))
+        if (flags.IsSet("force-new-cluster") && flags.ChangedAny("allow-privileged", "reach"))
         {
-            throw new CliException("--force-new-cluster keeps the swarm's settings: change --allow-privileged afterwards, with 'swarm update'");
+            throw new CliException($"--force-new-cluster keeps the swarm's settings: change --{(flags.Changed("reach") ? "reach" : "allow-privileged")} afterwards, with 'swarm update'");
         }
 
         var spec = new Spec { Orchestration = new(), Raft = new(), Dispatcher = new(), CAConfig = new(), TaskDefaults = new(), EncryptionConfig = new() };
@@ -46,6 +46,11 @@ internal static class SwarmSpec
         if (flags.Changed("allow-privileged"))
         {
             (spec.Labels ??= new Dictionary<string, string>())[Protocol.HostAccess.PolicyLabel] = flags.IsSet("allow-privileged") ? "true" : "false";
+        }
+
+        if (flags.Changed("reach"))
+        {
+            (spec.Labels ??= new Dictionary<string, string>())[Protocol.ReachPolicy.Label] = flags.Text("reach");
         }
 
         if (flags.Changed("autolock"))

@@ -22,6 +22,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     private readonly StatusQueue _statuses = new();
     private readonly SessionBackoff _backoff;
     private readonly CertificateRenewer _renewer;
+    private readonly TunnelOpener? _tunnels;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _established = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _running;
@@ -35,13 +36,15 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         _logger = options.Loggers?.CreateLogger<AgentSession>() ?? (ILogger)NullLogger.Instance;
         _backoff = new SessionBackoff(options.Random);
         _renewer = new CertificateRenewer(options.Security, _managers, options.Time, options.Random, _logger);
+        _tunnels = options.TunnelSocket is { } socket ? new TunnelOpener(socket, options.Security, _logger) : null;
         var known = RemoteManagersFile.Load(options.StateDirectory, _logger);
         foreach (var peer in known.Concat(options.Managers.Where(address => known.All(peer => peer.Addr != address)).Select(address => new Peer { Addr = address })))
         {
             _managers.Observe(peer, RemoteManagers.Observation);
         }
 
-        _running = Task.WhenAll(Task.Run(() => RunSessionsAsync(_stopping.Token)), Task.Run(() => RenewAsync(_stopping.Token)));
+        _running = Task.WhenAll(
+            Task.Run(() => RunSessionsAsync(_stopping.Token)), Task.Run(() => RenewAsync(_stopping.Token)), _tunnels?.RunAsync(_stopping.Token) ?? Task.CompletedTask);
     }
 
     /// <summary>Completes with the first session message: the node has joined. Faults only while joining, when the manager's certificate is not good.</summary>
@@ -154,6 +157,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
                 peer.Addr, _options.Security.Certificate, _options.Host, _statuses, _options.Logs, _options.Images, _options.Time, _logger, OnMessageAsync)
             {
                 Digests = _options.Digests,
+                Tunnels = _tunnels,
             };
             try
             {

@@ -24,6 +24,9 @@ public sealed class AgentSessionOptions
     /// <summary>Images from and for other nodes; null for none.</summary>
     public PeerImages? Images { get; init; }
 
+    /// <summary>The unix socket at which managers' tunnels to this node end; null opens none.</summary>
+    public string? TunnelSocket { get; init; }
+
     /// <summary>Questions for the digests of networks; null for none.</summary>
     public DigestExchange? Digests { get; init; }
 

@@ -8,7 +8,7 @@ namespace SwarmNet.Agent.Session;
 
 /// <summary>
 /// One session with one manager, from registration to its end: the session stream and, beside it on the same connection, heartbeats,
-/// assignments, status reports, log subscriptions and requests for images. Whichever of them fails ends all.
+/// assignments, status reports, log subscriptions and requests for images and tunnels. Whichever of them fails ends all.
 /// </summary>
 internal sealed partial class SessionConnection : IDisposable
 {
@@ -50,6 +50,8 @@ internal sealed partial class SessionConnection : IDisposable
 
     public DigestExchange? Digests { get; init; }
 
+    public TunnelOpener? Tunnels { get; init; }
+
     /// <summary>The id that the manager gave, or the previous one until it has.</summary>
     public string SessionId { get; private set; } = "";
 
@@ -81,6 +83,7 @@ internal sealed partial class SessionConnection : IDisposable
             AssignmentsAsync(ending.Token),
             ReportAsync(ending.Token),
             _logs.RunAsync(ending.Token),
+            Tunnels?.ListenAsync(new(_channel), ending.Token) ?? Task.Delay(Timeout.Infinite, ending.Token),
             WatchDescriptionAsync(description, ending.Token),
         ];
         var ended = await Task.WhenAny(parts);
@@ -99,6 +102,7 @@ internal sealed partial class SessionConnection : IDisposable
     {
         var description = _host.Describe().Clone();
         description.TlsInfo = _certificate.TlsInfo;
+        description.OpensTunnels = Tunnels is not null;
         return description;
     }
 

@@ -5,12 +5,14 @@ using SwarmNet.Engine;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
+using SwarmNet.EngineApi.Reach;
 using SwarmNet.Manager;
 using SwarmNet.Manager.Control;
 
 namespace SwarmNet.EngineApi.Http;
 
 /// <summary>Finds the handler of a request and words what goes wrong in it as Docker does.</summary>
+/// <param name="reach">Finds what another node answers.</param>
 /// <param name="routes">All routes.</param>
 /// <param name="maxVersion">The newest version that clients are told of. Who asks for a newer one is answered too, up to <see cref="ApiVersion.Max"/>.</param>
 /// <param name="tunnel">Answers what no route does; null for nobody.</param>
@@ -18,6 +20,7 @@ namespace SwarmNet.EngineApi.Http;
 /// <param name="serverHeader">What the server calls itself.</param>
 /// <param name="logger">Gets faults.</param>
 internal sealed partial class ApiRouter(
+    ReachRoutes reach,
     IReadOnlyList<ApiRoute> routes, ApiVersion maxVersion, EngineTunnel? tunnel, Func<SwarmManager?> manager, string serverHeader, ILogger logger)
 {
     /// <summary>Answers one request of a client.</summary>
@@ -33,7 +36,8 @@ internal sealed partial class ApiRouter(
         var version = isVersioned && ApiVersion.TryParseSegment(path[0], out var asked) ? asked : maxVersion;
         try
         {
-            if (Find(http.Request.Method, isVersioned ? path.AsSpan(1) : path, out var values) is not { } route)
+            var own = Find(http.Request.Method, isVersioned ? path.AsSpan(1) : path, out var values);
+            if ((await reach.FindAsync(http) ?? own) is not { } route)
             {
                 await PassAsync(http, isForwarded);
                 return;

@@ -1,5 +1,6 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Reach;
 using SwarmNet.Manager.Store;
 
 namespace SwarmNet.EngineApi.Swarm;
@@ -13,9 +14,12 @@ internal sealed record ClusterAccess(ClusterStore Store, ControlApi Control, str
     /// <summary>The store now.</summary>
     public StoreView View => Store.View;
 
+    /// <summary>The way to other nodes; null while the manager's port is not open.</summary>
+    public NodeTunnels? Tunnels { get; init; }
+
     /// <summary>The manager of this node. Throws the 503 that tells why there is none.</summary>
     public static ClusterAccess Of(ISwarmNode node) => node.Manager is { } manager
-        ? new ClusterAccess(manager.Store, manager.Control, manager.NodeId)
+        ? new ClusterAccess(manager.Store, manager.Control, manager.NodeId) { Tunnels = manager.Tunnels }
         : throw new ApiException(503, Refusal(node.Status));
 
     private static string Refusal(SwarmNodeStatus status) => status.State switch

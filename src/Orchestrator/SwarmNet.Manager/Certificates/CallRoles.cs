@@ -30,6 +30,9 @@ internal static class CallRoles
         ["/swarmnet.v1.ImageBroker/PublishImage"] = s_nodes,
         ["/swarmnet.v1.ImageBroker/FindImage"] = s_nodes,
         ["/swarmnet.v1.ImageBroker/FetchImage"] = s_nodes,
+        ["/swarmnet.v1.TunnelBroker/ListenTunnelRequests"] = s_nodes,
+        ["/swarmnet.v1.TunnelBroker/RequestTunnel"] = s_managers,
+        ["/swarmnet.v1.Tunnel/Carry"] = s_nodes,
         ["/docker.swarmkit.v1.Health/Check"] = s_managers,
         ["/docker.swarmkit.v1.RaftMembership/Join"] = s_managers,
     }.ToFrozenDictionary(StringComparer.Ordinal);

@@ -16,6 +16,10 @@ internal static class ClusterValidator
 
         ServiceValidator.CheckNotNegative(spec.Dispatcher?.HeartbeatPeriod, "heartbeat time period cannot be a negative duration");
         HostAccessPolicy.CheckCluster(spec);
+        if (ReachPolicy.Of(spec) is null)
+        {
+            throw Refuse.Invalid($"--reach (the swarm's label {ReachPolicy.Label}) must be all, read or none");
+        }
 
         if (spec.CaConfig is { } ca)
         {

@@ -9,6 +9,7 @@ internal static class ContainerFlags
     public static void Ps(FlagSet flags)
     {
         flags.Bool("all", "a", "Show all containers (default shows just running)");
+        flags.Bool("cluster", "", "Show the containers of all nodes");
         flags.Add("filter", "f", FlagKind.List, "filter", "Filter output based on conditions provided", check: FlagChecks.Filter);
         flags.Add("format", "", FlagKind.Text, "string", FlagTexts.ListFormat);
         flags.Add("last", "n", FlagKind.Int, "int", "Show n last created containers (includes all states) (default -1)", "-1");
@@ -35,6 +36,11 @@ internal static class ContainerFlags
     public static void Stats(FlagSet flags)
     {
         flags.Bool("all", "a", "Show all containers (default shows just running)");
+        StatsOutput(flags);
+    }
+
+    public static void StatsOutput(FlagSet flags)
+    {
         flags.Add("format", "", FlagKind.Text, "string", FlagTexts.ListFormat);
         flags.Bool("no-stream", "", "Disable streaming stats and only pull the first result");
         flags.Bool("no-trunc", "", "Do not truncate output");

@@ -8,6 +8,7 @@ internal static class ImageFlags
     public static void Images(FlagSet flags)
     {
         flags.Bool("all", "a", "Show all images (default hides intermediate images)");
+        flags.Bool("cluster", "", "Show the images of all nodes");
         flags.Bool("digests", "", "Show digests");
         flags.Add("filter", "f", FlagKind.List, "filter", "Filter output based on conditions provided", check: FlagChecks.Filter);
         flags.Add("format", "", FlagKind.Text, "string", FlagTexts.ListFormat);

@@ -1,0 +1,110 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Grpc.Core;
+using SwarmNet.Ca;
+using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi.Reach;
+
+/// <summary>A manager as a client of the nodes' Engine API: one tunnel for each request.</summary>
+internal sealed class NodeClient(EngineApiOptions options, Func<ClusterAccess> cluster)
+{
+    public const int MaxAnswerBytes = 16 << 20;
+
+    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
+
+    /// <inheritdoc cref="AskNode"/>
+    public async Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(s_patience, options.Time);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        using var request = Request(method, target);
+        request.Content = body is null ? null : new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
+        try
+        {
+            JsonNode? json = null;
+            await SendAsync(nodeId, request, async (answer, _) => json = await ReadAsync(answer, ending.Token), ending.Token);
+            return json;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new ApiException(504, $"node {NameOf(nodeId)} did not answer within {s_patience.TotalSeconds} s");
+        }
+    }
+
+    public static HttpRequestMessage Request(string method, string target) => new(new HttpMethod(method), "http://node" + target);
+
+    /// <summary>Sends a request and hands a good answer, with the socket under it, to <paramref name="take"/>. Throws as <see cref="AskNode"/>.</summary>
+    public async Task SendAsync(string nodeId, HttpRequestMessage request, Func<HttpResponseMessage, Socket, Task> take, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var tunnel = await OpenAsync(nodeId, ReachTable.Demand(request.Method.Method, request.RequestUri!.AbsolutePath), cancellationToken);
+            var connections = 0;
+            using var http = new HttpMessageInvoker(new SocketsHttpHandler
+            {
+                UseProxy = false,
+                UseCookies = false,
+                AllowAutoRedirect = false,
+                MaxResponseDrainSize = 0,
+
+                // The handler tries again when a connection ends without a byte.
+                ConnectCallback = (_, _) => connections++ == 0 ? ValueTask.FromResult<Stream>(tunnel) : throw new IOException("the connection was closed"),
+            });
+            using var answer = await http.SendAsync(request, cancellationToken);
+            if (!answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.NotModified
+                && !(answer.StatusCode == HttpStatusCode.SwitchingProtocols && request.Headers.Upgrade.Count > 0))
+            {
+                // A redirection or a challenge would be taken for this manager's.
+                var message = NodeAnswer.Sentence(NodeAnswer.Text(NodeAnswer.At(await ReadAsync(answer, cancellationToken), "message")));
+                var status = (int)answer.StatusCode;
+                throw new ApiException(status is >= 400 and < 600 and not 401 ? status : 502, message.Length > 0 ? message : $"node {NameOf(nodeId)} answered with status {status}");
+            }
+
+            await take(answer, tunnel.Socket);
+        }
+        catch (RpcException e)
+        {
+            throw e.StatusCode == StatusCode.PermissionDenied ? new ApiException(403, e.Reason()) : new ApiException(503, $"node {NameOf(nodeId)} cannot be reached: {e.Reason()}");
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or SocketException or JsonException or ObjectDisposedException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new ApiException(502, $"node {NameOf(nodeId)} gave no usable answer: {NodeAnswer.Sentence(e.Reason())}");
+        }
+    }
+
+    public string NameOf(string nodeId) => NodeAnswer.NameOf(cluster().View, nodeId);
+
+    private static async Task<JsonNode?> ReadAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
+    {
+        await answer.Content.LoadIntoBufferAsync(MaxAnswerBytes, cancellationToken);
+        return await answer.Content.ReadAsByteArrayAsync(cancellationToken) is { Length: > 0 } bytes ? NodeAnswer.Parse(bytes) : null;
+    }
+
+    private async Task<NetworkStream> OpenAsync(string nodeId, ReachLevel needs, CancellationToken cancellationToken)
+    {
+        var own = cluster();
+        if (nodeId != own.NodeId)
+        {
+            return await (own.Tunnels ?? throw new ApiException(503, SwarmTexts.Starting)).OpenAsync(nodeId, needs, cancellationToken);
+        }
+
+        // To ask itself a node needs neither a leader nor the policy's leave.
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(EngineApiServer.TunnelSocketBeside(options.SocketPath)), cancellationToken);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+}
