@@ -10,6 +10,7 @@ list() {
     echo "  footprint       the same two: memory idle, in use and after it, size, start of the command line"
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
+    echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
     echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, latency, failover, partition); trials=N"
     echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
     echo "  gossip          pools of 50 and 100 processes, ours beside serf agent: one table"
@@ -70,6 +71,40 @@ dataplane() {
     echo "machine: $(nproc) processors, $(uname -r); $(ip -V | cut -d' ' -f3 | tr -d ,), $(nft -v | cut -d' ' -f1,2)"
     echo
     dotnet perf/SwarmNet.Perf.DataPlane/bin/Release/net10.0/SwarmNet.Perf.DataPlane.dll "$@"
+}
+
+observe() {
+    packages crun busybox-static iproute2 util-linux procps jq iperf3 wrk nginx-light
+    build perf/SwarmNet.Perf.DataPlane
+    swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} lab=$lab-o image=/tmp/swarmnet-$lab-rootfs.tar
+    [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
+    clean() { "$swarm" lab down --name "$lab" >/dev/null 2>&1; rm -f "$image"; }
+    hosts() { "$swarm" lab "$1" --name "$lab" "${@:2}" || exit 1; }
+    host() { hosts status --format json | jq -r ".[$1 - 1].$2"; } # host NUMBER FIELD
+    on() { "$swarm" -H "unix://$folder/node$1/run/swarm.sock" "${@:2}" || exit 1; }
+    task() { echo "/proc/$(host "$1" Pid)/root/proc/$(on "$1" inspect -f '{{.State.Pid}}' "$(on "$1" ps -q)")/ns/net"; }
+    clean
+    trap clean EXIT
+    {
+        hosts up --nodes 2
+        folder=$(host 1 Socket) folder=${folder%/node1/*}
+        scripts/busybox-rootfs.sh "$image"
+        for n in 1 2; do
+            echo '{"metrics-addr": "127.0.0.1:9323"}' >"$folder/node$n/etc/daemon.json"
+            hosts stop node$n && hosts start node$n && on $n image import "$image" busybox:latest
+        done
+        on 1 init --advertise-addr 10.77.0.11
+        on 2 join --token "$(on 1 join-token -q worker)" 10.77.0.11:2377
+        network=$(on 1 network create -d overlay net)
+        # The tasks lend their networks to this machine's wrk and nginx.
+        on 1 service create -qd --no-resolve-image --network net --name client --constraint node.hostname==node1 busybox sleep 1000
+        on 1 service create -q --no-resolve-image --network net --name server --constraint node.hostname==node2 -p 8080:80 busybox sleep 1000
+        vip=$(on 1 service inspect server | jq -r --arg id "$network" '.[0].Endpoint.VirtualIPs[] | select(.NetworkID == $id).Addr')
+    } >&2
+    echo "machine: $(nproc) processors, $(uname -r)"
+    echo
+    dotnet perf/SwarmNet.Perf.DataPlane/bin/Release/net10.0/SwarmNet.Perf.DataPlane.dll \
+        observe "$(host 1 Socket)" "$(task 2)" "$(task 1)" "${vip%/*}" "$folder/switch.netns" 10.77.0.11 "$(host 1 Pid)" "$(host 2 Pid)"
 }
 
 raft() {
@@ -168,6 +203,7 @@ smoke() {
     fi
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
+    has observe crun busybox jq iperf3 wrk nginx && try observe observe
     exit $failed
 }
 
@@ -178,6 +214,7 @@ case "${1:-}" in
     engine) control_plane engine ;;
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
+    observe) observe ;;
     raft) shift; raft "$@" ;;
     dns) shift; dns "$@" ;;
     gossip) gossip ;;

@@ -19,6 +19,7 @@ chmod 755 "$tree"
 
 install -D $packaged "$tree/usr/bin/swarm"
 install -D -m 644 packaging/swarm.service "$tree/lib/systemd/system/swarm.service"
+install -D -m 644 packaging/grafana-dashboard.json "$tree/usr/share/swarmnet/grafana-dashboard.json"
 install -D -m 644 packaging/daemon.json "$tree/etc/swarmnet/daemon.json"
 shell() { # shell NAME FILE: completion
     mkdir -p "$(dirname "$tree/$2")"

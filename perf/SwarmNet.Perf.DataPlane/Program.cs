@@ -1,5 +1,12 @@
 using SwarmNet.Perf;
 using SwarmNet.Perf.DataPlane;
+using SwarmNet.Perf.DataPlane.Forwarding;
+
+if (args is ["observe", var socket, var server, var client, var vip, var outside, var node, .. var daemons])
+{
+    Observers.Run(socket, server, client, vip, outside, node, daemons);
+    return 0;
+}
 
 // Arguments: words that choose measurements; none = all.
 IMeasurement[] chosen = [.. Measurements.All.Where(m => args.Length == 0 || args.Any(m.Words.Split(' ').Contains))];

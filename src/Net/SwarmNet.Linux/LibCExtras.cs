@@ -36,6 +36,12 @@ public static unsafe partial class LibCExtras
     // linux/nsfs.h: the CLONE_NEW* value of a namespace descriptor.
     public const int NS_GET_NSTYPE = 0xb703;
 
+    // time.h
+    public const int CLOCK_THREAD_CPUTIME_ID = 3;
+
+    [LibraryImport(libc, SetLastError = true)]
+    public static partial int clock_gettime(int clock, timespec* time);
+
     // malloc.h: 1 when memory went back to the kernel, else 0.
     [LibraryImport(libc)]
     public static partial int malloc_trim(nuint pad);

@@ -85,6 +85,7 @@ public sealed unsafe partial class NetlinkSocket : IDisposable
     {
         lock (_lock)
         {
+            using var timed = new NetlinkTelemetry(batch.IsTransaction ? "transaction" : "batch");
             batch.ResetFailures();
             try
             {
@@ -136,6 +137,7 @@ public sealed unsafe partial class NetlinkSocket : IDisposable
         uint sequence = System.Runtime.InteropServices.MemoryMarshal.Read<uint>(request.Written[8..]);
         lock (_lock)
         {
+            using var timed = new NetlinkTelemetry("query");
             var results = new List<T>();
             for (int attempt = 1; ; attempt++)
             {

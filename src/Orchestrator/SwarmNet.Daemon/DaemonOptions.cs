@@ -48,6 +48,9 @@ public sealed record DaemonOptions
     /// <summary>Where Prometheus finds <c>/metrics</c>; null = nowhere.</summary>
     public IPEndPoint? MetricsAddr { get; init; }
 
+    /// <summary>Where metrics are sent by OTLP/HTTP, with the path; null = nowhere.</summary>
+    public Uri? MetricsOtlpEndpoint { get; init; }
+
     /// <summary>Group that may use the sockets; null = <c>swarmnet</c> where there is one.</summary>
     public string? Group { get; init; }
 

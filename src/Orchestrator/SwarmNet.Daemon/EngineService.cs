@@ -1,8 +1,10 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
+using SwarmNet.Manager;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Daemon;
@@ -25,9 +27,16 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         await engine.ResumeAsync(events, cancellationToken);
         var node = Own(new SwarmNode(current, engine, events, loggers));
         var description = Describe();
+        Own(new NodeMetrics(node, engine.Containers, description));
+        Own(new ServiceMetrics(() => node.Manager?.Store.View));
+        Own(new ContainerMetrics(engine.Containers, new Dictionary<string, string> { ["com.docker.swarm.service.name"] = ServiceMetrics.NameTag }));
+        if (Options.MetricsOtlpEndpoint is { } receiver)
+        {
+            Own(MetricsExport.StartOtlp(receiver, description, logger));
+        }
+
         if (Options.MetricsAddr is { } metrics)
         {
-            Own(new NodeMetrics(node, engine.Containers, description));
             Own(await MetricsServer.StartAsync(metrics, cancellationToken));
         }
 

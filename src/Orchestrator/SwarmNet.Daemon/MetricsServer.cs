@@ -4,8 +4,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using OpenTelemetry.Metrics;
-using OpenTelemetry.Resources;
 
 namespace SwarmNet.Daemon;
 
@@ -26,11 +24,9 @@ internal static class MetricsServer
             kestrel.Limits.MaxRequestBodySize = 0;
             kestrel.Listen(address, listen => listen.Protocols = HttpProtocols.Http1);
         });
-        builder.Services.AddOpenTelemetry()
-            .ConfigureResource(resource => resource.AddService("swarmnet", autoGenerateServiceInstanceId: false))
-            .WithMetrics(metrics => metrics.AddMeter("SwarmNet.*", "System.Runtime").AddPrometheusExporter(exporter => exporter.ScopeInfoEnabled = false));
+        builder.Services.AddSingleton(services => new ScrapeEndpoint(services));
         var application = builder.Build();
-        application.UseOpenTelemetryPrometheusScrapingEndpoint();
+        application.Run(application.Services.GetRequiredService<ScrapeEndpoint>().AnswerAsync);
         try
         {
             await application.StartAsync(cancellationToken);

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Network;
+using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
@@ -133,6 +134,9 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
 
     public async Task<IReadOnlyList<NetworkInUse>> ListNetworksInUseAsync(CancellationToken cancellationToken) =>
         _place.Member is { } member ? await member.Network.ListInUseAsync(cancellationToken) : [];
+
+    public Task<NodeTraffic> ReadTrafficAsync(CancellationToken cancellationToken) =>
+        (_place.Member ?? throw new ApiException(503, SwarmTexts.NotInSwarm)).Network.ReadTrafficAsync(cancellationToken);
 
     public async ValueTask DisposeAsync()
     {

@@ -14,6 +14,7 @@ using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.EngineApi.Traffic;
 using SwarmNet.Linux;
 
 namespace SwarmNet.EngineApi;
@@ -144,6 +145,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         [
             .. new SystemRoutes(options, () => Quietly(cluster), tunnel).All,
             .. new SwarmRoutes(options.Node, cluster).All,
+            .. new TrafficRoutes(options.Node, cluster, new TrafficMap(askNode, options.Time)).All,
             .. new BackupRoutes(options.Node, cluster).All,
             .. new LiveRoutes(cluster, options.Node, options.Time).All,
             .. ApiRoute.OfSwarm(new NodeRoutes(cluster).All),

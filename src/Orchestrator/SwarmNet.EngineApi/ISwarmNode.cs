@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using SwarmNet.Agent.Network;
+using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
 using SwarmNet.Manager;
 using SwarmNet.Protocol;
@@ -38,6 +39,9 @@ public interface ISwarmNode
 
     /// <summary>Compares this node's network with its kernel, and puts differences right when asked to. Throws <see cref="ApiException"/> outside a swarm.</summary>
     Task<NetworkReport> ExamineNetworkAsync(bool repair, CancellationToken cancellationToken);
+
+    /// <summary>This node's share of the traffic map. Throws <see cref="ApiException"/> outside a swarm.</summary>
+    Task<NodeTraffic> ReadTrafficAsync(CancellationToken cancellationToken);
 
     /// <summary>The swarm's networks that this node uses now: all that a worker knows of them. None outside a swarm.</summary>
     Task<IReadOnlyList<NetworkInUse>> ListNetworksInUseAsync(CancellationToken cancellationToken);

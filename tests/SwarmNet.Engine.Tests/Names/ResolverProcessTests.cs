@@ -75,8 +75,11 @@ public sealed class ResolverProcessTests
         long counted = 0;
         using var meters = new MeterListener { InstrumentPublished = (instrument, listener) => listener.EnableMeasurementEvents(instrument) };
         meters.SetMeasurementEventCallback<long>((instrument, value, _, _) => _ = instrument.Name == "swarmnet.dns.forward.questions" ? counted += value : 0);
+        List<double> durations = [];
+        meters.SetMeasurementEventCallback<double>((instrument, value, _, _) => durations.AddRange(instrument.Name == "swarmnet.dns.forward.duration" ? [value] : []));
         meters.Start();
         StartDaemon();
+        Assert.That(durations, Has.Count.EqualTo(1));
         Assert.That((counted, File.ReadAllText(_folder["pid"])), Is.EqualTo((1, $"{first.Pid}\n")));
         Assert.That($"{_log}", Does.Match("Resolver: .*127.0.0.1"));
 

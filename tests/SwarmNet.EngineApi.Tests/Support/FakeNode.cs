@@ -1,4 +1,5 @@
 using SwarmNet.Agent.Network;
+using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
 using SwarmNet.Manager;
 using SwarmNet.Manager.Store;
@@ -70,6 +71,8 @@ internal sealed class FakeNode : ISwarmNode
     public IReadOnlyList<NetworkInUse> InUse { get; set; } = [];
 
     public Task<IReadOnlyList<NetworkInUse>> ListNetworksInUseAsync(CancellationToken cancellationToken) => Task.FromResult(InUse);
+
+    public Task<NodeTraffic> ReadTrafficAsync(CancellationToken cancellationToken) => Task.FromResult(new NodeTraffic(TimeSpan.Zero, []));
 
     public Task LeaveAsync(bool force, CancellationToken cancellationToken)
     {

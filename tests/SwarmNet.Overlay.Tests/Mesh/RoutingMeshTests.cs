@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Overlay.Balancing;
+using SwarmNet.Overlay.Counting;
 using SwarmNet.Overlay.Kernel;
 using static Tmds.Linux.LibC;
 
@@ -44,6 +45,53 @@ public sealed class RoutingMeshTests
     {
         _mesh.Dispose();
         _net.Dispose();
+    }
+
+    [Test]
+    public async Task Ports_count_flows_refusals_and_bytes_which_is_nothing_to_repair()
+    {
+        (byte, ushort) web = (6, 8080), empty = (6, 8081), udp = (17, 8080);
+        _mesh.SetPorts([Tcp(8080, 11), Tcp(8081), Udp(8080, 11)]);
+        Assert.That(PortCounters.Read(_net["node"], [web, empty, udp]).Values, Is.All.EqualTo(default(PortCount)));
+        foreach ((string client, string address) in new[] { ("stranger", NodeIp), ("node", "127.0.0.1") })
+        {
+            await TestNet.CountTcp(_net[client], address, 8080, 3);
+            await Assert.ThrowsAsync<SocketException>(() => TestNet.AskTcp(_net[client], address, 8081));
+        }
+
+        string answer = await TestNet.AskUdp(_net["stranger"], NodeIp, 8080);
+        var counts = PortCounters.Read(_net["node"], [web, empty, udp]);
+        Assert.That((counts[web].Connections, counts[web].Refused, EndpointCount.Read(_net["t1"]).Accepted), Is.EqualTo((6, 0, 6)));
+        Assert.That(counts[empty], Is.EqualTo(new PortCount(0, 2, 0, 0)));
+        Assert.That(
+            (counts[udp].Connections, counts[udp].ReceivedBytes % 29, counts[udp].SentBytes % (29 + answer.Length)), Is.EqualTo((1, 0, 0)), "28 of headers and the question, which may be repeated");
+        Assert.That(counts[udp].ReceivedBytes * counts[udp].SentBytes, Is.Positive);
+        Assert.That(_mesh.Repair(), Is.Empty);
+
+        PortCounters.Read(_net["node"], [web]);
+        counts = PortCounters.Read(_net["node"], [web, udp]);
+        Assert.That((counts[web].Connections, counts[udp].Connections), Is.EqualTo((6, 0)));
+
+        _net.Exec("node", $"nft flush table ip {PortCounters.TableName}");
+        PortCounters.Read(_net["node"], [web]);
+        await TestNet.AskTcp(_net["stranger"], NodeIp, 8080);
+        Assert.That(PortCounters.Read(_net["node"], [web])[web].Connections, Is.EqualTo(1));
+    }
+
+    [Test]
+    public void A_namespace_counts_what_a_full_socket_drops()
+    {
+        using Socket deaf = TestNet.OpenSocket(_net["t1"], SocketType.Dgram);
+        deaf.ReceiveBufferSize = 1;
+        deaf.Bind(new IPEndPoint(IPAddress.Loopback, 99));
+        for (int i = 0; i < 100; i++)
+        {
+            deaf.SendTo(new byte[1000], deaf.LocalEndPoint!);
+        }
+
+        EndpointCount count = EndpointCount.Read(_net["t1"]);
+        Assert.That(count.Dropped, Is.GreaterThan(90));
+        Assert.That(count.SentBytes, Is.LessThan(100_000), "loopback is no traffic");
     }
 
     [Test]

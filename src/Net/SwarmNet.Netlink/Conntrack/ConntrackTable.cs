@@ -55,6 +55,19 @@ public static class ConntrackTable
         }
     }
 
+    /// <summary>What <paramref name="selector"/> takes of the flows that the filter matches. Nothing is allocated for a flow but its place in the list.</summary>
+    public static List<T> Select<T>(NetlinkSocket socket, ConntrackFilter filter, ConntrackSelector<T> selector)
+        where T : struct
+    {
+        return Count(socket) == 0 ? [] : socket.Query<T>(ListRequest(filter), Parse, "list flows", ConntrackSchema.Of);
+
+        bool Parse(in NetlinkMessage message, out T value)
+        {
+            value = default;
+            return ConntrackFlowView.TryCreate(message, out ConntrackFlowView view) && filter.Matches(view) && selector(view, out value);
+        }
+    }
+
     /// <summary>
     /// Forgets the flows that any of the filters matches and returns how many. The next packet of such a flow is a first packet
     /// again, so it is translated by the rules of that moment. Flows that end meanwhile are no error.

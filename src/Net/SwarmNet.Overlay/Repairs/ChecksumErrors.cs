@@ -1,5 +1,5 @@
-using System.Globalization;
 using SwarmNet.Linux;
+using SwarmNet.Overlay.Counting;
 
 namespace SwarmNet.Overlay.Repairs;
 
@@ -27,30 +27,9 @@ public static class ChecksumErrors
     }
 
     /// <summary>Sum of TCP's and UDP's counters of both families. TCP's are common to both.</summary>
-    /// <param name="snmp">Contents of <c>/proc/net/snmp</c>: per protocol a line of names and a line of values.</param>
-    /// <param name="snmp6">Contents of <c>/proc/net/snmp6</c>: a name and a value per line; null without IPv6.</param>
     internal static long Count(string? snmp, string? snmp6)
     {
-        long count = 0;
-        string[] lines = (snmp ?? "").Split('\n');
-        for (int i = 0; i + 1 < lines.Length; i++)
-        {
-            string[] names = lines[i].Split(' ');
-            string[] values = lines[i + 1].Split(' ');
-            int column = Array.IndexOf(names, "InCsumErrors");
-            if (names[0] is "Tcp:" or "Udp:" && values[0] == names[0] && column > 0 && column < values.Length)
-            {
-                count += Number(values[column]);
-            }
-        }
-
-        foreach (string line in (snmp6 ?? "").Split('\n').Where(static line => line.StartsWith("Udp6InCsumErrors", StringComparison.Ordinal)))
-        {
-            count += Number(line["Udp6InCsumErrors".Length..].Trim());
-        }
-
-        return count;
+        var counters = new SnmpCounters(snmp, snmp6);
+        return counters["Tcp:", "InCsumErrors"] + counters["Udp:", "InCsumErrors"] + counters["Udp6InCsumErrors"];
     }
-
-    private static long Number(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long value) ? value : 0;
 }

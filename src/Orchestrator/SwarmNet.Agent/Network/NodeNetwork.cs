@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine.Networks;
@@ -23,6 +24,8 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     private readonly LanNetworks _lans;
     private readonly TaskSandboxes _sandboxes;
     private readonly NetworkRepairs _repairs;
+    private readonly TrafficMetrics _metrics;
+    private readonly TrafficSampler _traffic;
 
     /// <summary>Prepares the folder of namespaces; nothing else is made before it is needed.</summary>
     /// <param name="options">Addresses and folders.</param>
@@ -42,8 +45,11 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _security = new TunnelSecurity(options.TunnelAddress, edge) { Port = before.DataPort };
         _overlays = new OverlayNetworks(options, _gate, _security, edge, time, logger) { Generation = generation };
         _lans = new LanNetworks(options);
-        _sandboxes = new TaskSandboxes(options, _overlays, _lans, new TaskPorts(edge, logger), edge);
+        _metrics = new TrafficMetrics(time, logger);
+        _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);
+        _sandboxes = new TaskSandboxes(options, _overlays, _lans, new TaskPorts(edge, logger), edge, _metrics);
         _overlays.Changed += _sandboxes.Update;
+        _overlays.IngressChanged += _metrics.UseIngress;
         Resumption = new NetworkResumption(_memory, _gate, _overlays, _sandboxes, _security, logger);
         _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _security, edge, time, logger);
         _repairs.Repaired += finding => Repaired?.Invoke(finding);
@@ -150,6 +156,9 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         return report with { Findings = [.. report.Findings, .. await new NameExamination(_gate, _overlays, _sandboxes).RunAsync(cancellationToken).ConfigureAwait(false)] };
     }
 
+    /// <summary>Who talks to whom, as far as this node counts it. Read from the kernel as often as 0.2 % of the machine's processor time allow, and only when asked.</summary>
+    public Task<NodeTraffic> ReadTrafficAsync(CancellationToken cancellationToken) => _traffic.ReadAsync(cancellationToken);
+
     /// <summary>Removes everything that this node's network made: the node leaves its swarm.</summary>
     public async Task ResetAsync(CancellationToken cancellationToken)
     {
@@ -170,6 +179,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     /// <summary>Lets go of everything and removes nothing: what runs goes on.</summary>
     public async ValueTask DisposeAsync()
     {
+        _metrics.Dispose();
         await _repairs.DisposeAsync().ConfigureAwait(false);
         await _overlays.DisposeAsync().ConfigureAwait(false);
         await Resumption.DisposeAsync().ConfigureAwait(false);
@@ -219,6 +229,17 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
                 NetworkNamespace.Delete(path);
             }
         }
+    }
+
+    private async Task<(IReadOnlyList<TrafficEdge>, TimeSpan)> CountFlowsAsync()
+    {
+        FlowCensus census;
+        using (await _gate.EnterAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            census = new FlowCensus(_overlays, _sandboxes);
+        }
+
+        return await TrafficSampler.MeasureAsync(census).ConfigureAwait(false);
     }
 
     private async Task<TaskSandbox> AddAsync(string taskId, Func<TaskSandbox> build, CancellationToken cancellationToken)

@@ -45,6 +45,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     /// <summary>The network with this id has other endpoints now, or is gone. Raised under the gate.</summary>
     public event Action<string>? Changed;
 
+    /// <summary>The ingress network has these endpoints now. Raised under the gate.</summary>
+    public event Action<IReadOnlyList<NetworkEndpoint>>? IngressChanged;
+
     /// <summary>Of this start of the daemon: see <see cref="EndpointKey"/>.</summary>
     public required ulong Generation { get; init; }
 
@@ -324,6 +327,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         if (network.Parameters.IsIngress)
         {
             RefreshMesh();
+            IngressChanged?.Invoke(endpoints);
         }
     }
 

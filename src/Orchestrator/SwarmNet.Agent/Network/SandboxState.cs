@@ -17,6 +17,12 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>The task's name.</summary>
     public string Name { get; } = name;
 
+    /// <summary>Empty for a person's container.</summary>
+    public string ServiceId { get; init; } = "";
+
+    /// <summary>Likewise.</summary>
+    public string ServiceName { get; init; } = "";
+
     /// <summary>Its interface's address on the gateway; null for one on internal networks only.</summary>
     public IPAddress? GatewayAddress { get; set; }
 

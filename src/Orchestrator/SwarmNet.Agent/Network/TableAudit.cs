@@ -13,8 +13,7 @@ internal sealed partial class TableAudit(Func<string, (ulong Endpoints, ulong Pe
     /// <summary>A repair that did not help is made again after so many comparisons.</summary>
     private const int Retry = 6;
 
-    private static readonly Meter _meter = new("SwarmNet.Agent");
-    private static readonly Counter<long> _repairs = _meter.CreateCounter<long>("swarmnet.table.repairs", "{repair}", "Attempts to repair a network's gossip tables that differed from the managers' tasks.");
+    private static readonly Counter<long> _repairs = AgentTelemetry.Meter.CreateCounter<long>("swarmnet.table.repairs", "{repair}", "Attempts to repair a network's gossip tables that differed from the managers' tasks.");
 
     private Dictionary<(string NetworkId, ulong Endpoints, ulong Peers), int> _seen = [];
 

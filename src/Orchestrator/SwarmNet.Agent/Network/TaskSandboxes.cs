@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Engine.Names;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
@@ -11,7 +12,7 @@ using SwarmNet.Protocol.Templates;
 namespace SwarmNet.Agent.Network;
 
 /// <summary>The sandboxes of a node's tasks: building, adopting, keeping their view of names and services up to date, tearing down. Callers hold the gate.</summary>
-internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks overlays, LanNetworks lans, TaskPorts ports, HostEdge edge) : IDisposable
+internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks overlays, LanNetworks lans, TaskPorts ports, HostEdge edge, TrafficMetrics metrics) : IDisposable
 {
     /// <summary>Of the files that keep their namespaces.</summary>
     public const string Prefix = "task-";
@@ -33,6 +34,8 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         var sandbox = new SandboxState(task.Id, containerId, name, isAdopted ? NetworkNamespace.Open(path) : NetworkNamespace.Create(path), endpoints)
         {
             NetworkIds = [.. task.Networks.Select(a => a.Network?.Id).OfType<string>()],
+            ServiceId = task.ServiceId,
+            ServiceName = task.ServiceAnnotations?.Name ?? "",
         };
         return Add(sandbox, task, isAdopted, () => Equip(sandbox, task));
     }
@@ -97,6 +100,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
     {
         if (_sandboxes.Remove(taskId, out var sandbox))
         {
+            metrics.Remove(sandbox);
             Demolish(sandbox);
         }
         else if (File.Exists(PathOf(taskId)))
@@ -169,6 +173,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         }
 
         _sandboxes.Add(task.Id, sandbox);
+        metrics.Add(sandbox, isAdopted);
         foreach (var endpoint in sandbox.Endpoints)
         {
             var network = overlays[endpoint.NetworkId];

@@ -210,6 +210,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
         next.Container = _controller.ContainerStatus ?? new ContainerStatus();
         next.PortStatus = _controller.PortStatus ?? new PortStatus();
         await _publish(taskId, next);
+        AgentTelemetry.Changed(_status, next);
         _status = next;
     }
 

@@ -15,6 +15,10 @@ internal static class Cgroups
     public static string PathOf(string parent, string id) =>
         SystemdScope.IsBooted ? SystemdScope.PathOf(parent, id) + "/container" : $"/{parent.Trim('/')}/{id}";
 
+    /// <summary>The cgroup of a process (cgroups(7)); of version 1 that of its memory. Throws <see cref="IOException"/> when the process is gone.</summary>
+    public static string Of(int pid) => File.ReadLines($"/proc/{pid}/cgroup").Select(line => line.Split(':', 3)).FirstOrDefault(parts => parts[1] == (IsVersion2 ? "" : "memory"))
+        is [_, _, not "/" and var path] ? path : throw new IOException($"process {pid} is in no cgroup of its own");
+
     /// <summary>The scope that a container's cgroup is in; empty when there is none.</summary>
     public static string ScopeOf(string path) => Path.GetDirectoryName(path) is { } scope && scope.EndsWith(".scope", StringComparison.Ordinal) ? scope : "";
 

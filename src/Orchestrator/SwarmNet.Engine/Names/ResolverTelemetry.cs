@@ -14,7 +14,7 @@ internal sealed class ResolverTelemetry : ILogger, IDisposable
     private static readonly Meter s_meter = new("SwarmNet.Dns");
 
     private readonly MeterListener _listener = new();
-    private readonly Dictionary<(Instrument, object?, object?, object?), ResolverReport.Types.Count> _counts = [];
+    private readonly Dictionary<(Instrument, int, object?, object?, object?), ResolverReport.Types.Count> _counts = [];
     private readonly ConcurrentQueue<ResolverReport.Types.Line> _lines = [];
 
     /// <summary>The daemon's side: counts and says the same.</summary>
@@ -22,7 +22,19 @@ internal sealed class ResolverTelemetry : ILogger, IDisposable
     {
         foreach (var count in report.Counts)
         {
-            s_meter.CreateCounter<long>(count.Name, count.Unit, count.Description).Add(count.Increase, count.Tags.Select(tag => new Tag(tag.Key, tag.Value)).ToArray());
+            Tag[] tags = [.. count.Tags.Select(tag => new Tag(tag.Key, tag.Value))];
+            if (count.Bounds.Count == 0)
+            {
+                s_meter.CreateCounter<long>(count.Name, count.Unit, count.Description).Add(count.Increase, tags);
+                continue;
+            }
+
+            // A bucket's mean as often as it had values: the same buckets and the same sum.
+            var histogram = s_meter.CreateHistogram<double>(count.Name, count.Unit, count.Description, advice: new() { HistogramBucketBoundaries = count.Bounds });
+            for (long i = 0; i < count.Increase && histogram.Enabled; i++)
+            {
+                histogram.Record(count.Sum / count.Increase, tags);
+            }
         }
 
         foreach (var line in report.Lines)
@@ -36,12 +48,13 @@ internal sealed class ResolverTelemetry : ILogger, IDisposable
     {
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (instrument is Counter<long> { Meter.Name: "SwarmNet.Dns" })
+            if (instrument is (Counter<long> or Histogram<double>) and { Meter.Name: "SwarmNet.Dns" })
             {
                 listener.EnableMeasurementEvents(instrument);
             }
         };
-        _listener.SetMeasurementEventCallback<long>(Count);
+        _listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Count(instrument, value, 0, tags));
+        _listener.SetMeasurementEventCallback<double>((instrument, value, tags, _) => Count(instrument, 1, value, tags));
         _listener.Start();
     }
 
@@ -58,7 +71,7 @@ internal sealed class ResolverTelemetry : ILogger, IDisposable
             foreach (var count in _counts.Values.Where(count => count.Increase > 0))
             {
                 report.Counts.Add(count.Clone());
-                count.Increase = 0;
+                (count.Increase, count.Sum) = (0, 0);
             }
         }
 
@@ -78,19 +91,27 @@ internal sealed class ResolverTelemetry : ILogger, IDisposable
 
     public void Dispose() => _listener.Dispose();
 
-    /// <summary>No counter of that meter has more than three tags.</summary>
-    private void Count(Instrument instrument, long value, ReadOnlySpan<Tag> tags, object? state)
+    /// <summary>No instrument of that meter has more than three tags.</summary>
+    private void Count(Instrument instrument, long increase, double value, ReadOnlySpan<Tag> tags)
     {
-        var key = (instrument, tags.Length > 0 ? tags[0].Value : null, tags.Length > 1 ? tags[1].Value : null, tags.Length > 2 ? tags[2].Value : null);
+        var bounds = (instrument as Histogram<double>)?.Advice?.HistogramBucketBoundaries ?? [];
+        var bucket = 0;
+        while (bucket < bounds.Count && value > bounds[bucket])
+        {
+            bucket++;
+        }
+
+        var key = (instrument, bucket, tags.Length > 0 ? tags[0].Value : null, tags.Length > 1 ? tags[1].Value : null, tags.Length > 2 ? tags[2].Value : null);
         lock (_counts)
         {
             if (!_counts.TryGetValue(key, out var count))
             {
-                _counts[key] = count = new() { Name = instrument.Name, Unit = instrument.Unit ?? "", Description = instrument.Description ?? "" };
+                _counts[key] = count = new() { Name = instrument.Name, Unit = instrument.Unit ?? "", Description = instrument.Description ?? "", Bounds = { bounds } };
                 count.Tags.Add(tags.ToArray().ToDictionary(tag => tag.Key, tag => $"{tag.Value}"));
             }
 
-            count.Increase += value;
+            count.Increase += increase;
+            count.Sum += value;
         }
     }
 }

@@ -20,6 +20,8 @@ internal sealed class ApiRoute
 
     public string Method { get; }
 
+    public string Pattern => "/" + string.Join('/', segments);
+
     public Func<ApiRequest, Task> Handler { get; }
 
     /// <summary>Who answers.</summary>

@@ -37,6 +37,11 @@ internal sealed partial class ApiRouter(
         try
         {
             var own = Find(http.Request.Method, isVersioned ? path.AsSpan(1) : path, out var values);
+            if (!isForwarded)
+            {
+                ApiTelemetry.Time(http, own);
+            }
+
             if ((await reach.FindAsync(http) ?? own) is not { } route)
             {
                 await PassAsync(http, isForwarded);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Store;
@@ -57,7 +58,10 @@ internal sealed partial class ReconcilerLoop(ClusterStore store, IReconciler rec
 
             if (reconciler.Due <= now)
             {
-                if (reconciler.Plan(store.View, now) is { } batch)
+                var start = Stopwatch.GetTimestamp();
+                var batch = reconciler.Plan(store.View, now);
+                ManagerTelemetry.Planned(start, reconciler.GetType().Name);
+                if (batch is not null)
                 {
                     await StoreAsync(batch, cancellationToken);
                 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using SwarmNet.Raft;
 
 namespace SwarmNet.Manager.Store;
@@ -9,6 +10,19 @@ internal sealed class RaftProposer(RaftNode node, ulong term) : IProposer
 
     /// <inheritdoc/>
     public async ValueTask<ulong> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+    {
+        var (start, index) = (Stopwatch.GetTimestamp(), 0ul);
+        try
+        {
+            return index = await InsistAsync(command, cancellationToken);
+        }
+        finally
+        {
+            ManagerTelemetry.Proposed(start, command.Length, isStored: index > 0);
+        }
+    }
+
+    private async ValueTask<ulong> InsistAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
     {
         while (true)
         {

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace SwarmNet.Raft;
 
 /// <summary>Makes one batch of the jobs that wait: one write, one fsync. Used by one thread.</summary>
@@ -49,7 +51,9 @@ internal sealed class GroupCommit(WriteAheadLog log, SnapshotStore snapshots)
                 snapshots.Save(_snapshot);
             }
 
+            long start = Stopwatch.GetTimestamp();
             log.Append(_hardState, _entries, _snapshot);
+            RaftTelemetry.Writes.Record(Stopwatch.GetElapsedTime(start).TotalSeconds);
         }
 
         if (_snapshot is not null || _compactIndex > 0)

@@ -14,6 +14,7 @@ public sealed partial class RaftNode
     private void Run()
     {
         Exception? fault = null;
+        RaftTelemetry.Nodes[this] = true;
         try
         {
             Loop();
@@ -24,6 +25,7 @@ public sealed partial class RaftNode
             LogFault(_logger, _options.NodeId, exception);
         }
 
+        RaftTelemetry.Nodes.TryRemove(this, out _);
         Stop(fault);
     }
 

@@ -113,6 +113,7 @@ public sealed partial class RaftNode
             WriteJob job = NewJob();
             job.CompactIndex = _snapshots.OldestIndex;
             Queue(job);
+            RaftTelemetry.Snapshots.Add(1);
             LogSnapshot(_logger, _options.NodeId, snapshot.Index, snapshot.Data.Length);
         }
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 
@@ -60,6 +61,28 @@ public sealed class MetricsTests
         {
             clients.ForEach(client => client.Dispose());
         }
+    }
+
+    /// <summary>Containers come and go for months: more of them than a metric may have series.</summary>
+    [TestCase(DecompressionMethods.None, "text/plain")]
+    [TestCase(DecompressionMethods.GZip, "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8")]
+    [CancelAfter(60_000)]
+    public async Task Series_that_have_ended_make_room_for_new_ones(DecompressionMethods compression, string format, CancellationToken cancellationToken)
+    {
+        var (address, collections) = (TestDaemon.FreeEndPoint(), 0);
+        using var meter = new Meter("SwarmNet.Test");
+        meter.CreateObservableGauge("churn.gauge", () => Series(++collections));
+        meter.CreateObservableCounter("churn.counter", () => Series(collections));
+        await using var server = await MetricsServer.StartAsync(address, cancellationToken);
+        using var client = new HttpClient(new SocketsHttpHandler { AutomaticDecompression = compression }) { BaseAddress = new Uri($"http://{address}") };
+        client.DefaultRequestHeaders.Add("Accept", format);
+        while (collections < 6)
+        {
+            var lines = (await client.GetStringAsync("metrics", cancellationToken)).Split('\n');
+            Assert.That(lines.Count(line => line.Split('{')[0] is "churn_gauge" or "churn_counter_total"), Is.EqualTo(1000), $"collection {collections}");
+        }
+
+        static IEnumerable<Measurement<int>> Series(int round) => Enumerable.Range(500 * round, 500).Select(n => new Measurement<int>(1, new KeyValuePair<string, object?>("n", n)));
     }
 
     private static IPEndPoint? Read(string text) => DaemonSetting.All.Single(setting => setting.Key == "metrics-addr").Set(new DaemonOptions(), text).MetricsAddr;
