@@ -63,7 +63,7 @@ internal sealed class StackCommandTests
     [Test]
     public void A_failure_is_told_with_its_log() => Assert.That(
         Wait(StackJudgeTests.Task("a", "failed", "shutdown", "boom")),
-        Is.EqualTo(new Cli.Result(1, "a: 0/1 failed for good: boom\n", "stack shop did not converge:\n  a: 0/1 failed for good: boom\n    task a0 on n1\n    | no db\n" + GoesOn)));
+        Is.EqualTo(new Cli.Result(1, "a: 0/1 failed for good: boom\n", "stack shop did not converge:\n  a: 0/1 failed for good: boom\n    a.1: task a0 failed\n      | no db\n      -> fix it\n" + GoesOn)));
 
     [TestCase(false, 1, "stack shop did not converge before the timeout:\n  a: 0/1 preparing\n")]
     [TestCase(true, 130, "Interrupted. ")]
@@ -80,6 +80,7 @@ internal sealed class StackCommandTests
     private static Cli.Result Wait(string task, bool election = false, bool interrupts = false)
     {
         using var engine = new CannedEngine().On("GET /tasks?filters=%7B%22_up-to-date%22%3A%7B%22true%22%3Atrue%7D%2C" + Label, $"[{task}]")
+            .On("GET /swarmnet/why/a?type=service", task.Contains("boom", StringComparison.Ordinal) ? """{"Reasons":[{"Subject":"a.1","Text":"task a0 failed","Cure":"fix it","LogOf":"a0"}]}""" : "{}")
             .On("GET /tasks/a0", task).On("GET /tasks/a0/logs?stderr=1&stdout=1&tail=10", [2, 0, 0, 0, 0, 0, 0, 6, .. "no db\n"u8]);
         if (election)
         {

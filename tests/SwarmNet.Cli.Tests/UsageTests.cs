@@ -23,7 +23,7 @@ internal sealed class UsageTests
 
         Assert.Multiple(() =>
         {
-            Assert.That(result.Error, Is.EqualTo(step.Error));
+            Assert.That(WithoutNewFlags(result.Error), Is.EqualTo(step.Error));
             Assert.That(WithoutExamples(WithoutNewFlags(result.Out)), Is.EqualTo(step.Out));
             Assert.That(result.ExitCode, Is.EqualTo(step.ExitCode));
         });
@@ -169,7 +169,7 @@ internal sealed class UsageTests
         // Ours alone.
         lines.RemoveAll(line => line.StartsWith("  doctor ", StringComparison.Ordinal));
         lines.RemoveAll(line => line.Contains(" Make a new version of ", StringComparison.Ordinal) || line.Contains(" Format of --dry-run ", StringComparison.Ordinal));
-        lines.RemoveAll(line => Regex.IsMatch(line, "^  (exec|stats) .* of a service$"));
+        lines.RemoveAll(line => Regex.IsMatch(line, "^  (exec|history|stats) .* of a service$"));
         foreach (var flag in s_newFlags)
         {
             var at = lines.FindIndex(line => line.StartsWith($"      {flag} ", StringComparison.Ordinal));

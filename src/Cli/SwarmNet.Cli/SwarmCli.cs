@@ -5,6 +5,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Lab;
 
 namespace SwarmNet.Cli;
@@ -32,6 +33,7 @@ internal static class SwarmCli
             ServiceCommands.Group,
             StackCommands.Group,
             NetworkCommands.Group,
+            WhyCommand.Command,
             SecretCommands.SecretGroup,
             SecretCommands.ConfigGroup,
             VolumeCommands.Group,

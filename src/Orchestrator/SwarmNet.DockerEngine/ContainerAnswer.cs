@@ -56,6 +56,8 @@ internal static class ContainerAnswer
             Error = Text(state["Error"]),
             IsOutOfMemory = Is(state["OOMKilled"]),
             Health = Text(state["Health"]?["Status"]) is not "none" and var health ? health : "",
+            HealthProbes = [.. (state["Health"]?["Log"] as JsonArray ?? []).OfType<JsonObject>().Select(probe =>
+                new HealthProbe(Time(probe["Start"]) ?? default, Time(probe["End"]) ?? default, probe["ExitCode"]?.GetValue<int>() ?? 0, Text(probe["Output"])))],
         };
     }
 

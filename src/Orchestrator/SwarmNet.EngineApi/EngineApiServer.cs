@@ -15,6 +15,7 @@ using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.EngineApi.Traffic;
+using SwarmNet.EngineApi.Why;
 using SwarmNet.Linux;
 
 namespace SwarmNet.EngineApi;
@@ -153,6 +154,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs).All, reads: RouteScope.Leader),
             .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new ClusterRoutes(cluster, askNode, options.Time).All),
+            .. new WhyRoutes(options.Node, cluster, options.Time).All,
             .. ApiRoute.OfSwarm(networks.All, reads: RouteScope.NodeAndSwarm),
             .. new NetworkDoctorRoutes(options.Node, options.Engine.Hostname).All,
             .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),

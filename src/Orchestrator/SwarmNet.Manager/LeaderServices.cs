@@ -23,7 +23,7 @@ internal sealed class LeaderServices : IAsyncDisposable
     {
         IReconciler[] reconcilers =
         [
-            new ClusterAllocator(), new StartGate(), Scheduler, new ServiceReconciler(), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
+            new ClusterAllocator(), new StartGate(), new Scheduler.TaskScheduler(StartGate.Holds), new ServiceReconciler(), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
             new KeyRotator(_random), new FileReconciler(),
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());
@@ -37,8 +37,6 @@ internal sealed class LeaderServices : IAsyncDisposable
             Task.Run(() => roles.RunAsync(_stopping.Token)),
         ];
     }
-
-    public Scheduler.TaskScheduler Scheduler { get; } = new(StartGate.Holds);
 
     public static LeaderServices Start(ClusterStore store, RaftNode raft, ulong raftId, TimeProvider time, ILoggerFactory loggers) =>
         new(store, raft, raftId, time, loggers);

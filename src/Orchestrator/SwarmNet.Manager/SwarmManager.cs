@@ -8,7 +8,6 @@ using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Logs;
 using SwarmNet.Manager.Raft;
 using SwarmNet.Manager.Reach;
-using SwarmNet.Manager.Scheduler;
 using SwarmNet.Manager.Store;
 using SwarmNet.Raft;
 
@@ -94,9 +93,6 @@ public sealed partial class SwarmManager : IAsyncDisposable
 
     /// <summary>Whether the folder holds a manager's state.</summary>
     public static bool Exists(string stateDirectory) => File.Exists(ManagerIdentity.PathIn(stateDirectory));
-
-    /// <summary>For a task that waits for a node: every node that was refused and the rule that refused it; empty otherwise, and when another manager leads.</summary>
-    public IReadOnlyList<NodeRefusal> PlacementRefusals(string taskId) => _services?.Scheduler.RefusalsOf(taskId) ?? [];
 
     /// <summary>Opens the port. Throws <see cref="IOException"/> when the address is taken. Once only.</summary>
     public async Task ListenAsync(IPEndPoint listen, CancellationToken cancellationToken)

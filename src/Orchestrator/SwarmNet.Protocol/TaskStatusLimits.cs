@@ -9,16 +9,31 @@ public static class TaskStatusLimits
     /// <summary>Largest status, in bytes: with some 10,000 ports.</summary>
     public const int MaxBytes = 256 << 10;
 
+    /// <summary>Most lines of a task's log, and of its health check's output: the last ones.</summary>
+    public const int MaxLines = 10;
+
+    /// <summary>Longest such line, in UTF-16 units.</summary>
+    public const int MaxLine = 300;
+
+    /// <summary>A copy that keeps to the limits.</summary>
+    public static TaskDetails Limited(this TaskDetails details) => new()
+    {
+        OutOfMemory = details.OutOfMemory,
+        LogLines = { details.LogLines.TakeLast(MaxLines).Select(line => Cut(line, MaxLine)) },
+        HealthLines = { details.HealthLines.TakeLast(MaxLines).Select(line => Cut(line, MaxLine)) },
+        Obstacle = Cut(details.Obstacle),
+    };
+
     /// <summary>The status itself when it keeps to the limits; else a copy that does, without its ports when the texts are not what is too long.</summary>
     public static TaskStatus Limited(this TaskStatus status)
     {
-        if (status.CalculateSize() <= MaxText)
+        if (status.Details is null && status.CalculateSize() <= MaxText)
         {
             return status;
         }
 
         var limited = status.Clone();
-        (limited.Err, limited.Message) = (Cut(status.Err), Cut(status.Message));
+        (limited.Err, limited.Message, limited.Details) = (Cut(status.Err), Cut(status.Message), status.Details?.Limited());
         if (limited.Container is { ContainerId.Length: > MaxText } container)
         {
             container.ContainerId = "";
@@ -34,6 +49,7 @@ public static class TaskStatusLimits
         };
     }
 
-    private static string Cut(string text) =>
-        text.Length <= MaxText ? text : text[..(char.IsHighSurrogate(text[MaxText - 2]) ? MaxText - 2 : MaxText - 1)] + "…";
+    /// <summary>At most <paramref name="max"/> UTF-16 units of the text; an ellipsis stands for the rest.</summary>
+    public static string Cut(string text, int max = MaxText) =>
+        text.Length <= max ? text : text[..(char.IsHighSurrogate(text[max - 2]) ? max - 2 : max - 1)] + "…";
 }

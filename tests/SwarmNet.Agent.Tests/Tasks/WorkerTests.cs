@@ -48,6 +48,22 @@ public class WorkerTests
     }
 
     [Test]
+    public async Task A_failure_that_lasts_is_reported_until_it_passes()
+    {
+        using var folder = new TemporaryFolder();
+        await using var database = TaskDatabase.Open(folder.Path);
+        await using var worker = new Worker(new ScriptedExecutor { TemporaryFailures = 2 }, database);
+        var reporter = new CheckingReporter(database);
+        worker.Reporter = reporter;
+        await worker.StartAsync(CancellationToken.None);
+
+        await worker.ApplyAsync(Message(AssignmentsMessage.Types.Type.Complete, Assigned("a")), CancellationToken.None);
+        await reporter.ReachesAsync("a", TaskState.Running);
+
+        Assert.That(reporter.Seen, Is.EqualTo(new[] { "Accepted", "Preparing", "Preparing again", "Ready", "Starting", "Running" }));
+    }
+
+    [Test]
     public async Task A_task_waits_at_ready_and_goes_on_when_told()
     {
         using var folder = new TemporaryFolder();
@@ -148,7 +164,7 @@ public class WorkerTests
                 NotStored.Enqueue($"{taskId} {status.State}");
             }
 
-            Seen.Enqueue(status.State.ToString());
+            Seen.Enqueue($"{status.State} {status.Details?.Obstacle}".TrimEnd());
             _last[taskId] = status;
         }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
+using Evidence = SwarmNet.Protocol.NodeOutage.Types.Evidence;
 
 namespace SwarmNet.Manager.Dispatcher;
 
@@ -56,6 +57,17 @@ public sealed class LostHostsTests
     [TestCase(33, 200, ExpectedResult = 15)]
     public double Many_hosts_lost_at_once_keep_their_grace(int lost, int alive) => Run(new() { LostCount = lost, AliveCount = alive });
 
+    [TestCase(false, 1, 99, ExpectedResult = Evidence.HostSilent)]
+    [TestCase(true, 1, 99, ExpectedResult = Evidence.HostAnswers)]
+    [TestCase(false, 0, 99, ExpectedResult = Evidence.GossipLost)]
+    [TestCase(false, 1, 3, ExpectedResult = Evidence.GossipAlive)]
+    public Evidence What_was_known_of_the_host_is_noted(bool answers, int alive, int foundAt)
+    {
+        var witness = new Witness { HostAnswers = _ => answers, AliveCount = alive, FoundAt = foundAt };
+        Run(witness);
+        return witness.Noted;
+    }
+
     private double Run(Witness witness, int period = 5, bool beatsOnRequest = true, int beatAt = 0, int stalledUntil = 0)
     {
         var (sessions, tick, every) = (new SessionTable(), TimeSpan.FromSeconds(0.25), TimeSpan.FromSeconds(period));
@@ -76,6 +88,8 @@ public sealed class LostHostsTests
 
             if (sessions.TakeExpired(now).Count > 0)
             {
+                hosts.Testify(_view, [session]);
+                witness.Noted = session.Evidence;
                 hosts.GiveUp(_view);
                 Assert.That(witness.GivenUp, Is.Null, "before the store has it down");
                 hosts.GiveUp(_downView);
@@ -91,6 +105,8 @@ public sealed class LostHostsTests
 
         public IPAddress? GivenUp { get; private set; }
 
+        public Evidence Noted { get; set; }
+
         public int LostCount { get; init; } = 1;
 
         public int AliveCount { get; init; } = 1;
@@ -103,7 +119,7 @@ public sealed class LostHostsTests
 
         public IReadOnlyCollection<IPAddress> Lost() => Now >= 2 && Now < FoundAt ? [s_host, .. Enumerable.Range(1, LostCount - 1).Select(i => new IPAddress(i))] : [];
 
-        public IReadOnlyList<IPAddress> Alive() => [.. Enumerable.Range(100, AliveCount).Select(i => new IPAddress(i))];
+        public IReadOnlyList<IPAddress> Alive() => [.. Enumerable.Range(100, AliveCount).Select(i => new IPAddress(i)), .. Enumerable.Repeat(s_host, Now >= FoundAt ? 1 : 0)];
 
         public void GiveUp(IPAddress host) => GivenUp = host;
 

@@ -238,8 +238,6 @@ public sealed class RestartTests
         _cluster.Advance(Moment);
         Assert.That(_cluster.View.TasksOfService(id).Select(task => task.Status.Err).Distinct().Single(),
             Is.EqualTo("no suitable node (scheduling constraints not satisfied on 2 nodes)"));
-        Assert.That(_cluster.Scheduler.RefusalsOf(_cluster.View.TasksOfService(id).First().Id).Select(refusal => refusal.Hostname),
-            Is.EqualTo(new[] { "n1", "n2" }));
 
         _cluster.RemoveService(id);
         _cluster.Advance(Moment);

@@ -55,8 +55,6 @@ internal sealed class SimCluster : IAsyncDisposable
 
     public DateTimeOffset Now => _fixture.Time.Now;
 
-    public TaskScheduler Scheduler { get; private set; } = null!;
-
     /// <summary>Called after every step.</summary>
     public Action? AfterStep { get; set; }
 
@@ -71,10 +69,9 @@ internal sealed class SimCluster : IAsyncDisposable
         }
 
         _leader.Clear();
-        Scheduler = new TaskScheduler(StartGate.Holds);
         IReconciler[] reconcilers =
         [
-            new ClusterAllocator(), new StartGate(), Scheduler, new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
+            new ClusterAllocator(), new StartGate(), new TaskScheduler(StartGate.Holds), new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
             new FileReconciler(),
         ];
         foreach (var reconciler in reconcilers)

@@ -8,6 +8,7 @@ using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Reach;
+using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -35,6 +36,7 @@ internal static class ServiceCommands
                 Example = "{0} service create --name web --replicas 3 --publish 8080:80 busybox httpd -f -p 80\n"
                     + "{0} service create --name agent --mode global --network back busybox sleep 1000",
             },
+            HistoryCommand.Command,
             new Command
             {
                 Use = "inspect [OPTIONS] SERVICE [SERVICE...]", Short = "Display detailed information on one or more services",

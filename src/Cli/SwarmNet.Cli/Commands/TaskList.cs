@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -52,6 +53,10 @@ internal static class TaskList
         }
 
         ListFormat.Write(invocation, format, Table, s_headers, rows);
+        if (format.Length == 0)
+        {
+            ReasonText.WriteUnder(invocation.Context, tasks);
+        }
     }
 
     /// <summary>Service and slot, or service and node where tasks have no slot.</summary>

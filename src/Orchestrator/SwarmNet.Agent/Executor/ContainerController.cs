@@ -134,6 +134,8 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         await DeleteAsync(cancellationToken);
     }
 
+    public async Task<TaskDetails?> DescribeEndAsync() => Current is { } container ? await ContainerEnd.DescribeAsync(_engine, container, executor.Time) : null;
+
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private ContainerRecord Prepared() => Current ?? throw new TaskException("the task's container is gone");

@@ -51,6 +51,9 @@ public interface ITaskController : IAsyncDisposable
     /// <summary>Removes everything of the task: container, network, anonymous volumes.</summary>
     Task RemoveAsync(CancellationToken cancellationToken);
 
+    /// <summary>What is known of the end of its process; null when there was none. Returns within seconds and never throws.</summary>
+    Task<TaskDetails?> DescribeEndAsync() => Task.FromResult<TaskDetails?>(null);
+
     /// <summary>Container id and pid when known, with the exit code once it has ended; null before the container exists.</summary>
     ContainerStatus? ContainerStatus { get; }
 

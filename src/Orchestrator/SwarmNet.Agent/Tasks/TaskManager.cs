@@ -26,6 +26,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
     private CancellationTokenSource? _step;
 
     private volatile TaskStatus _status;
+    private int _retries;
 
     /// <summary>Starts the loop at once.</summary>
     /// <param name="task">The assignment.</param>
@@ -172,6 +173,13 @@ internal sealed partial class TaskManager : IAsyncDisposable
         catch (TaskException e) when (e.IsTemporary)
         {
             LogRetry(task.Id, step, e.Message);
+
+            // Once for a step, and not for the first failure: most pass within a second.
+            if (++_retries == 2 && step is TaskStep.Prepare or TaskStep.Start)
+            {
+                await PublishAsync(task.Id, new TaskStatus(_status) { Details = new TaskDetails { Obstacle = e.Message }.Limited() });
+            }
+
             await PauseAsync(changed);
             return;
         }
@@ -179,6 +187,14 @@ internal sealed partial class TaskManager : IAsyncDisposable
         {
             LogFailed(task.Id, step, e.Message);
             next = TaskStateMachine.Failed(_status, e.Message);
+        }
+
+        _retries = 0;
+        var hasEndedByItself = next.State == TaskState.Failed || (next.State == TaskState.Complete && task.JobIteration is null);
+        next.Details = hasEndedByItself ? await _controller.DescribeEndAsync() : null;
+        if (next is { State: TaskState.Failed, Details.OutOfMemory: true })
+        {
+            next.Err += ": out of memory";
         }
 
         await PublishAsync(task.Id, next);

@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi.Why;
 using SwarmNet.Manager.Store;
 
 namespace SwarmNet.EngineApi.Events;
@@ -24,12 +25,14 @@ internal sealed class StoreEventPump(Func<ClusterStore?> store, EventLog log, Ti
     private async Task FollowAsync(ClusterStore current, CancellationToken cancellationToken)
     {
         using var watcher = current.Watch();
+        var troubles = new TroubleEvents();
         try
         {
             // Ends when the store is disposed of.
             await foreach (var change in watcher.Events.ReadAllAsync(cancellationToken))
             {
-                if (SwarmEvents.Of(change, time.GetUtcNow()) is { } happened)
+                var now = time.GetUtcNow();
+                if (troubles.Explain(SwarmEvents.Of(change, now), change, current.View, now) is { } happened)
                 {
                     log.Add(happened);
                 }

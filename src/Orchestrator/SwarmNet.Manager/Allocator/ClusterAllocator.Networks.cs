@@ -10,7 +10,7 @@ namespace SwarmNet.Manager.Allocator;
 internal sealed partial class ClusterAllocator
 {
     /// <summary>Driver option: the VNI of each subnet, separated by commas.</summary>
-    private const string VxlanIdList = "com.docker.network.driver.overlay.vxlanid_list";
+    public const string VxlanIdList = "com.docker.network.driver.overlay.vxlanid_list";
 
     // Allocated overlay networks by id.
     private readonly Dictionary<string, NetworkAddresses> _networks = new(StringComparer.Ordinal);

@@ -51,6 +51,11 @@ internal sealed class NetworkAddresses
         return taken;
     }
 
+    /// <summary>How many IPv4 addresses are left to hand out beside the gateways and these, which are in CIDR form.</summary>
+    public long CountFree(IEnumerable<string> taken) => _subnets.Where(static subnet => !subnet.Prefix.IsIPv6()).Sum(static subnet => subnet.Size)
+        - taken.Concat(Network.Ipam.Configs.Select(config => config.Gateway)).Select(Find).Distinct()
+            .Count(found => found is { } place && !place.Subnet.Prefix.IsIPv6() && place.Subnet.HandsOut(place.Address));
+
     /// <summary>Takes the next address of a family, in CIDR form; null when there is none.</summary>
     public string? TryAllocate(bool ipv6)
     {
@@ -116,10 +121,15 @@ internal sealed class NetworkAddresses
 
             // Neither the network's own address (of IPv6: that of its routers) nor its broadcast address is anybody's.
             _origin = UInt128.Max(pool.First, first + 1);
-            _numbers = new SerialPool(0, (uint)UInt128.Min(UInt128.Min(pool.Last, last - 1) - _origin, uint.MaxValue));
+            Size = (long)UInt128.Min(UInt128.Min(pool.Last, last - 1) - _origin, uint.MaxValue) + 1;
+            _numbers = new SerialPool(0, (uint)(Size - 1));
         }
 
         public IPNetwork Prefix { get; }
+
+        public long Size { get; }
+
+        public bool HandsOut(IPAddress address) => Number(address) < Size;
 
         public IPAddress? TryAllocate() =>
             _numbers.TryAllocate() is { } number ? AddressNumber.ToAddress(_origin + number, Prefix.BaseAddress.AddressFamily) : null;

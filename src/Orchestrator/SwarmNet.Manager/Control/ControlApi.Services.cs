@@ -1,5 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Manager.Dependencies;
+using SwarmNet.Manager.History;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -21,6 +22,7 @@ public sealed partial class ControlApi
                     service.JobStatus = new JobStatus { JobIteration = new Protocol.Version(), LastExecution = transaction.Now };
                 }
 
+                ServiceHistory.Created(service, transaction.Now);
                 transaction.Create(service);
                 return service;
             },
@@ -53,7 +55,7 @@ public sealed partial class ControlApi
                 {
                     CheckChange(current.Spec, spec);
                     CheckAgainstCluster(transaction.View, spec, id);
-                    ServiceRevision.Replace(transaction.View, service, spec);
+                    ServiceRevision.Replace(transaction.View, service, spec, transaction.Now);
                 }
 
                 if (IsJob(service.Spec))
@@ -99,6 +101,7 @@ public sealed partial class ControlApi
             Message = "manually requested rollback",
             StartedAt = now,
         };
+        ServiceHistory.RolledBack(service, service.PreviousSpec, now);
     }
 
     private static void CheckChange(ServiceSpec before, ServiceSpec after)

@@ -1,4 +1,6 @@
+using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Manager.Files;
+using SwarmNet.Manager.History;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -14,7 +16,7 @@ internal static class ServiceRevision
     /// Puts <paramref name="spec"/> into the clone <paramref name="service"/>. A stock <c>stack deploy</c> updates each secret, each config and then the
     /// service: while a move to new versions is unfinished these count as one update, or a rollback would lead to the very content that failed.
     /// </summary>
-    public static void Replace(StoreView view, Service service, ServiceSpec spec)
+    public static void Replace(StoreView view, Service service, ServiceSpec spec, Timestamp now)
     {
         var isMoving = IsMoving(view, service);
         if (!isMoving)
@@ -28,7 +30,8 @@ internal static class ServiceRevision
             (service.SpecVersion, service.UpdateStatus) = (service.Meta.Version.Clone(), null);
         }
 
-        service.Spec = spec.Clone();
+        (var before, service.Spec) = (service.Spec, spec.Clone());
+        ServiceHistory.Updated(service, before, now);
     }
 
     private static bool HaveSameTasks(ServiceSpec a, ServiceSpec b) =>

@@ -111,7 +111,7 @@ internal sealed class AssignmentSet(string nodeId)
             gone.Remove(task.Id);
             if (!_tasks.TryGetValue(task.Id, out var sent) || MustSend(sent, task))
             {
-                changes.Add(Update(new Assignment { Task = task }));
+                changes.Add(Update(new Assignment { Task = WithoutDetails(task) }));
             }
 
             _tasks[task.Id] = task;
@@ -133,6 +133,9 @@ internal sealed class AssignmentSet(string nodeId)
     // A task past ASSIGNED changes its status only by the node's own reports: those are not echoed.
     private static bool MustSend(SwarmTask sent, SwarmTask task)
         => !ReferenceEquals(sent, task) && (task.Status.State == TaskState.Assigned ? !sent.Equals(task) : !Stable(sent).Equals(Stable(task)));
+
+    // The node has them itself, and a complete set must fit one message.
+    private static SwarmTask WithoutDetails(SwarmTask task) => task.Status.Details is null ? task : new SwarmTask(task) { Status = { Details = null } };
 
     private static SwarmTask Stable(SwarmTask task)
     {

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.History;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -126,6 +127,7 @@ internal sealed partial class DispatcherService
                 await Task.Delay(s_tick, _time, cancellationToken);
                 _lostHosts?.Look(_store.View, Now, s_tick, Period);
                 var expired = _sessions.TakeExpired(Now);
+                _lostHosts?.Testify(_store.View, expired);
                 try
                 {
                     await _store.UpdateBatchAsync(expired, MarkDown, cancellationToken);
@@ -160,7 +162,8 @@ internal sealed partial class DispatcherService
             : session.IsLost ? "heartbeat failure: the host answers neither gossip nor the leader"
             : session.IsExpected ? "heartbeat failure for node in \"unknown\" state"
             : "heartbeat failure";
-        SetState(transaction, session.NodeId, NodeState.Down, reason);
+        var outage = new NodeOutage { DownAt = transaction.Now, Evidence = session.HasLeft ? NodeOutage.Types.Evidence.Left : session.Evidence, AfterElection = session.IsExpected };
+        SetState(transaction, session.NodeId, NodeState.Down, reason, outage);
         NodeDown(session.NodeId, reason);
     }
 
@@ -175,6 +178,7 @@ internal sealed partial class DispatcherService
             var node = stored.Clone();
             node.Description = description ?? node.Description;
             node.Status = new NodeStatus { State = NodeState.Ready, Addr = address };
+            NodeOutages.End(node, transaction.Now);
             if (!node.Equals(stored))
             {
                 transaction.Update(node);
@@ -182,7 +186,7 @@ internal sealed partial class DispatcherService
         },
         cancellationToken);
 
-    private static void SetState(StoreTransaction transaction, string nodeId, NodeState state, string message)
+    private static void SetState(StoreTransaction transaction, string nodeId, NodeState state, string message, NodeOutage? outage = null)
     {
         if (transaction.View.Nodes.Get(nodeId) is not { } stored || (stored.Status?.State == state && stored.Status.Message == message))
         {
@@ -193,6 +197,11 @@ internal sealed partial class DispatcherService
         node.Status ??= new NodeStatus();
         node.Status.State = state;
         node.Status.Message = message;
+        if (outage is not null && stored.Status?.State != NodeState.Down)
+        {
+            NodeOutages.Begin(node, outage);
+        }
+
         transaction.Update(node);
     }
 }

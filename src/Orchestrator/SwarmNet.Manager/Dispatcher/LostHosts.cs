@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
+using Evidence = SwarmNet.Protocol.NodeOutage.Types.Evidence;
 
 namespace SwarmNet.Manager.Dispatcher;
 
@@ -58,6 +59,25 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
             {
                 inquiry.Controls.Add(control ??= witness.ProbeAsync(alive[_control = (_control + 1) % alive.Count]));
             }
+        }
+    }
+
+    /// <summary>Notes on sessions that have just expired what is known of their hosts.</summary>
+    public void Testify(StoreView view, IReadOnlyCollection<NodeSession> expired)
+    {
+        if (expired.Count == 0)
+        {
+            return;
+        }
+
+        var (lost, alive) = (witness.Lost().ToHashSet(), witness.Alive().ToHashSet());
+        foreach (var session in expired)
+        {
+            session.Evidence = session.IsLost ? Evidence.HostSilent
+                : _inquiries.GetValueOrDefault(session)?.Probes.Exists(IsAnswered) == true ? Evidence.HostAnswers
+                : !IPAddress.TryParse(view.Nodes.Get(session.NodeId)?.Status?.Addr, out var host) ? Evidence.None
+                : alive.Contains(host) ? Evidence.GossipAlive
+                : lost.Contains(host) ? Evidence.GossipLost : Evidence.None;
         }
     }
 

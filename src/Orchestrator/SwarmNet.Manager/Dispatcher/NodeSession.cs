@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Dispatcher;
 
@@ -30,6 +31,9 @@ internal sealed class NodeSession(string nodeId, string sessionId, TimeSpan expi
 
     /// <summary>It was ended by <see cref="LostHosts"/>.</summary>
     public bool IsLost { get; set; }
+
+    /// <summary>What gossip and probes said when it expired.</summary>
+    public NodeOutage.Types.Evidence Evidence { get; set; }
 
     /// <summary>The node has said that it leaves the swarm.</summary>
     public bool HasLeft { get; set; }

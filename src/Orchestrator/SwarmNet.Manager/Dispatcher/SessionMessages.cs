@@ -54,6 +54,7 @@ internal sealed class SessionMessages
         stable.Meta = null;
         stable.Status = null;
         stable.Description = null;
+        stable.Outages.Clear();
         return stable;
     }
 

@@ -26,7 +26,7 @@ internal static class FileVersions
 
         // One that could never be written would hold up all that come after it. The kilobyte is for the framing.
         var roomBytes = StoreTransaction.MaxBytes - (made.Value.CalculateSize() - made.Data.Length) - 1024;
-        if (made.Moving.Select(id => Moved(view, id, made)).FirstOrDefault(service => service?.CalculateSize() > roomBytes) is { } large)
+        if (made.Moving.Select(id => Moved(transaction, id, made)).FirstOrDefault(service => service?.CalculateSize() > roomBytes) is { } large)
         {
             throw Refuse.Invalid($"service {large.Spec.Annotations.Name} is too large to move to a new version of this {made.Kind}: make its specification smaller");
         }
@@ -55,7 +55,7 @@ internal static class FileVersions
         var (done, sizeBytes) = (0, file.Value.CalculateSize() - file.Data.Length);
         for (; done < Math.Min(file.Moving.Count, StoreTransaction.MaxActions - 1); done++)
         {
-            if (Moved(transaction.View, file.Moving[done], file) is not { } service)
+            if (Moved(transaction, file.Moving[done], file) is not { } service)
             {
                 continue;
             }
@@ -74,9 +74,9 @@ internal static class FileVersions
     }
 
     // A job keeps its iteration, so it does not run again: its next run has the new version.
-    private static Service? Moved(StoreView view, string serviceId, StoredFile file)
+    private static Service? Moved(StoreTransaction transaction, string serviceId, StoredFile file)
     {
-        if (view.Services.Get(serviceId)?.Clone() is not { Spec.Task.Container: not null } service)
+        if (transaction.View.Services.Get(serviceId)?.Clone() is not { Spec.Task.Container: not null } service)
         {
             return null;
         }
@@ -88,7 +88,7 @@ internal static class FileVersions
             return null;
         }
 
-        ServiceRevision.Replace(view, service, spec);
+        ServiceRevision.Replace(transaction.View, service, spec, transaction.Now);
         return service;
     }
 

@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.History;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -106,6 +107,7 @@ internal static class SlotRestarter
         }
 
         RestartRules.Record(ended, task, now);
+        TaskFailures.HandOn(ended, task);
         task.Lineage.Turn = new UpdateTurns(service).HandOn(ended);
         return task;
     }

@@ -1,5 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Manager.Control;
+using SwarmNet.Manager.History;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -103,7 +104,8 @@ internal sealed class Updater
         var isWatched = _config.FailureAction != UpdateConfig.Types.FailureAction.Continue;
         if (isWatched && failed.Count > 0 && (float)failed.Count / (turns.Count + dirty.Count) > _config.MaxFailureRatio)
         {
-            Stop(failed[0].FailedTaskId);
+            // Where failures are tolerated, the first ones may have left the history of tasks.
+            Stop((failed.Find(turn => _view.Tasks.Get(turn.FailedTaskId) is not null) ?? failed[0]).FailedTaskId);
             return;
         }
 
@@ -143,30 +145,32 @@ internal sealed class Updater
     private void Stop(string failedTaskId)
     {
         var because = $"due to failure or early termination of task {failedTaskId}";
+        var failure = _view.Tasks.Get(failedTaskId) is { } task ? TaskFailures.Of(task) : null;
         var rollsBack = _config.FailureAction == UpdateConfig.Types.FailureAction.Rollback;
         if (_turns.IsRollback)
         {
-            SetStatus(State.UpdateRollbackPaused, $"{(rollsBack ? "rollback" : "update")} paused {because}");
+            SetStatus(State.UpdateRollbackPaused, $"{(rollsBack ? "rollback" : "update")} paused {because}", failure: failure);
         }
         else if (rollsBack && _service.PreviousSpec is { } previous && !HostAccessPolicy.Allows(_view, previous))
         {
-            SetStatus(State.UpdatePaused, $"update paused {because}, and not rolled back because {HostAccessPolicy.Refusal}");
+            SetStatus(State.UpdatePaused, $"update paused {because}, and not rolled back because {HostAccessPolicy.Refusal}", failure: failure);
         }
         else if (rollsBack && _service.PreviousSpec is not null)
         {
-            var service = SetStatus(State.UpdateRollbackStarted, $"update rolled back {because}");
+            var service = SetStatus(State.UpdateRollbackStarted, $"update rolled back {because}", failure: failure);
             service.Spec = service.PreviousSpec;
             service.SpecVersion = service.PreviousSpecVersion;
             service.PreviousSpec = null;
             service.PreviousSpecVersion = null;
+            ServiceHistory.RolledBack(service, _service.Spec, _now.ToTimestamp());
         }
         else
         {
-            SetStatus(State.UpdatePaused, $"update paused {because}");
+            SetStatus(State.UpdatePaused, $"update paused {because}", failure: failure);
         }
     }
 
-    private Service SetStatus(State state, string message, bool isStart = false, bool isEnd = false)
+    private Service SetStatus(State state, string message, bool isStart = false, bool isEnd = false, TaskFailure? failure = null)
     {
         var service = _service.Clone();
         var status = service.UpdateStatus ??= new UpdateStatus();
@@ -182,6 +186,7 @@ internal sealed class Updater
             status.CompletedAt = _now.ToTimestamp();
         }
 
+        ServiceHistory.Follow(service, failure, _now.ToTimestamp());
         _plan.Service = service;
         _plan.LookAgain(_now);
         return service;

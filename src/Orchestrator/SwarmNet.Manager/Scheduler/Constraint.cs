@@ -48,22 +48,29 @@ internal sealed partial record Constraint(string Key, bool IsEqual, string Value
     }
 
     /// <summary>Whether the node satisfies this constraint. A key that nobody knows never matches; a missing label is "".</summary>
-    public bool Matches(Node node)
+    public bool Matches(Node node) =>
+        ValueAt(node) is { } actual && (Key.Equals("node.ip", StringComparison.OrdinalIgnoreCase) ? MatchesAddress(actual) : Compare(actual));
+
+    /// <summary>The name of the node's label that it asks for; null when it asks for something else.</summary>
+    public string? NodeLabel => Key.StartsWith(NodeLabelPrefix, StringComparison.OrdinalIgnoreCase) ? Key[NodeLabelPrefix.Length..] : null;
+
+    /// <summary>What the node has under the key; null for a key that nobody knows.</summary>
+    public string? ValueAt(Node node)
     {
         var key = Key.ToLowerInvariant();
         return key switch
         {
-            "node.id" => Compare(node.Id),
-            "node.hostname" => Compare(node.Description?.Hostname ?? string.Empty),
-            "node.ip" => MatchesAddress(node.Status?.Addr ?? string.Empty),
-            "node.role" => Compare(node.Role == NodeRole.Manager ? "manager" : "worker"),
-            "node.platform.os" => Compare(node.Description?.Platform?.Os ?? string.Empty),
-            "node.platform.arch" => Compare(node.Description?.Platform?.Architecture ?? string.Empty),
+            "node.id" => node.Id,
+            "node.hostname" => node.Description?.Hostname ?? string.Empty,
+            "node.ip" => node.Status?.Addr ?? string.Empty,
+            "node.role" => node.Role == NodeRole.Manager ? "manager" : "worker",
+            "node.platform.os" => node.Description?.Platform?.Os ?? string.Empty,
+            "node.platform.arch" => node.Description?.Platform?.Architecture ?? string.Empty,
             _ when key.StartsWith(NodeLabelPrefix, StringComparison.Ordinal) =>
-                Compare(node.Spec?.Annotations?.Labels.GetValueOrDefault(Key[NodeLabelPrefix.Length..]) ?? string.Empty),
+                node.Spec?.Annotations?.Labels.GetValueOrDefault(Key[NodeLabelPrefix.Length..]) ?? string.Empty,
             _ when key.StartsWith(EngineLabelPrefix, StringComparison.Ordinal) =>
-                Compare(node.Description?.Engine?.Labels.GetValueOrDefault(Key[EngineLabelPrefix.Length..]) ?? string.Empty),
-            _ => false,
+                node.Description?.Engine?.Labels.GetValueOrDefault(Key[EngineLabelPrefix.Length..]) ?? string.Empty,
+            _ => null,
         };
     }
 

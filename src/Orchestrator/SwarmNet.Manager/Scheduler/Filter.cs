@@ -5,21 +5,24 @@ namespace SwarmNet.Manager.Scheduler;
 /// <summary>One reason for which a node may be refused (SwarmKit <c>manager/scheduler/filter.go</c>).</summary>
 /// <param name="Prepare">Reads the task once and gives the question whether a node may have it; null when the filter does not concern the task.</param>
 /// <param name="Explain">Docker's text for a number of refused nodes.</param>
-internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Func<int, string> Explain)
+/// <param name="Detail">What exactly a refused node lacks.</param>
+internal sealed record Filter(
+    Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Func<int, string> Explain, Func<SwarmTask, NodeInfo, IEnumerable<NodeRefusal>>? Detail = null)
 {
     /// <summary>All filters, in the order in which they are asked.</summary>
     public static IReadOnlyList<Filter> All { get; } =
     [
-        new(_ => node => IsReady(node.Node), count => $"{Nodes(count)} not available for new tasks"),
-        new(task => HasReservations(task) ? node => HasResources(task, node) : null, count => $"insufficient resources on {Nodes(count)}"),
-        new(task => node => HasPlugins(task, node), count => $"missing plugin on {Nodes(count)}"),
-        new(Constraints, count => $"scheduling constraints not satisfied on {Nodes(count)}"),
-        new(task => task.Spec.Placement is { Platforms.Count: > 0 } ? node => HasPlatform(task, node) : null, count => $"unsupported platform on {Nodes(count)}"),
+        new(_ => node => IsReady(node.Node), count => $"{Nodes(count)} not available for new tasks", NodeRefusal.Unavailable),
+        new(task => HasReservations(task) ? node => HasResources(task, node) : null, count => $"insufficient resources on {Nodes(count)}", NodeRefusal.Resources),
+        new(task => node => MissingPlugin(task, node) is null, count => $"missing plugin on {Nodes(count)}", NodeRefusal.Plugin),
+        new(Constraints, count => $"scheduling constraints not satisfied on {Nodes(count)}", NodeRefusal.Constraints),
+        new(task => task.Spec.Placement is { Platforms.Count: > 0 } ? node => HasPlatform(task, node) : null, count => $"unsupported platform on {Nodes(count)}", NodeRefusal.Platform),
         new(
             task => HostAccess.IsAskedBy(task.Spec) ? node => node.Node.Description?.GrantsHostAccess == true : null,
-            count => $"privileged mode and devices not supported on {Nodes(count)}"),
-        new(HostPorts, count => $"host-mode port already in use on {Nodes(count)}"),
-        new(task => task.Spec.Placement is { MaxReplicas: > 0 } ? node => IsBelowMaxReplicas(task, node) : null, _ => "max replicas per node limit exceed"),
+            count => $"privileged mode and devices not supported on {Nodes(count)}",
+            NodeRefusal.Privileges),
+        new(HostPorts, count => $"host-mode port already in use on {Nodes(count)}", NodeRefusal.Ports),
+        new(task => task.Spec.Placement is { MaxReplicas: > 0 } ? node => IsBelowMaxReplicas(task, node) : null, _ => "max replicas per node limit exceed", NodeRefusal.Replicas),
     ];
 
     public static bool IsReady(Node node) =>
@@ -38,11 +41,12 @@ internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Fu
             && (wanted.Generic.Count == 0 || node.Generic.TryPick(node.Node, wanted.Generic) is not null);
     }
 
-    private static bool HasPlugins(SwarmTask task, NodeInfo node)
+    /// <summary>The first driver that the task needs and the node lacks; null when it has all.</summary>
+    public static (string Type, string Name)? MissingPlugin(SwarmTask task, NodeInfo node)
     {
         if (node.Node.Description?.Engine is not { } engine)
         {
-            return true;
+            return null;
         }
 
         foreach (var mount in task.Spec.Container?.Mounts ?? [])
@@ -51,7 +55,7 @@ internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Fu
                 && mount.VolumeOptions?.DriverConfig?.Name is not (null or "" or "local")
                 && !HasPlugin(engine, "Volume", mount.VolumeOptions.DriverConfig.Name))
             {
-                return false;
+                return ("Volume", mount.VolumeOptions.DriverConfig.Name);
             }
         }
 
@@ -59,14 +63,14 @@ internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Fu
         {
             if (attachment.Network?.DriverState is { Name.Length: > 0 } driver && !HasPlugin(engine, "Network", driver.Name))
             {
-                return false;
+                return ("Network", driver.Name);
             }
         }
 
         // A node that lists no log plugins at all is of an engine that does not tell.
         return task.LogDriver is not { Name: not ("" or "none") } logDriver
             || !engine.Plugins.Any(plugin => plugin.Type == "Log")
-            || HasPlugin(engine, "Log", logDriver.Name);
+            || HasPlugin(engine, "Log", logDriver.Name) ? null : ("Log", logDriver.Name);
     }
 
     private static bool HasPlugin(EngineDescription engine, string type, string name) =>

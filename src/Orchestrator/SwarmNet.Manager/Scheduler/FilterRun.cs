@@ -4,7 +4,7 @@ namespace SwarmNet.Manager.Scheduler;
 internal sealed class FilterRun
 {
     private readonly List<(Filter Filter, Func<NodeInfo, bool> Passes)> _active = [];
-    private readonly Dictionary<string, (NodeInfo Node, Filter Filter)> _refusals = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Filter> _refusals = new(StringComparer.Ordinal);
 
     public FilterRun(SwarmTask task)
     {
@@ -17,9 +17,9 @@ internal sealed class FilterRun
         }
     }
 
-    /// <summary>The nodes that refuse, each with its reason, ordered by id.</summary>
-    public IReadOnlyList<NodeRefusal> Refusals => [.. _refusals.OrderBy(refusal => refusal.Key, StringComparer.Ordinal)
-        .Select(refusal => new NodeRefusal(refusal.Key, refusal.Value.Node.Node.Description?.Hostname ?? string.Empty, refusal.Value.Filter.Explain(1)))];
+    /// <summary>Every rule that refuses the node, not only the first: whoever cures one should not be surprised by the next.</summary>
+    public IEnumerable<NodeRefusal> RefusalsOf(SwarmTask task, NodeInfo node) => _active.Where(active => !active.Passes(node))
+        .SelectMany(active => active.Filter.Detail?.Invoke(task, node) ?? [new NodeRefusal(active.Filter.Explain(1), "", "")]);
 
     public bool Passes(NodeInfo node)
     {
@@ -27,7 +27,7 @@ internal sealed class FilterRun
         {
             if (!passes(node))
             {
-                _refusals[node.Node.Id] = (node, filter);
+                _refusals[node.Node.Id] = filter;
                 return false;
             }
         }
@@ -41,7 +41,7 @@ internal sealed class FilterRun
 
     /// <summary>Docker's sentence: the reasons with their counts, most frequent first.</summary>
     public string Explain() => string.Join("; ", _refusals.Values
-        .CountBy(refusal => refusal.Filter)
+        .CountBy(filter => filter)
         .OrderByDescending(reason => reason.Value)
         .ThenBy(reason => _active.FindIndex(active => active.Filter == reason.Key))
         .Select(reason => reason.Key.Explain(reason.Value)));

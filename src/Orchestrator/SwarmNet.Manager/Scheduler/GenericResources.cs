@@ -33,6 +33,9 @@ internal sealed class GenericResources
         }
     }
 
+    /// <summary>How many of a kind the tasks hold.</summary>
+    public long Held(string kind) => _counts.GetValueOrDefault(kind) + _names.Count(name => name.Kind == kind);
+
     /// <summary>What a task that asks for <paramref name="wanted"/> gets on the node; null when something is short.</summary>
     public List<GenericResource>? TryPick(Node node, IEnumerable<GenericResource> wanted)
     {
@@ -53,7 +56,7 @@ internal sealed class GenericResources
             }
 
             var total = (node.Description?.Resources?.Generic ?? [])
-                .Sum(resource => resource.DiscreteResourceSpec is { } d && d.Kind == request.Kind ? d.Value : 0);
+                .Sum(resource => resource.DiscreteResourceSpec is { } d && d.Kind == request.Kind ? d.Value : 0m);
             if (total - _counts.GetValueOrDefault(request.Kind) < request.Value)
             {
                 return null;

@@ -26,6 +26,9 @@ internal sealed class NodeInfo(Node node)
 
     public GenericResources Generic { get; } = new();
 
+    /// <summary>The tasks that take something here.</summary>
+    public IEnumerable<SwarmTask> Tasks => _tasks.Values;
+
     public int ActiveTasksOf(string serviceId) => _activeByService.GetValueOrDefault(serviceId);
 
     public bool IsHostPortUsed(PortConfig port) => _hostPorts.GetValueOrDefault((port.Protocol, port.PublishedPort)) > 0;

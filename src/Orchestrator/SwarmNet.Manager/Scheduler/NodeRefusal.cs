@@ -1,7 +1,92 @@
+using SwarmNet.Manager.Why;
+using SwarmNet.Protocol;
+
 namespace SwarmNet.Manager.Scheduler;
 
-/// <summary>Why one node was refused for a task that waits.</summary>
-/// <param name="NodeId">Node id.</param>
-/// <param name="Hostname">Its hostname, empty when not known.</param>
-/// <param name="Reason">The rule that refused it, in Docker's words.</param>
-public sealed record NodeRefusal(string NodeId, string Hostname, string Reason);
+/// <summary>Why a <see cref="Filter"/> refused a node, with the figures. Only worked out for whoever asks.</summary>
+/// <param name="Need">What the task needs; the same for all nodes that the rule refuses.</param>
+/// <param name="Fact">What this node has instead.</param>
+/// <param name="Cure">What would help.</param>
+internal sealed record NodeRefusal(string Need, string Fact, string Cure)
+{
+    public static IEnumerable<NodeRefusal> Unavailable(SwarmTask _, NodeInfo node) => node.Node.Status?.State == NodeState.Ready
+        ? [new("an active node", $"availability {Wording.Of(node.Node.Spec.Availability)}", "`swarm node update --availability active NODE`")]
+        : [new("a node that is ready", Wording.Of(node.Node.Status?.State ?? default), "see `swarm why NODE`")];
+
+    public static IEnumerable<NodeRefusal> Resources(SwarmTask task, NodeInfo node)
+    {
+        var (wanted, total) = (task.Spec.Resources.Reservations, node.Node.Description?.Resources ?? new Resources());
+        if (wanted.MemoryBytes > node.AvailableMemoryBytes)
+        {
+            yield return Short($"{Wording.Bytes(wanted.MemoryBytes)} of memory", Wording.Bytes(node.AvailableMemoryBytes), Wording.Bytes(total.MemoryBytes), "--reserve-memory SIZE");
+        }
+
+        if (wanted.NanoCpus > node.AvailableNanoCpus)
+        {
+            yield return Short($"{Cpus(wanted.NanoCpus)} CPUs", Cpus(node.AvailableNanoCpus), Cpus(total.NanoCpus), "--reserve-cpu CPUS");
+        }
+
+        foreach (var resource in wanted.Generic.Where(resource => node.Generic.TryPick(node.Node, [resource]) is null))
+        {
+            var kind = resource.DiscreteResourceSpec?.Kind ?? resource.NamedResourceSpec?.Kind ?? "";
+            var count = total.Generic.Sum(own => own.NamedResourceSpec?.Kind == kind ? 1.0 : own.DiscreteResourceSpec?.Kind == kind ? own.DiscreteResourceSpec.Value : 0);
+            yield return Short($"{resource.DiscreteResourceSpec?.Value ?? 1} of the resource {kind}", $"{count - node.Generic.Held(kind)}", $"{count}", $"--generic-resource-rm {kind}");
+        }
+
+        static string Cpus(long nanoCpus) => $"{nanoCpus / 1e9:0.###}";
+
+        NodeRefusal Short(string need, string free, string all, string flag) =>
+            new(need, $"{free} of {all} unreserved", $"reserve less ({Wording.Update(task, flag)}), scale other services down, or add a node");
+    }
+
+    public static IEnumerable<NodeRefusal> Plugin(SwarmTask task, NodeInfo node)
+    {
+        var (type, name) = Filter.MissingPlugin(task, node)!.Value;
+        var others = node.Node.Description.Engine.Plugins.Where(plugin => plugin.Type == type).Select(plugin => plugin.Name);
+        return [new($"the {type.ToLowerInvariant()} driver {name}", $"has {Wording.List(others.DefaultIfEmpty("none"), 10)}", "install the plugin on a node with a Docker engine, or use a driver that the nodes have")];
+    }
+
+    public static IEnumerable<NodeRefusal> Constraints(SwarmTask task, NodeInfo node)
+    {
+        foreach (var text in task.Spec.Placement.Constraints)
+        {
+            var drop = $"drop the constraint ({Wording.Update(task, $"--constraint-rm '{text}'")})";
+            if (!Constraint.TryParse([text], out var parsed, out var error) || parsed[0].ValueAt(node.Node) is not { } actual)
+            {
+                yield return new(text, error ?? "no such key", $"{drop}; keys are node.id, .hostname, .ip, .role, .platform.os, .platform.arch, .labels.NAME and engine.labels.NAME");
+            }
+            else if (!parsed[0].Matches(node.Node))
+            {
+                var cure = parsed[0] is { IsEqual: true, NodeLabel: { } label } ? $"label a node (`swarm node update --label-add '{label}={parsed[0].Value}' NODE`), or {drop}" : drop;
+                yield return new(text, actual.Length > 0 ? $"is \"{actual}\"" : "not set", cure);
+            }
+        }
+    }
+
+    public static IEnumerable<NodeRefusal> Platform(SwarmTask task, NodeInfo node) =>
+    [
+        new(
+            $"a platform of its image ({Wording.List(task.Spec.Placement.Platforms.Select(platform => $"{platform.Os}/{platform.Architecture}"), 10)})",
+            node.Node.Description?.Platform is { } own ? $"is {own.Os}/{own.Architecture}" : "not known",
+            $"build the image for the nodes' platform, then {Wording.Update(task, "--image IMAGE")}"),
+    ];
+
+    public static IEnumerable<NodeRefusal> Privileges(SwarmTask _, NodeInfo node) =>
+        [new("privileged mode or devices", $"engine {node.Node.Description?.Engine?.EngineVersion} grants neither", "add a node that runs this version's daemon")];
+
+    public static IEnumerable<NodeRefusal> Ports(SwarmTask task, NodeInfo node) =>
+        from port in NodeInfo.HostPorts(task).Where(node.IsHostPortUsed)
+        let holders = node.Tasks.Where(other => NodeInfo.HostPorts(other).Any(held => (held.Protocol, held.PublishedPort) == (port.Protocol, port.PublishedPort)))
+        select new NodeRefusal(
+            $"the host's port {port.PublishedPort}/{Wording.Of(port.Protocol)}",
+            $"taken by {Wording.List(holders.Select(Wording.ServiceOf))}",
+            "publish it in ingress mode or under another number, or run at most one task per node and update stop-first");
+
+    public static IEnumerable<NodeRefusal> Replicas(SwarmTask task, NodeInfo node) =>
+    [
+        new(
+            $"a node with fewer than {task.Spec.Placement.MaxReplicas} of its service's tasks",
+            $"has {node.ActiveTasksOf(task.ServiceId)}",
+            $"raise the limit ({Wording.Update(task, "--replicas-max-per-node N")}), scale down, or add a node"),
+    ];
+}

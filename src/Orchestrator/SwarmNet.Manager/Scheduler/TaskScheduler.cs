@@ -18,7 +18,6 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     // What tasks say about the numbers of nodes that refuse them may be so old: with many nodes they change all the time.
     private static readonly TimeSpan ExplainInterval = TimeSpan.FromSeconds(5);
 
-    private readonly Lock _lock = new();
     private readonly SortedDictionary<string, NodeInfo> _nodes = new(StringComparer.Ordinal);
     private readonly WaitingTasks _waiting = new();
     private readonly HashSet<string> _changedNodes = new(StringComparer.Ordinal);
@@ -31,15 +30,6 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     public DateTimeOffset? Due => _firstEvent is { } first ? (_lastEvent + Quiet < first + LongestWait ? _lastEvent + Quiet : first + LongestWait)
         : _unexplained.Count > 0 ? _explained + ExplainInterval : null;
 
-    /// <summary>For a task that waits: every node that was refused, with the rule that refused it. Safe from any thread.</summary>
-    public IReadOnlyList<NodeRefusal> RefusalsOf(string taskId)
-    {
-        lock (_lock)
-        {
-            return _waiting.GroupOf(taskId)?.Filters?.Refusals ?? [];
-        }
-    }
-
     /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => change.Subject is Node
         || (change.Subject is SwarmTask task && task.Status.State >= TaskState.Pending);
@@ -47,80 +37,71 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now)
     {
-        lock (_lock)
+        _nodes.Clear();
+        _waiting.Clear();
+        _changedNodes.Clear();
+        _unexplained.Clear();
+        _firstEvent = null;
+        foreach (var node in view.Nodes.All)
         {
-            _nodes.Clear();
-            _waiting.Clear();
-            _changedNodes.Clear();
-            _unexplained.Clear();
-            _firstEvent = null;
-            foreach (var node in view.Nodes.All)
-            {
-                _nodes[node.Id] = new NodeInfo(node);
-            }
+            _nodes[node.Id] = new NodeInfo(node);
+        }
 
-            foreach (var task in view.Tasks.All)
-            {
-                ObserveTask(null, task, now);
-            }
+        foreach (var task in view.Tasks.All)
+        {
+            ObserveTask(null, task, now);
         }
     }
 
     /// <inheritdoc/>
     public void Observe(in StoreEvent change, DateTimeOffset now)
     {
-        lock (_lock)
+        switch (change.Subject)
         {
-            switch (change.Subject)
-            {
-                case Node node:
-                    ObserveNode(node, change.After is null, now);
-                    break;
-                case SwarmTask task when change.After is null:
-                    _waiting.Remove(task.Id);
-                    if (_nodes.TryGetValue(task.NodeId, out var info) && info.Remove(task.Id))
-                    {
-                        NodeChanged(task.NodeId, now);
-                    }
+            case Node node:
+                ObserveNode(node, change.After is null, now);
+                break;
+            case SwarmTask task when change.After is null:
+                _waiting.Remove(task.Id);
+                if (_nodes.TryGetValue(task.NodeId, out var info) && info.Remove(task.Id))
+                {
+                    NodeChanged(task.NodeId, now);
+                }
 
-                    break;
-                case SwarmTask task:
-                    ObserveTask((SwarmTask?)change.Before, task, now);
-                    break;
-            }
+                break;
+            case SwarmTask task:
+                ObserveTask((SwarmTask?)change.Before, task, now);
+                break;
         }
     }
 
     /// <inheritdoc/>
     public WriteBatch? Plan(StoreView view, DateTimeOffset now)
     {
-        lock (_lock)
+        AskChangedNodes();
+        var batch = new WriteBatch();
+        while (batch.Count < WriteBatch.Enough && _waiting.Next is { } group)
         {
-            AskChangedNodes();
-            var batch = new WriteBatch();
-            while (batch.Count < WriteBatch.Enough && _waiting.Next is { } group)
-            {
-                Place(batch, group, now);
-            }
-
-            if (_waiting.Next is null)
-            {
-                _firstEvent = null;
-            }
-
-            if (_explained + ExplainInterval <= now && _unexplained.Count > 0)
-            {
-                _explained = now;
-                foreach (var group in _unexplained)
-                {
-                    Explain(batch, group);
-                }
-
-                _unexplained.Clear();
-            }
-
-            return batch.Count > 0 ? batch : null;
+            Place(batch, group, now);
         }
+
+        if (_waiting.Next is null)
+        {
+            _firstEvent = null;
+        }
+
+        if (_explained + ExplainInterval <= now && _unexplained.Count > 0)
+        {
+            _explained = now;
+            foreach (var group in _unexplained)
+            {
+                Explain(batch, group);
+            }
+
+            _unexplained.Clear();
+        }
+
+        return batch.Count > 0 ? batch : null;
     }
 
     private static bool IsSchedulable(SwarmTask task) =>
@@ -269,12 +250,9 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
             transaction => WriteAssignment(transaction, assigned, message),
             () =>
             {
-                lock (_lock)
-                {
-                    node.Remove(pending.Id);
-                    _waiting.Add(pending);
-                    Touch(now);
-                }
+                node.Remove(pending.Id);
+                _waiting.Add(pending);
+                Touch(now);
             });
     }
 

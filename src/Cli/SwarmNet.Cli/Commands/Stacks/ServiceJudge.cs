@@ -10,7 +10,7 @@ internal sealed class ServiceJudge(string id, bool isChanged)
     private Dictionary<string, SlotJudge> _slots = [];
     private Json _service = Json.Absent;
     private bool _wasUpdating;
-    private string _rollbackCause = "";
+    private bool _wasRollingBack;
 
     public string Id { get; } = id;
 
@@ -36,10 +36,10 @@ internal sealed class ServiceJudge(string id, bool isChanged)
         _service = service;
         Name = service.Exists ? service.Text("Spec", "Name") : Name;
         _wasUpdating |= IsUpdating;
-        if (UpdateState == "rollback_started" && _rollbackCause.Length == 0)
+        if (UpdateState == "rollback_started" && !_wasRollingBack)
         {
-            // The message is overwritten when the rollback ends, and the tasks may be those of either specification.
-            _rollbackCause = service.Text("UpdateStatus", "Message");
+            // The tasks may be those of either specification.
+            _wasRollingBack = true;
             _slots.Clear();
             return true;
         }
@@ -94,10 +94,9 @@ internal sealed class ServiceJudge(string id, bool isChanged)
             // The swarm also pauses for a task that was meant to end.
             "paused" when isComplete => null,
             "paused" or "rollback_paused" => _service.Text("UpdateStatus", "Message"),
-            "rollback_completed" when isChanged || _wasUpdating => _rollbackCause.Length > 0 ? _rollbackCause : "update rolled back",
+            "rollback_completed" when isChanged || _wasUpdating => "update rolled back",
             _ => null,
         };
-        return message is null ? null
-            : new(Standing.Failed, message, message.Split(' ', ',').SkipWhile(word => word != "task").ElementAtOrDefault(1) ?? "") { IsOfUpdate = true };
+        return message is null ? null : new(Standing.Failed, message);
     }
 }

@@ -79,7 +79,7 @@ internal sealed class SlotJudge
         if (!IsWanted(_task))
         {
             // Its replacement would have been stored in the same step.
-            return new(After(s_shortPatience), $"failed for good: {Reason(_task)}", _task.Text("ID")) { IsOver = true };
+            return new(After(s_shortPatience), $"failed for good: {Reason(_task)}") { IsOver = true };
         }
 
         if (!mustComplete && IsStable(now))
@@ -102,7 +102,7 @@ internal sealed class SlotJudge
 
         var isRejected = _ended.Text("Status", "State") == "rejected";
         var isHopeless = _ends >= ManyEnds && _endedAt - movedAt >= (isRejected ? s_shortPatience : s_crashPatience);
-        return new(isHopeless ? Standing.Failed : Standing.Stalled, $"{(isRejected ? "rejected" : "ended")} {(_ends == 1 ? "once" : $"{_ends} times")}: {Reason(_ended)}", _ended.Text("ID"));
+        return new(isHopeless ? Standing.Failed : Standing.Stalled, $"{(isRejected ? "rejected" : "ended")} {(_ends == 1 ? "once" : $"{_ends} times")}: {Reason(_ended)}");
 
         Standing After(TimeSpan patience) => now - movedAt >= patience && now - _stateSince >= patience ? Standing.Failed : Standing.Stalled;
     }
@@ -111,7 +111,7 @@ internal sealed class SlotJudge
     public static bool MayEnd(Json template) => template.Text("RestartPolicy", "Condition") is "none" or "on-failure";
 
     /// <summary>Why a task is over.</summary>
-    public static string Reason(Json task) => task.Text("Status", "Err") is { Length: > 0 } error ? error
+    private static string Reason(Json task) => task.Text("Status", "Err") is { Length: > 0 } error ? error
         : task.Text("Status", "State") == "complete" ? "exit code 0, where it was expected to keep running"
         : $"its last known state is {task.Text("Status", "State")}";
 

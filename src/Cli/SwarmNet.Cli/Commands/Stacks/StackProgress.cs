@@ -1,6 +1,7 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Formatting;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -81,7 +82,8 @@ internal static class StackProgress
             '\n',
             [
                 $"stack {stack} did not converge{(StackJudge.IsOver(verdicts) ? "" : " before the timeout")}:",
-                .. troubled.SelectMany(verdict => TroubleReport.Lines(context.Client, verdict)),
+                .. troubled.SelectMany(verdict => ReasonText.OfService(context.Client, verdict.Name)
+                    .SelectMany(reason => ReasonText.Lines(reason, context.Client)).Select(line => "    " + line).Prepend($"  {verdict.Name}: {verdict.Text}")),
                 GoesOn(context, stack),
             ]));
     }

@@ -3,8 +3,7 @@ namespace SwarmNet.Cli.Commands.Stacks;
 /// <summary>What one look at a service, or at a slot of it, came to.</summary>
 /// <param name="Standing">How it stands.</param>
 /// <param name="Text">The same for people.</param>
-/// <param name="TaskId">The task whose end and log tell more; empty for none.</param>
-internal sealed record Verdict(Standing Standing, string Text, string TaskId = "")
+internal sealed record Verdict(Standing Standing, string Text)
 {
     /// <summary>The service's name.</summary>
     public string Name { get; init; } = "";
@@ -14,7 +13,4 @@ internal sealed record Verdict(Standing Standing, string Text, string TaskId = "
 
     /// <summary>The slot's last task has ended and has no replacement.</summary>
     public bool IsOver { get; init; }
-
-    /// <summary>An update was paused or rolled back.</summary>
-    public bool IsOfUpdate { get; init; }
 }

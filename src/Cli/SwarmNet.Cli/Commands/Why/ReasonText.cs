@@ -1,0 +1,79 @@
+using System.Collections.Concurrent;
+using System.Text;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands.Why;
+
+/// <summary>A manager's reasons as lines: for <c>why</c>, under lists of tasks, and for a stack that did not converge.</summary>
+internal static class ReasonText
+{
+    private const int MaxServices = 5;
+    private const int MaxLogBytes = 256 << 10;
+
+    // The task's node may never answer.
+    private static readonly TimeSpan s_logPatience = TimeSpan.FromSeconds(5);
+
+    /// <summary>The reasons of a service; none when it is gone, or the manager does not tell any.</summary>
+    public static List<Json> OfService(EngineClient client, string service)
+    {
+        try
+        {
+            return client.Get($"/swarmnet/why/{Query.Escape(service)}?type=service").Items("Reasons");
+        }
+        catch (EngineException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>What is still wrong with the services of tasks that have errors. On standard error: the table stays Docker's.</summary>
+    public static void WriteUnder(CliContext context, IEnumerable<Json> tasks)
+    {
+        var services = tasks.Where(task => task.Text("Status", "Err").Length > 0).OrderByDescending(task => task.Time("UpdatedAt")).Select(task => task.Text("ServiceID"));
+        foreach (var reason in services.Distinct().Take(MaxServices).SelectMany(id => OfService(context.Client, id)).Where(reason => !reason.IsTrue("Note")))
+        {
+            context.Flush();
+            context.Error.Write($"\n{string.Join('\n', Lines(reason, client: null))}\n");
+        }
+    }
+
+    /// <summary>With a <paramref name="client"/>, a log that the managers do not have is fetched from its node.</summary>
+    public static List<string> Lines(Json reason, EngineClient? client)
+    {
+        var evidence = client is not null && reason.Text("LogOf") is { Length: > 0 } task ? Log(client, task) : reason.Items("Lines").Select(line => line.Text());
+        List<string> lines = [$"{reason.Text("Subject")}: {reason.Text("Text")}", .. evidence.Select(line => "  | " + line)];
+        return reason.Text("Cure") is { Length: > 0 } cure ? [.. lines, "  -> " + cure] : lines;
+    }
+
+    private static IEnumerable<string> Log(EngineClient client, string taskId)
+    {
+        var parts = new ConcurrentQueue<string>();
+        var reader = new Thread(() => ReadLog(client, taskId, parts)) { IsBackground = true };
+        reader.Start();
+        reader.Join(s_logPatience);
+        return string.Concat(parts).Split('\n', StringSplitOptions.RemoveEmptyEntries).TakeLast(TaskStatusLimits.MaxLines)
+            .Select(line => string.Concat(TaskStatusLimits.Cut(line, TaskStatusLimits.MaxLine).Select(c => char.IsControl(c) ? ' ' : c)).TrimEnd());
+    }
+
+    private static void ReadLog(EngineClient client, string taskId, ConcurrentQueue<string> parts)
+    {
+        try
+        {
+            var hasTerminal = client.Get($"/tasks/{taskId}").IsTrue("Spec", "ContainerSpec", "TTY");
+            using var response = client.Send(HttpMethod.Get, $"/tasks/{taskId}/logs?stderr=1&stdout=1&tail={TaskStatusLimits.MaxLines}");
+            var bytes = new byte[MaxLogBytes];
+            using var body = new MemoryStream(bytes, 0, response.Content.ReadAsStream().ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false));
+            foreach (var part in hasTerminal ? [Encoding.UTF8.GetString(body.ToArray())] : LogStream.Frames(body).Select(frame => Encoding.UTF8.GetString(frame.Bytes)))
+            {
+                parts.Enqueue(part);
+            }
+        }
+        catch (Exception error) when (error is EngineException or EngineUnreachableException or CliException or IOException or ObjectDisposedException or OperationCanceledException)
+        {
+            parts.Enqueue($"\n(the log could not be read: {error.Message})");
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Formatting;
+
+namespace SwarmNet.Cli.Commands.Why;
+
+/// <summary><c>swarm why</c>: not Docker's.</summary>
+internal static class WhyCommand
+{
+    public static Command Command => new()
+    {
+        Use = "why [OPTIONS] [SERVICE|TASK|NODE|NETWORK]",
+        Short = "Explain what is wrong, and what would help",
+        Long = "Explain what is wrong, and what would help.\n\nWithout a name it lists everything that is in trouble.\nThe exit code is 1 when something is wrong.",
+        Example = "{0} why\n{0} why web\n{0} why node3\n{0} why db --from web",
+        Arguments = ArgumentCount.Between(0, 1),
+        Flags = flags =>
+        {
+            flags.Add("format", "f", FlagKind.Text, "string", FlagTexts.InspectFormat);
+            flags.Add("from", "", FlagKind.Text, "service", "Explain how the name resolves in this service's tasks");
+            flags.Add("type", "", FlagKind.Text, "string", "Look only for a \"service\", \"task\", \"node\" or \"network\"");
+        },
+        Complete = context => [.. ServiceCommands.ServiceNames(context), .. context.Client.Get("/nodes").Items().Select(node => node.Text("Description", "Hostname")), .. NetworkCommands.NetworkNames(context)],
+        Run = Run,
+    };
+
+    private static int Run(Invocation invocation)
+    {
+        var (client, flags) = (invocation.Context.Client, invocation.Flags);
+        var query = new Query { ["from"] = flags.Text("from"), ["type"] = flags.Text("type") };
+        var answer = client.Get($"/swarmnet/why{string.Concat(invocation.Args.Select(name => "/" + Query.Escape(name)))}?{query}");
+        if (flags.Text("format") is { Length: > 0 } format)
+        {
+            InspectFormat.WriteOne(invocation, format, answer.Element);
+        }
+        else
+        {
+            invocation.Out.Write($"{$"{answer.Text("Type")} {answer.Text("Name")}".TrimEnd()}: {answer.Text("Summary")}\n");
+            foreach (var reason in answer.Items("Reasons"))
+            {
+                invocation.Context.Flush();
+                invocation.Out.Write($"\n{string.Join('\n', ReasonText.Lines(reason, client))}\n");
+            }
+        }
+
+        return answer.IsTrue("Healthy") ? 0 : 1;
+    }
+}
