@@ -18,6 +18,7 @@ public sealed class ConfigurationTests
     {
         var options = Load("""
             {
+              "access-addr": ":2376", "access-names": ["swarm.example"],
               "allow-unauthenticated-tcp": true, "balancer": "ipvs", "cgroup-parent": "/mine", "data-root": "/data/", "debug": true,
               "default-address-pools": [{"base": "172.30.0.0/16", "size": 24}], "default-ulimits": {"nofile": {"Name": "nofile", "Hard": 64000, "Soft": 1024}},
               "docker-network-setup": "auto", "docker-socket": false, "engine": "own", "exec-root": "/exec", "group": "0", "hostname": "h1", "hosts": ["tcp://192.0.2.1:2376", "unix:///run/other.sock"],
@@ -35,6 +36,7 @@ public sealed class ConfigurationTests
             Assert.That(options.Ulimits.Single(), Has.Property("Name").EqualTo("nofile").And.Property("Soft").EqualTo(1024).And.Property("Hard").EqualTo(64000));
             Assert.That((options.HasDockerSocket, options.Group, options.Hostname, options.AdvertiseAddr), Is.EqualTo((false, "0", "h1", "eth1")));
             Assert.That(options.Hosts[0].EndPoint, Is.EqualTo(IPEndPoint.Parse("192.0.2.1:2376")));
+            Assert.That((options.AccessAddr, options.AccessNames.Single()), Is.EqualTo((IPEndPoint.Parse("0.0.0.0:2376"), "swarm.example")));
             Assert.That(options.Hosts[1].IsTcp, Is.False);
             Assert.That(options.Registries.InsecureRegistries, Is.EqualTo(new[] { "registry:5000", "10.0.0.0/8" }));
             Assert.That(options.Registries.Mirrors, Is.EqualTo(new[] { new Uri("https://mirror.example") }));

@@ -36,6 +36,8 @@ internal static class SwarmCli
             WhyCommand.Command,
             SecretCommands.SecretGroup,
             SecretCommands.ConfigGroup,
+            AccessCommands.Group,
+            AuditCommand.Command,
             VolumeCommands.Group,
             ContainerCommands.Group,
             ContainerCommands.Ps,

@@ -98,12 +98,31 @@ public sealed class RootCa : IDisposable
             names.AddDnsName(SwarmRoles.CA);
         }
 
-        var request = new CertificateRequest(subject.Build(), key!, HashAlgorithmName.SHA256);
+        // Both usages for workers too: a joining engine verifies its own certificate as a server's.
+        using var certificate = Issue(new CertificateRequest(subject.Build(), key!, HashAlgorithmName.SHA256), names, [new Oid(ServerAuth), new Oid(ClientAuth)], validity, now);
+        return Encoding.ASCII.GetBytes(certificate.ExportCertificatePem() + "\n");
+    }
+
+    /// <summary>A certificate with a new key for a server of the Engine API, valid for <see cref="DefaultNodeValidity"/>. It names no node, and no client can use it.</summary>
+    public X509Certificate2 IssueForServer(SubjectAlternativeNameBuilder names, DateTimeOffset now)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = Issue(new CertificateRequest("CN=swarm-api", key, HashAlgorithmName.SHA256), names, [new Oid(ServerAuth)], DefaultNodeValidity, now);
+        return certificate.CopyWithPrivateKey(key);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _certificate.Dispose();
+        _key.Dispose();
+    }
+
+    private X509Certificate2 Issue(CertificateRequest request, SubjectAlternativeNameBuilder names, OidCollection usages, TimeSpan validity, DateTimeOffset now)
+    {
         var extensions = request.CertificateExtensions;
         extensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature | X509KeyUsageFlags.KeyEncipherment, critical: true));
-
-        // Both usages for workers too: a joining engine verifies its own certificate as a server's.
-        extensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerAuth), new Oid(ClientAuth)], critical: false));
+        extensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
         extensions.Add(new X509BasicConstraintsExtension(certificateAuthority: false, false, 0, critical: true));
         extensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         extensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false));
@@ -114,16 +133,7 @@ public sealed class RootCa : IDisposable
         Span<byte> serial = stackalloc byte[16];
         RandomNumberGenerator.Fill(serial);
         serial[0] &= 0x7f;
-        using var certificate = request.Create(
-            _certificate.SubjectName, Signer(), now - s_nodeBackdate, notAfter < rootEnd ? notAfter : rootEnd, serial);
-        return Encoding.ASCII.GetBytes(certificate.ExportCertificatePem() + "\n");
-    }
-
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _certificate.Dispose();
-        _key.Dispose();
+        return request.Create(_certificate.SubjectName, Signer(), now - s_nodeBackdate, notAfter < rootEnd ? notAfter : rootEnd, serial);
     }
 
     private X509SignatureGenerator Signer() => _key is RSA rsa

@@ -39,6 +39,12 @@ public sealed record DaemonOptions
     /// <summary>Where the API answers beside its own socket: <c>unix://PATH</c> or <c>tcp://ADDRESS:PORT</c>.</summary>
     public IReadOnlyList<ApiAddress> Hosts { get; init; } = [];
 
+    /// <summary>Where a manager answers those who have a grant; null = nowhere.</summary>
+    public IPEndPoint? AccessAddr { get; init; }
+
+    /// <summary>Further host names and addresses for the certificate there.</summary>
+    public IReadOnlyList<string> AccessNames { get; init; } = [];
+
     /// <summary>How TCP clients are met.</summary>
     public ApiTls Tls { get; init; } = new();
 
@@ -105,6 +111,11 @@ public sealed record DaemonOptions
         else if (DockerNetworkSetup is not null)
         {
             throw new FormatException("docker-network-setup is for tasks that a Docker engine runs: set engine to \"docker\", or leave it out");
+        }
+
+        if (AccessNames.Count > 0 && AccessAddr is null)
+        {
+            throw new FormatException("access-names are for the certificate at access-addr: set that too, such as :2376");
         }
 
         var open = Hosts.FirstOrDefault(host => host.EndPoint is IPEndPoint tcp && !IPAddress.IsLoopback(tcp.Address));

@@ -19,6 +19,10 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
     /// <summary>Every setting, by name.</summary>
     public static IReadOnlyList<DaemonSetting> All { get; } =
     [
+        Text("access-addr", "string", "On a manager, answer those who have a grant (\"swarm access\") at ADDRESS:PORT, over TLS with a certificate of the swarm",
+            (o, v) => o with { AccessAddr = v.Length == 0 ? null : EndPoint(v) }),
+        List("access-names", "list", "Names and addresses by which they reach this host, beside its own", (o, v) => o with { AccessNames = [.. o.AccessNames, HostName(v)] })
+            with { Flag = "access-name" },
         Switch("allow-unauthenticated-tcp", "Let anybody who reaches a TCP address of --host control this host", (o, on) => o with { AllowsUnauthenticatedTcp = on }),
         Text("balancer", "string", "Means of balancing service addresses: nftables, ipvs, or auto: nf_tables, and IPVS where the kernel's nf_tables lacks something (default auto)",
             (o, v) => o with { Balancer = Means(v) }),
@@ -93,6 +97,9 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
 
     private static IPEndPoint EndPoint(string text) =>
         ApiAddress.ParseEndPoint(text) is { Port: > 0 } endPoint ? endPoint : throw new FormatException($"it takes an address and a port, such as 127.0.0.1:9323, not \"{text}\"");
+
+    private static string HostName(string text) =>
+        Uri.CheckHostName(text) != UriHostNameType.Unknown ? text : throw new FormatException($"it takes a host name or an address, such as swarm.example.com, not \"{text}\"");
 
     private static NetworkSetup? Setup(string name) => name switch
     {

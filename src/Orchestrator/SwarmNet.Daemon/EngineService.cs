@@ -47,6 +47,8 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             {
                 SocketPath = Options.Socket,
                 Listeners = [.. Options.Hosts.Select(host => new ApiListener(host.EndPoint, host.IsTcp ? tls : null))],
+                AccessAddr = Options.AccessAddr,
+                AccessNames = Options.AccessNames,
                 SocketGroup = SocketGroup.Find(Options.Group, File.Exists("/etc/group") ? File.ReadLines("/etc/group") : []),
                 Node = node,
                 Engine = description,

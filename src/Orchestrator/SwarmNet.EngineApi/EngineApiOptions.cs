@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Engine.Containers;
@@ -19,6 +20,12 @@ public sealed record EngineApiOptions
 
     /// <summary>Further addresses.</summary>
     public IReadOnlyList<ApiListener> Listeners { get; init; } = [];
+
+    /// <summary>Where a manager answers those who have a grant, and nobody else, over TLS; null = nowhere.</summary>
+    public IPEndPoint? AccessAddr { get; init; }
+
+    /// <summary>Host names and addresses for the certificate at <see cref="AccessAddr"/>, beside this host's own.</summary>
+    public IReadOnlyList<string> AccessNames { get; init; } = [];
 
     /// <summary>Group that may use the unix sockets beside their owner; null = the process's own.</summary>
     public uint? SocketGroup { get; init; }

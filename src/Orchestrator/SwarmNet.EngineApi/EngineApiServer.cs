@@ -5,6 +5,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using SwarmNet.EngineApi.Access;
+using SwarmNet.EngineApi.Audit;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Live;
@@ -64,6 +66,11 @@ public sealed class EngineApiServer : IAsyncDisposable
             // Followed logs and events may be silent for hours, and archives come at the client's pace.
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;
+            if (options.AccessAddr is { } access)
+            {
+                kestrel.Listen(access, new AccessListener(options, () => Quietly(cluster)).Configure);
+            }
+
             foreach (var listener in listeners)
             {
                 kestrel.Listen(listener.EndPoint, listen =>
@@ -84,17 +91,19 @@ public sealed class EngineApiServer : IAsyncDisposable
         });
         var application = builder.Build();
         var tunnel = options.OtherEngine is { } other ? new EngineTunnel(other, options.MaxVersion) : null;
+        var audit = new AuditLog(Path.Combine(options.Engine.StateFolder, "audit"), options.Time, options.Loggers.CreateLogger<AuditLog>());
         var router = new ApiRouter(
             new ReachRoutes(options, cluster, () => Quietly(cluster), new NodeClient(options, cluster), tunnel),
-            Routes(options, cluster, tunnel),
+            [.. Routes(options, cluster, tunnel), .. new AuditRoutes(audit, () => Quietly(cluster), new NodeClient(options, cluster).AskAsync, options).All],
             options.MaxVersion,
             tunnel,
             () => options.Node.Manager,
             $"Docker/{options.Engine.Version} (linux)",
             options.Loggers.CreateLogger<EngineApiServer>());
-        options.Node.ForwardedApi = router.HandleForwardedAsync;
+        var gate = new AccessGate(new Authenticator(options.Node, () => Quietly(cluster), options.Time), new TaskGuard(options.SocketPath, cluster), audit, () => Quietly(cluster), router);
+        options.Node.ForwardedApi = http => router.HandleForwardedAsync(ForwardedCaller.Take(http, Quietly(cluster)));
         application.UseWebSockets();
-        application.Run(router.HandleAsync);
+        application.Run(gate.HandleAsync);
         await application.StartAsync(cancellationToken);
         foreach (var socket in sockets)
         {
@@ -131,7 +140,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         }
     }
 
-    private static List<ApiRoute> Routes(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel) =>
+    internal static List<ApiRoute> Routes(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel) =>
     [
         .. RoutesOfSwarm(options, cluster, tunnel),
         .. tunnel is null ? RoutesOfHost(options) : options.OtherEngine!.Containers is { } containers ? new PassedContainerRoutes(tunnel, containers).All : [],
@@ -147,6 +156,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. new SystemRoutes(options, () => Quietly(cluster), tunnel).All,
             .. new SwarmRoutes(options.Node, cluster).All,
             .. new TrafficRoutes(options.Node, cluster, new TrafficMap(askNode, options.Time)).All,
+            .. new GrantRoutes(cluster, options.Time).All,
             .. new BackupRoutes(options.Node, cluster).All,
             .. new LiveRoutes(cluster, options.Node, options.Time).All,
             .. ApiRoute.OfSwarm(new NodeRoutes(cluster).All),

@@ -49,7 +49,19 @@ internal sealed class EngineChoice
 
     public static CliException Unresolved(string why) => new($"Failed to initialize: unable to resolve docker endpoint: {why}");
 
-    public EngineHost Find()
+    /// <summary>The engine, with the token of <c>SWARM_TOKEN</c>, which goes only where nobody else can read it.</summary>
+    public EngineHost Find() => (FindHost(), _environment("SWARM_TOKEN")?.Trim()) switch
+    {
+        (var host, null) => host,
+
+        // On the socket a script whose variable was not filled would be an admin.
+        (_, var token) when token.Length == 0 || !token.All(c => char.IsBetween(c, '!', '~')) =>
+            throw new CliException("SWARM_TOKEN holds no token: set it to what 'swarm access create' has printed, or unset it"),
+        ({ IsConfidential: true } host, var token) => host with { Token = token },
+        (var host, _) => throw new CliException($"SWARM_TOKEN is not sent to {host} without verified TLS: use --tlsverify, and --tlscacert with the output of 'swarm ca'"),
+    };
+
+    private EngineHost FindHost()
     {
         if (Context is var context && context != DefaultContext)
         {

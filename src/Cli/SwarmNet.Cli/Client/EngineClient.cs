@@ -184,6 +184,11 @@ internal sealed class EngineClient : IDisposable
             request.Headers.TryAddWithoutValidation(name, value);
         }
 
+        if (_host.Token is { } token && !request.Headers.Contains("Authorization"))
+        {
+            request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        }
+
         try
         {
             return http.Send(request, HttpCompletionOption.ResponseHeadersRead);

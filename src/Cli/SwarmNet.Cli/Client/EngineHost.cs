@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 
@@ -19,6 +20,12 @@ internal sealed record EngineHost(string Scheme, string Address, int Port)
 
     /// <summary>Certificates for a TCP host; null for plain text. A unix socket needs none.</summary>
     public EngineTls? Tls { get; private init; }
+
+    /// <summary>The token of a grant, for every request that names none; null for none.</summary>
+    public string? Token { get; init; }
+
+    /// <summary>What is sent stays on this host, or can be read by the engine alone.</summary>
+    public bool IsConfidential => Scheme == "unix" || Tls is { Verify: true } || Address == "localhost" || (IPAddress.TryParse(Address, out var address) && IPAddress.IsLoopback(address));
 
     /// <summary>Scheme and authority of the URLs that are sent. TLS lies below HTTP here: the scheme is http in any case.</summary>
     public string Origin => Scheme == "unix" ? "http://api.moby.localhost"

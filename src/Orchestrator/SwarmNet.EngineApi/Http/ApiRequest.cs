@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Json;
 
 namespace SwarmNet.EngineApi.Http;
@@ -20,6 +21,9 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
 
     /// <summary>Another manager passed it on, because this one leads.</summary>
     public bool IsForwarded => isForwarded;
+
+    /// <summary>Who asks.</summary>
+    public Caller Caller => Caller.Of(http);
 
     /// <summary>Ends when the client goes away or the server stops.</summary>
     public CancellationToken Aborted => http.RequestAborted;

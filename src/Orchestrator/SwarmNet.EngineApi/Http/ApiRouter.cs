@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
@@ -95,12 +96,12 @@ internal sealed partial class ApiRouter(
 
         if (scope == RouteScope.Leader)
         {
-            return await own.TryForwardApiAsync(http);
+            return await ForwardedCaller.NameAsync(http, own.TryForwardApiAsync);
         }
 
         if (scope == RouteScope.Swarm)
         {
-            return await own.TryForwardReadAsync(http);
+            return await ForwardedCaller.NameAsync(http, own.TryForwardReadAsync);
         }
 
         try
@@ -150,7 +151,8 @@ internal sealed partial class ApiRouter(
         return null;
     }
 
-    private async Task WriteErrorAsync(HttpContext http, ApiVersion version, Exception error)
+    /// <summary>Answers with what a client sees of an exception.</summary>
+    public async Task WriteErrorAsync(HttpContext http, ApiVersion version, Exception error)
     {
         var (status, message) = ErrorText.Of(error);
         if (status >= 500 && error is not (ApiException or ControlException or ContainerException { Error: ContainerError.Unavailable }))

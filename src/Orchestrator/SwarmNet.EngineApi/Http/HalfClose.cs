@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -21,10 +22,13 @@ internal sealed class HalfClose : IDisposable
         }
     });
 
+    /// <summary>The socket's own pipe, below TLS.</summary>
+    public required PipeWriter Output { get; init; }
+
     /// <summary>Puts one between the transport and HTTP on every connection.</summary>
     public static void Use(ListenOptions listen) => listen.Use(next => async connection =>
     {
-        using var gate = new HalfClose(connection.ConnectionClosed);
+        using var gate = new HalfClose(connection.ConnectionClosed) { Output = connection.Transport.Output };
         connection.ConnectionClosed = gate.closed.Token;
         connection.Features.Set(gate);
         await next(connection);

@@ -4,6 +4,8 @@ using System.Net.WebSockets;
 using System.Text;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using SwarmNet.EngineApi.Audit;
 using SwarmNet.Linux;
 
 namespace SwarmNet.EngineApi.Http;
@@ -41,6 +43,7 @@ internal sealed class HijackedConnection
             ? "HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.raw-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n"
             : "HTTP/1.1 200 OK\r\nContent-Type: application/vnd.docker.raw-stream\r\n\r\n");
         var connection = Take(request.Http, mayHalfClose: true);
+        RawStatus.Note(request.Http, head);
         await SendHeadAsync(request, connection.Output, head);
         return connection;
     }
@@ -58,7 +61,14 @@ internal sealed class HijackedConnection
 
         return new HijackedConnection(transport.Input, transport.Output, async connection =>
         {
-            await DrainAsync(connection.Output);
+            if (http.Features.Get<ISslStreamFeature>() is { } tls)
+            {
+                // Neither does the client hear of the end of TLS's pipe, nor does that tell when it has drained.
+                await connection.Output.FlushAsync(http.RequestAborted);
+                await tls.SslStream.ShutdownAsync().WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            await DrainAsync(http.Features.Get<HalfClose>()?.Output ?? connection.Output);
 
             // Kestrel must not put an answer of its own behind.
             http.Abort();

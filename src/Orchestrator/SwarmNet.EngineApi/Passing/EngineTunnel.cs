@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using SwarmNet.DockerEngine;
 using SwarmNet.Engine;
+using SwarmNet.EngineApi.Audit;
 using SwarmNet.EngineApi.Http;
 
 namespace SwarmNet.EngineApi.Passing;
@@ -61,6 +62,10 @@ internal sealed class EngineTunnel : IDisposable
         var sending = SendAsync(http, client, isUpgrade, isChunked, socket, stream, answered.Token);
         try
         {
+            var first = new byte[4096];
+            var count = await stream.ReadAtLeastAsync(first, RawStatus.HeadBytes, throwOnEndOfStream: false, answered.Token);
+            RawStatus.Note(http, first.AsSpan(0, count));
+            await client.Output.WriteAsync(first.AsMemory(0, count), answered.Token);
             await stream.CopyToAsync(client.Output, answered.Token);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
@@ -96,7 +101,8 @@ internal sealed class EngineTunnel : IDisposable
             }
         }
 
-        head.Append(isUpgrade ? "Connection: Upgrade\r\n" : "Connection: close\r\n");
+        // An engine that does not upgrade must not take what the client sends next for requests, which nobody has checked.
+        head.Append(isUpgrade ? "Connection: Upgrade, close\r\n" : "Connection: close\r\n");
         if (isChunked)
         {
             head.Append("Transfer-Encoding: chunked\r\n");

@@ -14,7 +14,7 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
     private async Task PlanAsync(ApiRequest request)
     {
         var body = await request.ReadObjectAsync("PlanRequest");
-        await using var draft = new SwarmDraft(cluster().Store);
+        await using var draft = new SwarmDraft(cluster().Store, request.Caller.Admission);
         var steps = await new Planner(draft, request, networks, services).PlanAsync(body);
         await request.WriteJsonAsync(200, json =>
         {

@@ -39,6 +39,11 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
             TakesTagged = request.QueryBool("all"),
             TakesVolumes = request.QueryBool("volumes"),
         };
+        if (prune.TakesVolumes)
+        {
+            request.Caller.NeedAdmin("remove volumes");
+        }
+
         return GatherAsync(request, prune.IsDryRun ? ReachLevel.Read : ReachLevel.All, s_prunePatience, OfEachNode(node => (items, token) => prune.RunAsync(node, items, token)));
     }
 

@@ -22,6 +22,9 @@ internal sealed record ClusterAccess(ClusterStore Store, ControlApi Control, str
         ? new ClusterAccess(manager.Store, manager.Control, manager.NodeId) { Tunnels = manager.Tunnels }
         : throw new ApiException(503, Refusal(node.Status));
 
+    /// <summary>The writes that the caller of a request may make.</summary>
+    public ControlApi ControlFor(ApiRequest request) => request.Caller.Admission is { } admission ? new ControlApi(Store) { Admission = admission } : Control;
+
     private static string Refusal(SwarmNodeStatus status) => status.State switch
     {
         LocalNodeState.Locked => SwarmTexts.Locked,

@@ -188,13 +188,18 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
     private async Task CreateAsync(ApiRequest request)
     {
         var body = await request.PeekObjectAsync("NetworkCreateRequest");
+        if (IsLocal(body))
+        {
+            request.Caller.NeedAdmin("create a network of one host");
+        }
+
         if (other is not null && IsLocal(body))
         {
             await PassAsync(request);
         }
         else if (ReadSwarmNetwork(body, () => cluster().View) is { } spec)
         {
-            await AnswerAsync(request, (await cluster().Control.CreateNetworkAsync(spec, request.Aborted)).Id);
+            await AnswerAsync(request, (await cluster().ControlFor(request).CreateNetworkAsync(spec, request.Aborted)).Id);
         }
         else
         {
@@ -335,12 +340,14 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         var key = request["id"];
         if (other is not null && await IsLocalAsync(request))
         {
+            request.Caller.NeedAdmin("remove a network of one host");
             await PassAsync(request);
             return;
         }
 
         if (local?.Find(key) is { } own)
         {
+            request.Caller.NeedAdmin("remove a network of one host");
             if (own.IsPredefined)
             {
                 throw new ApiException(403, $"{own.Name} is a pre-defined network and cannot be removed");
@@ -352,7 +359,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         }
 
         var access = Manager ?? throw new ApiException(404, $"network {key} not found");
-        await access.Control.RemoveNetworkAsync(ObjectLookup.Network(access.View, key).Id, request.Aborted);
+        await access.ControlFor(request).RemoveNetworkAsync(ObjectLookup.Network(access.View, key).Id, request.Aborted);
         await request.WriteEmptyAsync(204);
     }
 
@@ -417,7 +424,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         {
             try
             {
-                await access.Control.RemoveNetworkAsync(network.Id, request.Aborted);
+                await access.ControlFor(request).RemoveNetworkAsync(network.Id, request.Aborted);
                 deleted.Add(network.Spec.Annotations.Name);
             }
             catch (ControlException)

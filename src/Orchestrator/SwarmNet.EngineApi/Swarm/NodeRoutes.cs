@@ -40,7 +40,7 @@ internal sealed class NodeRoutes(Func<ClusterAccess> cluster)
     private async Task RemoveAsync(ApiRequest request)
     {
         var access = cluster();
-        await access.Control.RemoveNodeAsync(ObjectLookup.Node(access.View, request["id"]).Id, request.QueryFlag("force"), request.Aborted);
+        await access.ControlFor(request).RemoveNodeAsync(ObjectLookup.Node(access.View, request["id"]).Id, request.QueryFlag("force"), request.Aborted);
         await request.WriteEmptyAsync(200);
     }
 
@@ -50,7 +50,7 @@ internal sealed class NodeRoutes(Func<ClusterAccess> cluster)
         var version = request.ObjectVersion("node");
         var access = cluster();
         var spec = NodeJson.ReadSpec(body);
-        await access.Control.UpdateNodeAsync(ObjectLookup.Node(access.View, request["id"]).Id, version, spec, request.Aborted);
+        await access.ControlFor(request).UpdateNodeAsync(ObjectLookup.Node(access.View, request["id"]).Id, version, spec, request.Aborted);
         await request.WriteEmptyAsync(200);
     }
 }

@@ -43,7 +43,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
     private async Task CreateSecretAsync(ApiRequest request)
     {
         var spec = SecretJson.ReadSecret(await request.ReadObjectAsync("SecretSpec"));
-        var secret = await cluster().Control.CreateSecretAsync(spec, request.Aborted);
+        var secret = await cluster().ControlFor(request).CreateSecretAsync(spec, request.Aborted);
         await WriteIdAsync(request, secret.Id);
     }
 
@@ -56,7 +56,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
     private async Task RemoveSecretAsync(ApiRequest request)
     {
         var access = cluster();
-        await access.Control.RemoveSecretAsync(ObjectLookup.Secret(access.View, request["id"]).Id, request.Aborted);
+        await access.ControlFor(request).RemoveSecretAsync(ObjectLookup.Secret(access.View, request["id"]).Id, request.Aborted);
         await request.WriteEmptyAsync(204);
     }
 
@@ -80,7 +80,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
     private async Task CreateConfigAsync(ApiRequest request)
     {
         var spec = SecretJson.ReadConfig(await request.ReadObjectAsync("ConfigSpec"));
-        var config = await cluster().Control.CreateConfigAsync(spec, request.Aborted);
+        var config = await cluster().ControlFor(request).CreateConfigAsync(spec, request.Aborted);
         await WriteIdAsync(request, config.Id);
     }
 
@@ -93,7 +93,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
     private async Task RemoveConfigAsync(ApiRequest request)
     {
         var access = cluster();
-        await access.Control.RemoveConfigAsync(ObjectLookup.Config(access.View, request["id"]).Id, request.Aborted);
+        await access.ControlFor(request).RemoveConfigAsync(ObjectLookup.Config(access.View, request["id"]).Id, request.Aborted);
         await request.WriteEmptyAsync(204);
     }
 
@@ -110,7 +110,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
         var access = cluster();
         var id = find(access.View);
         var keep = request.Http.Request.Query["keep"].Select(service => ObjectLookup.Service(access.View, service ?? "").Id);
-        var file = await access.Control.UpdateFileAsync(id, version, wanted, keep, request.Aborted);
+        var file = await access.ControlFor(request).UpdateFileAsync(id, version, wanted, keep, request.Aborted);
         await (file.Id == id ? request.WriteEmptyAsync(200) : request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();

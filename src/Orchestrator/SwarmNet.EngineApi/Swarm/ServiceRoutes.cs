@@ -58,7 +58,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
 
         ResolveNetworks(access.View, spec);
         SetCredentials(spec, RegistryAuth(request));
-        var service = await access.Control.CreateServiceAsync(spec, request.Aborted);
+        var service = await access.ControlFor(request).CreateServiceAsync(spec, request.Aborted);
         await request.WriteJsonAsync(201, json =>
         {
             json.WriteStartObject();
@@ -89,7 +89,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
             "previous" => RollbackMode.Previous,
             var word => throw new ApiException(500, $"unrecognized rollback option {word}"),
         };
-        await access.Control.UpdateServiceAsync(service.Id, version, spec, rollback, request.Aborted);
+        await access.ControlFor(request).UpdateServiceAsync(service.Id, version, spec, rollback, request.Aborted);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -109,7 +109,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
     private async Task RemoveAsync(ApiRequest request)
     {
         var access = cluster();
-        await access.Control.RemoveServiceAsync(ObjectLookup.Service(access.View, request["id"]).Id, request.Aborted);
+        await access.ControlFor(request).RemoveServiceAsync(ObjectLookup.Service(access.View, request["id"]).Id, request.Aborted);
         await request.WriteEmptyAsync(200);
     }
 

@@ -31,7 +31,7 @@ internal sealed class SwarmRoutes(ISwarmNode node, Func<ClusterAccess> cluster)
         return request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            ClusterJson.WriteMembers(json, swarm, ClusterTls.Of(swarm), withTokens: true);
+            ClusterJson.WriteMembers(json, swarm, ClusterTls.Of(swarm), withTokens: request.Caller.IsAdmin);
             json.WriteEndObject();
         });
     }

@@ -31,7 +31,7 @@ public sealed partial class ControlApi
         var kept = keep.ToHashSet(StringComparer.Ordinal);
         try
         {
-            var file = await store.UpdateAsync(transaction => UpdateFile(transaction, id, version, wanted, kept), cancellationToken);
+            var file = await store.UpdateAsync(Admitted(transaction => UpdateFile(transaction, id, version, wanted, kept)), cancellationToken);
             for (var hasMore = file.Moving.Count > 0; hasMore;)
             {
                 hasMore = await store.UpdateAsync(transaction => FileVersions.MoveSome(transaction, file), cancellationToken);
@@ -64,6 +64,9 @@ public sealed partial class ControlApi
     private StoredFile UpdateFile(StoreTransaction transaction, string id, ulong version, StoredFile wanted, HashSet<string> keep)
     {
         var current = wanted.Get(transaction.View, id) ?? throw Refuse.NotFound($"{wanted.Kind} {id} not found");
+
+        // Before the data is compared: which refusal comes would tell whether a guess is right.
+        Admission?.Invoke(transaction.View, current.Value, current.Value);
         CheckVersion(current.Value, version);
         if (wanted.Annotations.Name != current.Annotations.Name)
         {

@@ -13,13 +13,16 @@ public sealed partial class ControlApi(ClusterStore store)
     /// <summary>Makes the ids of new objects; a draft gives its own, so that it can be repeated.</summary>
     internal Func<string> NewId { get; init; } = Protocol.Identifiers.New;
 
+    /// <summary>Judges every change, in the transaction that makes it; null admits all.</summary>
+    public Admission? Admission { get; init; }
+
     /// <summary>Runs <paramref name="change"/> in one transaction; store errors become the refusals that clients know.</summary>
-    private async Task<T> WriteAsync<T>(Func<StoreTransaction, T> change, CancellationToken cancellationToken)
+    internal async Task<T> WriteAsync<T>(Func<StoreTransaction, T> change, CancellationToken cancellationToken)
         where T : class, IMessage
     {
         try
         {
-            var value = await store.UpdateAsync(change, cancellationToken);
+            var value = await store.UpdateAsync(Admitted(change), cancellationToken);
 
             // The stored one carries its version; when somebody has removed it meanwhile, the one that was proposed must do.
             return store.View.Get(value) as T ?? value;
@@ -29,6 +32,18 @@ public sealed partial class ControlApi(ClusterStore store)
             throw Translate(e);
         }
     }
+
+    private Func<StoreTransaction, T> Admitted<T>(Func<StoreTransaction, T> change) => Admission is not { } admit ? change : transaction =>
+    {
+        var before = transaction.View;
+        var value = change(transaction);
+        foreach (var changed in transaction.Actions.Select(StoreObject.Target))
+        {
+            admit(before, before.Get(changed!), transaction.View.Get(changed!));
+        }
+
+        return value;
+    };
 
     private static ControlException Translate(StoreException e) => e.Error switch
     {

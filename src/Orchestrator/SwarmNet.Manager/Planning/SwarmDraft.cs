@@ -23,11 +23,11 @@ public sealed partial class SwarmDraft : IAsyncDisposable
     private long _ids;
 
     /// <summary>Starts from what <paramref name="original"/> holds now, which is never written.</summary>
-    public SwarmDraft(ClusterStore original)
+    public SwarmDraft(ClusterStore original, Admission? admission = null)
     {
         _store = new ClusterStore(original.Time, original.View);
         _changes = _store.Watch(capacity: int.MaxValue - 1);
-        Control = new ControlApi(_store) { NewId = NewId };
+        Control = new ControlApi(_store) { NewId = NewId, Admission = admission };
         _schedulerTime = Now = original.Time.GetUtcNow();
         _allocator.Reset(View, Now);
         _scheduler.Reset(View, Now);
