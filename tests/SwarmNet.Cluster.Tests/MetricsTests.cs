@@ -1,7 +1,10 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using SwarmNet.Daemon.Tests;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cluster.Tests;
 
@@ -18,9 +21,13 @@ public sealed partial class MetricsTests
     public async Task Each_connection_is_counted_once_and_each_listed_metric_is_there()
     {
         await using var lab = await LabHarness.UpAsync(2, "metrics");
-        await Task.WhenAll(Enumerable.Range(1, 2).Select(n => File.WriteAllTextAsync(Path.Combine(lab.Folder, $"node{n}", "etc", "daemon.json"), """{"metrics-addr": ":9323"}""")));
+        using var outside = NetworkNamespace.Open(Path.Combine(lab.Folder, "switch.netns"));
+        using var receiver = new Socket(new SafeSocketHandle(outside.OpenSocket(Tmds.Linux.LibC.AF_INET, Tmds.Linux.LibC.SOCK_STREAM, 0).Release(), ownsHandle: true));
+        receiver.Bind(new IPEndPoint(IPAddress.Any, 4318));
+        receiver.Listen();
         foreach (var node in new[] { "node1", "node2" })
         {
+            await File.WriteAllTextAsync(Path.Combine(lab.Folder, node, "etc", "daemon.json"), """{"metrics-addr": ":9323", "metrics-otlp-endpoint": "http://10.77.0.1:4318"}""");
             (await lab.LabAsync(60, "stop", node)).Ok();
             (await lab.LabAsync(60, "start", node)).Ok();
         }
@@ -70,6 +77,11 @@ public sealed partial class MetricsTests
         (await lab.OnAsync("node2", "swarm", "leave")).Ok();
         await UntilAsync(lab, 2, null, "swarmnet_port_connections_total", Web);
         await lab.AssertNoNetworkLeftAsync("node2");
+
+        // The shipped file sends too, and a receiver that never answers has held up nothing.
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(LabHarness.PatienceSeconds));
+        using var sent = new StreamReader(new NetworkStream(await receiver.AcceptAsync(patience.Token), ownsSocket: true));
+        Assert.That(await sent.ReadToEndAsync(patience.Token), Does.StartWith("POST /v1/metrics ").And.Contain("swarm_node_manager"));
     }
 
     /// <summary>Names, types and labels, both ways.</summary>

@@ -61,6 +61,12 @@ internal sealed class Observers : IDisposable
     /// <summary>Means, not medians, which would hide what happens in few rounds; the doubt is two standard errors.</summary>
     private void Compare(string what, TrafficPath path, bool keepAlive)
     {
+        if (!Smoke.IsOn)
+        {
+            // Fresh connections are faster until connection tracking has filled.
+            Traffic.Requests(path, keepAlive);
+        }
+
         List<double> with = [], without = [];
         for (int round = 0; round < 2 * Pairs; round++)
         {
