@@ -34,8 +34,9 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
         {
             if (_place.Member is { } member)
             {
-                return new SwarmNodeStatus(
-                    LocalNodeState.Active, member.Security.Certificate.Identity.NodeId, AddressOf(member.File), _place.Manager.Problem, member.Session.Managers);
+                var certificate = member.Security.Certificate;
+                var problem = MembershipProblem.Of(member.File, certificate.NotAfter, TimeProvider.System.GetUtcNow()) ?? _place.Manager.Problem;
+                return new SwarmNodeStatus(LocalNodeState.Active, certificate.Identity.NodeId, AddressOf(member.File), problem, member.Session.Managers);
             }
 
             if (_place.Locked is { } locked)

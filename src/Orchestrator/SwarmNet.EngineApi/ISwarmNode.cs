@@ -71,7 +71,7 @@ public enum LocalNodeState
 /// <param name="NodeId">Node id, empty outside a swarm.</param>
 /// <param name="NodeAddr">Advertised IP address, empty outside a swarm.</param>
 /// <param name="Error">
-/// Why the state is <see cref="LocalNodeState.Error"/>; on an active manager, why it cannot tell the swarm's state (there is no leader); else empty.
+/// Why the state is <see cref="LocalNodeState.Error"/>; on an active node, what cuts it off from the swarm (no leader, an expired certificate); else empty.
 /// </param>
 /// <param name="RemoteManagers">Known managers.</param>
 public sealed record SwarmNodeStatus(

@@ -134,6 +134,13 @@ public sealed partial class SwarmManager
             }
 
             security ??= LoadOrIssueCertificate(options, store.View.Cluster, identity, keys);
+
+            // Nobody else could renew it. Not unasked: it may be the clock that is wrong.
+            if (options.ForceNewCluster && store.View.Cluster is { } cluster && security.Certificate.NotAfter < options.TimeProvider.GetUtcNow())
+            {
+                security.Replace(IssueOwn(options, cluster, identity));
+            }
+
             connections.Start(raft, security);
             return new SwarmManager(options, identity, store, raft, connections, security, keys);
         }
@@ -268,13 +275,14 @@ public sealed partial class SwarmManager
             return NodeSecurity.Load(options.StateDirectory, keys.CertificateKey);
         }
 
+        return NodeSecurity.Create(options.StateDirectory, IssueOwn(options, cluster, identity), keys.CertificateKey);
+    }
+
+    private static NodeCertificate IssueOwn(SwarmManagerOptions options, Cluster cluster, ManagerIdentity identity)
+    {
         using var root = RootCa.Load(cluster.RootCa.CaCert.Span, cluster.RootCa.CaKey.Span);
-        var (certificate, _) = Issue(
-            root,
-            new PeerIdentity(cluster.Id, SwarmRoles.Manager, identity.NodeId),
-            cluster.Spec.CaConfig.NodeCertExpiry.ToTimeSpan(),
-            options.TimeProvider.GetUtcNow());
-        return NodeSecurity.Create(options.StateDirectory, certificate, keys.CertificateKey);
+        var validity = cluster.Spec.CaConfig.NodeCertExpiry.ToTimeSpan();
+        return Issue(root, new PeerIdentity(cluster.Id, SwarmRoles.Manager, identity.NodeId), validity, options.TimeProvider.GetUtcNow()).Certificate;
     }
 
     [LoggerMessage(2005, LogLevel.Error, "The manager's log is set aside, and what it had comes from the other managers: {Reason}")]
