@@ -7,6 +7,7 @@ using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Lab;
+using SwarmNet.Cli.Top;
 
 namespace SwarmNet.Cli;
 
@@ -42,6 +43,7 @@ internal static class SwarmCli
             ContainerCommands.Group,
             ContainerCommands.Ps,
             .. ContainerCommands.Both,
+            TopCommand.Command,
             ImageCommands.Group,
             ImageCommands.Images,
             ImageCommands.Load,

@@ -39,7 +39,7 @@ internal static class ContainerCommands
         Short = "Manage containers",
         Commands =
         [
-            .. Both, Ps.As("ls", "list", "ps"),
+            ContainerWatch.Top, .. Both, Ps.As("ls", "list", "ps"),
             // "update" alone is that of the swarm.
             ContainerChange.Update, ContainerChange.Prune,
             new Command
@@ -58,7 +58,7 @@ internal static class ContainerCommands
         ContainerRun.Run, ContainerRun.Create, ContainerAttach.Attach, ContainerAttach.Start, Exec, Logs, Stop, Kill, Remove,
         ContainerChange.Restart, ContainerChange.Pause, ContainerChange.Unpause, ContainerChange.Rename,
         ContainerCopy.Copy, ContainerFiles.Diff, ContainerFiles.Commit, ContainerFiles.Export,
-        ContainerWatch.Stats, ContainerWatch.Top, ContainerWatch.Wait, ContainerWatch.Port,
+        ContainerWatch.Stats, ContainerWatch.Wait, ContainerWatch.Port,
     ];
 
     public static Command Ps => new()

@@ -1,0 +1,60 @@
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Top;
+
+/// <summary>A line of the screen; the first cell is its name.</summary>
+internal sealed record TopRow(Json Source, string[] Cells)
+{
+    public string Id => Source.Text("ID");
+
+    public string Trouble { get; } = Source.Text("Trouble");
+}
+
+/// <summary>One of the screen's three lists.</summary>
+/// <param name="Type">What it lists, as <c>swarm why --type</c> says it.</param>
+/// <param name="Titles">Of the columns.</param>
+/// <param name="Keys">What the last line offers.</param>
+/// <param name="Rows">All, in no order, at a time.</param>
+internal sealed record TopTable(string Type, string[] Titles, string Keys, Func<LiveSwarm, DateTimeOffset, IEnumerable<TopRow>> Rows)
+{
+    public static TopTable Services { get; } = new(
+        "service",
+        ["SERVICE", "TASKS", "MODE", "IMAGE", "PORTS", "UPDATE"],
+        "enter tasks  w why  l logs  e shell  u usage  s scale",
+        (swarm, _) => swarm.Services.Values.Select(service => new TopRow(
+            service,
+            [
+                service.Text("Name"),
+                $"{service.Number("Running")}/{service.Number("Desired")}{(service.Number("Completed") is > 0 and var done ? $", {done} done" : "")}",
+                service.Text("Mode"), service.Text("Image"), string.Join(' ', service.Items("Ports").Select(port => port.Text())), service.Text("Update"),
+            ])));
+
+    public static TopTable Nodes { get; } = new(
+        "node",
+        ["NODE", "STATE", "TASKS", "ROLE", "AVAILABILITY", "ADDRESS", "CPUS", "MEMORY"],
+        "enter tasks  w why  d drain  a activate  D doctor",
+        (swarm, _) =>
+        {
+            var tasks = swarm.Tasks.Values.CountBy(task => task.Text("Node")).ToDictionary();
+            return swarm.Nodes.Values.Select(node => new TopRow(
+                node,
+                [
+                    node.Text("Name"), node.Text("State"), $"{tasks.GetValueOrDefault(node.Text("ID"))}", node.Text("Role"), node.Text("Availability"), node.Text("Addr"),
+                    $"{node.Number("NanoCPUs") / 1_000_000_000}", Humanize.BinarySize(node.Number("MemoryBytes")),
+                ]));
+        });
+
+    public static TopTable Tasks { get; } = new(
+        "task",
+        ["TASK", "STATE", "NODE", "AGE", "ID"],
+        "esc back  w why  l logs  e shell  u usage",
+        (swarm, now) => swarm.Tasks.Values.Select(task => new TopRow(
+            task,
+            [
+                $"{swarm.NameOf(task.Text("Service"))}.{(task.Number("Slot") is > 0 and var slot ? $"{slot}" : swarm.NameOf(task.Text("Node")))}",
+                task.Text("State"), swarm.NameOf(task.Text("Node")), Humanize.Duration(now - task.Time("Since")), task.Text("ID"),
+            ])));
+
+    public static TopTable[] All { get; } = [Services, Nodes, Tasks];
+}
