@@ -60,6 +60,14 @@ internal sealed partial class PseudoTerminal : IDisposable
         }
     }
 
+    /// <summary>Forgets what was read so far, types, and reads until a text is shown.</summary>
+    public void Type(string keys, string until)
+    {
+        _screen.Clear();
+        Type(keys);
+        WaitFor(until);
+    }
+
     /// <summary>Reads until the program has ended.</summary>
     public async Task<ProcessExit> WaitForExitAsync()
     {

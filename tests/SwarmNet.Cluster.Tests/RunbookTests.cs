@@ -17,8 +17,27 @@ public sealed partial class RunbookTests
         await lab.ServeAsync(
             "node1", "web", "2/2", "--mode", "global", "-p", "8080:80", "--stop-signal", "KILL",
             "busybox", "sh", "-c", "hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www");
+        await FlappingNodeAsync(lab);
         await ExpiredCertificatesAsync(lab);
         await MovedAddressesAsync(lab);
+    }
+
+    private static async Task FlappingNodeAsync(LabHarness lab)
+    {
+        (await lab.SwarmAsync("node1", "update", "--dispatcher-heartbeat", "1s")).Ok();
+        for (var i = 0; i < 3; i++)
+        {
+            await lab.KillAsync("node2");
+            await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Down"]);
+            await lab.StartAsync("node2");
+            await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Ready"]);
+        }
+
+        Assert.That((await lab.SwarmAsync("node1", "why", "node2")).Text, Does.Contain("flaps: down ").And.Contain("swarm node update --availability drain node2"));
+        (await lab.SwarmAsync("node1", "node", "update", "--availability", "drain", "node2")).Ok();
+        (await lab.SwarmAsync("node1", "update", "--dispatcher-heartbeat", "15s")).Ok();
+        await lab.ReplicasAsync("web", "1/1");
+        await lab.AnswerersAsync("http://10.77.0.11:8080/", 1);
     }
 
     private static async Task ExpiredCertificatesAsync(LabHarness lab)

@@ -15,19 +15,22 @@ public sealed class LiveTests
     [Test]
     public async Task All_comes_once_and_then_only_what_changes(CancellationToken cancellationToken)
     {
-        await using var engine = await TestEngine.StartManagerAsync(Swarm());
+        var time = new StandingTime();
+        await using var engine = await TestEngine.StartManagerAsync(Swarm(), options => options with { Time = time });
         using var stream = new StreamReader(await engine.Http.GetStreamAsync(Path, cancellationToken));
         Assert.That(await NextAsync(), Is.EqualTo("reset n1 n2 web:2 t1 t2"));
 
         await ChangeAsync(change => change.Update(Replica("t1", 1, TaskState.Failed, TaskState.Shutdown, change.View)));
-        Assert.That(await NextAsync(), Is.EqualTo("web:1(exit 1) -t1"));
+        Assert.That(await NextAsync(), Does.Match(@"^web:1\(.*exit 1.*\) -t1$"));
         await ChangeAsync(change => change.Create(Replica("t3", 1, TaskState.Running, TaskState.Running)));
         Assert.That(await NextAsync(), Is.EqualTo("web:2 t3"));
         await ChangeAsync(change => change.Update(Replica("t2", 2, TaskState.Running, TaskState.Shutdown, change.View)));
         Assert.That(await NextAsync(), Is.EqualTo("web:2 t2"), "it still runs");
         await ChangeAsync(change => change.Update(new Node(change.View.Nodes.Get("n2")) { Status = new() { State = NodeState.Down, Message = "silent" } }));
-        Assert.That(await NextAsync(), Is.EqualTo("n2(silent) web:1 -t2"), "the error of the first slot is history");
+        Assert.That(await NextAsync(), Is.EqualTo("n2(is down: silent) web:1 -t2"), "the error of the first slot is history");
 
+        time.Timestamp += 10 * time.TimestampFrequency;
+        Assert.That(await NextAsync(), Is.EqualTo("n1 n2(is down: silent) web:1"));
         engine.Node.Status = engine.Node.Status with { Error = "leaderless" };
         Assert.That(await NextAsync(), Is.EqualTo("leaderless"));
         engine.Store.RestoreSnapshot(900, default);
@@ -69,7 +72,7 @@ public sealed class LiveTests
     {
         VersionIndex = 1,
         Nodes = { Enumerable.Range(1, 2).Select(n => new Node { Id = $"n{n}", Meta = new(), Spec = new(), Status = new() { State = NodeState.Ready } }) },
-        Services = { new Service { Id = "web", Meta = new(), Spec = new() { Annotations = new() { Name = "web" }, Replicated = new() { Replicas = 2 } } } },
+        Services = { new Service { Id = "web", Meta = new(), Spec = new() { Annotations = new() { Name = "web" }, Task = new() { Container = new() }, Replicated = new() { Replicas = 2 } } } },
         Tasks = { Replica("t1", 1, TaskState.Running, TaskState.Running), Replica("t2", 2, TaskState.Running, TaskState.Running), Replica("t0", 3, TaskState.Shutdown, TaskState.Shutdown) },
     };
 
@@ -80,7 +83,16 @@ public sealed class LiveTests
         ServiceId = "web",
         NodeId = $"n{slot}",
         Slot = slot,
+        Spec = new() { Container = new() },
         DesiredState = desired,
         Status = new() { State = state, Err = state == TaskState.Failed ? "exit 1" : "" },
     };
+
+    /// <summary>Timers run, and no time elapses until the test says so.</summary>
+    private sealed class StandingTime : TimeProvider
+    {
+        public long Timestamp { get; set; }
+
+        public override long GetTimestamp() => Timestamp;
+    }
 }

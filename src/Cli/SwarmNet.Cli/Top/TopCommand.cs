@@ -11,8 +11,9 @@ internal static class TopCommand
     {
         Use = "top [CONTAINER [ps OPTIONS]]",
         Short = "Watch the swarm live, or display the running processes of a container",
-        Long = "Without a container: the swarm's services, nodes and tasks, live, those in trouble first.\n"
-            + "1, 2, 3 and tab choose the list, the arrows a row; the last line names the other keys.\n\nWith a container: its running processes.",
+        Long = "Watch the swarm live, or display the running processes of a container\n\n"
+            + "Without a container: the swarm's services, nodes and tasks, live, those in trouble first.\n"
+            + "1, 2, 3 and tab choose the list, the arrows a row; the last line names the other keys.",
         Interspersed = false,
         Complete = ContainerCommands.ContainerNames,
         Run = invocation => invocation.Args.Count > 0 ? ContainerWatch.Top.Run!(invocation) : Watch(invocation.Context),

@@ -1,15 +1,6 @@
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Top;
-
-/// <summary>A line of the screen; the first cell is its name.</summary>
-internal sealed record TopRow(Json Source, string[] Cells)
-{
-    public string Id => Source.Text("ID");
-
-    public string Trouble { get; } = Source.Text("Trouble");
-}
 
 /// <summary>One of the screen's three lists.</summary>
 /// <param name="Type">What it lists, as <c>swarm why --type</c> says it.</param>

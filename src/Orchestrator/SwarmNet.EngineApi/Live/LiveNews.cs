@@ -1,6 +1,7 @@
 using System.Text.Json;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Live;
@@ -15,7 +16,10 @@ internal sealed class LiveNews
     /// <summary>All rows, in the place of those that the viewer has.</summary>
     public bool IsReset { get; set; }
 
-    public bool IsEmpty => !IsReset && _nodes.Count + _services.Count + _tasks.Count == 0;
+    /// <summary>All nodes and services: troubles also come and go by time alone.</summary>
+    public bool IsReview { get; set; }
+
+    public bool IsEmpty => !IsReset && !IsReview && _nodes.Count + _services.Count + _tasks.Count == 0;
 
     public void Add(StoreEvent change)
     {
@@ -35,7 +39,7 @@ internal sealed class LiveNews
         }
     }
 
-    public void Write(Utf8JsonWriter json, StoreView view, string problem)
+    public void Write(Utf8JsonWriter json, StoreView view, string problem, DateTimeOffset now)
     {
         // A node decides whether its tasks count, and how many a global service wants.
         foreach (var task in _nodes.SelectMany(view.TasksOfNode))
@@ -48,11 +52,12 @@ internal sealed class LiveNews
             _services.UnionWith(view.Services.All.Where(service => service.Spec.Replicated is null).Select(service => service.Id));
         }
 
+        var why = new Explainer(view, now);
         json.WriteStartObject();
         json.WriteBoolean("Reset", IsReset);
         json.WriteString("Problem", problem);
-        json.List("Nodes", Rows(view.Nodes, _nodes), LiveRows.Write);
-        json.List("Services", Rows(view.Services, _services), (_, service) => LiveRows.Write(json, service, view));
+        json.List("Nodes", Rows(view.Nodes, _nodes, IsReview), (_, node) => LiveRows.Write(json, node, why.Of(node)));
+        json.List("Services", Rows(view.Services, _services, IsReview), (_, service) => LiveRows.Write(json, service, view, why.Of(service)));
         json.List("Tasks", Rows(view.Tasks, _tasks).Where(IsShown), LiveRows.Write);
         json.StringList(
             "Removed",
@@ -63,6 +68,6 @@ internal sealed class LiveNews
             || (task.Status?.State == TaskState.Running && view.Nodes.Get(task.NodeId) is { Status.State: not NodeState.Down }));
     }
 
-    private IEnumerable<T> Rows<T>(StoreTable<T> table, HashSet<string> ids)
-        where T : class, Google.Protobuf.IMessage<T> => IsReset ? table.All : ids.Select(table.Get).OfType<T>();
+    private IEnumerable<T> Rows<T>(StoreTable<T> table, HashSet<string> ids, bool all = false)
+        where T : class, Google.Protobuf.IMessage<T> => all || IsReset ? table.All : ids.Select(table.Get).OfType<T>();
 }

@@ -16,10 +16,14 @@ internal sealed class LiveRoutes(Func<ClusterAccess> cluster, ISwarmNode node, T
 {
     public const int MaxViewers = 64;
 
-    /// <summary>After so many pauses without news an empty event tells the viewer, and proxies, that the stream lives.</summary>
-    private const int MaxSilentPauses = 20;
+    /// <summary>A pause is so many times as long as its event took to make: a service of thousands of tasks is told less often.</summary>
+    private const int PausePerWork = 50;
 
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_minPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(2);
+
+    /// <summary>A review also tells the viewer, and proxies, that the stream lives.</summary>
+    private static readonly TimeSpan s_reviewPeriod = TimeSpan.FromSeconds(10);
 
     private int _viewers;
 
@@ -47,7 +51,7 @@ internal sealed class LiveRoutes(Func<ClusterAccess> cluster, ISwarmNode node, T
         using var watcher = store.Watch(change => change.Subject is Node or Service or SwarmTask);
         await request.StartStreamAsync("text/event-stream");
         var body = request.Http.Response.BodyWriter;
-        var (news, told, silent) = (new LiveNews { IsReset = true }, "", 0);
+        var (news, told, reviewed) = (new LiveNews { IsReset = true }, "", time.GetTimestamp());
         while (!watcher.Events.Completion.IsCompleted)
         {
             while (watcher.Events.TryRead(out var change))
@@ -55,21 +59,27 @@ internal sealed class LiveRoutes(Func<ClusterAccess> cluster, ISwarmNode node, T
                 news.Add(change);
             }
 
-            var problem = node.Status.Error;
-            if (!news.IsEmpty || problem != told || ++silent == MaxSilentPauses)
+            var (problem, began, pause) = (node.Status.Error, time.GetTimestamp(), s_minPause);
+            if (time.GetElapsedTime(reviewed) >= s_reviewPeriod)
+            {
+                (news.IsReview, reviewed) = (true, began);
+            }
+
+            if (!news.IsEmpty || problem != told)
             {
                 body.Write("data: "u8);
                 using (var json = new Utf8JsonWriter(body, GoJsonWriter.Options))
                 {
-                    news.Write(json, store.View, problem);
+                    news.Write(json, store.View, problem, time.GetUtcNow());
                 }
 
                 body.Write("\n\n"u8);
+                pause = TimeSpan.FromTicks(Math.Clamp(PausePerWork * time.GetElapsedTime(began).Ticks, s_minPause.Ticks, s_maxPause.Ticks));
                 await body.FlushAsync(request.Aborted);
-                (news, told, silent) = (new LiveNews(), problem, 0);
+                (news, told) = (new LiveNews(), problem);
             }
 
-            await Task.Delay(s_pause, time, request.Aborted);
+            await Task.Delay(pause, time, request.Aborted);
         }
     }
 }

@@ -3,18 +3,18 @@ using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
-using static SwarmNet.Protocol.UpdateStatus.Types;
 
 namespace SwarmNet.EngineApi.Live;
 
-/// <summary>What the live stream tells of an object. <c>Trouble</c> is empty, or what the store has noted of it in one line.</summary>
+/// <summary>What the live stream tells of an object. <c>Trouble</c> is empty, or the first reason of <c>swarm why</c>; for tasks, which are many, their own error.</summary>
 internal static class LiveRows
 {
     /// <summary>A worker chooses its tasks' errors.</summary>
     private const int MaxTrouble = 240;
 
-    public static void Write(Utf8JsonWriter json, Node node)
+    public static void Write(Utf8JsonWriter json, Node node, Explanation why)
     {
         json.WriteStartObject();
         json.WriteString("ID", node.Id);
@@ -25,11 +25,11 @@ internal static class LiveRows
         json.WriteString("Addr", node.Status?.Addr ?? "");
         json.WriteNumber("NanoCPUs", node.Description?.Resources?.NanoCpus ?? 0);
         json.WriteNumber("MemoryBytes", node.Description?.Resources?.MemoryBytes ?? 0);
-        json.WriteString("Trouble", Cut(TroubleOf(node)));
+        json.WriteString("Trouble", TroubleOf(why));
         json.WriteEndObject();
     }
 
-    public static void Write(Utf8JsonWriter json, Service service, StoreView view)
+    public static void Write(Utf8JsonWriter json, Service service, StoreView view, Explanation why)
     {
         var counts = ServiceTaskCounts.Of(view, service);
         json.WriteStartObject();
@@ -44,7 +44,7 @@ internal static class LiveRows
         json.WriteNumber("Completed", counts.Completed);
         json.StringList("Ports", service.Endpoint?.Ports.Select(port => $"{port.PublishedPort}:{port.TargetPort}/{Words.Of(port.Protocol)}") ?? []);
         json.WriteString("Update", Words.Of(service.UpdateStatus?.State ?? default));
-        json.WriteString("Trouble", Cut(TroubleOf(service, counts, view)));
+        json.WriteString("Trouble", TroubleOf(why));
         json.WriteEndObject();
     }
 
@@ -58,37 +58,11 @@ internal static class LiveRows
         json.WriteString("State", Words.Of(task.Status?.State ?? TaskState.New));
         json.WriteString("Desired", Words.Of(task.DesiredState));
         json.WriteString("Since", GoTime.Format(task.Lineage?.RunningSince ?? task.Meta?.CreatedAt));
-        json.WriteString("Trouble", Cut(task.Status?.Err ?? ""));
+        json.WriteString("Trouble", Cut(task.Status?.Err is { Length: > 0 } error ? error : task.Status?.Details?.Obstacle ?? ""));
         json.WriteEndObject();
     }
 
-    private static string TroubleOf(Node node) => node switch
-    {
-        { Status: { State: NodeState.Down or NodeState.Ready, Message: { Length: > 0 } message } } => message,
-        { Status.State: NodeState.Down } => "it is down",
-        { ManagerStatus.Reachability: Reachability.Unreachable } => "the leader does not reach its manager",
-        _ => "",
-    };
-
-    private static string TroubleOf(Service service, ServiceTaskCounts counts, StoreView view)
-    {
-        if (service.UpdateStatus is { State: UpdateState.UpdatePaused or UpdateState.UpdateRollbackPaused } update)
-        {
-            return update.Message;
-        }
-
-        if (counts.Running >= counts.Desired)
-        {
-            return "";
-        }
-
-        // The error of a slot that has recovered is history.
-        return view.TasksOfService(service.Id)
-            .Where(task => task.DesiredState < TaskState.Remove)
-            .GroupBy(task => (task.Slot, task.Slot == 0 ? task.NodeId : ""))
-            .Select(slot => slot.Where(task => task.Status is { State: >= TaskState.Running } or { Err.Length: > 0 }).MaxBy(task => task.Meta?.CreatedAt)?.Status.Err)
-            .FirstOrDefault(error => error is { Length: > 0 }) ?? "";
-    }
+    private static string TroubleOf(Explanation why) => why.IsHealthy ? "" : Cut(why.Reasons[0].Text);
 
     private static string Cut(string text) => text.Length <= MaxTrouble ? text : string.Concat(text.EnumerateRunes().Take(MaxTrouble)) + "…";
 }
