@@ -37,6 +37,9 @@ internal sealed class Observers : IDisposable
     {
         using var observers = new Observers(socket, daemons.Select(static pid => int.Parse(pid, CultureInfo.InvariantCulture)));
         using var servers = new Servers(observers.Open(server), server, observers._lab.Folder);
+
+        // The first scrape and map set things up, once in a daemon's life.
+        observers.ObserveAsync().GetAwaiter().GetResult();
         Console.WriteLine(Row.Heading("observed", "not observed").Replace("ratio", "cost", StringComparison.Ordinal));
         foreach (bool keepAlive in Smoke.Or<bool[]>([true, false], [true]))
         {

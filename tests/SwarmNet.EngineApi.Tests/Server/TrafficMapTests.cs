@@ -21,7 +21,7 @@ public sealed class TrafficMapTests
         Assert.That(report.Edges, Is.EqualTo(new[] { new TrafficEdge("outside", "web", "tcp", 80, 6) }));
         Assert.That(report.At, Is.EqualTo(time.GetUtcNow().UtcDateTime.AddSeconds(-30)));
         Assert.That(await map.ReadAsync(view), Is.SameAs(report));
-        time.Advance(TimeSpan.FromSeconds(6));
+        time.Advance(TimeSpan.FromSeconds(11));
         await map.ReadAsync(view);
         Assert.That(asked, Is.EqualTo(6));
 

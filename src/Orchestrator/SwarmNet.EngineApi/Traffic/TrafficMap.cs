@@ -8,7 +8,7 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Traffic;
 
-/// <summary>Adds up the nodes' shares when somebody asks; all who ask within five seconds get the same. Thread-safe.</summary>
+/// <summary>Adds up the nodes' shares when somebody asks; all who ask within ten seconds get the same. Thread-safe.</summary>
 internal sealed class TrafficMap(AskNode askNode, TimeProvider time)
 {
     public const string NodePath = "/swarmnet/node/traffic";
@@ -16,7 +16,7 @@ internal sealed class TrafficMap(AskNode askNode, TimeProvider time)
     private const int NodesAtOnce = 16;
     private const int MaxReasonLength = 300;
 
-    private static readonly TimeSpan Life = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Life = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MaxAge = TimeSpan.FromDays(1);
 
