@@ -14,21 +14,20 @@ internal sealed class NodePruneTests
             [{"Id":"{{Id('a')}}","State":"running","ImageID":"sha256:{{Id('1')}}","Mounts":[{"Name":"{{Id('d')}}"}]},
              {"Id":"{{Id('b')}}","Labels":{"com.docker.swarm.task.id":"t"},"State":"exited","ImageID":"sha256:{{Id('2')}}"},
              {"Id":"{{Id('c')}}","State":"exited","ImageID":"sha256:{{Id('3')}}","Mounts":[{"Name":"{{Id('e')}}"}]},
-             {"Id":"{{Id('9')}}","State":"created","ImageID":"sha256:{{Id('8')}}","Mounts":[{"Name":"data"}]},
              {"Id":"../images/web","State":"exited"}]
             """,
         ["/images/json"] = $$"""
-            [{"Id":"sha256:{{Id('1')}}"}, {"Id":"sha256:{{Id('2')}}"}, {"Id":"sha256:{{Id('3')}}"},
+            [{"Id":"sha256:{{Id('1')}}"}, {"Id":"sha256:{{Id('2')}}"}, {"Id":"sha256:{{Id('3')}}","RepoTags":["<none>:<none>"]},
              {"Id":"sha256:{{Id('4')}}","RepoTags":["other:1","web:latest"]}, {"Id":"sha256:{{Id('5')}}","RepoDigests":["web@sha256:{{Id('f')}}"]},
-             {"Id":"sha256:{{Id('6')}}"}, {"Id":"sha256:{{Id('7')}}","RepoTags":["web:0"]}, {"Id":"sha256:{{Id('8')}}","RepoTags":["<none>:<none>"]}]
+             {"Id":"sha256:{{Id('6')}}"}, {"Id":"sha256:{{Id('7')}}","RepoTags":["web:0"]}]
             """,
         ["/volumes"] = $$"""{"Volumes":[{"Name":"data"},{"Name":"{{Id('d')}}"},{"Name":"{{Id('e')}}"}]}""",
     };
 
-    [TestCase(false, false, false, "98", "98")]
-    [TestCase(true, false, false, "c9378e", "c9378e")]
-    [TestCase(true, true, false, "c9378e", "")]
-    [TestCase(true, false, true, "c978", "978")]
+    [TestCase(false, false, false, "c3", "c3")]
+    [TestCase(true, false, false, "c37e", "c37e")]
+    [TestCase(true, true, false, "c37e", "")]
+    [TestCase(true, false, true, "c7", "7")]
     public async Task What_is_used_or_a_rollback_needs_is_kept(bool all, bool isDryRun, bool hasStartedMeanwhile, string reported, string removed)
     {
         var snapshot = Managers.Snapshot("L");

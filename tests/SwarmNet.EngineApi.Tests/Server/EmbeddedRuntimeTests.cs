@@ -10,6 +10,26 @@ namespace SwarmNet.EngineApi.Tests.Server;
 [Category("Peers")]
 internal sealed class EmbeddedRuntimeTests : EmbeddedRuntime
 {
+    [TestCase("rm db", false, true)]
+    [TestCase("container prune -f", false, true)]
+    [TestCase("rm -v db", true, true)]
+    [TestCase("rm -v db", false, false)]
+    public async Task An_anonymous_volume_goes_only_when_that_is_asked_for_and_nobody_else_has_it(string removal, bool isShared, bool stays)
+    {
+        await DockerAsync("run", "--network", "host", "--name", "db", "-v", "/data", "box:1", Busybox, "touch", "/data/rows");
+        var volume = Containers.Volumes.List().Single();
+        if (isShared)
+        {
+            // As Compose replaces a container.
+            await DockerAsync("create", "--network", "host", "-v", $"{volume.Name}:/data", "box:1", Busybox);
+        }
+
+        await DockerAsync(removal.Split(' '));
+        await Containers.ResumeAsync(CancellationToken.None);
+        Assert.That(Containers.List(), Has.Count.EqualTo(isShared ? 1 : 0));
+        Assert.That(File.Exists(Path.Combine(volume.Path, "rows")), Is.EqualTo(stays));
+    }
+
     [Test]
     [CancelAfter(90_000)]
     public async Task A_tasks_container_is_listed_read_entered_and_stopped(CancellationToken cancellationToken)

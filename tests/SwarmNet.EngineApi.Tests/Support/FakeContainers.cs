@@ -55,7 +55,7 @@ internal sealed class FakeContainers(params ContainerRecord[] containers) : ICon
 
     public Task<Engine.Images.ImageRecord> CommitAsync(string id, CommitRequest request, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public Task RemoveAsync(string id, bool force, CancellationToken cancellationToken) => Note($"remove {id[..4]} {force}");
+    public Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken) => Note($"remove {id[..4]} {force}");
 
     public ContainerStats? ReadStats(string id) => new() { CpuNanoseconds = 5, MemoryBytes = 3 << 20, InactiveFileBytes = 1 << 20, Pids = 2 };
 

@@ -121,7 +121,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
 
         foreach (var volume in Volumes.List().Where(v => v.ContainerId.Length > 0 && !known.Contains(v.ContainerId)))
         {
-            TryRemove(() => Volumes.Remove(volume.Name));
+            RemoveUnlessShared(volume);
         }
 
         await ResumePeoplesAsync(cancellationToken);
@@ -195,7 +195,10 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     }
 
     /// <inheritdoc />
-    public async Task RemoveAsync(string id, bool force, CancellationToken cancellationToken)
+    public Task RemoveAsync(string id, bool force, CancellationToken cancellationToken) => RemoveAsync(id, force, withVolumes: true, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken)
     {
         var container = _containers.Get(id);
         if (!force && container.Record() is { State: ContainerState.Running or ContainerState.Paused or ContainerState.Restarting } running)
@@ -203,6 +206,11 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
             throw new ContainerException(
                 $"cannot remove container \"/{running.Name}\": container is {running.State.ToString().ToLowerInvariant()}: stop the container before removing or force remove",
                 ContainerError.Conflict);
+        }
+
+        if (!withVolumes)
+        {
+            Volumes.List().Where(volume => volume.ContainerId == container.Id).ToList().ForEach(volume => Volumes.Keep(volume.Name));
         }
 
         container.Restarting?.Cancel();
@@ -322,13 +330,21 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         TryRemove(() => FileTree.Remove(container.Folder));
         foreach (var volume in Volumes.List().Where(v => v.ContainerId == container.Id))
         {
-            TryRemove(() => Volumes.Remove(volume.Name));
+            RemoveUnlessShared(volume);
         }
 
         _containers.Remove(container.Id);
         container.Removal.TrySetResult(container.File.ExitCode);
         Tell("destroy", container);
     }
+
+    private void RemoveUnlessShared(VolumeRecord volume) => TryRemove(() =>
+    {
+        if (!Volumes.TryRemove(volume.Name, () => _containers.All.Any(other => other.Id != volume.ContainerId && other.File.MountPoints.Any(mount => mount.Volume == volume.Name))))
+        {
+            Volumes.Keep(volume.Name);
+        }
+    });
 
     /// <summary>What cannot be removed stays, and is tried again when the engine starts: no container keeps its host from working by what it leaves behind.</summary>
     private void TryRemove(Action remove)

@@ -39,8 +39,8 @@ public interface IContainerEngine
     /// <summary>Takes its own name for another container away.</summary>
     Task UnlinkAsync(string id, string alias, CancellationToken cancellationToken);
 
-    /// <summary>Removes it with its anonymous volumes; one that runs only with <paramref name="force"/>, which kills it.</summary>
-    Task RemoveAsync(string id, bool force, CancellationToken cancellationToken);
+    /// <summary>Removes it, and <paramref name="withVolumes"/> its anonymous volumes that no other container has; one that runs only with <paramref name="force"/>, which kills it.</summary>
+    Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken);
 
     /// <summary>What it wrote, by lines; ends at the end of the log, or with the container when following.</summary>
     IAsyncEnumerable<ContainerLogEntry> ReadLogAsync(string id, ContainerLogQuery query, CancellationToken cancellationToken);

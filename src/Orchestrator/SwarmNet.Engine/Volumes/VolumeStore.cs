@@ -52,11 +52,7 @@ public sealed partial class VolumeStore
         }
 
         // The data is the volume; what is said of it can be gone without.
-        var file = DurableFile.Read(
-            FileOf(name),
-            json => JsonSerializer.Deserialize(json, VolumeFileJson.Default.VolumeFile),
-            _logger,
-            "The volume's data is there, its labels are lost; if it was a container's anonymous volume, remove it yourself.");
+        var file = Read(name);
         return file is null && !Directory.Exists(own) ? null : new VolumeRecord(
             name,
             file is { Device.Length: > 0 } ? file.Device : own,
@@ -167,10 +163,22 @@ public sealed partial class VolumeStore
                     Device = data == own ? "" : data,
                     ContainerId = containerId,
                 };
-                DurableFile.Replace(FileOf(name), JsonSerializer.SerializeToUtf8Bytes(file, VolumeFileJson.Default.VolumeFile), DurableFile.Secret);
+                Write(name, file);
             }
 
             return Find(name)!;
+        }
+    }
+
+    /// <summary>An anonymous volume goes with no container any more: it stays until somebody removes it.</summary>
+    internal void Keep(string name)
+    {
+        lock (LockOf(name))
+        {
+            if (Read(name) is { } file)
+            {
+                Write(name, file with { ContainerId = "" });
+            }
         }
     }
 
@@ -215,6 +223,15 @@ public sealed partial class VolumeStore
         Directory.CreateDirectory(folder);
         ProjectQuota.Set(folder, sizeBytes);
     }
+
+    private VolumeFile? Read(string name) => DurableFile.Read(
+        FileOf(name),
+        json => JsonSerializer.Deserialize(json, VolumeFileJson.Default.VolumeFile),
+        _logger,
+        "The volume's data is there, its labels are lost; if it was a container's anonymous volume, remove it yourself.");
+
+    private void Write(string name, VolumeFile file) =>
+        DurableFile.Replace(FileOf(name), JsonSerializer.SerializeToUtf8Bytes(file, VolumeFileJson.Default.VolumeFile), DurableFile.Secret);
 
     private string FileOf(string name) => Path.Combine(_folder, name, "volume.json");
 

@@ -28,18 +28,14 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
     /// <summary>Adds <c>{Type, ID, Name, Size, Error}</c> for each removal as it goes, so that they are known when the node is lost halfway.</summary>
     public async Task RunAsync(string nodeId, List<JsonObject> report, CancellationToken cancellationToken)
     {
-        // Our engine removes anonymous volumes with their container: so they are listed before, and one that is to stay keeps its container.
-        var volumes = TakesVolumes ? At(await GetAsync("/volumes"), "Volumes") : null;
         var used = new HashSet<string>(StringComparer.Ordinal);
         foreach (var container in Objects(await GetAsync("/containers/json?all=1")))
         {
             var id = Text(container["Id"]);
-            var mounted = Objects(container["Mounts"]).Select(mount => Text(mount["Name"])).ToList();
-            if (!IsId(id) || !IsSpare(container) || mounted.Exists(name => IsId(name) && !IsSpareVolume(name))
-                || !await RemoveAsync("container", id, Texts(container["Names"]).FirstOrDefault("").TrimStart('/')))
+            if (!IsId(id) || !IsSpare(container) || !await RemoveAsync("container", id, Texts(container["Names"]).FirstOrDefault("").TrimStart('/')))
             {
                 used.Add(Text(container["ImageID"]));
-                used.UnionWith(mounted);
+                used.UnionWith(Objects(container["Mounts"]).Select(mount => Text(mount["Name"])));
             }
         }
 
@@ -56,10 +52,10 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
             }
         }
 
-        foreach (var name in Objects(volumes).Select(volume => Text(volume["Name"])))
+        foreach (var name in Objects(TakesVolumes ? At(await GetAsync("/volumes"), "Volumes") : null).Select(volume => Text(volume["Name"])))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (!used.Contains(name) && IsSpareVolume(name))
+            if (IsId(name) && !used.Contains(name) && !Specs().Any(spec => spec.Mounts.Any(mount => mount.Source == name)))
             {
                 await RemoveAsync("volume", name, "");
             }
@@ -78,8 +74,6 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
     // A task's container is removed by its node when the swarm forgets the task.
     private static bool IsSpare(JsonObject container) =>
         Text(container["State"]) is "created" or "exited" or "dead" && (At(container["Labels"], "com.docker.swarm.task.id") ?? At(container["Labels"], "swarmnet.pause-for")) is null;
-
-    private bool IsSpareVolume(string name) => TakesVolumes && IsId(name) && !Specs().Any(spec => spec.Mounts.Any(mount => mount.Source == name));
 
     // Old Docker engines have a name for no name.
     private static List<string> Names(JsonNode? list) => [.. Texts(list).Where(name => !name.StartsWith("<none>", StringComparison.Ordinal))];

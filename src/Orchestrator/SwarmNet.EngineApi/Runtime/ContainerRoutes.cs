@@ -165,7 +165,7 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
             throw new ApiException(400, $"a link is named CONTAINER/ALIAS, and not {request["id"]}");
         }
 
-        await engine!.RemoveAsync(container.Id, request.QueryFlag("force"), request.Aborted);
+        await engine!.RemoveAsync(container.Id, request.QueryFlag("force"), request.QueryFlag("v"), request.Aborted);
         await request.WriteEmptyAsync(204);
     }
 
@@ -188,7 +188,7 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
         foreach (var container in (engine?.List() ?? []).Where(c => c is { Config.Owner.Length: 0, State: ContainerState.Created or ContainerState.Exited } && IsPrunable(filters, c)))
         {
             var size = DiskUsageRoutes.SizeOf(container.ChangesFolder);
-            await engine!.RemoveAsync(container.Id, force: false, request.Aborted);
+            await engine!.RemoveAsync(container.Id, force: false, withVolumes: false, request.Aborted);
             removed.Add(container.Id);
             bytes += size;
         }

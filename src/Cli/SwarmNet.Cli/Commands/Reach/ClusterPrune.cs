@@ -39,7 +39,7 @@ internal static class ClusterPrune
         }
 
         var (isDryRun, all, volumes) = (flags.IsSet("dry-run"), flags.IsSet("all"), flags.IsSet("volumes"));
-        var warning = $"WARNING! This will remove, on every node:\n  - all stopped containers that are not tasks{(volumes ? "" : " and have no anonymous volume")}\n"
+        var warning = "WARNING! This will remove, on every node:\n  - all stopped containers that are not tasks\n"
             + $"  - all unused images{(all ? "" : " without a tag")} that no service has or would roll back to{(volumes ? "\n  - all unused anonymous volumes" : "")}";
         if (!isDryRun && !flags.IsSet("force") && !NetworkCommands.Confirm(invocation, warning))
         {
