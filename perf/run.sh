@@ -11,6 +11,7 @@ list() {
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
+    echo "  page            the page of swarm ui in Chromium, on 100 simulated nodes with 5,000 tasks: time until it is shown, processor time while it is watched"
     echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, latency, failover, partition); trials=N"
     echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
     echo "  gossip          pools of 50 and 100 processes, ours beside serf agent: one table"
@@ -149,6 +150,16 @@ gossip() {
     fi
 }
 
+page() {
+    local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
+    packages chromium
+    build perf/SwarmNet.Perf.Page
+    [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
+    echo "machine: $(nproc) processors, $(uname -r); $(chromium --version 2>/dev/null | cut -d' ' -f1,2)"
+    echo
+    dotnet perf/SwarmNet.Perf.Page/bin/Release/net10.0/SwarmNet.Perf.Page.dll "$swarm"
+}
+
 gossip_sim() {
     build perf/SwarmNet.Gossip.Simulator
     dotnet perf/SwarmNet.Gossip.Simulator/bin/Release/net10.0/SwarmNet.Gossip.Simulator.dll "$@"
@@ -192,6 +203,7 @@ smoke() {
     done
     has gossip serf ip && try gossip gossip
     try gossip-sim gossip_sim
+    has page chromium && try page page
     if has "raft beside etcd" etcd ip nft; then try raft raft; else try "raft core" raft core; fi
     has "dns beside dnsmasq" dnsmasq && peers+=(dnsmasq)
     has "dns beside unbound, bind9, knot and nsd" artifacts/unpacked/dns-servers/run && peers+=(unbound bind9 knot nsd)
@@ -218,6 +230,7 @@ case "${1:-}" in
     raft) shift; raft "$@" ;;
     dns) shift; dns "$@" ;;
     gossip) gossip ;;
+    page) page ;;
     gossip-sim) shift; gossip_sim "$@" ;;
     smoke) shift; smoke "$@" ;;
     *)

@@ -20,6 +20,7 @@ chmod 755 "$tree"
 install -D $packaged "$tree/usr/bin/swarm"
 install -D -m 644 packaging/swarm.service "$tree/lib/systemd/system/swarm.service"
 install -D -m 644 packaging/grafana-dashboard.json "$tree/usr/share/swarmnet/grafana-dashboard.json"
+install -D -m 644 packaging/swarm-ui.service "$tree/lib/systemd/system/swarm-ui.service"
 install -D -m 644 packaging/daemon.json "$tree/etc/swarmnet/daemon.json"
 shell() { # shell NAME FILE: completion
     mkdir -p "$(dirname "$tree/$2")"
@@ -31,7 +32,7 @@ shell fish usr/share/fish/vendor_completions.d/swarm.fish
 mkdir -p "$tree/usr/share/man/man1" "$tree/usr/share/doc/swarmnet"
 $swarm __man "$tree/usr/share/man/man1"
 gzip -9n "$tree"/usr/share/man/man1/*
-cp LICENSE "$tree/usr/share/doc/swarmnet/copyright"
+{ cat LICENSE; printf '\nThe page of "swarm ui" contains xterm.js:\n\n'; cat src/Cli/SwarmNet.Cli/Ui/Page/xterm/LICENSE*; } >"$tree/usr/share/doc/swarmnet/copyright"
 gzip -9nc CHANGELOG.md >"$tree/usr/share/doc/swarmnet/changelog.gz"
 
 mkdir "$tree/DEBIAN"

@@ -38,6 +38,16 @@ pid=$(head -n 1 <<<"$before" | cut -d' ' -f2)
 group=$(grep -m 1 -E '^(0::|[0-9]+:memory:)' "/proc/$pid/cgroup" | cut -d: -f3)
 [ "$(cat /sys/fs/cgroup"$group"/memory.max /sys/fs/cgroup/memory"$group"/memory.limit_in_bytes 2>/dev/null)" = $((64 << 20)) ]
 
+echo "# the page is off until it is asked for, and then the daemon judges its tokens"
+[ "$(systemctl is-enabled swarm-ui)" = disabled ]
+for part in cert key; do install -m 640 -g swarmnet "$hub/$part.pem" /etc/swarmnet/ui-$part.pem; done
+systemctl start swarm-ui
+page=https://registry-1.docker.io:8443 token=$(swarm access create viewer --role read-only)
+until_ok curl -sf -o /dev/null --noproxy '*' --cacert "$hub/ca.pem" -H "Origin: $page" -d "{\"Secret\": \"$token\"}" $page/session
+systemctl stop swarm-ui
+[ "$(systemctl is-active swarm-ui)" = inactive ]
+rm /etc/swarmnet/ui-*.pem
+
 echo "# restart, reload and a killed daemon stop no container"
 systemctl restart swarm
 until_ok serves

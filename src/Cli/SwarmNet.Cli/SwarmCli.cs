@@ -66,6 +66,7 @@ internal static class SwarmCli
             // Commands that parse their own arguments and live long (the lab) set RawArguments and RunAsync.
             DaemonCommand.Command,
             LabCommand.Command,
+            Ui.UiCommand.Command,
             CompletionCommands.Completion,
             CompletionCommands.Complete(() => Root),
             ManPages.Command(() => Root),

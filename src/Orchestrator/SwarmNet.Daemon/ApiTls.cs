@@ -29,7 +29,7 @@ public sealed record ApiTls
     internal void Check() => _ = ServerOptions();
 
     /// <summary>Null without TLS. Throws <see cref="FormatException"/> when the files cannot be used.</summary>
-    internal SslServerAuthenticationOptions? ServerOptions()
+    public SslServerAuthenticationOptions? ServerOptions()
     {
         if (!IsOn && !IsVerified)
         {

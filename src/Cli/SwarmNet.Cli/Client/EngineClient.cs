@@ -33,6 +33,15 @@ internal sealed class EngineClient : IDisposable
         _apiVersion = apiVersion;
     }
 
+    /// <summary>Has the daemon narrow every request to the role read-only.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>
+    /// For a server, which nobody interrupts: a larger answer is an <see cref="HttpRequestException"/>, a longer wait of a blocking call an <see cref="OperationCanceledException"/>.
+    /// Streams have none.
+    /// </summary>
+    public (int Bytes, TimeSpan Patience)? Limits { get; init; }
+
     /// <summary>The API version in use: the older one of <see cref="NewestApiVersion"/> and the engine's. Asks the engine once.</summary>
     public string ApiVersion => _apiVersion ??= Negotiate();
 
@@ -82,6 +91,20 @@ internal sealed class EngineClient : IDisposable
     public HttpResponseMessage Send(HttpMethod method, string path, HttpContent? content = null, IEnumerable<KeyValuePair<string, string>>? headers = null) =>
         ThrowIfError(Exchange(_http, method, Versioned(path), content, headers));
 
+    /// <summary>As <see cref="Send"/>, for a server, which has no thread for each stream. In the engine's own API version.</summary>
+    public async Task<HttpResponseMessage> GetAsync(string path, CancellationToken cancellationToken)
+    {
+        using var request = Request(HttpMethod.Get, path, null, null);
+        try
+        {
+            return ThrowIfError(await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken));
+        }
+        catch (HttpRequestException error)
+        {
+            throw Unreachable(HttpMethod.Get, path, error);
+        }
+    }
+
     /// <summary>Posts a stream (an image archive), read to its end.</summary>
     public HttpResponseMessage SendStream(string path, Stream body, string contentType, IEnumerable<KeyValuePair<string, string>>? headers = null) =>
         Send(HttpMethod.Post, path, new StreamContent(body) { Headers = { ContentType = new MediaTypeHeaderValue(contentType) } }, headers);
@@ -103,17 +126,23 @@ internal sealed class EngineClient : IDisposable
     private static ByteArrayContent? Content(JsonNode? body) =>
         body is null ? null : new(Encoding.UTF8.GetBytes(body.ToJsonString())) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
 
-    private static Json Answer(HttpResponseMessage response) =>
+    private Json Answer(HttpResponseMessage response) =>
         Read(response) is { Length: > 0 } bytes && response.Content.Headers.ContentType?.MediaType == "application/json" ? Json.Parse(bytes) : Json.Absent;
 
-    private static byte[] Read(HttpResponseMessage response)
+    private byte[] Read(HttpResponseMessage response)
     {
+        if (Limits is { } limits)
+        {
+            using var patience = new CancellationTokenSource(limits.Patience);
+            response.Content.LoadIntoBufferAsync(limits.Bytes, patience.Token).GetAwaiter().GetResult();
+        }
+
         using var buffer = new MemoryStream();
         response.Content.ReadAsStream().CopyTo(buffer);
         return buffer.ToArray();
     }
 
-    private static HttpResponseMessage ThrowIfError(HttpResponseMessage response)
+    private HttpResponseMessage ThrowIfError(HttpResponseMessage response)
     {
         if ((int)response.StatusCode < 400)
         {
@@ -126,7 +155,7 @@ internal sealed class EngineClient : IDisposable
         }
     }
 
-    private static string ErrorMessage(HttpResponseMessage response)
+    private string ErrorMessage(HttpResponseMessage response)
     {
         var text = Encoding.UTF8.GetString(Read(response)).Trim();
         if (text.StartsWith('{'))
@@ -177,7 +206,21 @@ internal sealed class EngineClient : IDisposable
     private HttpResponseMessage Exchange(
         HttpClient http, HttpMethod method, string target, HttpContent? content, IEnumerable<KeyValuePair<string, string>>? headers)
     {
-        using var request = new HttpRequestMessage(method, new Uri(_host.Origin + target, s_verbatim)) { Content = content };
+        using var request = Request(method, target, content, headers);
+        using var patience = Limits is { } limits ? new CancellationTokenSource(limits.Patience) : null;
+        try
+        {
+            return http.Send(request, HttpCompletionOption.ResponseHeadersRead, patience?.Token ?? default);
+        }
+        catch (HttpRequestException error)
+        {
+            throw Unreachable(method, target, error);
+        }
+    }
+
+    private HttpRequestMessage Request(HttpMethod method, string target, HttpContent? content, IEnumerable<KeyValuePair<string, string>>? headers)
+    {
+        var request = new HttpRequestMessage(method, new Uri(_host.Origin + target, s_verbatim)) { Content = content };
         request.Headers.Add("User-Agent", "Swarm-Client (linux)");
         foreach (var (name, value) in headers ?? [])
         {
@@ -189,18 +232,22 @@ internal sealed class EngineClient : IDisposable
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
         }
 
-        try
+        if (IsReadOnly)
         {
-            return http.Send(request, HttpCompletionOption.ResponseHeadersRead);
+            request.Headers.Add("Swarmnet-Read-Only", "1");
         }
-        catch (HttpRequestException error) when (error.InnerException is SocketException { SocketErrorCode: var code })
+
+        return request;
+    }
+
+    private EngineUnreachableException Unreachable(HttpMethod method, string target, HttpRequestException error)
+    {
+        if (error.InnerException is not SocketException { SocketErrorCode: var code })
         {
-            var why = code == SocketError.AccessDenied ? "permission denied" : "Is the daemon running? It is started with: swarm daemon";
-            throw new EngineUnreachableException($"Cannot connect to the swarm daemon at {_host}. {why}", error);
+            return new($"error during connect: {method} {_host}{target}: {(error.InnerException ?? error).Message}", error);
         }
-        catch (HttpRequestException error)
-        {
-            throw new EngineUnreachableException($"error during connect: {method} {_host}{target}: {(error.InnerException ?? error).Message}", error);
-        }
+
+        var why = code == SocketError.AccessDenied ? "permission denied" : "Is the daemon running? It is started with: swarm daemon";
+        return new($"Cannot connect to the swarm daemon at {_host}. {why}", error);
     }
 }

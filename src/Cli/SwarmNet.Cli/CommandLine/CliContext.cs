@@ -35,8 +35,12 @@ internal sealed class CliContext : IDisposable
     /// <summary>Which engine is meant. Known once the global flags are read.</summary>
     public EngineChoice EngineChoice { get; private set; } = null!;
 
-    /// <summary>The client, made on first use.</summary>
-    public EngineClient Client => _client ??= new EngineClient(EngineChoice.Find(), NullIfEmpty(Environment("DOCKER_API_VERSION")));
+    /// <summary>The client, made on first use unless one is given.</summary>
+    public EngineClient Client
+    {
+        get => _client ??= new EngineClient(EngineChoice.Find(), NullIfEmpty(Environment("DOCKER_API_VERSION")));
+        init => _client = value;
+    }
 
     /// <summary>Runs a wait; SIGINT cancels it instead of ending the program.</summary>
     public Func<CancellationTokenSource, IDisposable> CatchInterrupt { get; init; } = source =>

@@ -46,14 +46,15 @@ internal static class ContainerTerminal
     private static bool Resize(EngineClient client, string path, int more)
     {
         var size = TerminalSize.OfInput();
-        if (size.ws_row == 0 || size.ws_col == 0)
-        {
-            return true;
-        }
+        return size.ws_row == 0 || size.ws_col == 0 || Resize(client, path, size.ws_row + more, size.ws_col + more);
+    }
 
+    /// <summary>To a size that is not our terminal's. False when the engine refused.</summary>
+    public static bool Resize(EngineClient client, string path, int rows, int columns)
+    {
         try
         {
-            client.Post(string.Create(CultureInfo.InvariantCulture, $"{path}/resize?h={size.ws_row + more}&w={size.ws_col + more}"));
+            client.Post(string.Create(CultureInfo.InvariantCulture, $"{path}/resize?h={rows}&w={columns}"));
             return true;
         }
         catch (Exception error) when (error is EngineException or EngineUnreachableException)

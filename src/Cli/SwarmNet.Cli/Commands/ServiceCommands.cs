@@ -323,7 +323,7 @@ internal static class ServiceCommands
         return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors));
     }
 
-    private static void ScaleOne(Invocation invocation, string name, ulong count)
+    public static void ScaleOne(Invocation invocation, string name, ulong count)
     {
         var client = invocation.Context.Client;
         var service = Get(client, name);

@@ -14,10 +14,11 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
     private readonly Dictionary<(string Kind, string Name), string> _ids = [];
     private readonly List<string> _changed = [];
 
-    public static int Run(Invocation invocation)
+    public static int Run(Invocation invocation) => Run(invocation, invocation.Flags.Changed("plan") ? Saved(invocation) : StackPlan.Make(invocation));
+
+    public static int Run(Invocation invocation, StackPlan plan)
     {
         var flags = invocation.Flags;
-        var plan = flags.Changed("plan") ? Saved(invocation) : StackPlan.Make(invocation);
         if (PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors)
         {
             throw new CliException($"{string.Join('\n', errors)}\nNothing was deployed.");

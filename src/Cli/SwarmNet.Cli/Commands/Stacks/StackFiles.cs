@@ -18,9 +18,12 @@ internal static class StackFiles
     }
 
     /// <summary>The stack of the files; its warnings are printed.</summary>
-    public static StackSpec Read(Invocation invocation)
+    public static StackSpec Read(Invocation invocation) =>
+        Checked(invocation, Load(invocation, skipInterpolation: false).ToStack(invocation.Flags.Text("images") is { Length: > 0 } image ? image : null));
+
+    /// <summary>Prints a stack's warnings, and refuses one without services.</summary>
+    public static StackSpec Checked(Invocation invocation, StackSpec stack)
     {
-        var stack = Load(invocation, skipInterpolation: false).ToStack(invocation.Flags.Text("images") is { Length: > 0 } image ? image : null);
         Warn(invocation, stack.Warnings);
         return stack.Services.Count > 0 ? stack : throw new CliException("there is no service to deploy: the files have none, or only such that need a --profile");
     }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -51,6 +52,9 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
         List<string> differences = [.. then.Except(now).Select(fact => $"\n  planned: {fact}"), .. now.Except(then).Select(fact => $"\n  now:     {fact}")];
         return differences.Count == 0 ? plan : throw new CliException($"the swarm has changed since this plan was made; nothing was done, plan again:{string.Concat(differences)}");
     }
+
+    /// <summary>The same for two plans that ask for the same and would do the same.</summary>
+    public string Digest() => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Steps.SelectMany(Facts).Prepend(Request.ToJsonString())))));
 
     /// <summary>What the request has for a step that removes nothing.</summary>
     public JsonObject Spec(Json step) => Request.First(list => list.Key.Equals(step.Text("Kind") + "s", StringComparison.OrdinalIgnoreCase)).Value!

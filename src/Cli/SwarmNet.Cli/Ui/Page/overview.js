@@ -1,0 +1,72 @@
+// Why something is as it is, its facts, scaling, and its tasks.
+import { ask, poll } from './api.js';
+import { h, note, show, showRows } from './dom.js';
+import { address, linkTo, matches, route } from './route.js';
+import { mayChange, nodes, services, tasks } from './swarm.js';
+import { count, health, moment, nameOf, progress, sign, troublesFirst } from './words.js';
+
+const tasksShown = 200;
+
+const factsOf = {
+  node: node => ({
+    Role: node.Role,
+    State: `${node.State}, ${node.Availability}`,
+    Address: node.Addr,
+    Resources: `${count(node.NanoCPUs / 1e9, 'CPU')}, ${(node.MemoryBytes / 2 ** 30).toFixed(1)} GiB`,
+  }),
+  service: service => ({
+    Image: service.Image,
+    Mode: `${service.Mode}, ${progress(service)}`,
+    Stack: service.Stack,
+    Ports: service.Ports.join(', '),
+    Update: service.Update.replace('_', ' '),
+  }),
+  task: task => ({
+    Service: linkTo(services.get(task.Service)),
+    Node: linkTo(nodes.get(task.Node)),
+    State: task.State === task.Desired ? task.State : `${task.State} (desired: ${task.Desired})`,
+    Since: task.Since && moment(task.Since),
+  }),
+};
+
+export function overview(body, first, signal) {
+  const [why, facts, heading, list] = [h('div', { id: 'why', class: 'stack' }, note('', 'Asking why…')), h('dl', {}), h('h3', {}), h('div', {})];
+  const scaling = first.Mode === 'replicated' && mayChange(first) ? scaleForm(first) : null;
+  body.append(why, facts, scaling ?? '', heading, list);
+  poll(`api/why/${first.kind}/${first.ID}`, signal, answer => show(why, reasons(answer, first)), error => show(why, note('warn', error.message)));
+  return item => {
+    show(facts, Object.entries({ ...factsOf[item.kind](item), ID: item.ID }).map(([name, value]) => value && [h('dt', {}, name), h('dd', {}, value)]));
+    if (scaling) scaling.replicas.defaultValue = item.Desired;
+    const all = [...tasks.values()].filter(task => task.Service === item.ID || task.Node === item.ID);
+    const own = (all.length > tasksShown ? all.filter(matches) : all).sort(troublesFirst).slice(0, tasksShown);
+    show(heading, own.length < all.length ? `${own.length} of ${count(all.length, 'task')}: the filter finds the others` : all.length > 0 && count(all.length, 'task'));
+    showRows(list, own.map(task => ({ key: task.ID, stamp: `${task.revision} ${route.view}`, make: () => taskRow(task, item) })));
+  };
+}
+
+const taskRow = (task, owner) => h('a', { class: 'row', href: address(task.ID) }, sign(health(task)), h('span', { class: 'name' }, nameOf(task)),
+  h('span', { class: 'dim' }, task.State, owner.kind === 'service' && nodes.has(task.Node) && ` on ${nameOf(nodes.get(task.Node))}`));
+
+const withCommands = text => text.split('`').map((part, i) => i % 2 ? h('code', {}, part) : part);
+
+const reasons = (answer, item) => [
+  note(answer.Healthy ? 'ok' : 'bad', answer.Summary),
+  ...answer.Reasons.map(reason => h('div', { class: 'reason' },
+    h('b', {}, reason.Subject),
+    h('p', {}, reason.Text),
+    reason.Lines?.length > 0 && h('pre', {}, reason.Lines.join('\n')),
+    reason.LogOf && item.kind !== 'node' && h('a', { href: address(item.ID, 'logs') }, 'Read the logs'),
+    reason.Cure && h('p', { class: 'dim' }, h('b', {}, 'What to do: '), withCommands(reason.Cure)))),
+];
+
+function scaleForm(service) {
+  const outcome = h('div', { role: 'status' });
+  const form = h('form', { class: 'inline', submit },
+    h('label', {}, 'Replicas ', h('input', { name: 'replicas', type: 'number', min: 0, required: '' })), h('button', {}, 'Scale'), outcome);
+  async function submit(event) {
+    event.preventDefault();
+    show(outcome, await ask(`api/scale/${service.ID}`, { body: { Replicas: form.replicas.valueAsNumber } })
+      .then(answer => note('ok', answer.Text.trim()), error => note('bad', error.message)));
+  }
+  return form;
+}

@@ -1,0 +1,37 @@
+// How things are called, ordered and judged, the same in every view.
+import { h } from './dom.js';
+import { services } from './swarm.js';
+
+const numbers = new Intl.NumberFormat('en');
+const times = new Intl.DateTimeFormat('en', { timeStyle: 'medium', hourCycle: 'h23' });
+const signs = { ok: ['✓', 'fine'], busy: ['', 'changing'], off: ['–', 'idle'], bad: ['!', 'trouble'] };
+
+export const compare = (a, b) => a < b ? -1 : +(a > b);
+export const number = value => numbers.format(value);
+export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
+export const clock = time => times.format(new Date(time));
+export const moment = time => `${new Date(time).toLocaleDateString('en', { dateStyle: 'medium' })}, ${clock(time)}`;
+export const shortImage = image => image.replace(/@sha256:(\w{12})\w+/, '@$1');
+
+/** Of a service: how many tasks are where they should be. */
+export const progress = service => service.Mode.endsWith('job') ? `${service.Completed} done` : `${service.Running}/${service.Desired}`;
+
+export const nameOf = item => item.kind !== 'task' ? item.Name || item.ID
+  : `${services.get(item.Service)?.Name ?? 'task'}.${item.Slot || item.ID.slice(0, 5)}`;
+
+// node2 before node10. A key that is made once is much cheaper than a collator.
+const sortKey = item => item.sortKey ??= nameOf(item).toLowerCase().replace(/\d+/g, digits => digits.padStart(10, '0'));
+
+export const troublesFirst = (a, b) => !a.Trouble - !b.Trouble || compare(sortKey(a), sortKey(b));
+
+/** One of ok, busy, off, bad. */
+export function health(item) {
+  if (item.Trouble) return 'bad';
+  if (item.kind === 'node') return item.State !== 'ready' ? 'busy' : item.Availability === 'active' ? 'ok' : 'off';
+  if (item.kind === 'task') return ['shutdown', 'remove'].includes(item.Desired) || item.State === 'complete' ? 'off' : item.State === 'running' ? 'ok' : 'busy';
+  if (item.Mode.endsWith('job')) return item.Running ? 'busy' : 'off';
+  return item.Running !== item.Desired || ['updating', 'rollback_started'].includes(item.Update) ? 'busy' : item.Desired ? 'ok' : 'off';
+}
+
+/** Health by shape and word as well as by colour. */
+export const sign = state => h('span', { class: `sign ${state}`, role: 'img', 'aria-label': signs[state][1] }, signs[state][0]);

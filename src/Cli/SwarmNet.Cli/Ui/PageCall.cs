@@ -1,0 +1,76 @@
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Ui;
+
+/// <summary>All that a browser can ask. Requests to the daemon are made anew: of the browser's they have an id, and no header, query or path.</summary>
+/// <param name="http">The browser's request.</param>
+/// <param name="client">Has the session's rights; the daemon decides by them.</param>
+/// <param name="ended">The browser has left, or its session is over.</param>
+internal sealed class PageCall(HttpContext http, EngineClient client, CancellationToken ended)
+{
+    public const string WhoAmI = "/swarmnet/whoami";
+    public const int MaxBodyBytes = 1 << 20;
+
+    /// <summary>Changes at a time, in the process: a short Compose file may stand for 64 MiB.</summary>
+    private static readonly SemaphoreSlim s_changes = new(4);
+
+    /// <param name="path">The segments after <c>/api</c>.</param>
+    public Task AnswerAsync(string[] path) => (http.Request.Method, path) switch
+    {
+        ("GET", ["whoami"]) => PassAsync(WhoAmI),
+        ("GET", ["live"]) => PassAsync("/swarmnet/live", "text/event-stream"),
+        ("GET", ["traffic"]) => PassAsync("/swarmnet/traffic"),
+        ("GET", ["why", ("node" or "service" or "task") and var kind, var id]) => PassAsync($"/swarmnet/why/{Checked(id)}?type={kind}"),
+        ("GET", ["history", var id]) => PassAsync($"/swarmnet/services/{Checked(id)}/history"),
+        ("GET", ["logs", ("service" or "task") and var kind, var id]) =>
+            PassAsync($"/{kind}s/{Checked(id)}/logs?stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=100", "application/octet-stream"),
+        ("GET", ["terminal", var id]) when http.WebSockets.IsWebSocketRequest => PageTerminal.RunAsync(http, client, Checked(id), ended),
+        ("POST", ["scale", var id]) => ChangeAsync((change, body) => change.Scale(Checked(id), body)),
+        ("POST", ["plan"]) => ChangeAsync((change, body) => change.Plan(body)),
+        ("POST", ["deploy"]) => ChangeAsync((change, body) => change.Deploy(body)),
+        _ => throw PageHttp.Refusal(404, "page not found"),
+    };
+
+    /// <summary>The commands' calls block, and must not take the threads that serve the streams.</summary>
+    public static Task<T> OnOwnThreadAsync<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static string Checked(string id) => id.Length is > 0 and <= 128 && id.All(char.IsAsciiLetterOrDigit) ? id : throw PageHttp.Refusal(400, "expected an id of letters and digits");
+
+    private async Task PassAsync(string target, string contentType = "application/json")
+    {
+        using var answer = await client.GetAsync(target, ended);
+        await using var body = await answer.Content.ReadAsStreamAsync(ended);
+        http.Response.ContentType = contentType;
+        await http.Response.Body.FlushAsync(ended);
+        await body.CopyToAsync(http.Response.Body, ended);
+    }
+
+    /// <summary>What has begun is finished, also when the browser leaves.</summary>
+    private async Task ChangeAsync(Func<PageChange, Json, JsonObject> work)
+    {
+        var body = await http.ReadAsync(MaxBodyBytes);
+
+        // The daemon would refuse too, but only after the file has been read here.
+        if ((await OnOwnThreadAsync(() => client.Get(WhoAmI))).Text("Role") == "read-only")
+        {
+            throw PageHttp.Refusal(403, "this session is read-only: changes take swarm ui --write, and a role that allows them");
+        }
+
+        JsonObject answer;
+        await s_changes.WaitAsync(ended);
+        try
+        {
+            using var change = new PageChange(client);
+            answer = await OnOwnThreadAsync(() => work(change, body));
+        }
+        finally
+        {
+            s_changes.Release();
+        }
+
+        await http.AnswerAsync(answer);
+    }
+}

@@ -1,0 +1,98 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
+
+namespace SwarmNet.Cli.Ui;
+
+/// <summary>
+/// Scaling and deploying by the commands' own code, in a context that has nothing of this host: no files, no variables, no registry credentials.
+/// An answer's <c>Text</c> is what the command would have printed.
+/// </summary>
+internal sealed class PageChange : IDisposable
+{
+    private const string Nowhere = "/(pasted)/";
+
+    // Deep, so that a path that starts with ".." is still known for a relative one.
+    private const string Folder = Nowhere + "a/b/c/d/e/f/g/h";
+
+    private readonly StringWriter _text = new(CultureInfo.InvariantCulture);
+    private readonly Invocation _invocation;
+
+    public PageChange(EngineClient client)
+    {
+        var context = new CliContext { Out = _text, Error = _text, OpenInput = () => Stream.Null, OpenOutput = _ => Stream.Null, Environment = _ => null, Client = client };
+        var (global, flags) = (SwarmCli.Root.DeclareFlags(), new FlagSet());
+        global.Parse(["--config", "/dev/null"], interspersed: false);
+        context.ApplyGlobalFlags(global);
+        StackFlags.Deploy(flags);
+        flags.Parse(["--detach"], interspersed: false);
+        _invocation = new Invocation(context, UiCommand.Command, "swarm ui", flags, []);
+    }
+
+    /// <summary>Takes <c>{Replicas}</c>.</summary>
+    public JsonObject Scale(string serviceId, Json body)
+    {
+        var replicas = ulong.TryParse(body.At("Replicas").Raw(), out var number) ? number : throw new CliException("replicas are a whole number, 0 or more");
+        ServiceCommands.ScaleOne(_invocation, serviceId, replicas);
+        return new() { ["Text"] = $"{_text}Scaled to {replicas}" };
+    }
+
+    /// <summary>Takes <c>{Stack, File, Variables, Prune}</c>. The answer has a <c>Plan</c> when there is something to do and nothing is refused.</summary>
+    public JsonObject Plan(Json body)
+    {
+        var plan = MakePlan(body);
+        PlanText.Write(_invocation.Context, plan.Answer);
+        return new() { ["Text"] = _text.ToString(), ["Plan"] = PlanText.HasChanges(plan.Answer) && !PlanText.Errors(plan.Answer).Any() ? plan.Digest() : null };
+    }
+
+    /// <summary>Takes the same with that <c>Plan</c>, and plans again: so nothing is kept between the two calls.</summary>
+    public JsonObject Deploy(Json body)
+    {
+        var plan = MakePlan(body);
+        if (plan.Digest() != body.Text("Plan"))
+        {
+            throw PageHttp.Refusal(409, "the swarm or an image has changed since this plan was shown; nothing was done, plan again");
+        }
+
+        _text.GetStringBuilder().Clear();
+        try
+        {
+            StackDeployment.Run(_invocation, plan);
+            return new() { ["Text"] = _text.ToString() };
+        }
+        catch (CliException error)
+        {
+            throw new CliException($"{_text}{error.Message}");
+        }
+    }
+
+    public void Dispose() => _text.Dispose();
+
+    private StackPlan MakePlan(Json body)
+    {
+        var stack = ComposeProject.Parse(body.Text("File"), new ComposeOptions
+        {
+            Name = StackLabel.Checked(body.Text("Stack")),
+            WorkingDirectory = Folder,
+            Environment = _ => null,
+            OpenFile = path => path == Folder + "/.env" ? new MemoryStream(Encoding.UTF8.GetBytes(body.Text("Variables")))
+                : throw new IOException("a pasted file cannot name other files; use variables, or \"swarm stack deploy\""),
+        }).ToStack();
+        if (stack.Services.SelectMany(service => service.TaskTemplate!.ContainerSpec!.Mounts ?? [])
+            .FirstOrDefault(mount => mount.Source?.StartsWith(Nowhere, StringComparison.Ordinal) == true) is { } relative)
+        {
+            throw new CliException($"a pasted file has no folder: give the mount at {relative.Target} an absolute source");
+        }
+
+        var request = new StackRequest(_invocation, "always", body.IsTrue("Prune"), ResetScale: false).Make(StackFiles.Checked(_invocation, stack));
+        return new StackPlan(stack.Name, request, PlanCall.Send(_invocation.Context.Client, request));
+    }
+}
