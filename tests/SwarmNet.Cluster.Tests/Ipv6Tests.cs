@@ -21,6 +21,7 @@ public sealed class Ipv6Tests
         }
 
         await lab.InitAsync(2, manager: "fd77::11");
+        Assert.That((await lab.SwarmAsync("node1", "doctor")).Ok().Text, Does.Contain("2 nodes and 1 pair examined").And.Not.Contain("[mtu]"));
         (await lab.OnAsync("node1", "swarm", "network", "create", "-d", "overlay", "--ipv6", "--subnet", "fd00:5::/64", "dual")).Ok();
         Assert.That(
             (await lab.OnAsync("node1", "swarm", "network", "inspect", "--format", "{{.EnableIPv6}} {{range .IPAM.Config}}{{.Subnet}} {{.Gateway}} {{end}}", "dual")).Ok().Text.Trim(),

@@ -35,6 +35,7 @@ internal static class SwarmCli
             StackCommands.Group,
             NetworkCommands.Group,
             WhyCommand.Command,
+            DoctorCommand.Command,
             SecretCommands.SecretGroup,
             SecretCommands.ConfigGroup,
             AccessCommands.Group,

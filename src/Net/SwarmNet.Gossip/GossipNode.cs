@@ -1,3 +1,4 @@
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Channels;
@@ -170,6 +171,28 @@ public sealed class GossipNode : IAsyncDisposable
         if (await Host.Streams.ExchangeAsync(member.Address, MessageWriter.UserStream(message.Span), cancellationToken).ConfigureAwait(false) is { } reason)
         {
             throw new GossipException($"A message to {member} failed: {reason}.");
+        }
+    }
+
+    /// <summary>Sends one ping by UDP to whoever is at an address, and waits for its ack until cancelled. Nobody is suspected when there is none.</summary>
+    public async Task PingAsync(IPEndPoint target, CancellationToken cancellationToken)
+    {
+        ThrowIfStopped();
+        TaskCompletionSource acked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var seqNo = Host.Run(static core => core.Context.NextSeqNo());
+        try
+        {
+            using (var turn = Host.Enter())
+            {
+                turn.Core.Pings[seqNo] = () => acked.TrySetResult();
+                turn.Core.Outbox.Send(MemberAddress.From(target), MessageWriter.Ping(new byte[MessageWriter.MaxBytes], seqNo, default));
+            }
+
+            await acked.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Host.Run(core => core.Pings.Remove(seqNo));
         }
     }
 

@@ -4,7 +4,7 @@ using SwarmNet.Netlink.Route;
 namespace SwarmNet.Overlay;
 
 /// <summary>Finds what a new network's addresses would collide with on the host. Pure.</summary>
-internal static class HostRoutes
+public static class HostRoutes
 {
     /// <summary>
     /// What of the host leads to addresses of the subnet: in words; null when nothing does. The default route does not count, nor do local and broadcast entries,

@@ -15,37 +15,29 @@ public static class KernelSupport
     /// <exception cref="LinuxException">EPERM: no namespace can be made.</exception>
     public static IReadOnlyList<KernelFeature> FindMissing()
     {
-        string path = Path.Combine(Path.GetTempPath(), $"swarmnet-probe-{Environment.ProcessId}-{Guid.NewGuid():N}");
-        using NetworkNamespace scratch = NetworkNamespace.Create(path, loopbackUp: false);
-        try
+        using NetworkNamespace scratch = NetworkNamespace.CreateUnpinned();
+        var missing = new List<KernelFeature>();
+        using Rtnetlink links = Rtnetlink.Open(scratch);
+        Try(KernelFeature.Veth, new VethSpec { Name = "v0", Peer = new VethPeer { Name = "v1" } });
+        Try(KernelFeature.Bridge, new BridgeSpec { Name = "b0" });
+        Try(KernelFeature.Vxlan, new VxlanSpec { Name = "x0", Vni = 1, Port = 4789, Local = System.Net.IPAddress.Loopback });
+        if (NfTablesProbe.Run(scratch).WhyNot(NfFeature.IpNat) is not null)
         {
-            var missing = new List<KernelFeature>();
-            using Rtnetlink links = Rtnetlink.Open(scratch);
-            Try(KernelFeature.Veth, new VethSpec { Name = "v0", Peer = new VethPeer { Name = "v1" } });
-            Try(KernelFeature.Bridge, new BridgeSpec { Name = "b0" });
-            Try(KernelFeature.Vxlan, new VxlanSpec { Name = "x0", Vni = 1, Port = 4789, Local = System.Net.IPAddress.Loopback });
-            if (NfTablesProbe.Run(scratch).WhyNot(NfFeature.IpNat) is not null)
-            {
-                missing.Add(KernelFeature.NfTablesNat);
-            }
-
-            return missing;
-
-            void Try(KernelFeature feature, LinkSpec link)
-            {
-                try
-                {
-                    links.Execute(new RtnetlinkBatch().AddLink(link));
-                }
-                catch (NetlinkException e) when (IsUnsupported(e.Errno))
-                {
-                    missing.Add(feature);
-                }
-            }
+            missing.Add(KernelFeature.NfTablesNat);
         }
-        finally
+
+        return missing;
+
+        void Try(KernelFeature feature, LinkSpec link)
         {
-            NetworkNamespace.Delete(path);
+            try
+            {
+                links.Execute(new RtnetlinkBatch().AddLink(link));
+            }
+            catch (NetlinkException e) when (IsUnsupported(e.Errno))
+            {
+                missing.Add(feature);
+            }
         }
     }
 

@@ -12,6 +12,9 @@ internal sealed partial class Joining(NodePlace place)
 {
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(20);
 
+    /// <summary>A little more than the leader's.</summary>
+    private static readonly TimeSpan _trialPatience = TimeSpan.FromSeconds(35);
+
     private readonly ILogger _logger = place.Loggers.CreateLogger<Joining>();
     private volatile Task _joining = Task.CompletedTask;
     private CancellationTokenSource? _end;
@@ -34,11 +37,14 @@ internal sealed partial class Joining(NodePlace place)
     }
 
     /// <summary>Waits for the end, as long as a request may. Throws <see cref="ApiException"/> with what the node says of it.</summary>
-    public static async Task WaitAsync(Task joining, CancellationToken cancellationToken)
+    public async Task WaitAsync(Task joining, CancellationToken cancellationToken)
     {
         try
         {
             await joining.WaitAsync(_patience, cancellationToken);
+
+            // So that a service made right after the join is spread over this node too. It has joined, whatever comes of this.
+            await (place.Member?.Session.Tried ?? Task.CompletedTask).WaitAsync(_trialPatience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         catch (TimeoutException)
         {

@@ -36,6 +36,7 @@ internal sealed partial class ManagerRole(NodePlace place)
         AdvertiseAddr = advertiseAddr,
         Api = () => place.ForwardedApi,
         Witness = new GossipWitness(() => place.Member?.Gossip.Node),
+        Trial = () => place.Trial,
         LoggerFactory = place.Loggers,
     };
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Doctor;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Session;
@@ -35,6 +36,7 @@ internal sealed class Membership : IAsyncDisposable
     {
         (_engine, File, Security) = (engine, file, security);
         (_network, _gossip, _executor, _database, _worker, _session) = (network, gossip, executor, database, worker, session);
+        Probes = new NodeProbes(IPAddress.Parse(file.LocalAddr), IPEndPoint.Parse(file.AdvertiseAddr).Address, () => gossip.Node, TimeProvider.System);
     }
 
     public MembershipFile File { get; private set; }
@@ -42,6 +44,8 @@ internal sealed class Membership : IAsyncDisposable
     public NodeSecurity Security { get; }
 
     public NodeNetwork Network => _network;
+
+    public NodeProbes Probes { get; }
 
     public NodeGossip Gossip => _gossip;
 
@@ -211,6 +215,7 @@ internal sealed class Membership : IAsyncDisposable
         await _worker.DisposeAsync();
         await _database.DisposeAsync();
         await _executor.DisposeAsync();
+        Probes.Dispose();
         await _gossip.DisposeAsync();
         await _network.DisposeAsync();
     }

@@ -5,6 +5,7 @@ using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Manager.NewNodes;
 
 namespace SwarmNet.Daemon;
 
@@ -42,6 +43,9 @@ internal sealed class NodePlace : IAsyncDisposable
     public RequestDelegate? ForwardedApi { get; set; }
 
     public ManagerRole Manager { get; }
+
+    /// <summary>Null before there is an Engine API.</summary>
+    public AdmissionTrial? Trial { get; set; }
 
     /// <summary>Null while the node is in no swarm, or could not take its membership up.</summary>
     public Membership? Member { get => _member; private set => _member = value; }

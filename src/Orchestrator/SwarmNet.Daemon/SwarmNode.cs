@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Doctor;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
@@ -9,6 +10,7 @@ using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Manager;
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Raft;
 
 namespace SwarmNet.Daemon;
@@ -51,6 +53,16 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
     }
 
     public SwarmManager? Manager => _place.Manager.Current;
+
+    public NodeProbes? Probes => _place.Member?.Probes;
+
+    public string Admission => AdmissionRules.Message(_place.Member?.Session.Node?.Admission);
+
+    public AdmissionTrial? Trial
+    {
+        get => _place.Trial;
+        set => _place.Trial = value;
+    }
 
     /// <summary>Null outside a swarm.</summary>
     public PeerIdentity? Identity => _place.Member?.Security.Certificate.Identity;
@@ -96,7 +108,7 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
                 return Task.CompletedTask;
             },
             cancellationToken);
-        await Joining.WaitAsync(joining, cancellationToken);
+        await _joining.WaitAsync(joining, cancellationToken);
     }
 
     public Task LeaveAsync(bool force, CancellationToken cancellationToken) => _place.ChangeAsync(

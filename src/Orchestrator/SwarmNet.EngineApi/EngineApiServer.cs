@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Audit;
+using SwarmNet.EngineApi.Doctor;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Live;
@@ -149,6 +150,8 @@ public sealed class EngineApiServer : IAsyncDisposable
     private static List<ApiRoute> RoutesOfSwarm(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel)
     {
         AskNode askNode = new NodeClient(options, cluster).AskAsync;
+        var doctor = new SwarmDoctor(askNode, options.Time);
+        options.Node.Trial = doctor.TryAsync;
         var networks = new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel);
         var services = new ServiceRoutes(cluster, options.Networks);
         return
@@ -166,6 +169,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. ApiRoute.OfSwarm(new ClusterRoutes(cluster, askNode, options.Time).All),
             .. new WhyRoutes(options.Node, cluster, options.Time).All,
             .. ApiRoute.OfSwarm(networks.All, reads: RouteScope.NodeAndSwarm),
+            .. new DoctorRoutes(options.Node, options.Engine, cluster, doctor).All,
             .. new NetworkDoctorRoutes(options.Node, options.Engine.Hostname).All,
             .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services).All),

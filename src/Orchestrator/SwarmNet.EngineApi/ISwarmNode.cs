@@ -1,8 +1,10 @@
 using Microsoft.AspNetCore.Http;
+using SwarmNet.Agent.Doctor;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
 using SwarmNet.Manager;
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi;
@@ -22,7 +24,7 @@ public interface ISwarmNode
     /// <summary>Starts a new swarm with this node as its manager; the node id. Throws <see cref="ApiException"/>.</summary>
     Task<string> InitAsync(SwarmInit request, CancellationToken cancellationToken);
 
-    /// <summary>Joins an existing swarm; returns when the node has its first session. Throws <see cref="ApiException"/>.</summary>
+    /// <summary>Joins an existing swarm; returns when the node has its first session and the result of its overlay check. Throws <see cref="ApiException"/>.</summary>
     Task JoinAsync(SwarmJoin request, CancellationToken cancellationToken);
 
     /// <summary>Leaves the swarm: stops its tasks, forgets its state. Throws <see cref="ApiException"/>.</summary>
@@ -36,6 +38,15 @@ public interface ISwarmNode
     /// Throws <see cref="ApiException"/>.
     /// </summary>
     Task<string> RestoreAsync(SwarmRestore request, CancellationToken cancellationToken);
+
+    /// <summary>This node's part in the doctor's surveys; null outside a swarm.</summary>
+    NodeProbes? Probes => null;
+
+    /// <summary>What has failed in the check at this node's join and is not cured yet; empty for nothing.</summary>
+    string Admission => "";
+
+    /// <summary>How this node's manager tries new nodes while it leads; set by the API server.</summary>
+    AdmissionTrial? Trial { get; set; }
 
     /// <summary>Compares this node's network with its kernel, and puts differences right when asked to. Throws <see cref="ApiException"/> outside a swarm.</summary>
     Task<NetworkReport> ExamineNetworkAsync(bool repair, CancellationToken cancellationToken);

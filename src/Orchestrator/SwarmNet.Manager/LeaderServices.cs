@@ -4,6 +4,7 @@ using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Dependencies;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.KeyManager;
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Raft;
 using SwarmNet.Manager.Reconcile;
@@ -19,7 +20,7 @@ internal sealed class LeaderServices : IAsyncDisposable
     private readonly RandomNumberGenerator _random = RandomNumberGenerator.Create();
     private readonly Task[] _loops;
 
-    private LeaderServices(ClusterStore store, RaftNode raft, ulong raftId, TimeProvider time, ILoggerFactory loggers)
+    private LeaderServices(ClusterStore store, RaftNode raft, ulong raftId, Func<AdmissionTrial?> trial, TimeProvider time, ILoggerFactory loggers)
     {
         IReconciler[] reconcilers =
         [
@@ -35,11 +36,12 @@ internal sealed class LeaderServices : IAsyncDisposable
                 return Task.Run(() => loop.RunAsync(_stopping.Token));
             }),
             Task.Run(() => roles.RunAsync(_stopping.Token)),
+            Task.Run(() => new Admissions(store, trial, time, loggers.CreateLogger<Admissions>()).RunAsync(_stopping.Token)),
         ];
     }
 
-    public static LeaderServices Start(ClusterStore store, RaftNode raft, ulong raftId, TimeProvider time, ILoggerFactory loggers) =>
-        new(store, raft, raftId, time, loggers);
+    public static LeaderServices Start(ClusterStore store, RaftNode raft, ulong raftId, Func<AdmissionTrial?> trial, TimeProvider time, ILoggerFactory loggers) =>
+        new(store, raft, raftId, trial, time, loggers);
 
     /// <summary>Stops the loops and waits for them.</summary>
     public async ValueTask DisposeAsync()

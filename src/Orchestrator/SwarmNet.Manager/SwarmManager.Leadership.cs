@@ -73,7 +73,7 @@ public sealed partial class SwarmManager
         await _raft.ReadIndexAsync(_stopping.Token);
         Store.Start(new RaftProposer(_raft, term));
         await Store.UpdateAsync(TakeOffice, _stopping.Token);
-        _services = LeaderServices.Start(Store, _raft, _identity.RaftId, _options.TimeProvider, _loggers);
+        _services = LeaderServices.Start(Store, _raft, _identity.RaftId, _options.Trial, _options.TimeProvider, _loggers);
         LogLeads(NodeId, term);
         if (_options.ForceNewCluster && _peerChanges.IsCompleted)
         {

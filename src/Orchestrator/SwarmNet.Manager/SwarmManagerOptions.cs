@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Dispatcher;
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager;
@@ -52,6 +53,9 @@ public sealed record SwarmManagerOptions
 
     /// <summary>Lets the leader find a dead host early; null = only by three missed heartbeats.</summary>
     public IHostWitness? Witness { get; init; }
+
+    /// <summary>Tries new nodes that answer probes; while there is none, they are admitted after 30 s.</summary>
+    public Func<AdmissionTrial?> Trial { get; init; } = () => null;
 
     /// <summary>The clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;

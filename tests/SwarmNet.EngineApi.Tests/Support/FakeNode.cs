@@ -2,6 +2,7 @@ using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
 using SwarmNet.Manager;
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -10,6 +11,8 @@ namespace SwarmNet.EngineApi.Tests.Support;
 /// <summary>A node whose membership the test sets; remembers what it was asked.</summary>
 internal sealed class FakeNode : ISwarmNode
 {
+    public AdmissionTrial? Trial { get; set; }
+
     public Microsoft.AspNetCore.Http.RequestDelegate? ForwardedApi { get; set; }
 
     public SwarmNodeStatus Status { get; set; } = new(LocalNodeState.Inactive, "", "", "", []);

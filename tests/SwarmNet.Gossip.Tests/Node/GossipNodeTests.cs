@@ -52,6 +52,7 @@ public class GossipNodeTests
         await JoinAsync(two, one, cancellationToken);
         two.Send(one.Self, RandomNumberGenerator.GetBytes(two.MaxMessageBytes));
         await EchoAsync(two.MaxMessageBytes);
+        await two.PingAsync(one.Self.EndPoint, cancellationToken);
         await two.SendReliableAsync(one.Self, new byte[1 << 20], cancellationToken);
         await EchoAsync(1 << 20);
         two.Broadcast([1, 2, 3]);

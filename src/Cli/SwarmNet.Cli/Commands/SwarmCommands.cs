@@ -105,8 +105,14 @@ internal static class SwarmCommands
             Availability = Availability(flags),
         };
         client.Post("/swarm/join", request, EngineJson.Default.SwarmJoinParameters);
-        var manager = client.Get("/info").IsTrue("Swarm", "ControlAvailable");
-        invocation.Out.WriteLine($"This node joined a swarm as a {(manager ? "manager" : "worker")}.");
+        var swarm = client.Get("/info").At("Swarm");
+        invocation.Out.WriteLine($"This node joined a swarm as a {(swarm.IsTrue("ControlAvailable") ? "manager" : "worker")}.");
+        if (swarm.Text("Admission") is { Length: > 0 } fault)
+        {
+            invocation.Out.Flush();
+            invocation.Context.Error.WriteLine($"WARNING: {fault}");
+        }
+
         return 0;
     }
 

@@ -38,6 +38,9 @@ internal sealed class SwimCore
 
     public PushPull PushPull { get; }
 
+    /// <summary>By sequence number, who waits for the ack of a ping that is no probe. The owner enters and removes them.</summary>
+    public Dictionary<uint, Action> Pings { get; } = [];
+
     /// <summary>Never in the past, and at most a probe away. Any call may make it earlier.</summary>
     public TimeSpan Due
     {
@@ -176,6 +179,7 @@ internal sealed class SwimCore
                 return true;
             case MessageType.Ack:
                 _relays.Ack(fields.SeqNo);
+                Pings.GetValueOrDefault(fields.SeqNo)?.Invoke();
                 return true;
             case MessageType.Nack:
                 _prober.Nack(fields.SeqNo);

@@ -30,22 +30,14 @@ public static class EncryptionProbe
             return null;
         }
 
-        string path = Path.Combine(Path.GetTempPath(), $"swarmnet-probe-{Environment.ProcessId}-{Guid.NewGuid():N}");
-        using NetworkNamespace scratch = NetworkNamespace.Create(path, loopbackUp: false);
-        try
+        using NetworkNamespace scratch = NetworkNamespace.CreateUnpinned();
+        string? missing = TryTransforms(scratch, isIpv6) ?? TryRules(scratch, family);
+        if (missing is null)
         {
-            string? missing = TryTransforms(scratch, isIpv6) ?? TryRules(scratch, family);
-            if (missing is null)
-            {
-                _ = isIpv6 ? _hasIpv6 = true : _hasIpv4 = true;
-            }
+            _ = isIpv6 ? _hasIpv6 = true : _hasIpv4 = true;
+        }
 
-            return missing;
-        }
-        finally
-        {
-            NetworkNamespace.Delete(path);
-        }
+        return missing;
     }
 
     private static string? TryTransforms(NetworkNamespace scratch, bool isIpv6)

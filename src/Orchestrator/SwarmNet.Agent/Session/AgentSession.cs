@@ -25,6 +25,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     private readonly TunnelOpener? _tunnels;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _established = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _running;
     private volatile bool _isConnected;
     private volatile Node? _node;
@@ -49,6 +50,9 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
 
     /// <summary>Completes with the first session message: the node has joined. Faults only while joining, when the manager's certificate is not good.</summary>
     public Task SessionEstablished => _established.Task;
+
+    /// <summary>Completes when <see cref="Node"/> waits for no result of the overlay check at its join.</summary>
+    public Task Tried => _tried.Task;
 
     /// <summary>Whether there is a session now.</summary>
     public bool IsConnected => _isConnected;
@@ -76,6 +80,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         await _stopping.CancelAsync();
         await _running;
         _established.TrySetCanceled();
+        _tried.TrySetCanceled();
         _stopping.Dispose();
     }
 
@@ -218,6 +223,11 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         }
 
         _node = message.Node ?? _node;
+        if (_node?.Admission is not { Fault: "" })
+        {
+            _tried.TrySetResult();
+        }
+
         if (!message.RootCa.IsEmpty && !message.RootCa.Span.SequenceEqual(certificate.Root.Pem.Span))
         {
             TakeRoot(message.RootCa.Span, certificate);

@@ -129,6 +129,7 @@ internal static class InfoJson
             ClusterJson.WriteUnknown(json, "Cluster");
         }
 
+        json.StringIfAny("Admission", node.Admission);
         var warnings = SwarmWarnings(node, cluster);
         if (warnings.Length > 0)
         {
@@ -139,7 +140,10 @@ internal static class InfoJson
     }
 
     private static string[] SwarmWarnings(ISwarmNode node, ClusterAccess? cluster) =>
-        cluster is not null && node.Status.Error.Length == 0 && ManagersOf(cluster.View) == 2 ? [SwarmTexts.TwoManagers] : [];
+    [
+        .. cluster is not null && node.Status.Error.Length == 0 && ManagersOf(cluster.View) == 2 ? [SwarmTexts.TwoManagers] : (string[])[],
+        .. node.Admission is { Length: > 0 } fault ? [$"WARNING: {fault}"] : (string[])[],
+    ];
 
     private static long ManagersOf(StoreView view) => view.Nodes.All.Count(member => member.ManagerStatus is not null);
 

@@ -1,4 +1,3 @@
-using System.Net;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -54,10 +53,8 @@ internal sealed partial class ClusterAllocator : IReconciler
     {
         ClearState();
         var cluster = view.Cluster;
-        var pools = cluster is { DefaultAddressPool.Count: > 0 } ? cluster.DefaultAddressPool.Select(IPNetwork.Parse).ToList()
-            : [IPNetwork.Parse("10.0.0.0/8")];
-        _subnets = new SubnetPool([.. pools.Where(static pool => !pool.IsIPv6())], cluster is { SubnetSize: > 0 } ? (int)cluster.SubnetSize : 24);
-        var pools6 = pools.Where(static pool => pool.IsIPv6()).ToList();
+        _subnets = AddressSupply.PoolOf(cluster);
+        var pools6 = AddressSupply.DefaultPools(cluster).Where(static pool => pool.IsIPv6()).ToList();
         _subnets6 = new SubnetPool(pools6.Count > 0 ? pools6 : [DefaultPool6.Of(cluster?.Id ?? string.Empty)], DefaultPool6.SubnetSize);
 
         // Everything that is taken first, then what is missing: nothing new may get an old one's address.

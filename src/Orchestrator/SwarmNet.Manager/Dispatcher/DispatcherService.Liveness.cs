@@ -1,4 +1,5 @@
 using SwarmNet.Manager.History;
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -177,7 +178,8 @@ internal sealed partial class DispatcherService
 
             var node = stored.Clone();
             node.Description = description ?? node.Description;
-            node.Status = new NodeStatus { State = NodeState.Ready, Addr = address };
+            node.Admission = AdmissionRules.AtSession(transaction.View, stored, node.Description);
+            node.Status = new NodeStatus { State = NodeState.Ready, Addr = address, Message = AdmissionRules.Message(node.Admission) };
             NodeOutages.End(node, transaction.Now);
             if (!node.Equals(stored))
             {

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Scheduler;
@@ -23,6 +24,10 @@ internal sealed record Filter(
             NodeRefusal.Privileges),
         new(HostPorts, count => $"host-mode port already in use on {Nodes(count)}", NodeRefusal.Ports),
         new(task => task.Spec.Placement is { MaxReplicas: > 0 } ? node => IsBelowMaxReplicas(task, node) : null, _ => "max replicas per node limit exceed", NodeRefusal.Replicas),
+        new(
+            task => AdmissionRules.Concerns(task) ? node => node.Node.Admission is not { IsHeld: true } : null,
+            count => $"overlay network check not passed on {Nodes(count)}",
+            NodeRefusal.Overlay),
     ];
 
     public static bool IsReady(Node node) =>

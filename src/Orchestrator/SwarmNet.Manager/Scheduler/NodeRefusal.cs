@@ -13,6 +13,9 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
         ? [new("an active node", $"availability {Wording.Of(node.Node.Spec.Availability)}", "`swarm node update --availability active NODE`")]
         : [new("a node that is ready", Wording.Of(node.Node.Status?.State ?? default), "see `swarm why NODE`")];
 
+    public static IEnumerable<NodeRefusal> Overlay(SwarmTask _, NodeInfo node) =>
+        [new("a node that carries overlay traffic", node.Node.Admission.Fault is { Length: > 0 } fault ? fault : "its check is under way", "see `swarm doctor`")];
+
     public static IEnumerable<NodeRefusal> Resources(SwarmTask task, NodeInfo node)
     {
         var (wanted, total) = (task.Spec.Resources.Reservations, node.Node.Description?.Resources ?? new Resources());

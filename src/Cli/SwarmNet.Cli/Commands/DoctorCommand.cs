@@ -1,0 +1,69 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands;
+
+/// <summary><c>swarm doctor</c>: not Docker's.</summary>
+internal static class DoctorCommand
+{
+    private const string Path = "/swarmnet/doctor";
+
+    public static Command Command => new()
+    {
+        Use = "doctor [OPTIONS]",
+        Short = "Examine the whole swarm, and tell the cure for what is wrong",
+        Long = "Examine the whole swarm, and tell the cure for what is wrong. Run it on a manager.\n"
+            + "Between every two nodes: small, full-size and checksum-offloaded overlay frames, the MTU, and the ports of\n"
+            + "gossip and managers. On each node: clock, version, disk, certificate, kernel, routes, and all that\n"
+            + "\"network doctor\" compares. Of the swarm: quorum, root certificate, addresses and subnets left.\n"
+            + "The exit code is 1 when an error is left; warnings do not count.",
+        Example = "{0} doctor\n{0} doctor --repair\n{0} doctor --format json",
+        Arguments = ArgumentCount.None,
+        Flags = flags =>
+        {
+            flags.Bool("repair", "", "Put right what differs in the nodes' networks");
+            flags.Add("format", "", FlagKind.Text, "string", "Format of the output (\"text\", \"json\") (default \"text\")", "text", CheckFormat);
+        },
+        Run = Run,
+    };
+
+    private static void CheckFormat(string format)
+    {
+        if (format is not ("text" or "json"))
+        {
+            throw new FormatException("must be \"text\" or \"json\"");
+        }
+    }
+
+    private static int Run(Invocation invocation)
+    {
+        var client = invocation.Context.Client;
+        var report = invocation.Flags.IsSet("repair") ? client.Post(Path, new JsonObject()) : client.Get(Path);
+        var findings = report.Items("Findings");
+        var outcomes = findings.ToLookup(Outcome);
+        var exitCode = outcomes.Contains("error") ? 1 : 0;
+        if (invocation.Flags.Text("format") == "json")
+        {
+            invocation.Out.WriteLine(report.Raw());
+            return exitCode;
+        }
+
+        foreach (var finding in findings)
+        {
+            invocation.Out.WriteLine($"{Outcome(finding)} [{finding.Text("Check")}] {finding.Text("Text")}");
+            if (!finding.IsTrue("Repaired"))
+            {
+                invocation.Out.WriteLine($"  cure: {finding.Text("Cure")}");
+            }
+        }
+
+        var counts = outcomes.Select(same => Count(same.Count(), same.Key == "repaired" ? "repair" : same.Key)).DefaultIfEmpty("all is as it should be");
+        invocation.Out.WriteLine($"{Count(report.Number("Nodes"), "node")} and {Count(report.Number("Pairs"), "pair")} examined: {string.Join(", ", counts)}");
+        return exitCode;
+    }
+
+    private static string Outcome(Json finding) => finding.IsTrue("Repaired") ? "repaired" : finding.Text("Severity");
+
+    private static string Count(long count, string noun) => count == 1 ? $"1 {noun}" : $"{count} {noun}s";
+}

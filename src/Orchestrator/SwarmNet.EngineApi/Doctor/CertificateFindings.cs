@@ -1,0 +1,44 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi.Doctor;
+
+/// <summary>Certificates near their end, by the store: so also those of nodes that cannot be asked. Pure.</summary>
+internal static class CertificateFindings
+{
+    public static IEnumerable<Finding> OfRoot(Cluster? cluster, DateTimeOffset now)
+    {
+        if (Validity(cluster?.RootCa?.CaCert) is var (_, end) && end - now < TimeSpan.FromDays(90))
+        {
+            yield return new(end > now ? Finding.Warning : Finding.Error, "certificate", "", $"the root certificate {Left(end - now)}", "move the services to a new swarm: no node is trusted beyond that day");
+        }
+    }
+
+    /// <summary>A node renews when a fifth of the time is left, at the latest.</summary>
+    public static IEnumerable<Finding> OfNode(ExaminedNode node, DateTimeOffset now)
+    {
+        if (Validity(node.Node.Certificate?.Certificate_) is var (start, end) && end - now < (end - start) / 6)
+        {
+            yield return end > now
+                ? new(Finding.Warning, "certificate", node.Name, $"its certificate {Left(end - now)} and was not renewed", "it renews by itself once it reaches the leader; its log says what fails")
+                : new(Finding.Error, "certificate", node.Name, $"its certificate {Left(end - now)}", "check the clock; without a leader first 'swarm init --force-new-cluster' on one manager; the others join again");
+        }
+    }
+
+    private static string Left(TimeSpan left) => left <= TimeSpan.Zero ? "has expired" : left.Days < 2 ? $"expires in {(int)left.TotalHours} h" : $"expires in {left.Days} days";
+
+    private static (DateTimeOffset Start, DateTimeOffset End)? Validity(ByteString? pem)
+    {
+        try
+        {
+            using var certificate = pem is { IsEmpty: false } ? X509Certificate2.CreateFromPem(pem.ToStringUtf8()) : null;
+            return certificate is null ? null : (new DateTimeOffset(certificate.NotBefore), new DateTimeOffset(certificate.NotAfter));
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using Microsoft.Extensions.Logging;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.NewNodes;
+
+/// <summary>The leader tries each node that has a <see cref="Node.Admission"/> until it has none. Each has a loop of its own, so that a broken one delays no other.</summary>
+internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial?> trial, TimeProvider time, ILogger logger)
+{
+    /// <summary>A new node of which nothing can be found out for so long is admitted.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private const int MaxWitnesses = 3;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        using SemaphoreSlim first = new(16), again = new(4);
+        using var changes = store.Watch(change => change.After is Node { Admission: not null });
+        Dictionary<string, Task> loops = [];
+        try
+        {
+            do
+            {
+                while (changes.Events.TryRead(out _))
+                {
+                }
+
+                loops = loops.Where(loop => !loop.Value.IsCompleted).ToDictionary();
+                foreach (var node in store.View.Nodes.All.Where(node => node.Admission is not null && !loops.ContainsKey(node.Id)))
+                {
+                    loops[node.Id] = FollowAsync(node.Id, first, again, cancellationToken);
+                }
+            }
+            while (await changes.Events.WaitToReadAsync(cancellationToken));
+        }
+        catch (OperationCanceledException)
+        {
+        }
+
+        await Task.WhenAll(loops.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task FollowAsync(string nodeId, SemaphoreSlim first, SemaphoreSlim again, CancellationToken cancellationToken)
+    {
+        var began = time.GetTimestamp();
+        while (store.View.Nodes.Get(nodeId) is { Admission: not null } node)
+        {
+            var isNew = node.Admission.Fault.Length == 0;
+            try
+            {
+                var left = isNew ? Patience - time.GetElapsedTime(began) : Patience;
+                var verdict = AdmissionRules.IsOverruled(node) || left <= TimeSpan.Zero ? new NodeAdmission() : await TryAsync(node, isNew ? first : again, left, cancellationToken);
+                if (verdict is not null && !node.Admission.Equals(AdmissionRules.After(node.Admission, verdict)))
+                {
+                    await store.UpdateAsync(transaction => Write(transaction, nodeId, verdict), cancellationToken);
+                    LogTried(nodeId, (long)time.GetElapsedTime(began).TotalMilliseconds, verdict.Fault.Length > 0 ? verdict.Fault : left > TimeSpan.Zero ? "admitted" : "admitted without a result");
+                }
+            }
+            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+            {
+                LogFailed(nodeId, failure.Message);
+            }
+
+            // A new node answers a moment after its session began; a cure takes a person's time.
+            var pauseMs = Math.Clamp(time.GetElapsedTime(began).TotalMilliseconds / 8, isNew ? 5 : 1000, 30_000);
+            await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), time, cancellationToken);
+        }
+    }
+
+    private async Task<NodeAdmission?> TryAsync(Node node, SemaphoreSlim turns, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        await turns.WaitAsync(cancellationToken);
+        try
+        {
+            using var timeout = new CancellationTokenSource(limit, time);
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+
+            // The same ones each time, so that the same fault has the same words and is stored once.
+            var view = store.View;
+            List<Node> witnesses = [.. AdmissionRules.Witnesses(view, node)
+                .OrderBy(other => other.ManagerStatus?.Leader != true).ThenBy(other => other.Admission is not null).ThenBy(other => other.Id, StringComparer.Ordinal).Take(MaxWitnesses)];
+
+            // Unknown: the others are on their way to a new leader.
+            return node.Status?.State != NodeState.Ready ? null
+                : witnesses.Count == 0 ? (view.Nodes.All.Any(other => other is { Status.State: NodeState.Unknown, Description: not null }) ? null : new NodeAdmission())
+                : trial() is { } run ? await run(view, node, witnesses, ending.Token) : null;
+        }
+        finally
+        {
+            turns.Release();
+        }
+    }
+
+    private static void Write(StoreTransaction transaction, string nodeId, NodeAdmission verdict)
+    {
+        if (transaction.View.Nodes.Get(nodeId)?.Clone() is not { Admission: not null } node)
+        {
+            return;
+        }
+
+        node.Admission = AdmissionRules.After(node.Admission, verdict);
+        if (node.Status?.State == NodeState.Ready)
+        {
+            node.Status.Message = AdmissionRules.Message(node.Admission);
+        }
+
+        transaction.Update(node);
+    }
+
+    [LoggerMessage(7400, LogLevel.Information, "Overlay check of node {NodeId}, after {Milliseconds} ms: {Verdict}")]
+    private partial void LogTried(string nodeId, long milliseconds, string verdict);
+
+    [LoggerMessage(7401, LogLevel.Warning, "The overlay check of node {NodeId} came to no end: {Reason}")]
+    private partial void LogFailed(string nodeId, string reason);
+}

@@ -1,0 +1,204 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using SwarmNet.EngineApi.Doctor;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi.Tests.Doctor;
+
+[TestFixture]
+[Parallelizable(ParallelScope.Children)]
+internal sealed class SwarmDoctorTests
+{
+    [Test]
+    public async Task A_hundred_healthy_nodes_get_six_questions_each()
+    {
+        var swarm = new SimulatedSwarm(100);
+        var report = await swarm.ExamineAsync();
+        Assert.That(report.Findings, Is.Empty);
+        Assert.That((report.Nodes, report.Pairs, swarm.Questions, swarm.OpenSurveys), Is.EqualTo((100, 4950, 600, 0)));
+    }
+
+    [Test]
+    public async Task Each_cause_among_a_hundred_nodes_is_one_finding()
+    {
+        var report = await new SimulatedSwarm(100)
+        {
+            Mtu = (from, to) => to == 7 || (from, to) == (2, 3) ? 0 : from == 8 || to == 8 ? 1371 : 1500,
+            Offloads = from => from != 9,
+            IsOpen = port => port is not ({ EndPoint: "192.0.2.1:2377" } or { EndPoint: "192.0.2.5:7946", IsUdp: true }),
+        }.ExamineAsync();
+        Expect(
+            report,
+            "error overlay n7: no overlay frames (4789/udp) get from n1, n10, n100 and 96 more to n7",
+            "error overlay n3: no overlay frames (4789/udp) get from n2 to n3",
+            "error checksum n9: no overlay frames with an offloaded checksum get from n9 to",
+            "error port n1: no connections to the managers' port",
+            "error port n5: no pings of the gossip",
+            "warning mtu n8: the MTU is 1371 ");
+    }
+
+    [Test]
+    public async Task Two_sites_and_a_fault_of_all_are_one_finding_each() => Expect(
+        await new SimulatedSwarm(6) { Mtu = (from, to) => from > 3 == to > 3 ? 1500 : 0, IsOpen = port => !port.IsUdp }.ExamineAsync(),
+        "error overlay : no overlay frames (4789/udp) get from n4, n5 and n6 to n1, n2 and n3, or back",
+        "error port : no pings of the gossip succeed between any two of 6 nodes");
+
+    [Test]
+    public async Task Neither_one_lost_frame_nor_an_mtu_that_the_networks_keep_to_is_a_finding()
+    {
+        var sent = 0;
+        var swarm = new SimulatedSwarm(2) { Mtu = (_, _) => Interlocked.Increment(ref sent) == 1 ? 0 : 1400 };
+        AddNetwork(swarm, "10.0.0.0/24").DriverState.Options[Survey.MtuOption] = "1400";
+        Expect(await swarm.ExamineAsync());
+    }
+
+    [Test]
+    public async Task Nodes_that_cannot_be_asked_or_talk_nonsense_are_named_and_blame_nobody()
+    {
+        var swarm = new SimulatedSwarm(7)
+        {
+            Edit = (n, method, answer) => _ = (n, method) switch
+            {
+                (5, _) => answer["Address"] = "nowhere",
+                (6, "GET") => answer["Heard"] = null,
+                (7, "GET") => throw new ApiException(500, "\e[2J" + new string('x', 5000)),
+                _ => null,
+            },
+        };
+        swarm.Store.Nodes[2].Status = new NodeStatus { State = NodeState.Down, Message = "heartbeat failure" };
+        swarm.Store.Nodes[3].Description.AnswersProbes = false;
+        var report = await swarm.ExamineAsync();
+        Expect(
+            report,
+            "error node n3: n3: down (heartbeat failure)",
+            "error node : n5 and n6: not examined: its answer makes no sense",
+            "error node n7: n7: not examined:  [2Jxx",
+            "warning node n4: n4: not examined: a Docker engine");
+        Assert.That((report.Nodes, report.Pairs, report.Findings.Max(finding => finding.Text.Length)), Is.EqualTo((2, 1, 600)));
+    }
+
+    [Test]
+    public async Task The_facts_of_a_host_are_judged_and_its_clock_by_the_majority()
+    {
+        var swarm = new SimulatedSwarm(3)
+        {
+            Edit = (n, method, answer) =>
+            {
+                if (n == 1)
+                {
+                    (answer["Now"], answer["Version"], answer["FreeBytes"]) = (DateTimeOffset.UtcNow.AddHours(1), "0.9.0", 500 << 20);
+                    answer["Lacks"] = JsonNode.Parse("""[null, {"Text": "no veth", "Cure": "modprobe"}]""");
+                    answer["Collisions"] = JsonNode.Parse("""{"10.0.0.0/24": "a route", "10.0.2.0/24": "another", "10.0.3.0/24": "another"}""");
+                    answer["Findings"] = new JsonArray(new JsonObject { ["Scope"] = "mesh", ["Object"] = "table", ["Difference"] = "was missing", ["Repaired"] = method == "POST" });
+                }
+            },
+        };
+        AddNetwork(swarm, "10.0.0.0/24");
+        Expect(
+            await swarm.ExamineAsync(),
+            "error kernel n1: n1: no veth",
+            "error route n1: n1: the subnet 10.0.0.0/24 of network net overlaps a route",
+            "error network n1: n1: mesh: table was missing",
+            "error clock n1: n1: its clock is 3",
+            "warning disk n1: n1: 500 MiB of 10240 MiB",
+            "warning route n1: n1: the subnet 10.0.2.0/24, which one of the next networks gets",
+            "warning version : the nodes run different versions: 0.9.0 on n1; 1.0.0 on n2 and n3");
+        Assert.That((await swarm.ExamineAsync(repair: true)).Findings.Single(finding => finding.Repaired).Check, Is.EqualTo("network"));
+    }
+
+    [Test]
+    public void A_slow_answer_is_no_wrong_clock()
+    {
+        var nodes = new SimulatedSwarm(3).Store.Nodes.Select((node, i) => new ExaminedNode(node, i) { Clock = (TimeSpan.FromSeconds(i / 2 * 5), TimeSpan.FromSeconds(i / 2 * 5)) });
+        Assert.That(NodeFindings.Of([.. nodes], new Dictionary<string, string?>(), repair: false, default), Is.Empty);
+    }
+
+    [Test]
+    public async Task Without_a_leader_the_store_and_the_own_node_still_tell()
+    {
+        var swarm = new SimulatedSwarm(3) { IsOpen = port => port.EndPoint != "192.0.2.2:2377" };
+        var (cluster, nodes) = (swarm.Store.Clusters[0], swarm.Store.Nodes);
+        nodes[1].ManagerStatus = new ManagerStatus { Addr = "192.0.2.2:2377", Reachability = Reachability.Unreachable };
+        cluster.RootCa = new() { CaCert = Certificate(30.5) };
+        cluster.DefaultAddressPool.Add("10.0.0.0/24");
+        nodes[0].Attachments.Add(new NetworkAttachment { Network = AddNetwork(swarm, "10.0.0.0/30"), Addresses = { "10.0.0.2/30" } });
+        foreach (var (node, days) in nodes.Zip([20, 5.5, -1]))
+        {
+            node.Certificate = new() { Certificate_ = Certificate(days) };
+        }
+
+        Expect(
+            await swarm.ExamineAsync(hasLeader: false),
+            "error quorum : there is no leader: 2 of the 2 managers",
+            "error port n2: no connections to the managers' port succeed from n1 to n2",
+            "error node : n2 and n3: not examined",
+            "error certificate n3: n3: its certificate has expired",
+            "error pool : network net has 0 of 1 addresses left",
+            "warning certificate n2: n2: its certificate expires in 5 days",
+            "warning pool : subnets left in the default address pool: 0",
+            "warning certificate : the root certificate expires in 30 days");
+        Assert.That((await swarm.ExamineAsync()).Findings[0].Text, Is.EqualTo("the leader does not reach n2: the swarm can lose no more of its 2 managers"));
+    }
+
+    [TestCase(3, "mtu", 3, ExpectedResult = "admitted")]
+    [TestCase(3, "frames", 1, ExpectedResult = "admitted")]
+    [TestCase(3, "frames", 3, ExpectedResult = "held")]
+    [TestCase(3, "checksum", 3, ExpectedResult = "held")]
+    [TestCase(3, "gossip", 3, ExpectedResult = "held")]
+    [TestCase(2, "frames", 1, ExpectedResult = "warned")]
+    [TestCase(2, "frames", 2, ExpectedResult = "warned")]
+    [TestCase(2, "tunnel", 1, ExpectedResult = "admitted")]
+    [TestCase(2, "tunnel", 2, ExpectedResult = "held")]
+    [TestCase(3, "busy", 1, ExpectedResult = "admitted")]
+    [TestCase(3, "busy", 3, ExpectedResult = "unknown")]
+    public async Task<string> The_last_node_is_held_only_for_a_fault_that_is_shown_to_be_its_own(int nodes, string fault, int at)
+    {
+        var verdict = await new SimulatedSwarm(nodes)
+        {
+            Mtu = (_, to) => (fault, at) == ("frames", to) ? 0 : (fault, at) == ("mtu", to) ? 576 : 1500,
+            Offloads = from => (fault, at) != ("checksum", from),
+            IsOpen = port => fault != "gossip" || port.EndPoint != $"192.0.2.{at}:7946",
+            Edit = (n, method, answer) =>
+            {
+                if ((fault, at) == ("tunnel", n))
+                {
+                    (answer["InnerPort"], answer["Fault"]) = (0, "no VXLAN");
+                }
+                else if ((fault, at) == ("busy", n) && method != "POST")
+                {
+                    throw new ApiException(504, "no answer");
+                }
+            },
+        }.JoinAsync();
+        return verdict is null ? "unknown" : verdict.Fault.Length == 0 ? "admitted" : verdict.IsHeld ? "held" : "warned";
+    }
+
+    private static void Expect(DoctorReport report, params string[] beginnings)
+    {
+        var lines = report.Findings.Select(finding => $"{finding.Severity} {finding.Check} {finding.Node}: {finding.Text}").ToList();
+        Assert.That(lines.Select(line => Array.Find(beginnings, beginning => line.StartsWith(beginning, StringComparison.Ordinal)) ?? line), Is.EqualTo(beginnings), string.Join('\n', lines));
+    }
+
+    private static Network AddNetwork(SimulatedSwarm swarm, string subnet)
+    {
+        swarm.Store.Networks.Add(new Network
+        {
+            Id = "net",
+            Meta = new(),
+            Spec = new() { Annotations = new() { Name = "net" } },
+            DriverState = new() { Name = "overlay" },
+            Ipam = new() { Configs = { new IPAMConfig { Subnet = subnet, Gateway = "10.0.0.1" } } },
+        });
+        return swarm.Store.Networks[^1];
+    }
+
+    private static ByteString Certificate(double daysLeft)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var end = DateTimeOffset.UtcNow.AddDays(daysLeft);
+        using var certificate = new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256).CreateSelfSigned(end.AddDays(-90), end);
+        return ByteString.CopyFromUtf8(certificate.ExportCertificatePem());
+    }
+}

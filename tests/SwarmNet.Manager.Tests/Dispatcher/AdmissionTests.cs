@@ -1,0 +1,77 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using SwarmNet.Manager.NewNodes;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Dispatcher;
+
+[CancelAfter(60_000)]
+public sealed class AdmissionTests
+{
+    [Test]
+    public async Task Only_the_first_session_of_a_node_that_can_be_tried_begins_a_hold(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync(new ManualTime());
+        Assert.That(await RegisterAsync("first", true), Is.Null, "there is nobody to try it with");
+        Assert.That(await RegisterAsync("old", false), Is.Null);
+        Assert.That(await RegisterAsync("old", true), Is.Null, "upgraded");
+        Assert.That(await RegisterAsync("first", true), Is.Null, "restarted");
+        Assert.That(await RegisterAsync("new", true), Is.EqualTo(new NodeAdmission { IsHeld = true }));
+        Assert.That(await RegisterAsync("new", true), Is.EqualTo(new NodeAdmission { IsHeld = true }), "a restart is no cure");
+        Assert.That(await RegisterAsync("new", false), Is.Null, "downgraded");
+
+        async Task<NodeAdmission?> RegisterAsync(string id, bool answersProbes)
+        {
+            using var channel = manager.Store.View.Nodes.Get(id) is null ? await manager.AddNodeAsync(id) : manager.Channel(manager.Issue(SwarmRoles.Worker, id));
+            using var session = new Protocol.Dispatcher.DispatcherClient(channel).Session(
+                new SessionRequest { Description = new NodeDescription { AnswersProbes = answersProbes } }, cancellationToken: cancellationToken);
+            return (await session.ReadAsync(cancellationToken))!.Node.Admission;
+        }
+    }
+
+    [Test]
+    public async Task A_hold_lasts_until_the_cure_or_the_label_and_silence_or_doubt_hold_nobody(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync(new ManualTime());
+        foreach (var id in new[] { "witness", "cured", "labelled", "silent", "doubtful" })
+        {
+            var node = TestManager.Node(id);
+            (node.Description, node.Status) = (new() { AnswersProbes = true }, new() { State = NodeState.Ready });
+            node.Admission = id == "witness" ? null : new() { IsHeld = true };
+            await manager.CreateAsync(node);
+        }
+
+        var (time, isLater) = (new ManualTime(), false);
+        AdmissionTrial trial = (_, node, _, _) => Task.FromResult(node.Id switch
+        {
+            "silent" => null,
+            "cured" when isLater => new NodeAdmission(),
+            "doubtful" => new NodeAdmission { Fault = isLater ? "later" : "lost", IsHeld = isLater },
+            _ => new NodeAdmission { Fault = "lost", IsHeld = true },
+        });
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var running = new Admissions(manager.Store, () => trial, time, NullLogger.Instance).RunAsync(term.Token);
+        await Eventually.UntilAsync(() => manager.Store.View.Nodes.All.Count(node => node.Admission?.Fault == "lost") == 3, cancellationToken);
+        Assert.That(Get("silent").Admission.IsHeld);
+        var held = Get("cured");
+        Assert.That(held.Status.Message, Is.EqualTo("this node gets no tasks that need overlay networks until this is cured: lost"));
+        await UntilAsync(() => Get("silent").Admission is null);
+        Assert.That(Get("cured"), Is.SameAs(held), "the same fault is not written again");
+
+        isLater = true;
+        await manager.UpdateAsync(Get("labelled"), node => node.Spec.Annotations = new() { Labels = { [AdmissionRules.Label] = "true" } });
+        await UntilAsync(() => Get("cured").Admission is null && Get("labelled").Admission is null && Get("doubtful").Admission.Fault == "later");
+        Assert.That((Get("cured").Status.Message, Get("doubtful").Admission.IsHeld), Is.EqualTo(("", false)));
+        await term.CancelAsync();
+        await running;
+
+        Node Get(string id) => manager.Store.View.Nodes.Get(id)!;
+
+        Task UntilAsync(Func<bool> condition) => Eventually.UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(5));
+                return condition();
+            },
+            cancellationToken);
+    }
+}
