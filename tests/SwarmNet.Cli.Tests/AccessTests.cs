@@ -22,10 +22,17 @@ internal sealed class AccessTests
     }
 
     [Test]
+    public void A_join_token_that_is_withheld_is_an_error_and_not_an_empty_line()
+    {
+        using var engine = new CannedEngine().On("GET /swarm", "{}");
+        Assert.That(new Cli().Run(engine, "join-token", "-q", "worker").Error, Does.Contain("the role admin alone"));
+    }
+
+    [Test]
     public void The_audit_log_steers_no_terminal_and_says_what_is_missing()
     {
         using var engine = new CannedEngine().On(
-            "GET /swarmnet/audit", """{"Entries":[{"Request":"GET /\u001b[2J\n","Status":401}],"Missing":[{"Node":"node2","Reason":"it is down"}]}""");
+            "GET /swarmnet/audit?tail=100&who=&since=&until=", """{"Entries":[{"Request":"GET /\u001b[2J\n","Status":401}],"Missing":[{"Node":"node2","Reason":"it is down"}]}""");
         Assert.That(
             new Cli().Run(engine, "audit", "--format", "{{.Outcome}} {{.What}}"),
             Is.EqualTo(new Cli.Result(1, "refused GET /\\u001b[2J\\u000a\n", "entries of node2 are missing: it is down\n")));

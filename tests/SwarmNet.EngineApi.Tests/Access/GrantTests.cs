@@ -49,10 +49,10 @@ internal sealed class GrantTests
         foreach (var route in EngineApiServer.Routes(options, () => ClusterAccess.Of(engine.Node), null))
         {
             // A later route /services/export would be everybody's, as /services/{id} is.
-            var (entry, rights) = RouteTable.Entries.FirstOrDefault(entry => entry.Route.TryMatch(route.Method, [.. route.Segments], out _));
+            var (entry, rights) = RouteTable.Entries.FirstOrDefault(entry => entry.Route.TryMatch(route.Method, route.Pattern[1..].Split('/'), out _));
             if ((rights & RouteRights.Everybody) != 0)
             {
-                Assert.That(entry.Segments.Select(segment => segment[0] == '{'), Is.EqualTo(route.Segments.Select(segment => segment[0] == '{')), string.Join('/', route.Segments));
+                Assert.That(entry.Pattern.Count(c => c == '{'), Is.EqualTo(route.Pattern.Count(c => c == '{')), route.Pattern);
             }
         }
     }

@@ -159,7 +159,7 @@ internal static class SwarmCommands
 
         if (quiet)
         {
-            invocation.Out.WriteLine(client.Get("/swarm").Text("JoinTokens", worker ? "Worker" : "Manager"));
+            invocation.Out.WriteLine(JoinTokens(invocation).Text(worker ? "Worker" : "Manager"));
             return 0;
         }
 
@@ -167,11 +167,15 @@ internal static class SwarmCommands
         return 0;
     }
 
+    private static Json JoinTokens(Invocation invocation) => invocation.Context.Client.Get("/swarm").At("JoinTokens") is { Exists: true } tokens
+        ? tokens
+        : throw new CliException("join tokens are shown to the role admin alone: 'swarm access whoami' tells yours");
+
     internal static void PrintJoinCommand(Invocation invocation, string nodeId, bool worker, bool manager)
     {
         var client = invocation.Context.Client;
         var address = client.Get($"/nodes/{nodeId}").Text("ManagerStatus", "Addr");
-        var tokens = client.Get("/swarm").At("JoinTokens");
+        var tokens = JoinTokens(invocation);
         if (address.Length == 0)
         {
             return;

@@ -22,9 +22,6 @@ internal sealed class ApiRoute
 
     public string Pattern => "/" + string.Join('/', segments);
 
-    /// <summary>Of the pattern.</summary>
-    public IReadOnlyList<string> Segments => segments;
-
     public Func<ApiRequest, Task> Handler { get; }
 
     /// <summary>Who answers.</summary>
