@@ -156,7 +156,7 @@ public class ContainerTests
 
         var status = await node.ReachesAsync(memory, TaskState.Failed);
 
-        Assert.That(status.Err, Is.EqualTo("task: non-zero exit (137)").Or.EqualTo("task: non-zero exit (1)"), "killed for its memory");
+        Assert.That(status.Err, Is.EqualTo("task: non-zero exit (137): out of memory").Or.EqualTo("task: non-zero exit (1)"), "killed for its memory");
         await TestNode.UntilAsync(() => node.Worker.TaskStatuses.First(s => s.Key == pids.Id).Value.State >= TaskState.Running);
         await TestNode.UntilAsync(() => node.LogAsync(pids, error: true).Result.Contains("can't fork", StringComparison.Ordinal));
     }

@@ -30,6 +30,6 @@ public sealed class UnifiedCgroupTests
         Assert.That(group, Does.Contain(node.Cgroup));
         var limits = new[] { "memory.max", "memory.swap.max", "cpu.max", "pids.max" }.Select(name => File.ReadAllText(Path.Combine(group, name)).Trim());
         Assert.That(limits, Is.EqualTo(new[] { $"{64 << 20}", "0", "50000 100000", "10" }));
-        Assert.That((await node.ReachesAsync(greedy, TaskState.Failed)).Err, Is.EqualTo("task: non-zero exit (137)").Or.EqualTo("task: non-zero exit (1)"), "killed for its memory");
+        Assert.That((await node.ReachesAsync(greedy, TaskState.Failed)).Err, Is.EqualTo("task: non-zero exit (137): out of memory").Or.EqualTo("task: non-zero exit (1)"), "killed for its memory");
     }
 }

@@ -154,6 +154,13 @@ public sealed class DispatcherTests
         await BeatAsync(node, id, cancellationToken);
         await time.AdvanceUntilAsync(() => manager.State("node1") == NodeState.Down, TimeSpan.FromSeconds(1), cancellationToken);
         Assert.That(manager.Store.View.Nodes.Get("node1")!.Status.Message, Is.EqualTo("the node has left the swarm"));
+
+        Assert.That(Outage(), Is.EqualTo((NodeOutage.Types.Evidence.Left, false)));
+        using var again = new DispatcherClient(node).Session(Hello(), cancellationToken: cancellationToken);
+        await again.ReadAsync(cancellationToken);
+        Assert.That(Outage(), Is.EqualTo((NodeOutage.Types.Evidence.Left, true)));
+
+        (NodeOutage.Types.Evidence, bool IsOver) Outage() => manager.Store.View.Nodes.Get("node1")!.Outages.Select(outage => (outage.Evidence, outage.UpAt is not null)).Single();
     }
 
     [Test]

@@ -28,6 +28,18 @@ internal sealed class FailureTests : WhyFixture
     }
 
     [Test]
+    public async Task A_paused_update_resumes_as_its_cure_says()
+    {
+        await CreateAsync(Specs.Replicated("web", 2), spec => spec.Update = new() { Parallelism = 1, Delay = new() { Seconds = 3 } });
+        await UpdateAsync("web", spec => spec.Task.Container.Image = "busybox:2");
+        End("web");
+        Assert.That(Why("web"), Does.Contain("1 task left to replace").And.Contain("resume as it is"));
+        await UpdateAsync("web", _ => { });
+        Pass(20);
+        Assert.That(Named("web").History.Select(change => $"{change.State}"), Is.EqualTo(new[] { "UpdateUnknown", "UpdatePaused", "UpdateCompleted" }));
+    }
+
+    [Test]
     public async Task A_crash_loop_is_counted_without_a_history_of_tasks_and_is_over_when_one_stays()
     {
         Swarm.KeepHistory(0);

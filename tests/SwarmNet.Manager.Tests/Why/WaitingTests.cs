@@ -20,7 +20,7 @@ internal sealed class WaitingTests : WhyFixture
             | n1: 1 GiB of 8 GiB unreserved
             -> reserve less (`swarm service update --reserve-memory SIZE web`), scale other services down, or add a node
             """));
-        Assert.That(Page(Ask.OfSwarm()), Does.StartWith("BAD 1 service in trouble\nservice web: needs node.labels"));
+        Assert.That(Page(Ask.OfSwarm()), Does.StartWith("BAD 1 service in trouble\nservice web: 0/2 running; needs node.labels"));
 
         Swarm.UpdateNode("n2", node => node.Spec.Annotations.Labels["zone"] = "a");
         Pass(1);
@@ -80,6 +80,9 @@ internal sealed class WaitingTests : WhyFixture
     {
         await CreateAsync(Specs.Replicated("web", 1), spec => spec.Annotations.Labels[ServiceDependency.Label] = "db:healthy");
         Assert.That(Why("web"), Does.Contain("waiting for service db to be healthy, but it does not exist\n-> create db"));
+
+        await UpdateAsync("web", spec => spec.Annotations.Labels.Clear());
+        Assert.That(Why("web"), Is.EqualTo("ok 1/1 running"), "the other cure");
     }
 
     [Test]

@@ -177,7 +177,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
             // Once for a step, and not for the first failure: most pass within a second.
             if (++_retries == 2 && step is TaskStep.Prepare or TaskStep.Start)
             {
-                await PublishAsync(task.Id, new TaskStatus(_status) { Details = new TaskDetails { Obstacle = e.Message }.Limited() });
+                await _publish(task.Id, new TaskStatus(_status) { Details = new TaskDetails { Obstacle = e.Message }.Limited() });
             }
 
             await PauseAsync(changed);

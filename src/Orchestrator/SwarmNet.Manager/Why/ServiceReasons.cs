@@ -52,8 +52,9 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
         if (isPaused)
         {
             var old = view.TasksOfService(service.Id).Count(task => task.IsRunnable() && DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId)));
+            var left = old > 0 ? $"; {Wording.Count(old, "task")} left to replace" : "";
             var back = status!.State == State.UpdatePaused && service.PreviousSpec is not null ? $", or go back (`swarm service rollback {name}`)" : "";
-            reasons.Add(new(name, $"{status.Message}; {Wording.Count(old, "task")} left to replace", $"update it with the fix, resume as it is (`swarm service update {name}`){back}"));
+            reasons.Add(new(name, status.Message + left, $"update it with the fix, resume as it is (`swarm service update {name}`){back}"));
         }
 
         return reasons;
