@@ -8,7 +8,7 @@ namespace SwarmNet.EngineApi.Tests.Access;
 internal sealed record Holder(TestEngine Engine, string? Token = null)
 {
     public static async Task<Holder> OfAsync(TestEngine engine, string role, string more = "") =>
-        new(engine, $"{(await new Holder(engine).OkAsync("POST /swarmnet/access/create", $"{{'Name':'a-{role}','Role':'{role}'{more}}}"))["Token"]}");
+        new(engine, $"{(await new Holder(engine).OkAsync("POST /swarmnet/access/create", $"{{'Name':'a-{role}','Role':'{role}'{more}}}"))[nameof(Token)]}");
 
     public static JsonNode Json(string text) => JsonNode.Parse(text.Replace('\'', '"'))!;
 
