@@ -174,7 +174,7 @@ public static class SwarmTls
         string address, string serverName, TrustRoot? root, NodeCertificate? own, int maxResponseBytes = DefaultMaxResponseBytes) =>
         GrpcChannel.ForAddress($"http://{serverName}", new GrpcChannelOptions
         {
-            HttpHandler = Handler(address, serverName, root, own),
+            HttpHandler = new LostConnections(Handler(address, serverName, root, own)),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = maxResponseBytes,
 
@@ -242,6 +242,22 @@ public static class SwarmTls
 
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(extension => extension.EnumerateDnsNames());
         return $"x509: certificate is valid for {string.Join(", ", names)}, not {serverName}";
+    }
+
+    /// <summary>A connection that ends just as HTTP/2 has been set up fails without a cause, which gRPC calls Internal; a moment earlier or later it is Unavailable.</summary>
+    private sealed class LostConnections(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            try
+            {
+                return await base.SendAsync(request, cancellationToken);
+            }
+            catch (HttpRequestException lost) when (lost.InnerException is null)
+            {
+                throw new HttpRequestException(lost.Message, new IOException(lost.Message));
+            }
+        }
     }
 
     private sealed class AssumedHttp2 : ITlsApplicationProtocolFeature
