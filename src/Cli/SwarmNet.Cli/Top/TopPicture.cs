@@ -1,5 +1,6 @@
 using Spectre.Console;
 using Spectre.Console.Rendering;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Top;
 
@@ -60,10 +61,7 @@ internal sealed class TopPicture(TopScreen screen, LiveSwarm swarm, int height) 
         }
     }
 
-    // Workers choose names and errors, and must not steer the terminal by them.
-    private static string Safe(string text) => string.Concat(text.Select(letter => char.IsControl(letter) ? ' ' : letter));
-
-    private static Text Plain(string text, Style style) => new(Safe(text), style);
+    private static Text Plain(string text, Style style) => new(Printable.Of(text), style);
 
     private Paragraph Tabs()
     {
@@ -75,7 +73,7 @@ internal sealed class TopPicture(TopScreen screen, LiveSwarm swarm, int height) 
             line.Append(troubled > 0 ? $" !{troubled}   " : "   ", s_trouble);
         }
 
-        return line.Append(Safe($"{(screen.Parent is { } parent ? $"of {parent} " : "")}{(screen.Filter.Length > 0 ? "/" : "")}{screen.Filter}"), s_bold);
+        return line.Append(Printable.Of($"{(screen.Parent is { } parent ? $"of {parent} " : "")}{(screen.Filter.Length > 0 ? "/" : "")}{screen.Filter}"), s_bold);
     }
 
     private Grid GridOf(IEnumerable<TopRow> page)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Reach;
 
@@ -48,7 +49,7 @@ internal static class NodeAnswer
     public static bool IsId(string text) => text.Length == 64 && text.All(char.IsAsciiHexDigitLower);
 
     /// <summary>A text that is fit for a message on a terminal.</summary>
-    public static string Sentence(string text) => Printable(string.Concat(text.EnumerateRunes().Take(MaxSentence)));
+    public static string Sentence(string text) => Printable.Of(string.Concat(text.EnumerateRunes().Take(MaxSentence)));
 
     /// <summary>The host name that a node says it has; its id without one.</summary>
     public static string NameOf(StoreView view, string nodeId) => view.Nodes.Get(nodeId)?.Description?.Hostname is { Length: > 0 } name ? Sentence(name) : nodeId;
@@ -58,8 +59,6 @@ internal static class NodeAnswer
     {
         JsonObject members => new JsonObject(members.Where(member => !member.Key.Any(char.IsControl)).Select(member => KeyValuePair.Create(member.Key, Cleaned(member.Value)))),
         JsonArray items => new JsonArray([.. items.Select(Cleaned)]),
-        _ => Text(node) is { Length: > 0 } text ? JsonValue.Create(Printable(text)) : node?.DeepClone(),
+        _ => Text(node) is { Length: > 0 } text ? JsonValue.Create(Printable.Of(text)) : node?.DeepClone(),
     };
-
-    private static string Printable(string text) => text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c)) : text;
 }

@@ -55,7 +55,7 @@ internal static class ReasonText
         reader.Start();
         reader.Join(s_logPatience);
         return string.Concat(parts).Split('\n', StringSplitOptions.RemoveEmptyEntries).TakeLast(TaskStatusLimits.MaxLines)
-            .Select(line => string.Concat(TaskStatusLimits.Cut(line, TaskStatusLimits.MaxLine).Select(c => char.IsControl(c) ? ' ' : c)).TrimEnd());
+            .Select(line => Printable.Of(TaskStatusLimits.Cut(line, TaskStatusLimits.MaxLine)).TrimEnd());
     }
 
     private static void ReadLog(EngineClient client, string taskId, ConcurrentQueue<string> parts)
