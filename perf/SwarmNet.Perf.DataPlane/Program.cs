@@ -2,6 +2,8 @@ using SwarmNet.Perf;
 using SwarmNet.Perf.DataPlane;
 using SwarmNet.Perf.DataPlane.Forwarding;
 
+[assembly: System.Runtime.Versioning.SupportedOSPlatform("linux")]
+
 if (args is ["observe", var socket, var server, var client, var vip, var outside, var node, .. var daemons])
 {
     Observers.Run(socket, server, client, vip, outside, node, daemons);

@@ -27,7 +27,7 @@ public sealed partial class MetricsTests
         receiver.Listen();
         foreach (var node in new[] { "node1", "node2" })
         {
-            await File.WriteAllTextAsync(Path.Combine(lab.Folder, node, "etc", "daemon.json"), """{"metrics-addr": ":9323", "metrics-otlp-endpoint": "http://10.77.0.1:4318"}""");
+            await File.WriteAllTextAsync(Path.Combine(lab.Folder, node, "etc", "daemon.json"), """{"metrics-addr": ":9323", "metrics-port-bytes": true, "metrics-otlp-endpoint": "http://10.77.0.1:4318"}""");
             (await lab.LabAsync(60, "stop", node)).Ok();
             (await lab.LabAsync(60, "start", node)).Ok();
         }

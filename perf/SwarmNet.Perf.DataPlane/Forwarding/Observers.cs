@@ -12,15 +12,12 @@ internal sealed class Observers : IDisposable
 {
     private const double GoalPercent = 1;
 
-    private static readonly int Pairs = Smoke.Or(18, 1);
+    private static readonly int Pairs = Smoke.Or(250, 1);
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(24);
 
     private readonly Lab _lab = new();
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly List<(Process Daemon, NetworkNamespace Host, HttpClient Metrics)> _nodes = [];
     private readonly HttpClient _api;
-    private int _scrapes;
-    private int _maps;
-    private TimeSpan _spent;
 
     private Observers(string socket, IEnumerable<int> daemons)
     {
@@ -38,77 +35,81 @@ internal sealed class Observers : IDisposable
         using var observers = new Observers(socket, daemons.Select(static pid => int.Parse(pid, CultureInfo.InvariantCulture)));
         using var servers = new Servers(observers.Open(server), server, observers._lab.Folder);
 
-        // The first scrape and map set things up, once in a daemon's life.
-        observers.ObserveAsync().GetAwaiter().GetResult();
-        Console.WriteLine(Row.Heading("observed", "not observed").Replace("ratio", "cost", StringComparison.Ordinal));
-        foreach (bool keepAlive in Smoke.Or<bool[]>([true, false], [true]))
-        {
-            observers.Compare("virtual address", new TrafficPath(observers.Open(client), client, vip), keepAlive);
-            observers.Compare("mesh", new TrafficPath(observers.Open(outside), outside, node, 8080), keepAlive);
-        }
+        (string Name, TrafficPath Path)[] ways = [("virtual address", new(observers.Open(client), client, vip)), ("mesh", new(observers.Open(outside), outside, node, 8080))];
+        var loads = Smoke.Or<bool[]>([true, false], [true]).SelectMany(keepAlive => ways.Select(way => (way.Name, way.Path, KeepAlive: keepAlive, WithBytes: false))).ToList();
+        servers.Pin(SteadyLoad.Processor);
 
-        Print("the observers' processor time in both daemons, of the machine's", "", "", 100 * (observers._spent / observers._clock.Elapsed) / Environment.ProcessorCount, 0);
-        string map = observers._api.GetStringAsync("swarmnet/traffic").GetAwaiter().GetResult();
-        if (!map.Contains("\"Missing\":[]", StringComparison.Ordinal) || !(Smoke.IsOn || map.Contains("\"Port\":8080", StringComparison.Ordinal)))
+        // The first scrape and map set things up, once in a daemon's life.
+        observers.Observe(rounds: 1);
+        string map = "";
+        double share = DaemonsShare(() => map += observers.Observe(Smoke.Or(6, 1))) - DaemonsShare(static () => Thread.Sleep(Smoke.Or(15_000, 1)));
+        if (map.Contains("\"Missing\":[{", StringComparison.Ordinal) || !(Smoke.IsOn || map.Contains("\"Port\":8080", StringComparison.Ordinal)))
         {
             throw new InvalidOperationException($"the map does not show what was measured: {map}");
+        }
+
+        Console.WriteLine("| measurement | requests | counters | daemons | together | goal | result |\n| --- | ---: | ---: | ---: | ---: | --- | --- |");
+        foreach ((string name, TrafficPath path, bool keepAlive, bool withBytes) in loads.Append(("mesh with `metrics-port-bytes`", ways[1].Path, true, true)))
+        {
+            using var load = new SteadyLoad(path, keepAlive);
+            (double rate, double loss, double doubt) = observers.CostOfCounters(load, withBytes);
+            double cost = loss + share;
+            Console.WriteLine($"| {name}, {(keepAlive ? "kept-alive" : "fresh")} connections | {rate:#,0} /s | {loss:0.00} % | {share:0.00} % | {cost:0.00} ± {doubt:0.00} % "
+                + $"| ≤ {GoalPercent} % | {(cost + doubt <= GoalPercent ? "WINS" : cost - doubt > GoalPercent ? "LOSES" : "EVEN")} |");
+        }
+
+        // In per cent of the machine, under each load in turn.
+        double DaemonsShare(Action meanwhile)
+        {
+            (TimeSpan before, var clock) = (observers.DaemonTime(), Stopwatch.StartNew());
+            foreach ((_, TrafficPath path, bool keepAlive, _) in loads)
+            {
+                using var load = new SteadyLoad(path, keepAlive);
+                meanwhile();
+            }
+
+            return 100 * ((observers.DaemonTime() - before) / clock.Elapsed) / Environment.ProcessorCount;
         }
     }
 
     public void Dispose() => _lab.Dispose();
 
-    private static void Print(string title, string with, string without, double percent, double doubt) => Console.WriteLine(
-        $"| {title} | {with} | {without} | {percent:0.00}{(doubt > 0 ? $" ± {doubt:0.00}" : "")} % | ≤ {GoalPercent} % | "
-        + $"{(percent + doubt <= GoalPercent ? "WINS" : percent - doubt > GoalPercent ? "LOSES" : "UNDECIDED")} |");
-
-    /// <summary>Means, not medians, which would hide what happens in few rounds; the doubt is two standard errors.</summary>
-    private void Compare(string what, TrafficPath path, bool keepAlive)
+    /// <summary>In per cent: the median loss of pairs of moments with and without the kernel's counters, and half of its 95 % confidence interval (by ranks).</summary>
+    private (double Rate, double Loss, double Doubt) CostOfCounters(SteadyLoad load, bool withBytes)
     {
-        if (!Smoke.IsOn)
+        if (load.Rate(TimeSpan.FromSeconds(2)) == 0)
         {
-            // Fresh connections are faster until connection tracking has filled.
-            Traffic.Requests(path, keepAlive);
+            throw new InvalidOperationException("no request is made");
         }
 
         List<double> with = [], without = [];
         for (int round = 0; round < 2 * Pairs; round++)
         {
-            bool isObserved = round % 4 is 1 or 2;
-            (isObserved ? with : without).Add(Round(path, keepAlive, isObserved));
+            // As a scrape leaves the kernel, or as it is without one; then the kernel tidies up.
+            bool isCounted = round % 4 is 1 or 2;
+            _nodes.ForEach(node => PortCounters.Read(node.Host, isCounted ? [(6, 8080)] : [], withBytes));
+            Thread.Sleep(Moment / 2);
+            (isCounted ? with : without).Add(load.Rate(Moment));
         }
 
-        double[] losses = [.. with.Zip(without, (a, b) => 100 * (b - a) / without.Average())];
-        double mean = losses.Average();
-        double doubt = 2 * Math.Sqrt(losses.Sum(loss => Math.Pow(loss - mean, 2)) / Math.Max(1, Pairs - 1) / Pairs);
-        Print($"{what}: requests, {(keepAlive ? "kept-alive" : "fresh")} connections", $"{with.Average():#,0} /s", $"{without.Average():#,0} /s", mean, doubt);
+        double[] losses = [.. with.Zip(without, static (a, b) => 100 * (b - a) / b).Order()];
+        int ranks = (int)Math.Sqrt(Pairs - 1);
+        return (without.Average(), losses[Pairs / 2], (losses[(Pairs / 2) + ranks] - losses[(Pairs / 2) - ranks]) / 2);
     }
 
-    private double Round(TrafficPath path, bool keepAlive, bool isObserved)
+    /// <summary>Rounds of 5 s: a map in each, a scrape of all nodes in every third. The last map.</summary>
+    private string Observe(int rounds)
     {
-        // As a first scrape leaves the kernel, or as it is without one.
-        _nodes.ForEach(node => PortCounters.Read(node.Host, isObserved ? [(6, 8080)] : []));
-        TimeSpan before = DaemonTime();
-        Task observing = isObserved ? ObserveAsync() : Task.CompletedTask;
-        double rate = Traffic.Requests(path, keepAlive);
-        observing.GetAwaiter().GetResult();
-        _spent += (DaemonTime() - before) * (isObserved ? 1 : -1);
-        return rate > 0 ? rate : throw new InvalidOperationException($"nothing answers at {path.Address}");
-    }
-
-    /// <summary>A scrape of each node every 15 s and a map every 5 s; what fell due in a round without observers is made up for.</summary>
-    private async Task ObserveAsync()
-    {
-        // Until the load has begun.
-        await Task.Delay(50);
-        for (; _scrapes * 15 <= _clock.Elapsed.TotalSeconds; _scrapes++)
+        string map = "";
+        for (int round = 0; round < rounds; round++)
         {
-            await Task.WhenAll(_nodes.Select(static node => node.Metrics.GetByteArrayAsync("metrics")));
+            Task pause = Task.Delay(Smoke.Or(5000, 1));
+            Task.WhenAll(_nodes.Where(_ => round % 3 == 0).Select(static node => node.Metrics.GetByteArrayAsync("metrics"))).Wait();
+            map = _api.GetStringAsync("swarmnet/traffic").GetAwaiter().GetResult();
+            pause.Wait();
         }
 
-        for (; _maps * 5 <= _clock.Elapsed.TotalSeconds; _maps++)
-        {
-            await _api.GetByteArrayAsync("swarmnet/traffic");
-        }
+        return map;
     }
 
     private TimeSpan DaemonTime() => new(_nodes.Sum(static node => node.Daemon.TotalProcessorTime.Ticks));

@@ -41,6 +41,9 @@ internal sealed class Servers : IDisposable
         }
     }
 
+    /// <summary>Keeps nginx on the processors of a mask.</summary>
+    public void Pin(nint mask) => _web.ProcessorAffinity = mask;
+
     public void Dispose()
     {
         foreach (Process process in new[] { _web, _bulk })

@@ -24,11 +24,14 @@ internal static partial class Traffic
     /// <summary>Requests per second of eight clients, by wrk, within a second.</summary>
     public static double Requests(TrafficPath path, bool keepAlive)
     {
-        string text = Run(path.NsPath, $"wrk -t 1 -c {Clients} -d 1s{(keepAlive ? "" : " -H Connection:close")} http://{path.Address}:{path.HttpPort}/");
+        string text = Run(path.NsPath, Wrk(path, keepAlive, 1));
         return text.Contains("Non-2xx", StringComparison.Ordinal)
             ? throw new InvalidOperationException($"wrk to {path.Address}: {text}")
             : double.Parse(RequestsPerSecond().Match(text).Groups[1].Value, CultureInfo.InvariantCulture);
     }
+
+    public static string Wrk(TrafficPath path, bool keepAlive, int seconds) =>
+        $"wrk -t 1 -c {Clients} -d {seconds}s{(keepAlive ? "" : " -H Connection:close")} http://{path.Address}:{path.HttpPort}/";
 
     /// <summary>Microseconds to connect: median, and the value that one in a hundred exceeds.</summary>
     public static double[] ConnectLatency(TrafficPath path)

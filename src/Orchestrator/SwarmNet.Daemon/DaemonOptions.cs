@@ -33,6 +33,9 @@ public sealed record DaemonOptions
     /// <summary>Null = what the kernel can, nf_tables first.</summary>
     public BalancerKind? Balancer { get; init; }
 
+    /// <summary>Whether metrics have the bytes of each published port, for which every packet pays.</summary>
+    public bool CountsPortBytes { get; init; }
+
     /// <summary>Logs more.</summary>
     public bool IsDebug { get; init; }
 

@@ -52,6 +52,7 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Text("metrics-addr", "string", "Serve metrics for Prometheus at ADDRESS:PORT, to anybody who reaches it", (o, v) => o with { MetricsAddr = v.Length == 0 ? null : EndPoint(v) }),
         Text("metrics-otlp-endpoint", "string", "Send metrics to this OTLP/HTTP receiver, such as http://collector:4318",
             (o, v) => o with { MetricsOtlpEndpoint = v.Length == 0 ? null : MetricsExport.ParseEndpoint(v) }),
+        Switch("metrics-port-bytes", "Metrics also have the bytes of each published port, which costs small requests some 3 %", (o, on) => o with { CountsPortBytes = on }),
         List("node-generic-resources", "list", "What this host has for --generic-resource: GPU=UUID1 (a thing of that name) or SSD=2 (a number)",
             (o, v) => o with { GenericResources = [.. o.GenericResources, Resource(v)] }) with { Flag = "node-generic-resource" },
         List("registry-mirrors", "list", "Copies of Docker Hub that are asked before it: https://HOST[:PORT]", (o, v) => o with { Registries = o.Registries.WithMirror(v) })

@@ -160,6 +160,7 @@ internal sealed class Membership : IAsyncDisposable
             ContainerAddresses = () => engine.Containers.List().Where(c => c.IsRunning).SelectMany(c => c.Endpoints).Where(end => end is { Lease.IsLan: true, Addresses.Count: > 0 })
                 .Select(end => IPAddress.Parse(end.Addresses[0].Split('/')[0])),
             Balancer = options.Balancer,
+            CountsPortBytes = options.CountsPortBytes,
         },
         engine.Edge,
         loggers.CreateLogger<NodeNetwork>());

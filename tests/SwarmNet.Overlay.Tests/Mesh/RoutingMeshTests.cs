@@ -52,7 +52,7 @@ public sealed class RoutingMeshTests
     {
         (byte, ushort) web = (6, 8080), empty = (6, 8081), udp = (17, 8080);
         _mesh.SetPorts([Tcp(8080, 11), Tcp(8081), Udp(8080, 11)]);
-        Assert.That(PortCounters.Read(_net["node"], [web, empty, udp]).Values, Is.All.EqualTo(default(PortCount)));
+        Assert.That(PortCounters.Read(_net["node"], [web, empty, udp], withBytes: true).Values, Is.All.EqualTo(default(PortCount)));
         foreach ((string client, string address) in new[] { ("stranger", NodeIp), ("node", "127.0.0.1") })
         {
             await TestNet.CountTcp(_net[client], address, 8080, 3);
@@ -60,7 +60,7 @@ public sealed class RoutingMeshTests
         }
 
         string answer = await TestNet.AskUdp(_net["stranger"], NodeIp, 8080);
-        var counts = PortCounters.Read(_net["node"], [web, empty, udp]);
+        var counts = PortCounters.Read(_net["node"], [web, empty, udp], withBytes: true);
         Assert.That((counts[web].Connections, counts[web].Refused, EndpointCount.Read(_net["t1"]).Accepted), Is.EqualTo((6, 0, 6)));
         Assert.That(counts[empty], Is.EqualTo(new PortCount(0, 2, 0, 0)));
         Assert.That(
@@ -68,14 +68,14 @@ public sealed class RoutingMeshTests
         Assert.That(counts[udp].ReceivedBytes * counts[udp].SentBytes, Is.Positive);
         Assert.That(_mesh.Repair(), Is.Empty);
 
-        PortCounters.Read(_net["node"], [web]);
-        counts = PortCounters.Read(_net["node"], [web, udp]);
+        PortCounters.Read(_net["node"], [web], withBytes: true);
+        counts = PortCounters.Read(_net["node"], [web, udp], withBytes: true);
         Assert.That((counts[web].Connections, counts[udp].Connections), Is.EqualTo((6, 0)));
 
         _net.Exec("node", $"nft flush table ip {PortCounters.TableName}");
-        PortCounters.Read(_net["node"], [web]);
+        PortCounters.Read(_net["node"], [web], withBytes: false);
         await TestNet.AskTcp(_net["stranger"], NodeIp, 8080);
-        Assert.That(PortCounters.Read(_net["node"], [web])[web].Connections, Is.EqualTo(1));
+        Assert.That(PortCounters.Read(_net["node"], [web], withBytes: false)[web], Is.EqualTo(new PortCount(1, 0, 0, 0)));
     }
 
     [Test]

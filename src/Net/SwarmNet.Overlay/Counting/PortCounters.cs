@@ -29,8 +29,9 @@ public static class PortCounters
     /// <summary>Counts these, and only these, from now on, and tells what they have so far: 0 for a new port, and for all after somebody has damaged the table.</summary>
     /// <param name="ns">The host's namespace; null = that of the process.</param>
     /// <param name="ports">IP protocol number and published port, each once. None removes the table.</param>
+    /// <param name="withBytes">Bytes too, for which every packet of the host pays; else only the first of a flow does, and bytes are 0.</param>
     /// <exception cref="NetlinkException">The kernel refuses.</exception>
-    public static Dictionary<Port, PortCount> Read(NetworkNamespace? ns, IReadOnlyCollection<Port> ports)
+    public static Dictionary<Port, PortCount> Read(NetworkNamespace? ns, IReadOnlyCollection<Port> ports, bool withBytes)
     {
         if (ports.Count == 0)
         {
@@ -39,7 +40,7 @@ public static class PortCounters
         }
 
         using var socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
-        new TableRepair(_table, static difference => difference.Object == NfObjectKind.Element).Run(socket, Define(), inspectOnly: false);
+        new TableRepair(_table, static difference => difference.Object == NfObjectKind.Element).Run(socket, Define(withBytes), inspectOnly: false);
         var found = _sets.ToDictionary(static set => set, set => NfTablesQuery.ListElements(socket, _table, set).ToLookup(PortOf));
         var batch = new NfTablesBatch();
         foreach ((string set, ILookup<Port, NfElement> present) in found)
@@ -82,7 +83,7 @@ public static class PortCounters
         elements.End();
     }
 
-    private static NfTablesBatch Define()
+    private static NfTablesBatch Define(bool withBytes)
     {
         NfTablesBatch batch = new NfTablesBatch().ReplaceTable(_table);
         foreach (string set in _sets)
@@ -94,8 +95,12 @@ public static class PortCounters
         Count(Begin("untranslated_prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat + 1).DestinationIsLocal(), Refused);
         Count(Begin("untranslated_output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat + 1).DestinationIsLocal(), Refused);
         Count(Translated(Begin("first", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat - 1), NfCtDirection.Original), Connections);
-        Count(Translated(Begin("requests", NfChainType.Filter, NfHook.Postrouting, NfPriority.Filter), NfCtDirection.Original), Received);
-        Count(Translated(Begin("answers", NfChainType.Filter, NfHook.Prerouting, NfPriority.Filter), NfCtDirection.Reply), Sent);
+        if (withBytes)
+        {
+            Count(Translated(Begin("requests", NfChainType.Filter, NfHook.Postrouting, NfPriority.Filter), NfCtDirection.Original), Received);
+            Count(Translated(Begin("answers", NfChainType.Filter, NfHook.Prerouting, NfPriority.Filter), NfCtDirection.Reply), Sent);
+        }
+
         return batch;
 
         NfRule Begin(string chain, NfChainType type, NfHook hook, int priority) => batch.AddBaseChain(_table, chain, type, hook, priority).AddRule(_table, chain);

@@ -45,7 +45,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _security = new TunnelSecurity(options.TunnelAddress, edge) { Port = before.DataPort };
         _overlays = new OverlayNetworks(options, _gate, _security, edge, time, logger) { Generation = generation };
         _lans = new LanNetworks(options);
-        _metrics = new TrafficMetrics(time, logger);
+        _metrics = new TrafficMetrics(options.CountsPortBytes, time, logger);
         _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);
         _sandboxes = new TaskSandboxes(options, _overlays, _lans, new TaskPorts(edge, logger), edge, _metrics);
         _overlays.Changed += _sandboxes.Update;

@@ -37,4 +37,7 @@ public sealed record NodeNetworkOptions
 
     /// <summary>By which means virtual addresses are balanced; null = nf_tables, or IPVS where nf_tables lacks something.</summary>
     public BalancerKind? Balancer { get; init; }
+
+    /// <summary>Whether metrics have the bytes of each published port, for which every packet pays.</summary>
+    public bool CountsPortBytes { get; init; }
 }

@@ -24,6 +24,7 @@ internal sealed partial class TrafficMetrics : IDisposable
 
     private readonly Meter _meter = new(AgentTelemetry.MeterName);
     private readonly Lock _lock = new();
+    private readonly bool _countsPortBytes;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly ServiceLedger _ledger;
@@ -33,9 +34,9 @@ internal sealed partial class TrafficMetrics : IDisposable
     private string _lastProblem = "";
     private bool _isDisposed;
 
-    public TrafficMetrics(TimeProvider time, ILogger logger)
+    public TrafficMetrics(bool countsPortBytes, TimeProvider time, ILogger logger)
     {
-        (_time, _logger, _ledger) = (time, logger, new ServiceLedger(time));
+        (_countsPortBytes, _time, _logger, _ledger) = (countsPortBytes, time, logger, new ServiceLedger(time));
 
         // A killed daemon's: nobody may read them any more.
         Count([]);
@@ -46,7 +47,11 @@ internal sealed partial class TrafficMetrics : IDisposable
         services.Counter("swarmnet.service.packets.dropped", "{packet}", "Packets lost at an interface, a listener's queue or a UDP socket.", c => c.Dropped);
         services.Gauge("swarmnet.service.connections.open", "{connection}", "Established TCP connections.", c => c.Established);
         var ports = new Observation<PortCount>(_meter, ReadPorts);
-        ports.Counter("swarmnet.port.io", "By", "Traffic of a published port.", (c => c.ReceivedBytes, _receive), (c => c.SentBytes, _transmit));
+        if (countsPortBytes)
+        {
+            ports.Counter("swarmnet.port.io", "By", "Traffic of a published port.", (c => c.ReceivedBytes, _receive), (c => c.SentBytes, _transmit));
+        }
+
         ports.Counter("swarmnet.port.connections", "{connection}", "Flows sent on to a task.", c => c.Connections);
         ports.Counter("swarmnet.port.connections.refused", "{connection}", "Attempts that found no task.", c => c.Refused);
     }
@@ -118,7 +123,7 @@ internal sealed partial class TrafficMetrics : IDisposable
         }
     }
 
-    private Dictionary<Port, PortCount> Count(IReadOnlyCollection<Port> ports) => Try(() => PortCounters.Read(null, ports)) ?? [];
+    private Dictionary<Port, PortCount> Count(IReadOnlyCollection<Port> ports) => Try(() => PortCounters.Read(null, ports, _countsPortBytes)) ?? [];
 
     private T? Try<T>(Func<T> read)
     {
