@@ -31,7 +31,7 @@ public sealed class DecoderFuzzTests
         ("state", static m => XfrmStateEntry.TryParse(m, out _)),
         ("policy", static m => XfrmPolicySpec.TryParse(m, out _)),
         ("flow", static m => ConntrackFlowView.TryCreate(m, out ConntrackFlowView flow) && flow.ToFlow() != default),
-        ("count", static m => ConntrackTable.TryParseCount(m, out _)),
+        ("count", static m => ConntrackSocket.TryParseCount(m, out _)),
     ];
 
     [Test]
@@ -193,8 +193,8 @@ public sealed class DecoderFuzzTests
         var other = new NetlinkWriter();
         other.BeginMessage(ConntrackConstants.MessageType(ConntrackConstants.IPCTNL_MSG_CT_NEW), 0, 1);
         other.Reserve(NfTables.NfConstants.NfGenMsgLength);
-        ConntrackTable.PutTuple(other, ConntrackConstants.CTA_TUPLE_ORIG, new ConntrackTuple(17, IPAddress.Loopback, IPAddress.Loopback, 1, 2));
-        ConntrackTable.PutTuple(other, ConntrackConstants.CTA_TUPLE_REPLY, new ConntrackTuple(17, IPAddress.IPv6Loopback, IPAddress.IPv6Loopback, 2, 1));
+        ConntrackBatch.PutTuple(other, ConntrackConstants.CTA_TUPLE_ORIG, new ConntrackTuple(17, IPAddress.Loopback, IPAddress.Loopback, 1, 2));
+        ConntrackBatch.PutTuple(other, ConntrackConstants.CTA_TUPLE_REPLY, new ConntrackTuple(17, IPAddress.IPv6Loopback, IPAddress.IPv6Loopback, 2, 1));
         other.PutBigEndian(ConntrackConstants.CTA_ID, 1u);
         other.EndMessage();
         other.BeginMessage(NetlinkConstants.NLMSG_ERROR, (NetlinkFlags)0x300, 1);

@@ -25,7 +25,6 @@ public sealed class NetlinkAllocationTests
             var address = new AddressEntry { Link = 2, Address = IPAddress.Parse("10.0.0.1"), PrefixLength = 24, Flags = 0x200 };
             var route = new RouteEntry { Destination = IPNetwork.Parse("10.1.0.0/16"), Gateway = IPAddress.Parse("10.0.0.254"), Table = 1000, Priority = 5 };
             var rule = new RuleEntry { Priority = 100, Table = 1000, From = IPNetwork.Parse("10.0.0.5/32"), Mark = 3, InInterface = "br0" };
-            var flow = new ConntrackFlow(new ConntrackTuple(17, IPAddress.Loopback, IPAddress.Loopback, 1, 2), default, 7, 0, 0);
             yield return Case("bridge", b => b.AddLink(bridge));
             yield return Case("vxlan", b => b.AddLink(vxlan));
             yield return Case("veth", b => b.AddLink(veth));
@@ -36,7 +35,6 @@ public sealed class NetlinkAllocationTests
             yield return Case("rule", b => b.AddRule(rule).DeleteRule(rule));
             yield return Case("neighbour", b => b.ReplaceNeighbour(s_neighbour).DeleteNeighbour(s_neighbour));
             yield return Case("forwarding entry", b => b.ReplaceFdb(s_fdb).AppendFdb(s_fdb).DeleteFdb(s_fdb));
-            yield return Case("flow", b => ConntrackTable.AddDelete(b, flow));
 
             static TestCaseData Case(string name, Action<RtnetlinkBatch> write) => new TestCaseData(write).SetArgDisplayNames(name);
         }
@@ -69,8 +67,8 @@ public sealed class NetlinkAllocationTests
         batch.ReplaceFdb(s_fdb).ReplaceNeighbour(s_neighbour);
         batch.BeginMessage(ConntrackConstants.MessageType(ConntrackConstants.IPCTNL_MSG_CT_NEW), 0, 1);
         batch.Reserve(NfTables.NfConstants.NfGenMsgLength);
-        ConntrackTable.PutTuple(batch, ConntrackConstants.CTA_TUPLE_ORIG, new ConntrackTuple(17, IPAddress.Loopback, IPAddress.Loopback, 1, 2));
-        ConntrackTable.PutTuple(batch, ConntrackConstants.CTA_TUPLE_REPLY, new ConntrackTuple(17, IPAddress.Loopback, IPAddress.Loopback, 2, 1));
+        ConntrackBatch.PutTuple(batch, ConntrackConstants.CTA_TUPLE_ORIG, new ConntrackTuple(17, IPAddress.Loopback, IPAddress.Loopback, 1, 2));
+        ConntrackBatch.PutTuple(batch, ConntrackConstants.CTA_TUPLE_REPLY, new ConntrackTuple(17, IPAddress.Loopback, IPAddress.Loopback, 2, 1));
         batch.EndMessage();
         var filter = new ConntrackFilter { Protocol = 17, ReplySource = IPAddress.Loopback, OriginalDestinationPort = 2 };
         int fdbs = 0;

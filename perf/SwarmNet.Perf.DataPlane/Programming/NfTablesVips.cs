@@ -3,10 +3,8 @@ using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
 using SwarmNet.Linux;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Balancing;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Perf.DataPlane.Programming;
 
@@ -68,8 +66,8 @@ internal sealed class NfTablesVips : IMeasurement
 
         NfTableSnapshot Meant(string name, NfTable table)
         {
-            using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, lab[name]);
-            return Settled(() => NfTableSnapshot.Read(socket, table), static (before, now) => now.DifferencesFrom(before).Count == 0);
+            using NfTablesSocket socket = NfTablesSocket.Open(lab[name]);
+            return Settled(() => socket.GetSnapshot(table), static (before, now) => now.DifferencesFrom(before).Count == 0);
         }
 
         double InFresh(NfTableSnapshot meant, string what, Action<string> work)
@@ -77,14 +75,14 @@ internal sealed class NfTablesVips : IMeasurement
             string name = "n" + made++;
             lab.Add(name);
             double time = Paired.Milliseconds(() => work(name));
-            using (NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, lab[name]))
+            using (NfTablesSocket socket = NfTablesSocket.Open(lab[name]))
             {
                 if (compared.Add(what))
                 {
                     // The tool may choose other registers and name types otherwise; all elements must be there.
                     List<NfDifference> Differences()
                     {
-                        List<NfDifference> found = NfTableSnapshot.Read(socket, meant.Table).DifferencesFrom(meant);
+                        List<NfDifference> found = socket.GetSnapshot(meant.Table).DifferencesFrom(meant);
                         found.RemoveAll(static difference => difference.Object is NfObjectKind.Set or NfObjectKind.Rules);
                         return found;
                     }
@@ -97,7 +95,7 @@ internal sealed class NfTablesVips : IMeasurement
                 }
 
                 // At once: the namespace would remove it in the background, beside the next round.
-                new NfTablesBatch().DeleteTable(meant.Table).Execute(socket);
+                socket.Execute(new NfTablesBatch().DeleteTable(meant.Table));
             }
 
             lab.Remove(name);
@@ -132,7 +130,7 @@ internal sealed class NfTablesVips : IMeasurement
     /// <summary>All of it: socket, bytes, kernel, answer.</summary>
     private static void LoadPlain(NetworkNamespace ns)
     {
-        using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
+        using NfTablesSocket socket = NfTablesSocket.Open(ns);
         var batch = new NfTablesBatch(4 * 1024 * 1024);
         batch.AddTable(_plain)
             .AddBaseChain(_plain, "prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
@@ -157,7 +155,7 @@ internal sealed class NfTablesVips : IMeasurement
         }
 
         elements.End();
-        batch.Execute(socket);
+        socket.Execute(batch);
     }
 
     private static string PlainText()
@@ -190,7 +188,7 @@ internal sealed class NfTablesVips : IMeasurement
     /// <summary>Median milliseconds of a transaction that takes a backend out of a service and puts another in.</summary>
     private static double ChangePlain(NetworkNamespace ns)
     {
-        using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
+        using NfTablesSocket socket = NfTablesSocket.Open(ns);
         var batch = new NfTablesBatch();
         var times = new double[Changes];
         for (int n = 0; n < Changes; n++)
@@ -208,11 +206,11 @@ internal sealed class NfTablesVips : IMeasurement
                 elements = batch.AddElements(_plain, "slots");
                 elements.Pair(key, target);
                 elements.End();
-                batch.Execute(socket);
+                socket.Execute(batch);
             });
         }
 
-        int found = NfTablesQuery.ListElements(socket, _plain, "slots").Count(static element => element.Data.Span[1] == 2 + 9);
+        int found = socket.GetElements(_plain, "slots").Count(static element => element.Data.Span[1] == 2 + 9);
         return found == Changes ? Paired.Median(times) : throw new InvalidOperationException($"{found} changes took effect instead of {Changes}");
     }
 

@@ -5,12 +5,10 @@ using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Linux;
 using SwarmNet.Manager.Dispatcher;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Netlink.Xfrm;
 using SwarmNet.Testing;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Agent.Tests.Network;
 
@@ -25,7 +23,7 @@ public sealed class EncryptedNetworkTests
     {
         using var folder = new TemporaryFolder();
         using var transforms = XfrmSocket.Open();
-        using var rules = NetlinkSocket.Open(NETLINK_NETFILTER);
+        using var rules = NfTablesSocket.Open();
         var tables = new MemoryTables();
         await using (var network = EncryptedTasks.Open(folder))
         {
@@ -60,7 +58,7 @@ public sealed class EncryptedNetworkTests
             var repaired = new ConcurrentQueue<NetworkFinding>();
             network.Repaired += repaired.Enqueue;
             transforms.Execute(new XfrmBatch().FlushPolicies());
-            new NfTablesBatch().DeleteTable(_table).Execute(rules);
+            rules.Execute(new NfTablesBatch().DeleteTable(_table));
             await Eventually.UntilAsync(() => repaired.Count == 2, deadline.Token);
             Assert.That(
                 repaired.Select(f => $"{f.Scope}: {f.Repair}"),
@@ -87,10 +85,10 @@ public sealed class EncryptedNetworkTests
             await CreateWhenFreeAsync(network, EncryptedTasks.Task("t3", "n3", isEncrypted: false));
             Assert.That(Vnis(), Is.Empty);
             await network.ResetAsync(default);
-            Assert.That(NfTablesQuery.TableExists(rules, _table), Is.False);
+            Assert.That(rules.FindTable(_table), Is.Null);
         }
 
-        IEnumerable<string> Vnis() => NfTablesQuery.ListElements(rules, _table, "vnis").Select(element => Convert.ToHexString(element.Key.Span));
+        IEnumerable<string> Vnis() => rules.GetElements(_table, "vnis").Select(element => Convert.ToHexString(element.Key.Span));
 
         // The first byte of a key is its Lamport time here.
         int Sending()

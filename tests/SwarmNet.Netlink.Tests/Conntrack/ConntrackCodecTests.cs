@@ -41,9 +41,9 @@ public sealed class ConntrackCodecTests
     [Test]
     public void A_deletion_names_the_original_direction_zone_and_number()
     {
-        var batch = new NetlinkBatch();
+        var batch = new ConntrackBatch();
         var tuple = new ConntrackTuple(17, IPAddress.Parse("10.0.0.1"), IPAddress.Parse("10.0.0.9"), 1000, 53);
-        ConntrackTable.AddDelete(batch, new ConntrackFlow(tuple, tuple, 0x01020304, 0, 0) { Zone = 5 });
+        batch.DeleteFlow(new ConntrackFlow(tuple, tuple, 0x01020304, 0, 0) { Zone = 5 });
         byte[] bytes = batch.Written.ToArray();
         bytes.AsSpan(8, 4).Clear();
         Assert.That(Convert.ToHexStringLower(bytes), Is.EqualTo(
@@ -61,7 +61,7 @@ public sealed class ConntrackCodecTests
     {
         using var kernel = new FakeKernel((_, sequence) => [FakeKernel.Message(NetlinkConstants.NLMSG_ERROR, 0, sequence, 0, 0, 0, 0, 0)]);
         var tuple = new ConntrackTuple(17, IPAddress.Parse("10.0.0.1"), IPAddress.Parse("10.0.0.9"), 1000, 53);
-        Assert.That(ConntrackTable.Delete(kernel.Socket, [new ConntrackFlow(tuple, tuple, 1, 0, 0)]), Is.EqualTo(1));
+        Assert.That(new ConntrackSocket(kernel.Socket).DeleteFlows([new ConntrackFlow(tuple, tuple, 1, 0, 0)]), Is.EqualTo(1));
         Assert.That(kernel.Requests, Is.EqualTo(1));
     }
 
@@ -139,7 +139,7 @@ public sealed class ConntrackCodecTests
         }
 
         var filter = new ConntrackFilter { Protocol = 17, OriginalDestination = IPAddress.Parse("10.0.0.9"), Mark = 3, Zone = 0 };
-        var batch = new NetlinkBatch();
+        var batch = new ConntrackBatch();
         var flow = new ConntrackFlow(new ConntrackTuple(17, IPAddress.Parse("10.0.0.1"), IPAddress.Parse("10.0.0.9"), 1, 53), default, 1, 2, 3);
         int found = 0;
         long allocated = AllocationMeter.SmallestOf(5, () =>
@@ -153,7 +153,7 @@ public sealed class ConntrackCodecTests
                 }
 
                 batch.Clear();
-                ConntrackTable.AddDelete(batch, flow);
+                batch.DeleteFlow(flow);
             }
         });
         Assert.That(allocated, Is.Zero);
@@ -181,7 +181,7 @@ public sealed class ConntrackCodecTests
             while (reader.TryRead(out NetlinkMessage message))
             {
                 decoded += Decode(message, out _) ? 1 : 0;
-                _ = ConntrackTable.TryParseCount(message, out _);
+                _ = ConntrackSocket.TryParseCount(message, out _);
             }
         }
 
@@ -214,8 +214,8 @@ public sealed class ConntrackCodecTests
     {
         writer.BeginMessage(MessageType(IPCTNL_MSG_CT_NEW), NetlinkFlags.Multi, 1);
         writer.Reserve(4)[0] = (byte)AF_INET;
-        ConntrackTable.PutTuple(writer, CTA_TUPLE_ORIG, flow.Original);
-        ConntrackTable.PutTuple(writer, CTA_TUPLE_REPLY, flow.Reply);
+        ConntrackBatch.PutTuple(writer, CTA_TUPLE_ORIG, flow.Original);
+        ConntrackBatch.PutTuple(writer, CTA_TUPLE_REPLY, flow.Reply);
         writer.PutBigEndian(CTA_ID, flow.Id);
         writer.PutBigEndian(CTA_STATUS, flow.Status);
         writer.PutBigEndian(CTA_MARK, flow.Mark);

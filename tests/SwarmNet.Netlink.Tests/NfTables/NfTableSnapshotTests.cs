@@ -10,9 +10,9 @@ public sealed class NfTableSnapshotTests : NfTablesKernelFixture
     {
         var inet = new NfTable(NfFamily.Inet, "i");
         NfTablesBatch batch = NfTablesStatementKernelTests.EveryStatement(inet);
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         var wanted = NfTableSnapshot.Of(batch, inet);
-        NfTableSnapshot actual = NfTableSnapshot.Read(Socket, inet);
+        NfTableSnapshot actual = Socket.GetSnapshot(inet);
         Assert.That(actual.Chains, Has.Count.GreaterThan(3));
         foreach (string chain in actual.Chains.Keys)
         {
@@ -28,15 +28,15 @@ public sealed class NfTableSnapshotTests : NfTablesKernelFixture
     public void Sets_maps_and_objects_come_back_from_the_kernel()
     {
         NfTablesBatch batch = Wanted();
-        batch.Execute(Socket);
-        NfTableSnapshot actual = NfTableSnapshot.Read(Socket, Table);
+        Socket.Execute(batch);
+        NfTableSnapshot actual = Socket.GetSnapshot(Table);
         Assert.That(actual.DifferencesFrom(NfTableSnapshot.Of(batch, Table)), Is.Empty);
         Assert.That(actual.Elements("big"), Has.Count.EqualTo(3000));
         NfElement timed = actual.Elements("timed").Single(e => e.Comment == "first");
         Assert.That(timed.ExpirationMs, Is.InRange(1UL, 30_000UL));
         Assert.That(timed.Expressions!.Single(), Is.TypeOf<NfExpression.Counter>());
         Assert.That(((NfObject.CtTimeout)actual.Objects[(NfObjectType.CtTimeout, "long")].Object)[NfCtTimeoutState.TcpEstablished], Is.EqualTo(7777));
-        Assert.That(actual.Generation, Is.EqualTo(NfTablesQuery.GetGeneration(Socket)));
+        Assert.That(actual.Generation, Is.EqualTo(Socket.GetGeneration()));
     }
 
     [TestCase("delete element ip t big { 10.0.0.7 }", "Missing element 0a000007 of big")]
@@ -52,9 +52,9 @@ public sealed class NfTableSnapshotTests : NfTablesKernelFixture
     public void Drift_is_found_and_named(string command, string difference)
     {
         NfTablesBatch batch = Wanted();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         Scope.Exec("nft", $"\"{command}\"");
-        List<NfDifference> differences = NfTableSnapshot.Read(Socket, Table).DifferencesFrom(NfTableSnapshot.Of(batch, Table));
+        List<NfDifference> differences = Socket.GetSnapshot(Table).DifferencesFrom(NfTableSnapshot.Of(batch, Table));
         Assert.That(differences.Select(d => d.ToString()), Does.Contain(difference));
     }
 
@@ -62,9 +62,9 @@ public sealed class NfTableSnapshotTests : NfTablesKernelFixture
     public void A_changed_element_is_missing_and_unexpected()
     {
         NfTablesBatch batch = Wanted();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         Scope.Exec("nft", "\"delete element ip t big { 10.0.0.7 }; add element ip t big { 10.0.0.7 : 9.9.9.9 }\"");
-        List<NfDifference> differences = NfTableSnapshot.Read(Socket, Table).DifferencesFrom(NfTableSnapshot.Of(batch, Table));
+        List<NfDifference> differences = Socket.GetSnapshot(Table).DifferencesFrom(NfTableSnapshot.Of(batch, Table));
         Assert.That(differences.Select(d => d.Kind), Is.EquivalentTo(new[] { NfDifferenceKind.Missing, NfDifferenceKind.Unexpected }));
         Assert.That(differences.Select(d => d.Element!.Value.Data.ToArray()), Is.EquivalentTo(new byte[][] { [9, 9, 9, 9], [1, 2, 3, 7] }));
     }
@@ -91,12 +91,12 @@ public sealed class NfTableSnapshotTests : NfTablesKernelFixture
         elements = batch.DeleteElements(Table, "s");
         elements.Key([3, 3, 3, 3]);
         elements.End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         var wanted = NfTableSnapshot.Of(batch, Table);
         Assert.That(wanted.Chains.Keys, Is.EqualTo(new[] { "a" }));
         Assert.That(wanted.Rules("a"), Has.Count.EqualTo(2));
         Assert.That(wanted.Elements("s").Single().Key.ToArray(), Is.EqualTo(new byte[] { 2, 2, 2, 2 }));
-        Assert.That(NfTableSnapshot.Read(Socket, Table).DifferencesFrom(wanted), Is.Empty);
+        Assert.That(Socket.GetSnapshot(Table).DifferencesFrom(wanted), Is.Empty);
     }
 
     private static NfTablesBatch Wanted()

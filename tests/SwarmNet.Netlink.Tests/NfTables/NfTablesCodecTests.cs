@@ -196,7 +196,7 @@ public sealed class NfTablesCodecTests
             }
 
             list.End();
-            List<NfElement> decoded = Decode<List<NfElement>>(batch, NfTablesQuery.TryParseElements);
+            List<NfElement> decoded = Decode<List<NfElement>>(batch, NfTablesSocket.TryParseElements);
             Assert.That(decoded, Is.EqualTo(elements));
             Assert.That(decoded.Select(e => e.ExpirationMs), Is.EqualTo(elements.Select(e => e.ExpirationMs)));
             Assert.That(decoded.SelectMany(e => e.Expressions!), Is.EqualTo(elements.SelectMany(e => e.Expressions!)));

@@ -177,8 +177,8 @@ public sealed class NfTablesDecoderTests
         decoded += NfRuleEntry.TryRead(message, out _) ? 1 : 0;
         decoded += NfSetEntry.TryRead(message, out _) ? 1 : 0;
         decoded += NfObjectEntry.TryRead(message, out _) ? 1 : 0;
-        decoded += NfTablesQuery.TryParseElements(message, out _) ? 1 : 0;
-        decoded += NfTablesQuery.TryParseGeneration(message, out _) ? 1 : 0;
+        decoded += NfTablesSocket.TryParseElements(message, out _) ? 1 : 0;
+        decoded += NfTablesSocket.TryParseGeneration(message, out _) ? 1 : 0;
         decoded += NfTablesEvent.TryParse(message, out _) ? 1 : 0;
         _ = NfErrorText.Describe("x", message);
         _ = NfErrorText.Explain(message, SwarmNet.Linux.Errno.ENOENT, message.Payload.Length / 2);

@@ -14,7 +14,7 @@ public sealed class NfTablesErrorTests : NfTablesKernelFixture
         batch.AddTable(Table).AddChain(Table, "c").AddSet(Table, new NfSet { Name = "m", Key = NfType.Ipv4Address, Data = NfType.Ipv4Address });
         NfElements elements = batch.AddElements(Table, "m");
         elements.Pair([10, 0, 0, 1], [1, 1, 1, 1]);
-        elements.End().Execute(Socket);
+        Socket.Execute(elements.End());
     }
 
     [Test]
@@ -62,7 +62,7 @@ public sealed class NfTablesErrorTests : NfTablesKernelFixture
         var batch = new NfTablesBatch();
         batch.AddChain(Table, "d");
         batch.AddRule(Table, "c").Verdict(NfVerdict.Jump, "d").End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         Refused(b => b.DeleteChain(Table, "d"), Errno.EBUSY, "delete chain ip t d", "a rule, map or element still uses it");
     }
 
@@ -73,10 +73,10 @@ public sealed class NfTablesErrorTests : NfTablesKernelFixture
         batch.AddChain(Table, "d");
         batch.AddRule(Table, "c").Verdict(NfVerdict.Jump, "d").End();
         batch.AddBaseChain(Table, "in", NfChainType.Filter, NfHook.Input, 0).AddRule(Table, "in").Verdict(NfVerdict.Jump, "c").End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         batch.Clear();
         batch.AddRule(Table, "d").Verdict(NfVerdict.Jump, "c").End();
-        NetlinkException error = Assert.Throws<NetlinkException>(() => batch.Execute(Socket))!;
+        NetlinkException error = Assert.Throws<NetlinkException>(() => Socket.Execute(batch))!;
         // Kernels differ in whether they see the loop or its depth.
         Assert.That(error.Errno, Is.EqualTo(Errno.EMLINK).Or.EqualTo(Errno.ELOOP));
         Assert.That(error.Message, Does.StartWith("add rule to chain ip t d: ").And.Contain("close a loop"));
@@ -89,7 +89,7 @@ public sealed class NfTablesErrorTests : NfTablesKernelFixture
     [Test]
     public void A_full_set()
     {
-        new NfTablesBatch().AddSet(Table, new NfSet { Name = "two", Key = NfType.Ipv4Address, Size = 2 }).Execute(Socket);
+        Socket.Execute(new NfTablesBatch().AddSet(Table, new NfSet { Name = "two", Key = NfType.Ipv4Address, Size = 2 }));
         Refused(
             batch =>
             {
@@ -121,7 +121,7 @@ public sealed class NfTablesErrorTests : NfTablesKernelFixture
         var batch = new NfTablesBatch();
         batch.AddChain(Table, "fine");
         change(batch);
-        NetlinkException error = Assert.Throws<NetlinkException>(() => batch.Execute(Socket))!;
+        NetlinkException error = Assert.Throws<NetlinkException>(() => Socket.Execute(batch))!;
         TestContext.Out.WriteLine(error.Message);
         Assert.That(error.Errno, Is.EqualTo(errno), error.Message);
         Assert.That(error.Operation, Is.EqualTo(operation));

@@ -1,4 +1,3 @@
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Netlink.NfTables;
 
@@ -8,13 +7,13 @@ public abstract class NfTablesKernelFixture
 {
     private protected TestNamespace Scope { get; private set; } = null!;
 
-    private protected NetlinkSocket Socket { get; private set; } = null!;
+    private protected NfTablesSocket Socket { get; private set; } = null!;
 
     [SetUp]
     public void Open()
     {
         Scope = new TestNamespace();
-        Socket = NetlinkSocket.Open(NETLINK_NETFILTER, Scope.Namespace);
+        Socket = NfTablesSocket.Open(Scope.Namespace);
     }
 
     [TearDown]

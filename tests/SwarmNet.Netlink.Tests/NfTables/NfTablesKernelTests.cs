@@ -46,7 +46,7 @@ public sealed class NfTablesKernelTests : NfTablesKernelFixture
         batch.AddRule(Table, "in").Ipv4Source(NfRegister.R0).InSet("nets", NfRegister.R0, invert: true).Verdict(NfVerdict.Accept).End();
         batch.AddRule(Table, "c").Ipv4Source(NfRegister.R4).JenkinsHash(NfRegister.R4, 4, NfRegister.R0, 7, 1)
             .SetMeta(NfMetaKey.Mark, NfRegister.R0).Verdict(NfVerdict.Return).End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
 
         string listing = Scope.Exec("nft", "list ruleset");
         foreach (string line in new[]
@@ -94,8 +94,8 @@ public sealed class NfTablesKernelTests : NfTablesKernelFixture
         elements = batch.AddElements(Table, "jumps");
         elements.Verdict([10, 0, 1, 2], NfVerdict.Goto, "c");
         elements.End();
-        batch.Execute(Socket);
-        Assert.That(NfTablesQuery.ListElements(Socket, Table, "map"), Has.Count.EqualTo(2500));
+        Socket.Execute(batch);
+        Assert.That(Socket.GetElements(Table, "map"), Has.Count.EqualTo(2500));
         Assert.That(Scope.Exec("nft", "list map ip swarm jumps"), Does.Contain("10.0.1.2 : goto c"));
 
         batch.Clear();
@@ -106,12 +106,12 @@ public sealed class NfTablesKernelTests : NfTablesKernelFixture
         elements = batch.AddElements(Table, "map");
         elements.Pair(Key(7), [10, 0, 0, 9]);
         elements.End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
 
-        List<NfElement> listed = NfTablesQuery.ListElements(Socket, Table, "map");
+        IReadOnlyList<NfElement> listed = Socket.GetElements(Table, "map");
         Assert.That(listed, Has.Count.EqualTo(2499));
         Assert.That(listed.Single(element => element.Key.Span.SequenceEqual(Key(7))).Data.ToArray(), Is.EqualTo(new byte[] { 10, 0, 0, 9 }));
-        NfElement jump = NfTablesQuery.ListElements(Socket, Table, "jumps").Single();
+        NfElement jump = Socket.GetElements(Table, "jumps").Single();
         Assert.That((jump.Verdict, jump.Chain), Is.EqualTo(((NfVerdict?)NfVerdict.Goto, "c")));
     }
 
@@ -131,8 +131,8 @@ public sealed class NfTablesKernelTests : NfTablesKernelFixture
         }
 
         elements.End();
-        batch.Execute(Socket);
-        Assert.That(NfTablesQuery.ListElements(Socket, Table, "many"), Has.Count.EqualTo(10_000));
+        Socket.Execute(batch);
+        Assert.That(Socket.GetElements(Table, "many"), Has.Count.EqualTo(10_000));
     }
 
     [Test]
@@ -143,7 +143,7 @@ public sealed class NfTablesKernelTests : NfTablesKernelFixture
         NfElements elements = batch.AddElements(Table, "nets");
         elements.Range([10, 1, 0, 0], [10, 2, 0, 0]);
         elements.End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         Assert.That(Scope.Exec("nft", "list set ip swarm nets"), Does.Contain("10.1.0.0/16"));
     }
 
@@ -166,7 +166,7 @@ public sealed class NfTablesKernelTests : NfTablesKernelFixture
         elements.End();
         batch.AddRule(Table, "pre").NumberGenerator(NfRegister.R0, 2, random: true).Lookup("__map%d", NfRegister.R0, NfRegister.R0, setId: 1)
             .DestinationNat(NfRegister.R0).End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         Assert.That(Scope.Exec("nft", "list table ip swarm"), Does.Contain("dnat to numgen random mod 2 map { 0x00000000 : 10.0.0.1, 0x00000001 : 10.0.0.2 }"));
     }
 
@@ -175,18 +175,18 @@ public sealed class NfTablesKernelTests : NfTablesKernelFixture
     {
         var other = new NfTable(NfFamily.Ip, "other");
         var batch = new NfTablesBatch();
-        batch.AddTable(Table).AddChain(Table, "old").AddTable(other).AddChain(other, "theirs").Execute(Socket);
+        Socket.Execute(batch.AddTable(Table).AddChain(Table, "old").AddTable(other).AddChain(other, "theirs"));
         batch.Clear();
-        batch.ReplaceTable(Table).AddChain(Table, "new").Execute(Socket);
+        Socket.Execute(batch.ReplaceTable(Table).AddChain(Table, "new"));
 
-        Assert.That(NfTablesQuery.ListChains(Socket, Table), Is.EqualTo(new[] { "new" }));
-        Assert.That(NfTablesQuery.ListChains(Socket, other), Is.EqualTo(new[] { "theirs" }));
-        Assert.That(NfTablesQuery.ListTables(Socket, NfFamily.Ip), Is.EquivalentTo(new[] { "swarm", "other" }));
-        Assert.That(NfTablesQuery.TableExists(Socket, Table), Is.True);
+        Assert.That(Socket.GetChains(Table).Select(static entry => entry.Name), Is.EqualTo(new[] { "new" }));
+        Assert.That(Socket.GetChains(other).Select(static entry => entry.Name), Is.EqualTo(new[] { "theirs" }));
+        Assert.That(Socket.GetTables(NfFamily.Ip).Select(static entry => entry.Table.Name), Is.EquivalentTo(new[] { "swarm", "other" }));
+        Assert.That(Socket.FindTable(Table), Is.Not.Null);
 
         batch.Clear();
-        batch.DeleteTable(Table).Execute(Socket);
-        Assert.That(NfTablesQuery.TableExists(Socket, Table), Is.False);
+        Socket.Execute(batch.DeleteTable(Table));
+        Assert.That(Socket.FindTable(Table), Is.Null);
     }
 
     [Test]
@@ -196,7 +196,7 @@ public sealed class NfTablesKernelTests : NfTablesKernelFixture
         batch.AddTable(Table).AddChain(Table, "c");
         batch.AddRule(Table, "c").InSet("missing", NfRegister.R0).End();
         batch.AddChain(Table, "d");
-        NetlinkException error = Assert.Throws<NetlinkException>(() => batch.Execute(Socket))!;
+        NetlinkException error = Assert.Throws<NetlinkException>(() => Socket.Execute(batch))!;
         Assert.That(error.Errno, Is.EqualTo(Errno.ENOENT));
         Assert.That(error.Operation, Is.EqualTo("add rule to chain ip swarm c"));
         Assert.That(Scope.Exec("nft", "list ruleset"), Is.Empty);

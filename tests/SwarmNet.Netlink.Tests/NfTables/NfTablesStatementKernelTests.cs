@@ -1,5 +1,4 @@
 using SwarmNet.Linux;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Netlink.NfTables;
 
@@ -23,7 +22,7 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
         elements.End();
         batch.AddRule(Table, "pre").L4ProtocolIs(6).DestinationPort(NfRegister.R0).Equal(NfRegister.R0, [0, 80]).Object(NfObjectType.CtTimeout, "long").End();
         batch.AddRule(Table, "pre").L4ProtocolIs(17).DestinationPort(NfRegister.R0).ObjectOf("timeouts", NfRegister.R0).End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
 
         Assert.That(Scope.Exec("nft", "list chain ip t pre"), Does.Contain("tcp dport 80 ct timeout set \"long\""));
         Assert.That(Scope.Exec("nft", "list ct timeout ip t long"), Does.Contain("protocol tcp").And.Contain("established : 777000").And.Contain("close : 9"));
@@ -51,7 +50,7 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
         batch.AddRule(table, "eg").Meta(NfMetaKey.Protocol, NfRegister.R0).Equal(NfRegister.R0, [8, 0])
             .Meta(NfMetaKey.Mark, NfRegister.R0).Compare(NfRegister.R0, NfCompare.NotEqual, new byte[4])
             .Meta(NfMetaKey.Mark, NfRegister.R0).Lookup("nodes", NfRegister.R0, NfRegister.R0).SetEtherDestination(NfRegister.R0).End("to the node");
-        batch.Execute(Socket);
+        Socket.Execute(batch);
 
         string listing = Scope.Exec("nft", "list ruleset");
         Assert.That(listing, Does.Contain("type filter hook egress device \"veth0\" priority filter; policy accept;"));
@@ -85,7 +84,7 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
         elements = batch.AddElements(Table, "pairs");
         elements.ConcatRangeVerdict([10, 0, 0, 0, 0, 80, 0, 0], [10, 0, 0, 255, 0, 90, 0, 0], NfVerdict.Jump, "c");
         elements.End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
 
         string listing = Scope.Exec("nft", "list ruleset");
         Assert.That(listing, Does.Contain("8000-9000 : goto c"));
@@ -115,7 +114,7 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
         elements = batch.AddElements(Table, "m");
         elements.Element(new NfElementSpec { CatchAll = true, Data = [1, 2, 3, 4] });
         elements.End();
-        batch.Execute(Socket);
+        Socket.Execute(batch);
 
         string listing = Scope.Exec("nft", "list ruleset");
         Assert.That(listing, Does.Contain("timeout 2m").And.Contain("comment \"who was here\""));
@@ -127,7 +126,7 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
     [Test]
     public void Every_statement_reads_as_meant()
     {
-        EveryStatement(Inet).Execute(Socket);
+        Socket.Execute(EveryStatement(Inet));
 
         string listing = Scope.Exec("nft", "list ruleset");
         Assert.Multiple(() =>
@@ -181,14 +180,14 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
         batch.AddRule(Table, "c").Counter().End("two");
         batch.AddRule(Table, "c").Counter().End("four");
         batch.InsertRule(Table, "c").Counter().End("one");
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         ulong two = Handle("two");
         batch.Clear();
         batch.AddRuleAfter(Table, "c", two).Counter().End("three");
         batch.InsertRuleBefore(Table, "c", two).Counter().End("one and a half");
         batch.ReplaceRule(Table, "c", Handle("four")).Counter().Verdict(NfVerdict.Drop).End("last");
         batch.DeleteRule(Table, "c", Handle("one"));
-        batch.Execute(Socket);
+        Socket.Execute(batch);
         string listing = Scope.Exec("nft", "list chain ip t c");
         Assert.That(System.Text.RegularExpressions.Regex.Matches(listing, "comment \"([^\"]*)\"").Select(m => m.Groups[1].Value),
             Is.EqualTo(new[] { "one and a half", "two", "three", "last" }));
@@ -199,10 +198,10 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
     [Test]
     public void A_transaction_of_an_older_generation_is_refused()
     {
-        uint generation = NfTablesQuery.GetGeneration(Socket);
-        new NfTablesBatch().RequireGeneration(generation).AddTable(Table).Execute(Socket);
-        Assert.That(NfTablesQuery.GetGeneration(Socket), Is.Not.EqualTo(generation));
-        NetlinkException error = Assert.Throws<NetlinkException>(() => new NfTablesBatch().RequireGeneration(generation).AddChain(Table, "late").Execute(Socket))!;
+        uint generation = Socket.GetGeneration();
+        Socket.Execute(new NfTablesBatch().RequireGeneration(generation).AddTable(Table));
+        Assert.That(Socket.GetGeneration(), Is.Not.EqualTo(generation));
+        NetlinkException error = Assert.Throws<NetlinkException>(() => Socket.Execute(new NfTablesBatch().RequireGeneration(generation).AddChain(Table, "late")))!;
         Assert.That(error.Errno, Is.EqualTo(Errno.ERESTART));
         Assert.That(Scope.Exec("nft", "list ruleset"), Does.Not.Contain("late"));
     }
@@ -210,15 +209,15 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
     [Test]
     public void A_dormant_table_and_one_that_goes_with_its_owner()
     {
-        using (NetlinkSocket owner = NetlinkSocket.Open(NETLINK_NETFILTER, Scope.Namespace))
+        using (NfTablesSocket owner = NfTablesSocket.Open(Scope.Namespace))
         {
-            new NfTablesBatch().AddTable(Table, NfTableFlags.Dormant).AddTable(Inet, NfTableFlags.Owner).Execute(owner);
+            owner.Execute(new NfTablesBatch().AddTable(Table, NfTableFlags.Dormant).AddTable(Inet, NfTableFlags.Owner));
             Assert.That(Scope.Exec("nft", "list ruleset"), Does.Contain("flags dormant").And.Contain("flags owner"));
-            Assert.Throws<NetlinkException>(() => new NfTablesBatch().AddChain(Inet, "c").Execute(Socket));
+            Assert.Throws<NetlinkException>(() => Socket.Execute(new NfTablesBatch().AddChain(Inet, "c")));
         }
 
-        Assert.That(NfTablesQuery.TableExists(Socket, Inet), Is.False);
-        Assert.That(NfTablesQuery.TableExists(Socket, Table), Is.True);
+        Assert.That(Socket.FindTable(Inet), Is.Null);
+        Assert.That(Socket.FindTable(Table), Is.Not.Null);
     }
 
     /// <summary>A table with all kinds of chains, sets, objects and expressions.</summary>

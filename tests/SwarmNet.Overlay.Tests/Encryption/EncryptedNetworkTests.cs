@@ -7,7 +7,6 @@ using SwarmNet.Netlink.Xfrm;
 using SwarmNet.Overlay.Kernel;
 using SwarmNet.Overlay.Repairs;
 using SwarmNet.Testing;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Encryption;
 
@@ -152,8 +151,8 @@ public sealed class EncryptedNetworkTests
     public async Task Flushed_rules_of_the_host_let_nothing_leave_in_clear_text()
     {
         EncryptedHost[] hosts = _lab.AddReady(2);
-        using NetlinkSocket rules = NetlinkSocket.Open(NETLINK_NETFILTER, hosts[0].Namespace);
-        new NfTablesBatch().DeleteTable(ClearTextRules.Table).Execute(rules);
+        using NfTablesSocket rules = NfTablesSocket.Open(hosts[0].Namespace);
+        rules.Execute(new NfTablesBatch().DeleteTable(ClearTextRules.Table));
         Assert.That(await TestNet.AskTcp(hosts[0].Task, hosts[1].SecretIp, 80), Does.StartWith("task2"));
         Assert.That(_lab.Tap.Drain().Clear, Is.Empty);
         Assert.That(_lab.Tap.Esp, Is.Positive);
@@ -173,8 +172,8 @@ public sealed class EncryptedNetworkTests
             Interlocked.Add(ref repairs, tables.Contains(TunnelEncryption.TableName) ? hosts[1].Encryption.Repair().Count : 0);
             return Task.CompletedTask;
         });
-        using NetlinkSocket rules = NetlinkSocket.Open(NETLINK_NETFILTER, hosts[1].Namespace);
-        new NfTablesBatch().DeleteTable(ClearTextRules.Table).Execute(rules);
+        using NfTablesSocket rules = NfTablesSocket.Open(hosts[1].Namespace);
+        rules.Execute(new NfTablesBatch().DeleteTable(ClearTextRules.Table));
         await EncryptionLab.Until(() => Volatile.Read(ref repairs) == 1, () => "the rules are not put back");
         ForgedFrame.Send(stranger, "10.99.0.50", hosts[1].Ip, Secret, hosts[1].SecretIp, 53);
         await EncryptionLab.Until(() => hosts[1].Encryption.Dropped.In == 1, () => "clear text is not dropped");
@@ -271,13 +270,13 @@ public sealed class EncryptedNetworkTests
         TunnelEncryption encryption = hosts[0].Encryption;
         Assert.That(encryption.Repair(), Is.Empty);
 
-        using NetlinkSocket rules = NetlinkSocket.Open(NETLINK_NETFILTER, hosts[0].Namespace);
+        using NfTablesSocket rules = NfTablesSocket.Open(hosts[0].Namespace);
         NfTable table = ClearTextRules.Table;
-        new NfTablesBatch().FlushChain(table, "postrouting").Execute(rules);
+        rules.Execute(new NfTablesBatch().FlushChain(table, "postrouting"));
         Assert.That(encryption.Repair(), Is.EqualTo(new[] { new Repair("rules of chain postrouting of table inet swarmnet_encryption", "was altered") }));
-        new NfTablesBatch().FlushSet(table, ClearTextRules.Vnis).Execute(rules);
+        rules.Execute(new NfTablesBatch().FlushSet(table, ClearTextRules.Vnis));
         Assert.That(encryption.Repair().Single().ToString(), Is.EqualTo("VNI 4097 in set vnis of table inet swarmnet_encryption was missing"));
-        new NfTablesBatch().DeleteTable(table).Execute(rules);
+        rules.Execute(new NfTablesBatch().DeleteTable(table));
         Assert.That(encryption.Repair()[0].ToString(), Is.EqualTo("table inet swarmnet_encryption was missing"));
         TestNet.ExecPath(Path.Combine(_lab.Net.Folder, "host1-secret"), "nft flush ruleset");
         Assert.That(encryption.Repair().Single().ToString(), Is.EqualTo("table bridge swarmnet_encryption was missing or altered"));
@@ -326,25 +325,25 @@ public sealed class EncryptedNetworkTests
         hosts[0].Encryption.Delete();
         Assert.That(transforms.GetStates(), Is.Empty);
         Assert.That(transforms.GetPolicies(), Is.Empty);
-        using NetlinkSocket rules = NetlinkSocket.Open(NETLINK_NETFILTER, hosts[0].Namespace);
-        Assert.That(NfTablesQuery.ListTables(rules, NfFamily.Inet), Is.Empty);
+        using NfTablesSocket rules = NfTablesSocket.Open(hosts[0].Namespace);
+        Assert.That(rules.GetTables(NfFamily.Inet), Is.Empty);
     }
 
     [Test]
     public void A_network_whose_clear_text_cannot_be_shown_to_be_dropped_is_refused()
     {
         EncryptedHost host = _lab.Add(1);
-        using NetlinkSocket rules = NetlinkSocket.Open(NETLINK_NETFILTER, host.Namespace);
+        using NfTablesSocket rules = NfTablesSocket.Open(host.Namespace);
         var table = new NfTable(NfFamily.Ip, "firewall");
         var batch = new NfTablesBatch();
         batch.AddTable(table).AddBaseChain(table, "in", NfChainType.Filter, NfHook.Prerouting, NfPriority.Raw);
         batch.AddRule(table, "in").L4ProtocolIs(17).Verdict(NfVerdict.Drop).End();
-        batch.Execute(rules);
+        rules.Execute(batch);
         OverlayException refusal = Assert.Throws<OverlayException>(host.OpenSecret)!;
         Assert.That(refusal.Message, Does.StartWith("the self-test of encryption failed: clear text of VNI 4097 is not dropped where it arrives"));
-        Assert.That(NfTablesQuery.ListElements(rules, ClearTextRules.Table, ClearTextRules.Vnis), Is.Empty);
+        Assert.That(rules.GetElements(ClearTextRules.Table, ClearTextRules.Vnis), Is.Empty);
         Assert.That(File.Exists(Path.Combine(_lab.Net.Folder, "host1-secret")), Is.False);
-        new NfTablesBatch().DeleteTable(table).Execute(rules);
+        rules.Execute(new NfTablesBatch().DeleteTable(table));
         Assert.That(host.OpenSecret, Throws.Nothing);
     }
 

@@ -1,9 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Linux;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Encryption;
 
@@ -30,8 +28,8 @@ public sealed class EncryptionRefusalTests
             OverlayException refusal = Assert.Throws<OverlayException>(() => encryption.Protect(4097))!;
             Assert.That(refusal.Message, Is.EqualTo($"this host cannot encrypt networks: {missing}"));
             Assert.That(() => encryption.SetPeers(4097, []), Throws.InvalidOperationException);
-            using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, host);
-            Assert.That(NfTablesQuery.ListTables(socket, NfFamily.Inet), Is.Empty);
+            using NfTablesSocket socket = NfTablesSocket.Open(host);
+            Assert.That(socket.GetTables(NfFamily.Inet), Is.Empty);
             Assert.That(() => encryption.Delete(), Throws.Nothing);
         }
         finally

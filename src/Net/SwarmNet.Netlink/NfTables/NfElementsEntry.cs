@@ -14,7 +14,7 @@ public sealed record NfElementsEntry(NfTable Table, string Set, IReadOnlyList<Nf
     {
         entry = null;
         if (message.Payload.Length < NfConstants.NfGenMsgLength || !NfElementReader.TryCreate(message, out NfElementReader reader)
-            || !NfTablesQuery.TryParseElements(message, out List<NfElement> elements))
+            || !NfTablesSocket.TryParseElements(message, out List<NfElement> elements))
         {
             return false;
         }

@@ -33,14 +33,12 @@ public sealed class NfTableSnapshot
     /// <summary>The objects by type and name.</summary>
     public Dictionary<(NfObjectType Type, string Name), NfObjectEntry> Objects { get; } = [];
 
-    /// <summary>Reads a table; transactions of others meanwhile make it start over.</summary>
-    /// <exception cref="NetlinkException">EAGAIN: the rules of the namespace change all the time.</exception>
-    public static NfTableSnapshot Read(NetlinkSocket socket, NfTable table)
+    internal static NfTableSnapshot Read(NfTablesSocket socket, NfTable table)
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            uint generation = NfTablesQuery.GetGeneration(socket);
-            if (TryReadOnce(socket, table) is { } snapshot && NfTablesQuery.GetGeneration(socket) == generation)
+            uint generation = socket.GetGeneration();
+            if (TryReadOnce(socket, table) is { } snapshot && socket.GetGeneration() == generation)
             {
                 snapshot.Generation = generation;
                 return snapshot;
@@ -103,26 +101,26 @@ public sealed class NfTableSnapshot
         return found;
     }
 
-    private static NfTableSnapshot? TryReadOnce(NetlinkSocket socket, NfTable table)
+    private static NfTableSnapshot? TryReadOnce(NfTablesSocket socket, NfTable table)
     {
         try
         {
             var snapshot = new NfTableSnapshot(table)
             {
-                Entry = NfTablesQuery.GetTables(socket, table.Family).Find(entry => entry.Table == table),
+                Entry = socket.FindTable(table),
             };
             if (snapshot.Entry is null)
             {
                 return snapshot;
             }
 
-            NfTablesQuery.GetChains(socket, table).ForEach(snapshot.Add);
-            NfTablesQuery.GetRules(socket, table).ForEach(snapshot.Add);
-            NfTablesQuery.GetObjects(socket, table).ForEach(snapshot.Add);
-            foreach (NfSetEntry set in NfTablesQuery.GetSets(socket, table))
+            socket.GetChains(table).ToList().ForEach(snapshot.Add);
+            socket.GetRules(table).ToList().ForEach(snapshot.Add);
+            socket.GetObjects(table).ToList().ForEach(snapshot.Add);
+            foreach (NfSetEntry set in socket.GetSets(table))
             {
                 snapshot.Add(set);
-                snapshot._elements[set.Set.Name] = NfTablesQuery.ListElements(socket, table, set.Set.Name);
+                snapshot._elements[set.Set.Name] = [.. socket.GetElements(table, set.Set.Name)];
             }
 
             return snapshot;

@@ -3,7 +3,7 @@ using static SwarmNet.Netlink.NfTables.NfConstants;
 namespace SwarmNet.Netlink.NfTables;
 
 /// <summary>
-/// One nf_tables transaction: the changes between BATCH_BEGIN and BATCH_END take effect together or not at all. The buffer is
+/// One nf_tables transaction, sent by <see cref="NfTablesSocket.Execute"/>: its changes take effect together or not at all. The buffer is
 /// reused: after <see cref="Clear"/> a transaction no larger than an earlier one is encoded without allocation. Not thread-safe.
 /// </summary>
 public sealed partial class NfTablesBatch
@@ -23,31 +23,22 @@ public sealed partial class NfTablesBatch
     /// <summary>Whether there is nothing to send.</summary>
     public bool IsEmpty => _writer.Changes == 0;
 
+    /// <summary>What the kernel refused in the last execution, in the order of the changes.</summary>
+    public IReadOnlyList<NetlinkException> Failures => _writer.Failures;
+
     internal NfTransaction Writer => _writer;
 
     /// <summary>Forgets all changes and keeps the buffer.</summary>
     public void Clear() => _writer.Clear();
 
     /// <summary>
-    /// The kernel carries the transaction out only if its rules are still those of this generation (<see cref="NfTablesQuery.GetGeneration"/>);
+    /// The kernel carries the transaction out only if its rules are still those of this generation (<see cref="NfTablesSocket.GetGeneration"/>);
     /// otherwise it fails with ERESTART and nothing changes. Call it before the first change; <see cref="Clear"/> forgets it.
     /// </summary>
     public NfTablesBatch RequireGeneration(uint generation)
     {
         _writer.RequireGeneration(generation);
         return this;
-    }
-
-    /// <summary>
-    /// Has the kernel carry the transaction out, in the namespace of the socket (NETLINK_NETFILTER). Without changes nothing is sent.
-    /// </summary>
-    /// <exception cref="NetlinkException">The first change that was refused; then none took effect.</exception>
-    public void Execute(NetlinkSocket socket)
-    {
-        if (!IsEmpty)
-        {
-            socket.Execute(_writer);
-        }
     }
 
     /// <summary>Makes a table; one that exists only takes over the flags, as far as the kernel lets it.</summary>

@@ -1,5 +1,4 @@
 using SwarmNet.Linux;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Netlink.NfTables;
 
@@ -20,12 +19,12 @@ public static class NfTablesProbe
     {
         NfFeature[] features = Enum.GetValues<NfFeature>();
         var failures = new NetlinkException?[features.Length];
-        using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, scratch);
+        using NfTablesSocket socket = NfTablesSocket.Open(scratch);
         foreach (NfFeature feature in features)
         {
             try
             {
-                Attempt(feature).Execute(socket);
+                socket.Execute(Attempt(feature));
             }
             catch (NetlinkException e) when (e.Errno != Errno.EPERM)
             {

@@ -9,14 +9,12 @@ namespace SwarmNet.Netlink.Route;
 /// a gap: open the monitor, list the table through <see cref="Rtnetlink"/>, then read; list again after each
 /// <see cref="RtnetlinkEventKind.Overrun"/>.
 /// </summary>
-public sealed class RtnetlinkMonitor : IDisposable
+public sealed class RtnetlinkMonitor : NetlinkMonitor<RtnetlinkEvent>
 {
-    private readonly NetlinkSubscription _subscription;
-
-    private RtnetlinkMonitor(NetlinkSubscription subscription) => _subscription = subscription;
-
-    /// <summary>How often notifications were lost so far.</summary>
-    public long Overruns => _subscription.Overruns;
+    private RtnetlinkMonitor(NetlinkSubscription subscription)
+        : base(subscription, RtnetlinkEvent.TryParse, RtnetlinkEvent.Overrun)
+    {
+    }
 
     /// <summary>Starts to listen in <paramref name="ns"/>, or in the namespace of the process.</summary>
     /// <param name="groups">What to listen to.</param>
@@ -40,11 +38,4 @@ public sealed class RtnetlinkMonitor : IDisposable
             }
         }
     }
-
-    /// <summary>The events, in the order of the kernel, until <paramref name="cancellationToken"/> or <see cref="Dispose"/>. One reader at a time.</summary>
-    public IAsyncEnumerable<RtnetlinkEvent> ReadAllAsync(CancellationToken cancellationToken = default) =>
-        _subscription.ReadAllAsync<RtnetlinkEvent>(RtnetlinkEvent.TryParse, RtnetlinkEvent.Overrun, cancellationToken);
-
-    /// <inheritdoc/>
-    public void Dispose() => _subscription.Dispose();
 }

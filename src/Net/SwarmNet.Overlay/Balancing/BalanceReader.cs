@@ -6,7 +6,7 @@ using SwarmNet.Netlink.NfTables;
 namespace SwarmNet.Overlay.Balancing;
 
 /// <summary>Reads back what <see cref="BalanceSets"/> writes.</summary>
-internal sealed class BalanceReader(NetlinkSocket socket, NfTable table, FrontendCodec codec, BalanceSets sets)
+internal sealed class BalanceReader(NfTablesSocket socket, NfTable table, FrontendCodec codec, BalanceSets sets)
 {
     /// <summary>
     /// What is in force, by frontend; null when the table is not there, or holds something that we never make
@@ -43,7 +43,7 @@ internal sealed class BalanceReader(NetlinkSocket socket, NfTable table, Fronten
         {
             var batch = new NfTablesBatch();
             NfElements elements = batch.DeleteElements(table, BalanceSets.Sticky);
-            foreach (NfElement element in NfTablesQuery.ListElements(socket, table, BalanceSets.Sticky))
+            foreach (NfElement element in socket.GetElements(table, BalanceSets.Sticky))
             {
                 ulong target = codec.ReadTarget(element.Data.Span);
                 if (IsLeaving(element.Key.Span, target))
@@ -55,7 +55,7 @@ internal sealed class BalanceReader(NetlinkSocket socket, NfTable table, Fronten
             elements.End();
             try
             {
-                batch.Execute(socket);
+                socket.Execute(batch);
                 return;
             }
             catch (NetlinkException e) when (e.Errno == Errno.ENOENT && attempt < Attempts)
@@ -159,8 +159,8 @@ internal sealed class BalanceReader(NetlinkSocket socket, NfTable table, Fronten
 
     private IEnumerable<NfElement> List(string set)
     {
-        IEnumerable<NfElement> single = NfTablesQuery.ListElements(socket, table, set);
-        return sets.HasRanges ? single.Concat(NfTablesQuery.ListElements(socket, table, BalanceSets.NameOf(set, ofRanges: true))) : single;
+        IEnumerable<NfElement> single = socket.GetElements(table, set);
+        return sets.HasRanges ? single.Concat(socket.GetElements(table, BalanceSets.NameOf(set, ofRanges: true))) : single;
     }
 
     private ulong FrontendOf(NfElement element) => codec.ReadFrontend(element.Key.Span, element.KeyEnd.IsEmpty ? element.Key.Span : element.KeyEnd.Span);

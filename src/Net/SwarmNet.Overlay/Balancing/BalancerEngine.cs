@@ -1,8 +1,6 @@
 using SwarmNet.Linux;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Balancing;
 
@@ -32,11 +30,11 @@ internal sealed class BalancerEngine : IDisposable
         _sets = new BalanceSets(table, codec);
         _versionChain = versionChain;
         _define = define;
-        Socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
+        Socket = NfTablesSocket.Open(ns);
         _reader = new BalanceReader(Socket, table, codec, _sets);
     }
 
-    public NetlinkSocket Socket { get; }
+    public NfTablesSocket Socket { get; }
 
     /// <summary>What was last known to be in force.</summary>
     public IReadOnlyDictionary<ulong, FrontendState> Current => _current ?? [];
@@ -140,7 +138,7 @@ internal sealed class BalancerEngine : IDisposable
         {
             try
             {
-                _batch.Execute(Socket);
+                Socket.Execute(_batch);
             }
             catch
             {
@@ -152,7 +150,7 @@ internal sealed class BalancerEngine : IDisposable
 
     private Dictionary<ulong, FrontendState> LoadOrCreate()
     {
-        if (NfTablesQuery.ListChains(Socket, _table).Contains(_versionChain) && _reader.Load() is { } loaded)
+        if (Socket.FindChain(_table, _versionChain) is not null && _reader.Load() is { } loaded)
         {
             _remembersClients = loaded.Values.Any(static state => state.Walk.StickySeconds > 0);
             return loaded;
@@ -175,7 +173,7 @@ internal sealed class BalancerEngine : IDisposable
         try
         {
             encode(_batch);
-            _batch.Execute(Socket);
+            Socket.Execute(_batch);
         }
         catch
         {

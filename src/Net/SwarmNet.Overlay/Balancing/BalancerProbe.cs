@@ -3,7 +3,6 @@ using SwarmNet.Netlink;
 using SwarmNet.Netlink.Ipvs;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Balancing.Ipvs;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Balancing;
 
@@ -24,10 +23,10 @@ internal static class BalancerProbe
     {
         try
         {
-            using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
+            using NfTablesSocket socket = NfTablesSocket.Open(ns);
             var batch = new NfTablesBatch();
             define(batch, _trial);
-            batch.DeleteTable(_trial).Execute(socket);
+            socket.Execute(batch.DeleteTable(_trial));
             return null;
         }
         catch (Exception e) when (e is NetlinkException or LinuxException)

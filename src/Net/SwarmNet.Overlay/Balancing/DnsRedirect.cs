@@ -1,10 +1,8 @@
 using System.Net;
 using SwarmNet.Linux;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Balancing;
 
@@ -19,10 +17,10 @@ public sealed class DnsRedirect : IDisposable
 
     private static readonly NfTable _table = new(NfFamily.Ip, TableName);
     private readonly Lock _lock = new();
-    private readonly NetlinkSocket _socket;
+    private readonly NfTablesSocket _socket;
     private readonly NfTablesBatch _wanted = new();
 
-    private DnsRedirect(NetworkNamespace ns) => _socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
+    private DnsRedirect(NetworkNamespace ns) => _socket = NfTablesSocket.Open(ns);
 
     /// <summary>Opens the redirection of a namespace. Nothing is changed until <see cref="Set"/>.</summary>
     /// <param name="ns">The clients' namespace; need not stay open.</param>
@@ -42,11 +40,11 @@ public sealed class DnsRedirect : IDisposable
             _wanted.ReplaceTable(_table).AddBaseChain(_table, "output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat);
             AddRedirect(_wanted, address, 17, udpPort);
             AddRedirect(_wanted, address, 6, tcpPort);
-            _wanted.Execute(_socket);
+            _socket.Execute(_wanted);
             if (!keepFlows)
             {
                 // A resolver that was restarted has other ports; flows to the old ones would hang until they time out.
-                ConntrackTable.Delete(_socket, new ConntrackFilter { OriginalDestination = server, OriginalDestinationPort = 53 });
+                _socket.Conntrack.DeleteFlows(new ConntrackFilter { OriginalDestination = server, OriginalDestinationPort = 53 });
             }
         }
     }

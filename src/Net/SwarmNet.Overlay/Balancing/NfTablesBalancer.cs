@@ -41,7 +41,7 @@ internal sealed class NfTablesBalancer : IServiceBalancer
     public BalancerKind Kind => BalancerKind.NfTables;
 
     /// <summary>Whether a table is there, of this process or an earlier one.</summary>
-    public bool IsPresent => _engine.IsKnown || NfTablesQuery.TableExists(_engine.Socket, _table);
+    public bool IsPresent => _engine.IsKnown || _engine.Socket.FindTable(_table) is not null;
 
     /// <summary>Refuses services that make no sense, as <see cref="SetServices"/> would.</summary>
     public void Check(IReadOnlyList<VirtualService> services)
@@ -175,7 +175,7 @@ internal sealed class NfTablesBalancer : IServiceBalancer
             filters.Add(Filter(frontend, target));
         }
 
-        ConntrackTable.Delete(_engine.Socket, [.. filters]);
+        _engine.Socket.Conntrack.DeleteFlows([.. filters]);
 
         ConntrackFilter Filter(ulong frontend, ulong target) => new()
         {

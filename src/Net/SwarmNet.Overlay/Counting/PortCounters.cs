@@ -3,7 +3,6 @@ using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
-using static SwarmNet.Linux.LibCExtras;
 using Port = (byte Protocol, ushort Number);
 
 namespace SwarmNet.Overlay.Counting;
@@ -39,9 +38,9 @@ public static class PortCounters
             return [];
         }
 
-        using var socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
+        using var socket = NfTablesSocket.Open(ns);
         new TableRepair(_table, static difference => difference.Object == NfObjectKind.Element).Run(socket, Define(withBytes), inspectOnly: false);
-        var found = _sets.ToDictionary(static set => set, set => NfTablesQuery.ListElements(socket, _table, set).ToLookup(PortOf));
+        var found = _sets.ToDictionary(static set => set, set => socket.GetElements(_table, set).ToLookup(PortOf));
         var batch = new NfTablesBatch();
         foreach ((string set, ILookup<Port, NfElement> present) in found)
         {
@@ -51,7 +50,7 @@ public static class PortCounters
 
         if (!batch.IsEmpty)
         {
-            batch.Execute(socket);
+            socket.Execute(batch);
         }
 
         return ports.ToDictionary(static port => port, port => new PortCount(
@@ -64,10 +63,10 @@ public static class PortCounters
     /// <exception cref="NetlinkException">The kernel refuses.</exception>
     public static void Delete(NetworkNamespace? ns)
     {
-        using var socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
-        if (NfTablesQuery.TableExists(socket, _table))
+        using var socket = NfTablesSocket.Open(ns);
+        if (socket.FindTable(_table) is not null)
         {
-            new NfTablesBatch().AddTable(_table).DeleteTable(_table).Execute(socket);
+            socket.Execute(new NfTablesBatch().AddTable(_table).DeleteTable(_table));
         }
     }
 

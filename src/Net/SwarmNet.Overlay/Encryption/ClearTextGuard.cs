@@ -1,9 +1,7 @@
 using System.Net.Sockets;
 using SwarmNet.Linux;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Encryption;
 
@@ -12,7 +10,7 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
 {
     private static readonly NfTable _table = ClearTextRules.Table;
 
-    private readonly NetlinkSocket _socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
+    private readonly NfTablesSocket _socket = NfTablesSocket.Open(ns);
     private readonly IReadOnlyList<(string Chain, NfExpression[] Expressions)> _rules = ClearTextRules.Of(port, family);
     private bool _isKnown;
 
@@ -24,7 +22,7 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
     {
         get
         {
-            List<NfObject> objects = NfTablesQuery.GetObjects(_socket, _table).ConvertAll(entry => entry.Object);
+            List<NfObject> objects = [.. _socket.GetObjects(_table).Select(static entry => entry.Object)];
             return (Packets(ClearTextRules.DroppedOut), Packets(ClearTextRules.DroppedIn), Packets(ClearTextRules.TestArrived));
 
             ulong Packets(string name) => objects.OfType<NfObject.Counter>().FirstOrDefault(counter => counter.Name == name)?.Packets ?? 0;
@@ -42,14 +40,14 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
 
         var batch = new NfTablesBatch();
         AddElements(batch, [vni]);
-        batch.Execute(_socket);
+        _socket.Execute(batch);
         return Vnis.Add(vni);
     }
 
     /// <summary>Removes a VNI; false when it is not there.</summary>
     public bool Remove(uint vni)
     {
-        if (!_isKnown && !NfTablesQuery.TableExists(_socket, _table))
+        if (!_isKnown && _socket.FindTable(_table) is null)
         {
             return false;
         }
@@ -64,7 +62,7 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
         NfElements elements = batch.DeleteElements(_table, ClearTextRules.Vnis);
         elements.Key(ClearTextRules.Key(vni));
         elements.End();
-        batch.Execute(_socket);
+        _socket.Execute(batch);
         return Vnis.Remove(vni);
     }
 
@@ -80,7 +78,7 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
         List<NfDifference> differences = Differences();
         if (differences.Count > 0 && !inspectOnly)
         {
-            Define().Execute(_socket);
+            _socket.Execute(Define());
         }
 
         int table = differences.FindIndex(difference => difference.Object == NfObjectKind.Table);
@@ -90,7 +88,7 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
     /// <summary>Removes the table. Absence is not an error.</summary>
     public void Delete()
     {
-        new NfTablesBatch().AddTable(_table).DeleteTable(_table).Execute(_socket);
+        _socket.Execute(new NfTablesBatch().AddTable(_table).DeleteTable(_table));
         Vnis.Clear();
         _isKnown = false;
     }
@@ -105,22 +103,22 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
             return;
         }
 
-        if (NfTablesQuery.ListSets(_socket, _table).Contains(ClearTextRules.Vnis))
+        if (_socket.FindSet(_table, ClearTextRules.Vnis) is not null)
         {
-            Vnis.UnionWith(NfTablesQuery.ListElements(_socket, _table, ClearTextRules.Vnis)
+            Vnis.UnionWith(_socket.GetElements(_table, ClearTextRules.Vnis)
                 .Where(static element => element.Key.Length == ClearTextRules.VniLength)
                 .Select(static element => ClearTextRules.Vni(element.Key.Span)));
         }
 
         if (Differences().Count > 0)
         {
-            Define().Execute(_socket);
+            _socket.Execute(Define());
         }
 
         _isKnown = true;
     }
 
-    private List<NfDifference> Differences() => NfTableSnapshot.Read(_socket, _table).DifferencesFrom(NfTableSnapshot.Of(Define(), _table));
+    private List<NfDifference> Differences() => _socket.GetSnapshot(_table).DifferencesFrom(NfTableSnapshot.Of(Define(), _table));
 
     /// <summary>The whole table in one transaction: there is no moment without it, or with a part of it.</summary>
     private NfTablesBatch Define()

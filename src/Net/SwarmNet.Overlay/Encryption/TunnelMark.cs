@@ -1,9 +1,7 @@
 using System.Runtime.InteropServices;
 using SwarmNet.Linux;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Encryption;
 
@@ -14,22 +12,22 @@ namespace SwarmNet.Overlay.Encryption;
 internal sealed class TunnelMark : IDisposable
 {
     private static readonly NfTable _table = new(NfFamily.Bridge, ClearTextRules.Table.Name);
-    private readonly NetlinkSocket _socket;
+    private readonly NfTablesSocket _socket;
 
-    public TunnelMark(NetworkNamespace network) => _socket = NetlinkSocket.Open(NETLINK_NETFILTER, network);
+    public TunnelMark(NetworkNamespace network) => _socket = NfTablesSocket.Open(network);
 
     /// <summary>Compares the kernel's table with what is wanted, and puts right what differs.</summary>
     public IReadOnlyList<Repair> Repair(bool inspectOnly = false)
     {
         NfTablesBatch wanted = Define();
-        if (NfTableSnapshot.Read(_socket, _table).DifferencesFrom(NfTableSnapshot.Of(wanted, _table)).Count == 0)
+        if (_socket.GetSnapshot(_table).DifferencesFrom(NfTableSnapshot.Of(wanted, _table)).Count == 0)
         {
             return [];
         }
 
         if (!inspectOnly)
         {
-            wanted.Execute(_socket);
+            _socket.Execute(wanted);
         }
 
         return [new Repair($"table bridge {_table.Name}", "was missing or altered")];

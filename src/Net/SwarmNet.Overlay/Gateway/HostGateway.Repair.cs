@@ -81,7 +81,7 @@ public sealed partial class HostGateway
         }
     }
 
-    private IEnumerable<Repair> FindRuleDrift() => NfTableSnapshot.Read(_netfilter, _table).DifferencesFrom(NfTableSnapshot.Of(Rules(), _table))
+    private IEnumerable<Repair> FindRuleDrift() => _netfilter.GetSnapshot(_table).DifferencesFrom(NfTableSnapshot.Of(Rules(), _table))
         .Select(static difference => new Repair($"table {TableName}", $"differed: {difference}"));
 
     private void Restore()
@@ -98,6 +98,6 @@ public sealed partial class HostGateway
             .EnsureAddress(new AddressEntry { Link = gateway.Index, Address = Gateway, PrefixLength = Subnet.Length })
             .SetUp(gateway.Index));
         HostSysctl.Set(_options.Namespace, ForwardingSetting, "1");
-        Rules().Execute(_netfilter);
+        _netfilter.Execute(Rules());
     }
 }

@@ -3,7 +3,6 @@ using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Gateway;
 
@@ -34,17 +33,17 @@ public sealed partial class HostGateway : IDisposable
     private readonly HostGatewayOptions _options;
     private readonly Lock _lock = new();
     private readonly Rtnetlink _links;
-    private readonly NetlinkSocket _netfilter;
+    private readonly NfTablesSocket _netfilter;
     private uint _lastAddress; // freed addresses rest: the next one is searched behind it
 
-    private HostGateway(HostGatewayOptions options, Rtnetlink links, NetlinkSocket netfilter)
+    private HostGateway(HostGatewayOptions options, Rtnetlink links, NfTablesSocket netfilter)
     {
         _options = options;
         _links = links;
         _netfilter = netfilter;
         Subnet = EnsureGateway();
         HostSysctl.Set(options.Namespace, "net.ipv4.ip_forward", "1");
-        Rules().Execute(_netfilter);
+        _netfilter.Execute(Rules());
     }
 
     /// <summary>Addresses of the gateway and of what is attached.</summary>
@@ -63,10 +62,10 @@ public sealed partial class HostGateway : IDisposable
         }
 
         Rtnetlink links = Rtnetlink.Open(options.Namespace);
-        NetlinkSocket? netfilter = null;
+        NfTablesSocket? netfilter = null;
         try
         {
-            netfilter = NetlinkSocket.Open(NETLINK_NETFILTER, options.Namespace);
+            netfilter = NfTablesSocket.Open(options.Namespace);
             return new HostGateway(options, links, netfilter);
         }
         catch (Exception e)
@@ -138,7 +137,7 @@ public sealed partial class HostGateway : IDisposable
             }
 
             _links.Execute(batch.DeleteLink(_options.Name, ignoreMissing: true));
-            new NfTablesBatch().AddTable(_table).DeleteTable(_table).Execute(_netfilter);
+            _netfilter.Execute(new NfTablesBatch().AddTable(_table).DeleteTable(_table));
             Dispose();
         }
     }

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Overlay.Balancing;
 
@@ -20,7 +19,7 @@ internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, Fro
     /// Forgets flows to backends that left: of UDP, which has no connections, at once; others when the backend is not even drained any more. And UDP flows that
     /// began before their port was published, which would never be translated.
     /// </summary>
-    public void Forget(NetlinkSocket socket)
+    public void Forget(ConntrackSocket socket)
     {
         if (plan.LeavingTargets.Count + plan.GoneTargets.Count + plan.AddedTiers.Count == 0)
         {
@@ -40,10 +39,10 @@ internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, Fro
         }
 
         // Its owner's lock keeps a backend from coming back between the two.
-        List<ConntrackFlow> flows = ConntrackTable.List(socket, [.. filters]);
+        List<ConntrackFlow> flows = [.. socket.GetFlows([.. filters])];
         flows.RemoveAll(flow => flow.Original.Destination.AddressFamily != AddressFamily.InterNetwork
             || !((flow.Status & DestinationTranslated) != 0 ? IsOrphan(flow, gone) : IsUntranslated(flow)));
-        ConntrackTable.Delete(socket, flows);
+        socket.DeleteFlows(flows);
     }
 
     private bool IsOrphan(in ConntrackFlow flow, HashSet<uint> gone)

@@ -3,7 +3,6 @@ using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Repairs;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Mesh;
 
@@ -26,7 +25,7 @@ public sealed class ReturnPath : IDisposable
 
     private readonly ReturnPathOptions _options;
     private readonly Lock _lock = new();
-    private readonly NetlinkSocket _netfilter;
+    private readonly NfTablesSocket _netfilter;
     private readonly Rtnetlink _links;
     private readonly ReturnRules _rules;
     private readonly ReturnRoutes _routes;
@@ -34,7 +33,7 @@ public sealed class ReturnPath : IDisposable
     private ReturnPath(ReturnPathOptions options)
     {
         _options = options;
-        _netfilter = NetlinkSocket.Open(NETLINK_NETFILTER, options.Namespace);
+        _netfilter = NfTablesSocket.Open(options.Namespace);
         _links = Rtnetlink.Open(options.Namespace);
         _rules = new ReturnRules(options);
         _routes = new ReturnRoutes(options, _links);

@@ -37,20 +37,20 @@ internal sealed class ReturnRules
     }
 
     /// <summary>Makes the tables unless they are there, and says how answers find the host.</summary>
-    public ReturnPathMode Build(NetlinkSocket socket)
+    public ReturnPathMode Build(NfTablesSocket socket)
     {
         ReturnPathMode mode = BuildDevice(socket) ? ReturnPathMode.EgressHook : ReturnPathMode.RoutingRules;
-        if (!NfTablesQuery.ListChains(socket, _table).Contains(Version(mode)))
+        if (socket.FindChain(_table, Version(mode)) is null)
         {
             var batch = new NfTablesBatch();
             Define(batch, mode);
-            batch.Execute(socket);
+            socket.Execute(batch);
         }
 
         return mode;
     }
 
-    public List<Repair> Repair(NetlinkSocket socket, ReturnPathMode mode, bool inspectOnly)
+    public List<Repair> Repair(NfTablesSocket socket, ReturnPathMode mode, bool inspectOnly)
     {
         var batch = new NfTablesBatch();
         Define(batch, mode);
@@ -65,12 +65,12 @@ internal sealed class ReturnRules
         return repairs;
     }
 
-    public static void Delete(NetlinkSocket socket)
+    public static void Delete(NfTablesSocket socket)
     {
-        new NfTablesBatch().AddTable(_table).DeleteTable(_table).Execute(socket);
-        if (NfTablesQuery.TableExists(socket, _device))
+        socket.Execute(new NfTablesBatch().AddTable(_table).DeleteTable(_table));
+        if (socket.FindTable(_device) is not null)
         {
-            new NfTablesBatch().DeleteTable(_device).Execute(socket);
+            socket.Execute(new NfTablesBatch().DeleteTable(_device));
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class ReturnRules
         return $"v1_{_options.InterfaceName}_{_options.Address}_{_options.Subnet.Length}_{mode}_{ports:x8}";
     }
 
-    private bool BuildDevice(NetlinkSocket socket)
+    private bool BuildDevice(NfTablesSocket socket)
     {
         if (_options.Mode == ReturnPathMode.RoutingRules)
         {
@@ -97,7 +97,7 @@ internal sealed class ReturnRules
         DefineDevice(batch);
         try
         {
-            batch.Execute(socket);
+            socket.Execute(batch);
             return true;
         }
         catch (NetlinkException e) when (_options.Mode is null && e.Errno is Errno.EOPNOTSUPP or Errno.EINVAL or Errno.ENOENT)

@@ -169,7 +169,7 @@ public sealed class RoutingMesh : IDisposable
         BalancePlan plan = _engine.Apply(
             wishes.Frontends, isComplete: true, batch => differences = _translated.Append(batch, _translated.Addresses, wishes.Translated));
         _translated.Commit(wishes.Translated);
-        new MeshFlows(plan, _engine.Current).Forget(_engine.Socket);
+        new MeshFlows(plan, _engine.Current).Forget(_engine.Socket.Conntrack);
         return plan.Count + differences;
     }
 
@@ -190,7 +190,7 @@ public sealed class RoutingMesh : IDisposable
         var batch = new NfTablesBatch();
         if (_translated.Append(batch, TranslatedBackends.List(_engine.Socket, _table), _translated.Addresses) > 0)
         {
-            batch.Execute(_engine.Socket);
+            _engine.Socket.Execute(batch);
         }
 
         return repairs;

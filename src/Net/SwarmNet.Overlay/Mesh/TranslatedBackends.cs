@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 
 namespace SwarmNet.Overlay.Mesh;
@@ -11,8 +10,8 @@ internal sealed class TranslatedBackends(NfTable table)
     public HashSet<uint> Addresses { get; private set; } = [];
 
     /// <summary>Reads what is there.</summary>
-    public static HashSet<uint> List(NetlinkSocket socket, NfTable table) =>
-        [.. NfTablesQuery.ListElements(socket, table, MeshRules.Translated).Select(static element => BinaryPrimitives.ReadUInt32BigEndian(element.Key.Span))];
+    public static HashSet<uint> List(NfTablesSocket socket, NfTable table) =>
+        [.. socket.GetElements(table, MeshRules.Translated).Select(static element => BinaryPrimitives.ReadUInt32BigEndian(element.Key.Span))];
 
     /// <summary>These are in force now.</summary>
     public void Commit(HashSet<uint> addresses) => Addresses = addresses;

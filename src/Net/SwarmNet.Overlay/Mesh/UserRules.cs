@@ -1,4 +1,3 @@
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 
 namespace SwarmNet.Overlay.Mesh;
@@ -19,28 +18,28 @@ internal static class UserRules
     private static readonly NfTable _table = new(NfFamily.Ip, TableName);
 
     /// <summary>Makes the table unless it is there, or shall only be looked for. True when it was not there.</summary>
-    public static bool Ensure(NetlinkSocket socket, bool inspectOnly = false)
+    public static bool Ensure(NfTablesSocket socket, bool inspectOnly = false)
     {
-        if (NfTablesQuery.TableExists(socket, _table))
+        if (socket.FindTable(_table) is not null)
         {
             return false;
         }
 
         if (!inspectOnly)
         {
-            Define().Execute(socket);
+            socket.Execute(Define());
         }
 
         return true;
     }
 
     /// <summary>Removes the table when it is as it was made: nobody has put anything into it.</summary>
-    public static void DeleteUnused(NetlinkSocket socket)
+    public static void DeleteUnused(NfTablesSocket socket)
     {
-        NfTableSnapshot found = NfTableSnapshot.Read(socket, _table);
+        NfTableSnapshot found = socket.GetSnapshot(_table);
         if (found.Entry is not null && found.DifferencesFrom(NfTableSnapshot.Of(Define(), _table)).Count == 0)
         {
-            new NfTablesBatch().DeleteTable(_table).Execute(socket);
+            socket.Execute(new NfTablesBatch().DeleteTable(_table));
         }
     }
 

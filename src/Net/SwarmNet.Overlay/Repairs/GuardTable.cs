@@ -1,7 +1,5 @@
 using SwarmNet.Linux;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Repairs;
 
@@ -16,7 +14,7 @@ namespace SwarmNet.Overlay.Repairs;
 /// <param name="define">Appends sets, chains and rules to a transaction that has made the table.</param>
 internal sealed class GuardTable(NetworkNamespace? ns, NfTable table, IReadOnlyList<string> sets, int ownerLength, Action<NfTablesBatch> define) : IDisposable
 {
-    private readonly NetlinkSocket _socket = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
+    private readonly NfTablesSocket _socket = NfTablesSocket.Open(ns);
     private readonly TableRepair _repair = new(table, static _ => false);
     private readonly Dictionary<NfBytes, HashSet<(string Set, NfBytes Key)>> _elements = [];
     private bool _isKnown;
@@ -41,7 +39,7 @@ internal sealed class GuardTable(NetworkNamespace? ns, NfTable table, IReadOnlyL
             var batch = new NfTablesBatch();
             Append(batch, [.. present.Except(wanted)], add: false);
             Append(batch, [.. wanted.Except(present)], add: true);
-            batch.Execute(_socket);
+            _socket.Execute(batch);
         }
 
         _elements[key] = wanted;
@@ -65,7 +63,7 @@ internal sealed class GuardTable(NetworkNamespace? ns, NfTable table, IReadOnlyL
     /// <summary>Removes the table. Absence is not an error.</summary>
     public void Delete()
     {
-        new NfTablesBatch().AddTable(table).DeleteTable(table).Execute(_socket);
+        _socket.Execute(new NfTablesBatch().AddTable(table).DeleteTable(table));
         _elements.Clear();
         _isKnown = false;
     }
@@ -81,9 +79,9 @@ internal sealed class GuardTable(NetworkNamespace? ns, NfTable table, IReadOnlyL
             return;
         }
 
-        foreach (string set in NfTablesQuery.ListSets(_socket, table).Intersect(sets))
+        foreach (string set in _socket.GetSets(table).Select(static entry => entry.Set.Name).Intersect(sets))
         {
-            foreach (NfElement element in NfTablesQuery.ListElements(_socket, table, set).Where(element => element.Key.Length >= ownerLength))
+            foreach (NfElement element in _socket.GetElements(table, set).Where(element => element.Key.Length >= ownerLength))
             {
                 var owner = new NfBytes(element.Key.Span[..ownerLength]);
                 (_elements.TryGetValue(owner, out HashSet<(string, NfBytes)>? elements) ? elements : _elements[owner] = []).Add((set, new NfBytes(element.Key.Span)));

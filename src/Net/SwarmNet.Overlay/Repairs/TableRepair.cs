@@ -1,4 +1,3 @@
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 
 namespace SwarmNet.Overlay.Repairs;
@@ -9,12 +8,12 @@ namespace SwarmNet.Overlay.Repairs;
 internal sealed class TableRepair(NfTable table, Func<NfDifference, bool> ignores)
 {
     /// <summary>What differs from the table that the transaction makes; empty when all is well.</summary>
-    public List<NfDifference> Compare(NetlinkSocket socket, NfTablesBatch wanted)
+    public List<NfDifference> Compare(NfTablesSocket socket, NfTablesBatch wanted)
     {
         NfTableSnapshot snapshot = NfTableSnapshot.Of(wanted, table);
         return SteadyReading.Of(() =>
         {
-            List<NfDifference> differences = NfTableSnapshot.Read(socket, table).DifferencesFrom(snapshot);
+            List<NfDifference> differences = socket.GetSnapshot(table).DifferencesFrom(snapshot);
             differences.RemoveAll(difference => ignores(difference));
             return differences;
         });
@@ -24,12 +23,12 @@ internal sealed class TableRepair(NfTable table, Func<NfDifference, bool> ignore
     /// <param name="socket">Of the table's namespace.</param>
     /// <param name="wanted">Makes the table as it should be.</param>
     /// <param name="inspectOnly">Change nothing.</param>
-    public List<Repair> Run(NetlinkSocket socket, NfTablesBatch wanted, bool inspectOnly)
+    public List<Repair> Run(NfTablesSocket socket, NfTablesBatch wanted, bool inspectOnly)
     {
         List<NfDifference> differences = Compare(socket, wanted);
         if (differences.Count > 0 && !inspectOnly)
         {
-            wanted.Execute(socket);
+            socket.Execute(wanted);
         }
 
         return Describe(differences);

@@ -1,10 +1,8 @@
 using Microsoft.Extensions.Logging;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Repairs;
 using Tmds.DBus.Protocol;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Engine.Networks;
 
@@ -49,8 +47,8 @@ internal static partial class Firewalld
 
     private static bool HasRules()
     {
-        using var socket = NetlinkSocket.Open(NETLINK_NETFILTER);
-        return NfTablesQuery.ListTables(socket, NfFamily.Inet).Contains(HostWatch.FirewalldTable);
+        using var socket = NfTablesSocket.Open();
+        return socket.FindTable(new NfTable(NfFamily.Inet, HostWatch.FirewalldTable)) is not null;
     }
 
     private static MessageBuffer AddInterface(DBusConnection bus)

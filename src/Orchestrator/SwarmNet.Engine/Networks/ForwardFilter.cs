@@ -1,11 +1,9 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Repairs;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Engine.Networks;
 
@@ -87,8 +85,8 @@ internal static partial class ForwardFilter
     private static bool IsThere()
     {
         const string Legacy = "/proc/net/ip_tables_names";
-        using var socket = NetlinkSocket.Open(NETLINK_NETFILTER);
-        return NfTablesQuery.ListTables(socket, NfFamily.Ip).Contains(HostWatch.FilterTable)
+        using var socket = NfTablesSocket.Open();
+        return socket.FindTable(new NfTable(NfFamily.Ip, HostWatch.FilterTable)) is not null
             || (File.Exists(Legacy) && File.ReadLines(Legacy).Contains(HostWatch.FilterTable));
     }
 

@@ -112,7 +112,7 @@ internal sealed class IpvsBalancer : IServiceBalancer
             return;
         }
 
-        ConntrackTable.Delete(_kernel.Netfilter, [
+        _kernel.Netfilter.Conntrack.DeleteFlows([
             .. plan.GoneFlows.Select(static flow => Filter(flow)),
             .. plan.DrainedFlows.Select(static flow => Filter(flow) with { Protocol = (byte)IPPROTO_UDP })]);
 

@@ -28,17 +28,17 @@ internal static class IpvsClassifier
     public static NfTable Table { get; } = new(NfFamily.Ip, NfTablesBalancer.TableName);
 
     /// <summary>Mark by virtual address; null when the table is not there or another kind of balancer's.</summary>
-    public static Dictionary<uint, uint>? Load(NetlinkSocket socket)
+    public static Dictionary<uint, uint>? Load(NfTablesSocket socket)
     {
         try
         {
-            if (!NfTablesQuery.ListChains(socket, Table).Contains(Version))
+            if (socket.FindChain(Table, Version) is null)
             {
                 return null;
             }
 
             var marks = new Dictionary<uint, uint>();
-            foreach (NfElement element in NfTablesQuery.ListElements(socket, Table, Marks))
+            foreach (NfElement element in socket.GetElements(Table, Marks))
             {
                 marks[BinaryPrimitives.ReadUInt32BigEndian(element.Key.Span)] = MemoryMarshal.Read<uint>(element.Data.Span);
             }

@@ -3,7 +3,6 @@ using SwarmNet.Netlink;
 using SwarmNet.Netlink.Ipvs;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Overlay.Balancing.Ipvs;
 
@@ -21,7 +20,7 @@ internal sealed class IpvsKernel : IDisposable
         _ipvs = IpvsSocket.TryOpen(ns, out IpvsSocket? socket) ? socket : throw new OverlayException(
             "This kernel has no IP virtual server: load the module ip_vs (CONFIG_IP_VS), or use the balancer by nf_tables.");
         _services = _ipvs.NewBatch(16 * 1024);
-        Netfilter = NetlinkSocket.Open(NETLINK_NETFILTER, ns);
+        Netfilter = NfTablesSocket.Open(ns);
 
         // Translated flows show in connection tracking; those of a removed backend end with it.
         foreach (string name in (ReadOnlySpan<string>)["conntrack", "expire_nodest_conn", "expire_quiescent_template"])
@@ -30,7 +29,7 @@ internal sealed class IpvsKernel : IDisposable
         }
     }
 
-    public NetlinkSocket Netfilter { get; }
+    public NfTablesSocket Netfilter { get; }
 
     /// <summary>What is in force, so that a restarted process goes on from there.</summary>
     public Dictionary<uint, IpvsFrontend> LoadOrCreate()
@@ -203,6 +202,6 @@ internal sealed class IpvsKernel : IDisposable
     {
         _marks.Clear();
         encode(_marks);
-        _marks.Execute(Netfilter);
+        Netfilter.Execute(_marks);
     }
 }

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
 using SwarmNet.Linux;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.Conntrack;
 using Owners = System.Collections.Generic.Dictionary<System.UInt128, int>;
 
@@ -82,8 +81,8 @@ internal sealed class FlowCensus
 
     private IReadOnlyList<TrafficEdge> Count(NetworkNamespace? ns, Func<UInt128, UInt128, (int From, int To)> ends)
     {
-        using var socket = NetlinkSocket.Open(LibCExtras.NETLINK_NETFILTER, ns);
-        return TrafficEdge.Merge(ConntrackTable.Select<Flow>(socket, new ConntrackFilter { StatusSet = SeenReply }, Take).CountBy(flow => flow)
+        using var socket = ConntrackSocket.Open(ns);
+        return TrafficEdge.Merge(socket.SelectFlows<Flow>(new ConntrackFilter { StatusSet = SeenReply }, Take).CountBy(flow => flow)
             .Select(same => new TrafficEdge(IdOf(same.Key.From), IdOf(same.Key.To), TrafficEdge.NameOf(same.Key.Protocol)!, same.Key.Port, same.Value)));
 
         bool Take(in ConntrackFlowView view, out Flow flow)

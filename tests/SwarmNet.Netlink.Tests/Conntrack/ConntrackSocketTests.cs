@@ -1,10 +1,9 @@
 using System.Net;
-using static SwarmNet.Linux.LibCExtras;
 
 namespace SwarmNet.Netlink.Conntrack;
 
 [Category("Kernel")]
-public sealed class ConntrackTableTests
+public sealed class ConntrackSocketTests
 {
     private static readonly IPAddress Client = IPAddress.Parse("10.0.0.1");
     private static readonly IPAddress Vip = IPAddress.Parse("10.0.0.9");
@@ -13,11 +12,11 @@ public sealed class ConntrackTableTests
     public void Flows_made_by_conntrack_are_listed_with_both_directions()
     {
         using var scope = new TestNamespace();
-        using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, scope.Namespace);
+        using ConntrackSocket socket = ConntrackSocket.Open(scope.Namespace);
         Insert(scope, "udp", 1000, "10.0.0.5");
 
-        ConntrackFlow flow = ConntrackTable.List(socket).Single();
-        Assert.That(ConntrackTable.Count(socket), Is.GreaterThan(0), "the namespace's own count");
+        ConntrackFlow flow = socket.GetFlows().Single();
+        Assert.That(socket.GetCount(), Is.GreaterThan(0), "the namespace's own count");
 
         Assert.That(flow.Original, Is.EqualTo(new ConntrackTuple(17, Client, Vip, 1000, 53)));
         Assert.That(flow.Reply, Is.EqualTo(new ConntrackTuple(17, IPAddress.Parse("10.0.0.5"), Client, 53, 1000)));
@@ -28,13 +27,13 @@ public sealed class ConntrackTableTests
     public void Only_flows_of_the_leaving_backend_are_forgotten()
     {
         using var scope = new TestNamespace();
-        using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, scope.Namespace);
+        using ConntrackSocket socket = ConntrackSocket.Open(scope.Namespace);
         Insert(scope, "udp", 1000, "10.0.0.5");
         Insert(scope, "udp", 1001, "10.0.0.5");
         Insert(scope, "udp", 1002, "10.0.0.6");
         Insert(scope, "tcp --state ESTABLISHED", 1003, "10.0.0.5");
 
-        int deleted = ConntrackTable.Delete(socket, new ConntrackFilter
+        int deleted = socket.DeleteFlows(new ConntrackFilter
         {
             Protocol = 17,
             OriginalDestination = Vip,
@@ -42,7 +41,7 @@ public sealed class ConntrackTableTests
         });
 
         Assert.That(deleted, Is.EqualTo(2));
-        Assert.That(ConntrackTable.List(socket).Select(flow => flow.Original.SourcePort), Is.EquivalentTo(new[] { 1002, 1003 }));
+        Assert.That(socket.GetFlows().Select(flow => flow.Original.SourcePort), Is.EquivalentTo(new[] { 1002, 1003 }));
         Assert.That(scope.Exec("conntrack", "-L -p udp"), Does.Not.Contain("src=10.0.0.5"));
     }
 
@@ -50,21 +49,21 @@ public sealed class ConntrackTableTests
     public void Of_listed_flows_only_those_are_forgotten_and_not_what_came_since()
     {
         using var scope = new TestNamespace();
-        using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, scope.Namespace);
+        using ConntrackSocket socket = ConntrackSocket.Open(scope.Namespace);
         Insert(scope, "udp", 1000, "10.0.0.5");
         Insert(scope, "udp", 1001, "10.0.0.5");
-        List<ConntrackFlow> flows = ConntrackTable.List(socket, new ConntrackFilter { ReplySource = IPAddress.Parse("10.0.0.5") });
+        IReadOnlyList<ConntrackFlow> flows = socket.GetFlows(new ConntrackFilter { ReplySource = IPAddress.Parse("10.0.0.5") });
         Insert(scope, "udp", 1002, "10.0.0.5");
 
-        Assert.That(ConntrackTable.Delete(socket, flows), Is.EqualTo(2));
-        Assert.That(ConntrackTable.List(socket).Single().Original.SourcePort, Is.EqualTo(1002));
+        Assert.That(socket.DeleteFlows(flows), Is.EqualTo(2));
+        Assert.That(socket.GetFlows().Single().Original.SourcePort, Is.EqualTo(1002));
     }
 
     [Test]
     public void The_kernel_leaves_out_what_no_filter_matches()
     {
         using var scope = new TestNamespace();
-        using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, scope.Namespace);
+        using NetlinkSocket socket = NetlinkSocket.Open(Linux.LibCExtras.NETLINK_NETFILTER, scope.Namespace);
         Insert(scope, "udp -m 0x105", 1000, "10.0.0.5");
         Insert(scope, "udp -m 0x206 -u SEEN_REPLY", 1001, "10.0.0.5");
         scope.Exec("conntrack", "-I -p udp -s 10.0.0.1 -d 10.0.0.8 --sport 1002 --dport 53 -t 100");
@@ -79,7 +78,7 @@ public sealed class ConntrackTableTests
         Assert.That(Ports(new ConntrackFilter { OriginalDestination = Vip, StatusClear = SeenReply }), Is.EqualTo(new[] { 1000 }));
 
         // All that the kernel sends, not compared again.
-        IEnumerable<ushort> Ports(ConntrackFilter filter) => socket.Query<ushort>(ConntrackTable.ListRequest(filter), TryParsePort, "list flows");
+        IEnumerable<ushort> Ports(ConntrackFilter filter) => socket.Query<ushort>(ConntrackSocket.ListRequest(filter), TryParsePort, "list flows");
 
         static bool TryParsePort(in NetlinkMessage message, out ushort port)
         {
@@ -93,18 +92,18 @@ public sealed class ConntrackTableTests
     public void Flows_of_one_mark_or_zone_are_forgotten()
     {
         using var scope = new TestNamespace();
-        using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, scope.Namespace);
+        using ConntrackSocket socket = ConntrackSocket.Open(scope.Namespace);
         Insert(scope, "udp -m 0x105", 1000, "10.0.0.5");
         Insert(scope, "udp -m 0x205", 1001, "10.0.0.5");
         Insert(scope, "udp -m 7", 1002, "10.0.0.5");
         Insert(scope, "udp -w 9", 1000, "10.0.0.5");
-        Assert.That(ConntrackTable.List(socket, new ConntrackFilter { Mark = 5, MarkMask = 0xff }).Select(f => f.Mark), Is.EquivalentTo(new[] { 0x105, 0x205 }));
-        Assert.That(ConntrackTable.List(socket, new ConntrackFilter { Zone = 9 }).Single().Original.SourcePort, Is.EqualTo(1000));
-        Assert.That(ConntrackTable.List(socket, new ConntrackFilter { Zone = 0 }), Has.Count.EqualTo(3));
+        Assert.That(socket.GetFlows(new ConntrackFilter { Mark = 5, MarkMask = 0xff }).Select(f => f.Mark), Is.EquivalentTo(new[] { 0x105, 0x205 }));
+        Assert.That(socket.GetFlows(new ConntrackFilter { Zone = 9 }).Single().Original.SourcePort, Is.EqualTo(1000));
+        Assert.That(socket.GetFlows(new ConntrackFilter { Zone = 0 }), Has.Count.EqualTo(3));
 
-        Assert.That(ConntrackTable.Delete(socket, new ConntrackFilter { Zone = 9, OriginalDestinationPort = 53 }), Is.EqualTo(1));
+        Assert.That(socket.DeleteFlows(new ConntrackFilter { Zone = 9, OriginalDestinationPort = 53 }), Is.EqualTo(1));
         Assert.That(scope.Exec("conntrack", "-L -o xml"), Does.Not.Contain("<zone>9</zone>").And.Contain("<sport>1000</sport>"), "the same tuple of another zone stays");
-        Assert.That(ConntrackTable.Delete(socket, new ConntrackFilter { Mark = 0x105 }), Is.EqualTo(1));
+        Assert.That(socket.DeleteFlows(new ConntrackFilter { Mark = 0x105 }), Is.EqualTo(1));
         string xml = scope.Exec("conntrack", "-L -o xml");
         Assert.That(xml, Does.Not.Contain("<mark>261</mark>").And.Contain("<mark>517</mark>").And.Contain("<mark>7</mark>"));
     }
@@ -113,22 +112,22 @@ public sealed class ConntrackTableTests
     public void IPv6_flows_are_listed_as_the_tool_lists_them_and_forgotten()
     {
         using var scope = new TestNamespace();
-        using NetlinkSocket socket = NetlinkSocket.Open(NETLINK_NETFILTER, scope.Namespace);
+        using ConntrackSocket socket = ConntrackSocket.Open(scope.Namespace);
         scope.Exec("conntrack", "-I -p tcp --state ESTABLISHED -s fd00::1 -d fd00::9 -r fd00::5 -q fd00::1 --sport 1000 --dport 80 --reply-port-src 8080 --reply-port-dst 1000 -t 100");
         Insert(scope, "udp", 1001, "10.0.0.5");
 
-        ConntrackFlow flow = ConntrackTable.List(socket, new ConntrackFilter { ReplySource = IPAddress.Parse("fd00::5") }).Single();
+        ConntrackFlow flow = socket.GetFlows(new ConntrackFilter { ReplySource = IPAddress.Parse("fd00::5") }).Single();
         Assert.That(flow.Original, Is.EqualTo(new ConntrackTuple(6, IPAddress.Parse("fd00::1"), IPAddress.Parse("fd00::9"), 1000, 80)));
         Assert.That(flow.Reply, Is.EqualTo(new ConntrackTuple(6, IPAddress.Parse("fd00::5"), IPAddress.Parse("fd00::1"), 8080, 1000)));
         Assert.That(flow.TcpState, Is.EqualTo(3));
         var xml = System.Xml.Linq.XDocument.Parse(scope.Exec("conntrack", "-L -f ipv6 -o xml,id"));
         Assert.That(flow.Id, Is.EqualTo(uint.Parse(xml.Descendants("id").Single().Value)));
         Assert.That(flow.TimeoutSeconds, Is.EqualTo(uint.Parse(xml.Descendants("timeout").Single().Value)).Within(2));
-        Assert.That(ConntrackTable.List(socket), Has.Count.EqualTo(2));
+        Assert.That(socket.GetFlows(), Has.Count.EqualTo(2));
 
-        Assert.That(ConntrackTable.Delete(socket, new ConntrackFilter { OriginalDestination = IPAddress.Parse("fd00::9"), Protocol = 6 }), Is.EqualTo(1));
+        Assert.That(socket.DeleteFlows(new ConntrackFilter { OriginalDestination = IPAddress.Parse("fd00::9"), Protocol = 6 }), Is.EqualTo(1));
         Assert.That(scope.Exec("conntrack", "-L -f ipv6"), Does.Not.Contain("fd00"));
-        Assert.That(ConntrackTable.List(socket), Has.Count.EqualTo(1));
+        Assert.That(socket.GetFlows(), Has.Count.EqualTo(1));
     }
 
     private static void Insert(TestNamespace scope, string protocol, int port, string backend) => scope.Exec(

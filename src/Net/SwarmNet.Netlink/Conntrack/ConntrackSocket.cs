@@ -1,40 +1,56 @@
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Linux;
-using Tmds.Linux;
+using static SwarmNet.Linux.LibCExtras;
 using static SwarmNet.Netlink.Conntrack.ConntrackConstants;
 
 namespace SwarmNet.Netlink.Conntrack;
 
-/// <summary>The flows that a namespace tracks (<c>linux/netfilter/nfnetlink_conntrack.h</c>), over a NETLINK_NETFILTER socket.</summary>
-public static class ConntrackTable
+/// <summary>
+/// The flows that one namespace tracks (conntrack(8), <c>linux/netfilter/nfnetlink_conntrack.h</c>). Changes go through a
+/// <see cref="ConntrackBatch"/>; listings are values. Thread-safe; calls block until the kernel has answered.
+/// </summary>
+public sealed class ConntrackSocket : IDisposable
 {
     // Of the kernel's nf_internals.h, but part of what it takes.
     private const uint CTA_FILTER_F_CTA_IP_DST = 2;
 
+    private readonly NetlinkSocket _socket;
+
+    internal ConntrackSocket(NetlinkSocket socket) => _socket = socket;
+
+    /// <summary>Opens a socket in <paramref name="ns"/>, or in the namespace of the process.</summary>
+    public static ConntrackSocket Open(NetworkNamespace? ns = null) => new(NetlinkSocket.Open(NETLINK_NETFILTER, ns));
+
+    /// <summary>Sends all changes; throws the first refusal as <see cref="NetlinkException"/> after trying all.</summary>
+    public void Execute(ConntrackBatch batch) => _socket.Execute(batch);
+
+    /// <summary>Sends all changes; true when none was refused, else see <see cref="NetlinkBatch.Failures"/>.</summary>
+    public bool TryExecute(ConntrackBatch batch) => _socket.TryExecute(batch);
+
     /// <summary>Number of flows of this namespace, all families and zones.</summary>
-    public static uint Count(NetlinkSocket socket)
+    public uint GetCount()
     {
         NetlinkWriter request = Begin(IPCTNL_MSG_CT_GET_STATS, NetlinkFlags.Ack);
         request.EndMessage();
-        return socket.Query<uint>(request, TryParseCount, "count flows", ConntrackSchema.Of).FirstOrDefault();
+        return _socket.Query<uint>(request, TryParseCount, "count flows", ConntrackSchema.Of).FirstOrDefault();
     }
 
     /// <summary>All IPv4 and IPv6 flows, of all zones.</summary>
-    public static List<ConntrackFlow> List(NetlinkSocket socket) => List(socket, default(ConntrackFilter));
+    public IReadOnlyList<ConntrackFlow> GetFlows() => GetFlows(default(ConntrackFilter));
 
     /// <summary>The flows that any of the filters matches.</summary>
-    public static List<ConntrackFlow> List(NetlinkSocket socket, params ReadOnlySpan<ConntrackFilter> filters)
+    public IReadOnlyList<ConntrackFlow> GetFlows(params ReadOnlySpan<ConntrackFilter> filters)
     {
         // A dump walks the hash table that all namespaces share, tens of milliseconds even for an empty one; the count is at hand.
-        if (filters.IsEmpty || Count(socket) == 0)
+        if (filters.IsEmpty || GetCount() == 0)
         {
             return [];
         }
 
         ConntrackFilter[] wanted = filters.ToArray();
         NetlinkWriter request = ListRequest(ConntrackFilter.Common(filters));
-        return socket.Query<ConntrackFlow>(request, Parse, "list flows", ConntrackSchema.Of);
+        return _socket.Query<ConntrackFlow>(request, Parse, "list flows", ConntrackSchema.Of);
 
         bool Parse(in NetlinkMessage message, out ConntrackFlow flow)
         {
@@ -56,10 +72,10 @@ public static class ConntrackTable
     }
 
     /// <summary>What <paramref name="selector"/> takes of the flows that the filter matches. Nothing is allocated for a flow but its place in the list.</summary>
-    public static List<T> Select<T>(NetlinkSocket socket, ConntrackFilter filter, ConntrackSelector<T> selector)
+    public IReadOnlyList<T> SelectFlows<T>(ConntrackFilter filter, ConntrackSelector<T> selector)
         where T : struct
     {
-        return Count(socket) == 0 ? [] : socket.Query<T>(ListRequest(filter), Parse, "list flows", ConntrackSchema.Of);
+        return GetCount() == 0 ? [] : _socket.Query<T>(ListRequest(filter), Parse, "list flows", ConntrackSchema.Of);
 
         bool Parse(in NetlinkMessage message, out T value)
         {
@@ -72,24 +88,27 @@ public static class ConntrackTable
     /// Forgets the flows that any of the filters matches and returns how many. The next packet of such a flow is a first packet
     /// again, so it is translated by the rules of that moment. Flows that end meanwhile are no error.
     /// </summary>
-    public static int Delete(NetlinkSocket socket, params ReadOnlySpan<ConntrackFilter> filters) => Delete(socket, List(socket, filters));
+    public int DeleteFlows(params ReadOnlySpan<ConntrackFilter> filters) => DeleteFlows(GetFlows(filters));
 
     /// <summary>As the other, for flows that were listed: the table is not read again, and a flow that has taken the place of one of them since stays.</summary>
-    public static int Delete(NetlinkSocket socket, List<ConntrackFlow> flows)
+    public int DeleteFlows(IEnumerable<ConntrackFlow> flows)
     {
-        var batch = new NetlinkBatch(schema: ConntrackSchema.Of);
+        var batch = new ConntrackBatch();
         foreach (ConntrackFlow flow in flows)
         {
-            AddDelete(batch, flow);
+            batch.DeleteFlow(flow);
         }
 
         if (batch.Count > 0)
         {
-            socket.Execute(batch);
+            _socket.Execute(batch);
         }
 
         return batch.Count;
     }
+
+    /// <inheritdoc/>
+    public void Dispose() => _socket.Dispose();
 
     /// <summary>
     /// Asks for the flows that a filter matches, as far as the kernel can tell them from others. Kernels ignore what they do not know, so the answers are to be
@@ -141,67 +160,11 @@ public static class ConntrackTable
         return true;
     }
 
-    internal static void AddDelete(NetlinkBatch batch, in ConntrackFlow flow)
-    {
-        batch.Begin(MessageType(IPCTNL_MSG_CT_DELETE), NetlinkFlags.None, "delete flow", tolerated: Errno.ENOENT);
-        batch.Reserve(NfTables.NfConstants.NfGenMsgLength)[0] = FamilyOf(flow.Original.Source);
-        PutTuple(batch, CTA_TUPLE_ORIG, flow.Original);
-        if (flow.Zone != 0)
-        {
-            batch.PutBigEndian(CTA_ZONE, flow.Zone);
-        }
-
-        if (flow.Id != 0)
-        {
-            // Not another flow that has taken the same tuple meanwhile.
-            batch.PutBigEndian(CTA_ID, flow.Id);
-        }
-
-        batch.EndMessage();
-    }
-
-    internal static void PutTuple(NetlinkWriter writer, ushort type, in ConntrackTuple tuple)
-    {
-        bool ipv4 = tuple.Source.AddressFamily == AddressFamily.InterNetwork;
-        int nest = writer.BeginNested(type);
-        int ip = writer.BeginNested(CTA_TUPLE_IP);
-        tuple.Source.TryWriteBytes(writer.PutSpan(ipv4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC, ipv4 ? 4 : 16), out _);
-        tuple.Destination.TryWriteBytes(writer.PutSpan(ipv4 ? CTA_IP_V4_DST : CTA_IP_V6_DST, ipv4 ? 4 : 16), out _);
-        writer.EndNested(ip);
-        int protocol = writer.BeginNested(CTA_TUPLE_PROTO);
-        writer.Put(CTA_PROTO_NUM, tuple.Protocol);
-        switch (tuple.Protocol)
-        {
-            case IPPROTO_ICMP:
-                PutIcmp(writer, CTA_PROTO_ICMP_ID, CTA_PROTO_ICMP_TYPE, CTA_PROTO_ICMP_CODE, tuple);
-                break;
-            case IPPROTO_ICMPV6:
-                PutIcmp(writer, CTA_PROTO_ICMPV6_ID, CTA_PROTO_ICMPV6_TYPE, CTA_PROTO_ICMPV6_CODE, tuple);
-                break;
-            default:
-                writer.PutBigEndian(CTA_PROTO_SRC_PORT, tuple.SourcePort);
-                writer.PutBigEndian(CTA_PROTO_DST_PORT, tuple.DestinationPort);
-                break;
-        }
-
-        writer.EndNested(protocol);
-        writer.EndNested(nest);
-    }
-
-    private static void PutIcmp(NetlinkWriter writer, ushort id, ushort type, ushort code, in ConntrackTuple tuple)
-    {
-        writer.PutBigEndian(id, tuple.SourcePort);
-        writer.Put(type, (byte)(tuple.DestinationPort >> 8));
-        writer.Put(code, (byte)tuple.DestinationPort);
-    }
-
-    private static byte FamilyOf(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork ? (byte)LibC.AF_INET : (byte)LibC.AF_INET6;
-
     private static NetlinkWriter Begin(byte message, NetlinkFlags flags, IPAddress? ofFamily = null)
     {
         var request = new NetlinkWriter(64);
         request.BeginMessage(MessageType(message), NetlinkFlags.Request | flags, NetlinkSocket.NextSequence());
-        request.Reserve(NfTables.NfConstants.NfGenMsgLength)[0] = ofFamily is null ? (byte)0 : FamilyOf(ofFamily);
+        request.Reserve(NfTables.NfConstants.NfGenMsgLength)[0] = ofFamily is null ? (byte)0 : ConntrackBatch.FamilyOf(ofFamily);
         return request;
     }
 }
