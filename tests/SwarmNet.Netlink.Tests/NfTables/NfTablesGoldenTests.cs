@@ -85,6 +85,7 @@ public sealed class NfTablesGoldenTests
         ["tproxy"] = new NfExpression.TransparentProxy(NfFamily.Ip, NfRegister.R0, NfRegister.R4),
         ["reject"] = new NfExpression.Reject(NfRejectType.IcmpAny, 1),
         ["notrack"] = new NfExpression.NoTrack(),
+        ["flow-offload"] = new NfExpression.FlowOffload("f"),
         ["log"] = new NfExpression.Log(new NfLog { Prefix = "p", Level = 6 }),
         ["log-group"] = new NfExpression.Log(new NfLog { Group = 3, SnapLength = 64, QueueThreshold = 2 }),
         ["limit"] = new NfExpression.Limit(new NfLimit(10) { Burst = 5, Bytes = true, Over = true }),

@@ -32,23 +32,8 @@ public sealed record NfChainEntry(NfTable Table, string Name, ulong Handle, NfBa
 
     private static NfBaseChain ReadBase(NfFamily family, string name, string? comment, NetlinkAttributeReader hook, NetlinkAttributeReader attributes)
     {
-        var devices = new List<string>();
-        if (hook.TryFind(NFTA_HOOK_DEVS, out NetlinkAttribute list))
-        {
-            NetlinkAttributeReader items = list.Nested;
-            while (items.TryRead(out NetlinkAttribute item))
-            {
-                if (item.Type == NFTA_DEVICE_NAME)
-                {
-                    devices.Add(item.GetString());
-                }
-            }
-        }
-        else if (hook.TryFind(NFTA_HOOK_DEV, out NetlinkAttribute device))
-        {
-            devices.Add(device.GetString());
-        }
-
+        List<string> devices = hook.TryFind(NFTA_HOOK_DEVS, out NetlinkAttribute list) ? NfMessages.Devices(list)
+            : hook.TryFind(NFTA_HOOK_DEV, out NetlinkAttribute device) ? [device.GetString()] : [];
         ReadOnlySpan<byte> type = attributes.TryFind(NFTA_CHAIN_TYPE, out NetlinkAttribute typeName) ? typeName.StringBytes : default;
         return new NfBaseChain
         {

@@ -27,6 +27,9 @@ internal static partial class NfConstants
     internal const byte NFT_MSG_GETOBJ = 19;
     internal const byte NFT_MSG_DELOBJ = 20;
     internal const byte NFT_MSG_GETOBJ_RESET = 21;
+    internal const byte NFT_MSG_NEWFLOWTABLE = 22;
+    internal const byte NFT_MSG_GETFLOWTABLE = 23;
+    internal const byte NFT_MSG_DELFLOWTABLE = 24;
 
     internal const ushort NFTA_LIST_ELEM = 1;
 
@@ -113,6 +116,18 @@ internal static partial class NfConstants
     internal const ushort NFTA_OBJ_USE = 5;
     internal const ushort NFTA_OBJ_HANDLE = 6;
     internal const ushort NFTA_OBJ_USERDATA = 8;
+
+    internal const ushort NFTA_FLOWTABLE_TABLE = 1;
+    internal const ushort NFTA_FLOWTABLE_NAME = 2;
+    internal const ushort NFTA_FLOWTABLE_HOOK = 3;
+    internal const ushort NFTA_FLOWTABLE_HANDLE = 5;
+    internal const ushort NFTA_FLOWTABLE_FLAGS = 7;
+    internal const ushort NFTA_FLOWTABLE_HOOK_NUM = 1;
+    internal const ushort NFTA_FLOWTABLE_HOOK_PRIORITY = 2;
+    internal const ushort NFTA_FLOWTABLE_HOOK_DEVS = 3;
+    internal const uint NFT_FLOWTABLE_HW_OFFLOAD = 1;
+    internal const uint NFT_FLOWTABLE_COUNTER = 2;
+    internal const ushort NFTA_FLOW_TABLE_NAME = 1;
 
     internal const ushort NFTA_CT_TIMEOUT_L3PROTO = 1;
     internal const ushort NFTA_CT_TIMEOUT_L4PROTO = 2;

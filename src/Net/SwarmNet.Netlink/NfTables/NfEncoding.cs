@@ -25,6 +25,18 @@ internal static class NfEncoding
         writer.EndNested(nest);
     }
 
+    /// <summary>type { NFTA_DEVICE_NAME, ... }.</summary>
+    internal static void PutDevices(this NetlinkWriter writer, ushort type, IReadOnlyList<string> devices)
+    {
+        int nest = writer.BeginNested(type);
+        for (int i = 0; i < devices.Count; i++)
+        {
+            writer.PutString(NFTA_DEVICE_NAME, devices[i]);
+        }
+
+        writer.EndNested(nest);
+    }
+
     /// <summary>What sets, elements and dynset carry: one expression in an attribute of its own (as kernels before 5.11 want it), more in a list.</summary>
     internal static void PutExpressions(this NetlinkWriter writer, ushort single, ushort list, scoped ReadOnlySpan<NfExpression> expressions)
     {

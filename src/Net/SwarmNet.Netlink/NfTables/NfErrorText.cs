@@ -34,7 +34,7 @@ internal static class NfErrorText
             Errno.EEXIST => kind == NFT_MSG_NEWSETELEM
                 ? "a key is there already with other data, delete it first in the same transaction"
                 : "it exists already with other properties",
-            Errno.EBUSY => kind is NFT_MSG_DELTABLE or NFT_MSG_DELCHAIN or NFT_MSG_DELSET or NFT_MSG_DELOBJ
+            Errno.EBUSY => kind is NFT_MSG_DELTABLE or NFT_MSG_DELCHAIN or NFT_MSG_DELSET or NFT_MSG_DELOBJ or NFT_MSG_DELFLOWTABLE
                 ? "a rule, map or element still uses it"
                 : "something that is bound to it is in use",
             Errno.EOPNOTSUPP => kind == NFT_MSG_NEWCHAIN
@@ -82,6 +82,7 @@ internal static class NfErrorText
         NFT_MSG_NEWSET or NFT_MSG_DELSET => NFTA_SET_NAME,
         NFT_MSG_NEWSETELEM or NFT_MSG_DELSETELEM => NFTA_SET_ELEM_LIST_SET,
         NFT_MSG_NEWOBJ or NFT_MSG_DELOBJ => NFTA_OBJ_NAME,
+        NFT_MSG_NEWFLOWTABLE or NFT_MSG_DELFLOWTABLE => NFTA_FLOWTABLE_NAME,
         _ => 0,
     };
 
@@ -105,6 +106,8 @@ internal static class NfErrorText
             NFT_MSG_DELCHAIN => "there is no such chain",
             NFT_MSG_DELSET => "there is no such set",
             NFT_MSG_DELOBJ => "there is no such object",
+            NFT_MSG_NEWFLOWTABLE => "there is no such table or device, or the kernel has no flow tables (CONFIG_NF_FLOW_TABLE)",
+            NFT_MSG_DELFLOWTABLE => "there is no such flow table",
             NFT_MSG_DELTABLE => "there is no such table",
             _ => "there is no such table, or the kernel lacks the type",
         };

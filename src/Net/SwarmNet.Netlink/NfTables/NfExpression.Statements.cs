@@ -54,6 +54,13 @@ public abstract partial record NfExpression
         internal override void AppendTo(NfRule rule) => rule.DynamicSet(Operation, Set, Key, Data, TimeoutMs, Invert, [.. Expressions]);
     }
 
+    /// <summary>Puts the flow into a flow table.</summary>
+    /// <param name="FlowTable">Its name.</param>
+    public sealed record FlowOffload(string FlowTable) : NfExpression
+    {
+        internal override void AppendTo(NfRule rule) => rule.FlowOffload(FlowTable);
+    }
+
     /// <summary>An expression that this package does not know.</summary>
     /// <param name="Name">The kernel's name.</param>
     /// <param name="Attributes">Its attributes as received.</param>

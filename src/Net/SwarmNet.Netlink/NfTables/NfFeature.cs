@@ -72,6 +72,9 @@ public enum NfFeature
     /// <summary>Lowering TCP's maximum segment size to the path's (Linux 4.14).</summary>
     SegmentClamp,
 
+    /// <summary>Flow tables, in inet tables (Linux 4.16).</summary>
+    FlowTable,
+
     /// <summary>Properties of IPsec transformations (Linux 4.20).</summary>
     Ipsec,
 }

@@ -19,6 +19,7 @@ public sealed class NfFeatureException : NotSupportedException
         NfFeature.NetDevEgress => "netdev egress chains (CONFIG_NETFILTER_EGRESS, Linux 5.16 or later)",
         NfFeature.CtTimeout => "conntrack timeout objects (CONFIG_NF_CONNTRACK_TIMEOUT, Linux 4.19 or later)",
         NfFeature.ConcatRanges => "ranges over concatenations (Linux 5.6 or later)",
+        NfFeature.FlowTable => "flow tables (CONFIG_NF_FLOW_TABLE_INET, CONFIG_NFT_FLOW_OFFLOAD)",
         NfFeature.CatchAll => "catch-all elements (Linux 5.13 or later)",
         _ => $"support for {feature}",
     };

@@ -19,6 +19,21 @@ internal static class NfMessages
     internal static string Text(NetlinkAttributeReader attributes, ushort type) =>
         attributes.TryFind(type, out NetlinkAttribute attribute) ? attribute.GetString() : "";
 
+    internal static List<string> Devices(in NetlinkAttribute list)
+    {
+        var devices = new List<string>();
+        NetlinkAttributeReader items = list.Nested;
+        while (items.TryRead(out NetlinkAttribute item))
+        {
+            if (item.Type == NFTA_DEVICE_NAME)
+            {
+                devices.Add(item.GetString());
+            }
+        }
+
+        return devices;
+    }
+
     internal static string? Comment(NetlinkAttributeReader attributes, ushort type, byte commentType) =>
         attributes.TryFind(type, out NetlinkAttribute userData) ? NfUserData.Comment(userData.Value, commentType) : null;
 }

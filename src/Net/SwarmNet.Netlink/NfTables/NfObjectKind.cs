@@ -20,4 +20,7 @@ public enum NfObjectKind
 
     /// <summary>A named object.</summary>
     Object,
+
+    /// <summary>A flow table: its devices, priority and flags.</summary>
+    FlowTable,
 }

@@ -197,6 +197,17 @@ public readonly ref partial struct NfRule
         return Close(expression);
     }
 
+    /// <summary>
+    /// Puts the packet's flow into a flow table of the same table (nft: flow add @name), once it is established; TCP and UDP, in the forward hook only. The rule ends
+    /// here where the flow cannot be taken.
+    /// </summary>
+    public NfRule FlowOffload(string flowTable)
+    {
+        Expression expression = Begin("flow_offload"u8);
+        _writer.PutString(NFTA_FLOW_TABLE_NAME, flowTable);
+        return Close(expression);
+    }
+
     private void PutRegister(ushort type, NfRegister? register)
     {
         if (register is { } value)

@@ -44,6 +44,10 @@ internal static class NfSchema
         .Add(NFTA_OBJ_TABLE, nameof(NFTA_OBJ_TABLE)).Add(NFTA_OBJ_NAME, nameof(NFTA_OBJ_NAME)).Add(NFTA_OBJ_TYPE, nameof(NFTA_OBJ_TYPE))
         .Add(NFTA_OBJ_DATA, nameof(NFTA_OBJ_DATA)).Add(NFTA_OBJ_USERDATA, nameof(NFTA_OBJ_USERDATA));
 
+    private static readonly NetlinkAttributeSet _flowTable = Message()
+        .Add(NFTA_FLOWTABLE_TABLE, nameof(NFTA_FLOWTABLE_TABLE)).Add(NFTA_FLOWTABLE_NAME, nameof(NFTA_FLOWTABLE_NAME))
+        .Add(NFTA_FLOWTABLE_HOOK, nameof(NFTA_FLOWTABLE_HOOK)).Add(NFTA_FLOWTABLE_FLAGS, nameof(NFTA_FLOWTABLE_FLAGS));
+
     private static readonly NetlinkAttributeSet _other = Message();
 
     internal static NetlinkAttributeSet? Of(ushort messageType) => (byte)messageType switch
@@ -54,6 +58,7 @@ internal static class NfSchema
         NFT_MSG_NEWSET or NFT_MSG_DELSET => _set,
         NFT_MSG_NEWSETELEM or NFT_MSG_DELSETELEM => _elements,
         NFT_MSG_NEWOBJ or NFT_MSG_DELOBJ => _object,
+        NFT_MSG_NEWFLOWTABLE or NFT_MSG_DELFLOWTABLE => _flowTable,
         _ => _other,
     };
 

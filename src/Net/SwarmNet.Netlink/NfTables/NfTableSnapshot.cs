@@ -33,6 +33,9 @@ public sealed class NfTableSnapshot
     /// <summary>The objects by type and name.</summary>
     public Dictionary<(NfObjectType Type, string Name), NfObjectEntry> Objects { get; } = [];
 
+    /// <summary>The flow tables by name.</summary>
+    public Dictionary<string, NfFlowTableEntry> FlowTables { get; } = [];
+
     internal static NfTableSnapshot Read(NfTablesSocket socket, NfTable table)
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
@@ -50,7 +53,7 @@ public sealed class NfTableSnapshot
 
     /// <summary>
     /// What the transaction makes of an empty table: additions and deletions of the table itself, of chains, rules (without handles),
-    /// sets, elements and objects.
+    /// sets, elements, objects and flow tables.
     /// </summary>
     public static NfTableSnapshot Of(NfTablesBatch batch, NfTable table)
     {
@@ -71,7 +74,7 @@ public sealed class NfTableSnapshot
     public IReadOnlyList<NfElement> Elements(string set) => _elements.TryGetValue(set, out List<NfElement>? elements) ? elements : [];
 
     /// <summary>
-    /// What differs from the wanted state, in the order table, chains with their rules, sets with their elements, objects; empty when
+    /// What differs from the wanted state, in the order table, chains with their rules, sets with their elements, objects, flow tables; empty when
     /// all is as wanted. What counters have counted and how long elements still live makes no difference.
     /// </summary>
     public List<NfDifference> DifferencesFrom(NfTableSnapshot wanted)
@@ -98,6 +101,7 @@ public sealed class NfTableSnapshot
         }
 
         Compare(found, NfObjectKind.Object, Objects, wanted.Objects, key => key.Name, (a, b) => SameObject(a.Object, b.Object) && a.Comment == b.Comment);
+        Compare(found, NfObjectKind.FlowTable, FlowTables, wanted.FlowTables, name => name, (a, b) => a.FlowTable.Equals(b.FlowTable));
         return found;
     }
 
@@ -117,6 +121,11 @@ public sealed class NfTableSnapshot
             socket.GetChains(table).ToList().ForEach(snapshot.Add);
             socket.GetRules(table).ToList().ForEach(snapshot.Add);
             socket.GetObjects(table).ToList().ForEach(snapshot.Add);
+            foreach (NfFlowTableEntry flows in socket.GetFlowTables(table))
+            {
+                snapshot.FlowTables[flows.FlowTable.Name] = flows;
+            }
+
             foreach (NfSetEntry set in socket.GetSets(table))
             {
                 snapshot.Add(set);
@@ -192,6 +201,7 @@ public sealed class NfTableSnapshot
                 Chains.Clear();
                 Sets.Clear();
                 Objects.Clear();
+                FlowTables.Clear();
                 _rules.Clear();
                 _elements.Clear();
             }
@@ -231,6 +241,10 @@ public sealed class NfTableSnapshot
                 Add(value);
             }
         }
+        else if (NfFlowTableEntry.TryRead(message, out NfFlowTableEntry? flows) && flows.Table == Table)
+        {
+            ApplyFlowTable(message, flows);
+        }
     }
 
     private void ApplyChain(in NetlinkMessage message, NfChainEntry chain)
@@ -243,6 +257,16 @@ public sealed class NfTableSnapshot
         else
         {
             Add(chain);
+        }
+    }
+
+    private void ApplyFlowTable(in NetlinkMessage message, NfFlowTableEntry entry)
+    {
+        NfFlowTable added = entry.FlowTable;
+        FlowTables.Remove(added.Name, out NfFlowTableEntry? before);
+        if (message.Type == NfConstants.MessageType(NfConstants.NFT_MSG_NEWFLOWTABLE))
+        {
+            FlowTables.Add(added.Name, entry with { FlowTable = added with { Devices = [.. added.Devices.Union(before?.FlowTable.Devices ?? [])] } });
         }
     }
 

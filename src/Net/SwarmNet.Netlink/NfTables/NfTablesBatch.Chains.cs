@@ -38,13 +38,7 @@ public sealed partial class NfTablesBatch
         }
         else if (chain.Devices.Count > 1)
         {
-            int devices = _writer.BeginNested(NFTA_HOOK_DEVS);
-            for (int i = 0; i < chain.Devices.Count; i++)
-            {
-                _writer.PutString(NFTA_DEVICE_NAME, chain.Devices[i]);
-            }
-
-            _writer.EndNested(devices);
+            _writer.PutDevices(NFTA_HOOK_DEVS, chain.Devices);
         }
 
         _writer.EndNested(nest);

@@ -2,7 +2,7 @@ using static SwarmNet.Netlink.NfTables.NfConstants;
 
 namespace SwarmNet.Netlink.NfTables;
 
-/// <summary>A change of a table, chain, rule, set, elements or object; exactly one of them is not null, except at the end of a transaction and after a loss.</summary>
+/// <summary>A change of a table, chain, rule, set, elements, object or flow table; exactly one of them is not null, except at the end of a transaction and after a loss.</summary>
 public readonly record struct NfTablesEvent
 {
     private readonly object? _entry;
@@ -37,6 +37,9 @@ public readonly record struct NfTablesEvent
     /// <summary>The object, or null.</summary>
     public NfObjectEntry? Object => _entry as NfObjectEntry;
 
+    /// <summary>The flow table, or null.</summary>
+    public NfFlowTableEntry? FlowTable => _entry as NfFlowTableEntry;
+
     /// <summary>Whose transaction it was and which generation it made, at its end; else null.</summary>
     public NfGeneration? Generation => _entry as NfGeneration;
 
@@ -58,10 +61,11 @@ public readonly record struct NfTablesEvent
             NFT_MSG_NEWSET or NFT_MSG_DELSET => NfSetEntry.TryRead(message, out NfSetEntry? set) ? set : null,
             NFT_MSG_NEWSETELEM or NFT_MSG_DELSETELEM => NfElementsEntry.TryRead(message, out NfElementsEntry? elements) ? elements : null,
             NFT_MSG_NEWOBJ or NFT_MSG_DELOBJ => NfObjectEntry.TryRead(message, out NfObjectEntry? named) ? named : null,
+            NFT_MSG_NEWFLOWTABLE or NFT_MSG_DELFLOWTABLE => NfFlowTableEntry.TryRead(message, out NfFlowTableEntry? flows) ? flows : null,
             NFT_MSG_NEWGEN => NfGeneration.TryRead(message, out NfGeneration? generation) ? generation : null,
             _ => null,
         };
-        bool removed = number is NFT_MSG_DELTABLE or NFT_MSG_DELCHAIN or NFT_MSG_DELRULE or NFT_MSG_DELSET or NFT_MSG_DELSETELEM or NFT_MSG_DELOBJ;
+        bool removed = number is NFT_MSG_DELTABLE or NFT_MSG_DELCHAIN or NFT_MSG_DELRULE or NFT_MSG_DELSET or NFT_MSG_DELSETELEM or NFT_MSG_DELOBJ or NFT_MSG_DELFLOWTABLE;
         value = new NfTablesEvent(
             number == NFT_MSG_NEWGEN ? NfTablesEventKind.Committed : removed ? NfTablesEventKind.Removed : NfTablesEventKind.Set, entry);
         return entry is not null;

@@ -147,6 +147,10 @@ public static class NfTablesProbe
             case NfFeature.SegmentClamp:
                 batch.AddTable(inet).AddBaseChain(inet, "c", NfChainType.Filter, NfHook.Forward, NfPriority.Filter);
                 return batch.AddRule(inet, "c").L4ProtocolIs(6).ClampSegmentSize().End();
+            case NfFeature.FlowTable:
+                batch.AddTable(inet).AddFlowTable(inet, new NfFlowTable { Name = "f", Devices = ["lo"] })
+                    .AddBaseChain(inet, "c", NfChainType.Filter, NfHook.Forward, NfPriority.Filter);
+                return batch.AddRule(inet, "c").FlowOffload("f").End();
             case NfFeature.Ipsec:
                 batch.AddTable(inet).AddBaseChain(inet, "c", NfChainType.Filter, NfHook.Input, NfPriority.Filter);
                 return batch.AddRule(inet, "c").FromIpsec(true).Transformation(NfXfrmKey.Spi, outgoing: false, R0).Equal(R0, [0, 0, 0, 1]).End();

@@ -123,6 +123,14 @@ public sealed class NfTablesSocket : IDisposable
         }
     }
 
+    /// <summary>The flow tables of a table; empty when there is no such table, or the kernel has none.</summary>
+    public IReadOnlyList<NfFlowTableEntry> GetFlowTables(NfTable table)
+    {
+        NetlinkWriter request = BeginOf(table, NFT_MSG_GETFLOWTABLE, NFTA_FLOWTABLE_TABLE);
+        request.EndMessage();
+        return Of(_socket.Query<NfFlowTableEntry>(request, NfFlowTableEntry.TryRead, "list flow tables"), table, entry => entry.Table);
+    }
+
     /// <summary>The named objects of a table; with <paramref name="reset"/> their counters and quotas start again at 0.</summary>
     public IReadOnlyList<NfObjectEntry> GetObjects(NfTable table, bool reset = false)
     {
