@@ -95,7 +95,7 @@ for project in tests/*.Tests; do
         *.Netlink.Tests | *.Overlay.Tests) guests=("$name" "${guests[@]}") ;;
         *.Agent.Tests) guests+=("$name") ;; # last: its containers wait for the native file
         *.Cluster.Tests) [ $quick = 1 ] || swarms+=("$name") ;;
-        *.Dns.Tests | *.Docs.Tests | *.EngineApi.Tests | *.Linux.Tests) kernel+=("$name") ;;
+        *.Bpf.Tests | *.Dns.Tests | *.Docs.Tests | *.EngineApi.Tests | *.Linux.Tests) kernel+=("$name") ;;
         *) others+=("$name") ;;
     esac
 done

@@ -22,6 +22,7 @@ public static unsafe partial class LibCExtras
 
     // linux/netlink.h
     public const int NETLINK_ROUTE = 0;
+    public const int NETLINK_SOCK_DIAG = 4;
     public const int NETLINK_XFRM = 6;
     public const int NETLINK_NETFILTER = 12;
     public const int NETLINK_GENERIC = 16;
@@ -29,6 +30,10 @@ public static unsafe partial class LibCExtras
     public const int NETLINK_CAP_ACK = 10;
     public const int NETLINK_EXT_ACK = 11;
     public const int NETLINK_GET_STRICT_CHK = 12;
+
+    // sys/socket.h: numbers that are never given to another socket or network namespace (u64).
+    public const int SO_COOKIE = 57;
+    public const int SO_NETNS_COOKIE = 71;
 
     // linux/stat.h
     public const ulong STATX_ATTR_MOUNT_ROOT = 0x2000;
@@ -119,6 +124,9 @@ public static unsafe partial class LibCExtras
     // sys/syscall.h: glibc has these functions since 2.36; the numbers are the same on all architectures.
     public const int SYS_pidfd_send_signal = 424;
     public const int SYS_pidfd_open = 434;
+    public const int SYS_pidfd_getfd = 438;
+
+    public static int pidfd_getfd(int pidfd, int targetfd, uint flags) => (int)LibC.syscall(SYS_pidfd_getfd, pidfd, targetfd, flags);
 
     public static int pidfd_open(int pid, uint flags) => (int)LibC.syscall(SYS_pidfd_open, pid, flags);
 

@@ -14,6 +14,7 @@ namespace SwarmNet.Linux;
 public sealed partial class NetworkNamespace : IDisposable
 {
     private readonly FileDescriptor _fd;
+    private ulong _cookie;
 
     private NetworkNamespace(FileDescriptor fd, string path)
     {
@@ -27,6 +28,10 @@ public sealed partial class NetworkNamespace : IDisposable
 
     /// <summary>The inode of the namespace: unique among those alive, what <c>readlink /proc/self/ns/net</c> shows in brackets.</summary>
     public ulong Id { get; }
+
+    /// <summary>The number by which BPF programs know it (SO_NETNS_COOKIE, Linux 5.14): unlike <see cref="Id"/> never given to another while the kernel runs.</summary>
+    /// <exception cref="LinuxException">The kernel is older.</exception>
+    public ulong Cookie => _cookie != 0 ? _cookie : _cookie = ReadCookie();
 
     /// <summary>The descriptor, for IFLA_NET_NS_FD and setns(2). Owned by this object.</summary>
     public FileDescriptor Descriptor => _fd;
@@ -222,6 +227,14 @@ public sealed partial class NetworkNamespace : IDisposable
             _ = close(fd);
             return (error, (int)length);
         }
+    }
+
+    private unsafe ulong ReadCookie()
+    {
+        using FileDescriptor socket = OpenSocket(AF_UNIX, SOCK_DGRAM, 0);
+        ulong cookie;
+        Tmds.Linux.socklen_t length = sizeof(ulong);
+        return getsockopt(socket.Number, SOL_SOCKET, SO_NETNS_COOKIE, &cookie, &length) == 0 ? cookie : throw new LinuxException($"read the cookie of {Path}", LinuxException.LastErrno);
     }
 
     private static unsafe void BringLoopbackUp()

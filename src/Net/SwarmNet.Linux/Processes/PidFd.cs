@@ -59,6 +59,13 @@ public sealed class PidFd : IDisposable
             : throw new LinuxException($"send signal {signal} to process {Pid}", LinuxException.LastErrno);
     }
 
+    /// <summary>A copy of one of its descriptors (Linux 5.6), with the right to trace it; null when it has ended, has no such descriptor, or must not be traced.</summary>
+    public FileDescriptor? TryCopyDescriptor(int number)
+    {
+        using BorrowedFd process = new(_fd);
+        return pidfd_getfd(process, number, 0) is >= 0 and var copy ? new FileDescriptor(copy) : null;
+    }
+
     /// <summary>
     /// Completes when the process has ended. A child (also one adopted by PR_SET_CHILD_SUBREAPER) is reaped by the first call, and its
     /// status is in the result; of other processes only the end is known. Cancelling ends this wait, not the process.
