@@ -26,13 +26,6 @@ public sealed class ReadmeSampleTests
     [Category("Kernel")]
     public void It_runs_and_prints_what_the_README_says(ReadmeSample sample) => SampleRunner.Run(sample);
 
-    [TestCase("SwarmNet.Linux")]
-    [TestCase("SwarmNet.Netlink")]
-    [TestCase("SwarmNet.Overlay")]
-    [TestCase("SwarmNet.Raft")]
-    public void These_packages_show_a_program_that_runs(string package) =>
-        Assert.That(Programs.Where(sample => sample.Readme.Contains(package, StringComparison.Ordinal)), Is.Not.Empty);
-
     [Test]
     public void Blocks_are_found_with_what_they_print()
     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace SwarmNet.Docs.Tests;
@@ -17,36 +16,25 @@ internal static class SampleRunner
         try
         {
             Build(sample, folder.FullName);
-            using Process process = Process.Start(new ProcessStartInfo("unshare")
-            {
-                ArgumentList =
-                {
-                    "--net", "--mount", "--propagation", "private", "--kill-child", "--fork",
-                    "sh", "-c", "mount -t tmpfs tmpfs /run && mkdir /run/netns && ip link set lo up && exec dotnet \"$0\"", Path.Combine(folder.FullName, "Sample.dll"),
-                },
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            })!;
-            Task<string> output = process.StandardOutput.ReadToEndAsync();
-            Task<string> errors = process.StandardError.ReadToEndAsync();
-            bool ended = process.WaitForExit(TimeLimit);
-            if (!ended)
-            {
-                process.Kill(entireProcessTree: true);
-                process.WaitForExit();
-            }
-
-            string printed = output.GetAwaiter().GetResult();
-            Assert.That(ended, Is.True, $"{sample} runs for more than {TimeLimit.TotalSeconds} s; it has printed:\n{printed}{errors.GetAwaiter().GetResult()}");
-            Assert.That(process.ExitCode, Is.Zero, $"{sample} failed; it has printed:\n{printed}{errors.GetAwaiter().GetResult()}");
-            if (sample.Output is { } expected)
-            {
-                AssertMatches(expected, printed);
-            }
+            Run(sample, Path.Combine(folder.FullName, "Sample.dll"));
         }
         finally
         {
             folder.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Runs what somebody else has built of a sample.</summary>
+    internal static void Run(ReadmeSample sample, string assembly)
+    {
+        string printed = Command.Run(
+            sample.ToString(),
+            TimeLimit,
+            "unshare", "--net", "--mount", "--propagation", "private", "--kill-child", "--fork",
+            "sh", "-c", "mount -t tmpfs tmpfs /run && mkdir /run/netns && ip link set lo up && exec dotnet \"$0\"", assembly);
+        if (sample.Output is { } expected)
+        {
+            AssertMatches(expected, printed);
         }
     }
 

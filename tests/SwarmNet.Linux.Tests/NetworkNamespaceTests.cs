@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Linux;
@@ -30,6 +32,28 @@ public sealed class NetworkNamespaceTests
 
         Assert.That(created.Id, Is.Not.EqualTo(NetworkNamespace.HomeId));
         Assert.That(opened.Id, Is.EqualTo(created.Id));
+    }
+
+    [TestCase("127.0.0.1", SocketType.Stream)]
+    [TestCase("127.0.0.1", SocketType.Dgram)]
+    [TestCase("::1", SocketType.Stream)]
+    public void A_created_socket_has_the_ports_of_its_namespace(string address, SocketType type)
+    {
+        var place = new IPEndPoint(IPAddress.Parse(address), 80);
+        using NetworkNamespace a = NetworkNamespace.Create(PathOf("a")), b = NetworkNamespace.Create(PathOf("b"));
+        using Socket first = a.CreateSocket(place.AddressFamily, type), second = a.CreateSocket(place.AddressFamily, type), other = b.CreateSocket(place.AddressFamily, type);
+        using var plain = new Socket(place.AddressFamily, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
+
+        Assert.That((first.AddressFamily, first.SocketType, first.ProtocolType, first.DualMode), Is.EqualTo((plain.AddressFamily, plain.SocketType, plain.ProtocolType, plain.DualMode)));
+        first.Bind(place);
+        if (type == SocketType.Stream)
+        {
+            first.Listen();
+        }
+
+        other.Bind(place);
+        Assert.That(() => second.Bind(place), Throws.TypeOf<SocketException>().With.Property(nameof(SocketException.SocketErrorCode)).EqualTo(SocketError.AddressAlreadyInUse));
+        Assert.That(() => a.CreateSocket(AddressFamily.AppleTalk, type), Throws.TypeOf<ArgumentOutOfRangeException>().With.Message.Contains("OpenSocket"));
     }
 
     [Test]

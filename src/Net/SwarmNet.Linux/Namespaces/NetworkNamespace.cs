@@ -135,6 +135,40 @@ public sealed partial class NetworkNamespace : IDisposable
     public FileDescriptor OpenSocket(int domain, int type, int protocol) =>
         Run(() => FileDescriptor.OpenSocket(domain, type, protocol));
 
+    /// <summary>As <c>new Socket(family, type, protocol)</c> inside this namespace: it binds, connects and listens there, from any thread.</summary>
+    /// <param name="family">IPv4, IPv6, or Unix, whose abstract names belong to the namespace. For others there is <see cref="OpenSocket"/>.</param>
+    /// <param name="type">Stream, datagram, sequenced packets or raw.</param>
+    /// <param name="protocol">The usual one of the type by default: TCP for a stream, UDP for datagrams.</param>
+    /// <exception cref="ArgumentOutOfRangeException">Another family or type.</exception>
+    /// <exception cref="LinuxException">The kernel has no such sockets.</exception>
+    public Socket CreateSocket(AddressFamily family, SocketType type, ProtocolType protocol = ProtocolType.Unspecified)
+    {
+        int domain = family switch
+        {
+            AddressFamily.InterNetwork => AF_INET,
+            AddressFamily.InterNetworkV6 => AF_INET6,
+            AddressFamily.Unix => AF_UNIX,
+            _ => throw new ArgumentOutOfRangeException(nameof(family), family, "The family must be InterNetwork, InterNetworkV6 or Unix; OpenSocket takes any."),
+        };
+        int kind = type switch
+        {
+            SocketType.Stream => SOCK_STREAM,
+            SocketType.Dgram => SOCK_DGRAM,
+            SocketType.Seqpacket => SOCK_SEQPACKET,
+            SocketType.Raw => SOCK_RAW,
+            _ => throw new ArgumentOutOfRangeException(nameof(type), type, "The type must be Stream, Dgram, Seqpacket or Raw; OpenSocket takes any."),
+        };
+
+        // ProtocolType has IANA's numbers, as the kernel does.
+        var socket = new Socket(new SafeSocketHandle(OpenSocket(domain, kind, (int)protocol).Release(), ownsHandle: true));
+        if (family == AddressFamily.InterNetworkV6 && type != SocketType.Raw)
+        {
+            socket.DualMode = false; // as .NET makes them, whatever net.ipv6.bindv6only says
+        }
+
+        return socket;
+    }
+
     /// <summary>
     /// Writes a sysctl of this namespace, as sysctl(8) names it: <c>net.ipv4.ip_forward</c>, or with slashes where an interface name
     /// has a dot (<c>net/ipv4/conf/eth0.5/rp_filter</c>).

@@ -241,7 +241,7 @@ public sealed partial class ContainerEngine
             HasInput = file.Config.Spec.OpenStdin,
             Subpaths = file.Subpaths,
         };
-        var program = _options.Shim.Count > 0 ? _options.Shim : [Environment.ProcessPath!];
+        var program = _options.Shim.Count > 0 ? _options.Shim : ContainerShim.ThisProgram;
         Supervise(container, ContainerProcess.Start(container, program, order, _events, log.Notify, reason => LogWithoutScope(container.Id, reason)));
         if (container.IsToBeRemoved)
         {

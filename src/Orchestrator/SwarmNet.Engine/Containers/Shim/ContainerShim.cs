@@ -15,6 +15,11 @@ public static unsafe class ContainerShim
 {
     private const string Unified = "/sys/fs/cgroup/unified";
 
+    /// <summary>What starts this program again. Of <c>dotnet program.dll</c> the process's own file is the runtime's.</summary>
+    internal static IReadOnlyList<string> ThisProgram => Path.GetFileName(Environment.ProcessPath) == "dotnet"
+        ? [Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]]
+        : [Environment.ProcessPath!];
+
     /// <summary>True for the command line that <see cref="ContainerEngine"/> starts shims with: the program must then call <see cref="Run"/>, and do nothing else.</summary>
     public static bool IsAsked(IReadOnlyList<string> arguments) => arguments.Count > 0 && arguments[0] == ShimOrder.Word;
 

@@ -1,0 +1,71 @@
+using System.IO.Compression;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+using System.Xml.Linq;
+
+namespace SwarmNet.Docs.Tests;
+
+/// <summary>What <c>dotnet pack</c> makes is complete, and works for somebody who has nothing but the packed files.</summary>
+[Category("Slow")]
+public sealed class PackageTests
+{
+    private LocalFeed _feed = null!;
+
+    private static List<Package> Packages { get; } = [.. Package.All];
+
+    [OneTimeSetUp]
+    public void PackAndBuild()
+    {
+        _feed = new LocalFeed();
+        _feed.Pack(Packages);
+        _feed.BuildPrograms(Packages);
+    }
+
+    [OneTimeTearDown]
+    public void Remove() => _feed.Dispose();
+
+    [TestCaseSource(nameof(Packages))]
+    public void It_has_licence_repository_README_and_documentation(Package package)
+    {
+        using ZipArchive archive = ZipFile.OpenRead(_feed.FileOf(package, "nupkg"));
+        Dictionary<string, XElement> said = XDocument.Load(Read(archive, $"{package.Id}.nuspec")).Root!.Elements().First().Elements().ToDictionary(element => element.Name.LocalName);
+        using var readme = new StreamReader(Read(archive, said["readme"].Value));
+
+        Assert.Multiple(() =>
+        {
+            Assert.That(said["license"].Value, Is.EqualTo("Apache-2.0"));
+            Assert.That(said["description"].Value, Does.EndWith("."), "a sentence of its own, not the SDK's default");
+            Assert.That((string?)said["repository"].Attribute("type"), Is.EqualTo("git"));
+            Assert.That((string?)said["repository"].Attribute("url"), Is.EqualTo(LocalFeed.RepositoryUrl));
+            Assert.That((string?)said["repository"].Attribute("commit"), Path.Exists(Path.Combine(Package.Repository, ".git")) ? Does.Match("^[0-9a-f]{40,}$") : Is.Null);
+            Assert.That(readme.ReadToEnd(), Is.EqualTo(package.Readme));
+            Assert.That(archive.GetEntry(Library(package, "xml")), Is.Not.Null, "what an editor shows of its types");
+        });
+    }
+
+    [TestCaseSource(nameof(Packages))]
+    public void Its_symbols_are_those_of_its_assembly(Package package)
+    {
+        using ZipArchive archive = ZipFile.OpenRead(_feed.FileOf(package, "nupkg")), symbols = ZipFile.OpenRead(_feed.FileOf(package, "snupkg"));
+        using var assembly = new PEReader(Read(archive, Library(package, "dll")));
+        using var pdb = MetadataReaderProvider.FromPortablePdbStream(Read(symbols, Library(package, "pdb")));
+
+        Guid wanted = assembly.ReadCodeViewDebugDirectoryData(assembly.ReadDebugDirectory().First(entry => entry.IsPortableCodeView)).Guid;
+        Assert.That(new BlobContentId(pdb.GetMetadataReader().DebugMetadataHeader!.Id).Guid, Is.EqualTo(wanted));
+    }
+
+    [TestCaseSource(nameof(Packages))]
+    [Category("Kernel")]
+    public void The_program_of_its_README_runs_outside_the_repository(Package package) => SampleRunner.Run(package.Program, _feed.ProgramOf(package));
+
+    private static string Library(Package package, string extension) => $"lib/net{Environment.Version.ToString(2)}/{package.Id}.{extension}";
+
+    private static MemoryStream Read(ZipArchive archive, string name)
+    {
+        using Stream entry = (archive.GetEntry(name) ?? throw new FileNotFoundException($"{name} is not in the package")).Open();
+        var copy = new MemoryStream();
+        entry.CopyTo(copy);
+        copy.Position = 0;
+        return copy;
+    }
+}
