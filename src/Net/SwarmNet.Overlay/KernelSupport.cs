@@ -74,8 +74,14 @@ public static class KernelSupport
         }
     }
 
-    /// <summary>The refusal with its reason in front, or as it is.</summary>
-    internal static Exception Explained(string what, Exception refusal) => Explain(refusal) is { } reason ? new OverlayException($"{what}: {reason}.", refusal) : refusal;
+    /// <summary>Throws the refusal with its reason in front, where <see cref="Explain(Exception)"/> knows one.</summary>
+    internal static void ThrowIfExplained(string what, Exception refusal)
+    {
+        if (Explain(refusal) is { } reason)
+        {
+            throw new OverlayException($"{what}: {reason}.", refusal);
+        }
+    }
 
     // ENOENT: nf_tables for an expression or chain type that it does not have; EOPNOTSUPP: rtnetlink for a kind of link.
     internal static bool IsUnsupported(Errno errno) =>

@@ -275,11 +275,11 @@ public sealed class EncryptedNetworkTests
         rules.Execute(new NfTablesBatch().FlushChain(table, "postrouting"));
         Assert.That(encryption.Repair(), Is.EqualTo(new[] { new Repair("rules of chain postrouting of table inet swarmnet_encryption", "was altered") }));
         rules.Execute(new NfTablesBatch().FlushSet(table, ClearTextRules.Vnis));
-        Assert.That(encryption.Repair().Single().ToString(), Is.EqualTo("VNI 4097 in set vnis of table inet swarmnet_encryption was missing"));
+        Assert.That(encryption.Repair().Single().ToString(), Is.EqualTo("set vnis of table inet swarmnet_encryption differed in 1 element"));
         rules.Execute(new NfTablesBatch().DeleteTable(table));
         Assert.That(encryption.Repair()[0].ToString(), Is.EqualTo("table inet swarmnet_encryption was missing"));
         TestNet.ExecPath(Path.Combine(_lab.Net.Folder, "host1-secret"), "nft flush ruleset");
-        Assert.That(encryption.Repair().Single().ToString(), Is.EqualTo("table bridge swarmnet_encryption was missing or altered"));
+        Assert.That(encryption.Repair().Single().ToString(), Is.EqualTo("table bridge swarmnet_encryption was missing"));
 
         using XfrmSocket transforms = XfrmSocket.Open(hosts[0].Namespace);
         XfrmPolicySpec policy = transforms.GetPolicies().Single();

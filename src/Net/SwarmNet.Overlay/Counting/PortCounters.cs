@@ -39,7 +39,7 @@ public static class PortCounters
         }
 
         using var socket = NfTablesSocket.Open(ns);
-        new TableRepair(_table, static difference => difference.Object == NfObjectKind.Element).Run(socket, Define(withBytes), inspectOnly: false);
+        Table(socket, withBytes).Repair();
         var found = _sets.ToDictionary(static set => set, set => socket.GetElements(_table, set).ToLookup(PortOf));
         var batch = new NfTablesBatch();
         foreach ((string set, ILookup<Port, NfElement> present) in found)
@@ -64,11 +64,12 @@ public static class PortCounters
     public static void Delete(NetworkNamespace? ns)
     {
         using var socket = NfTablesSocket.Open(ns);
-        if (socket.FindTable(_table) is not null)
-        {
-            socket.Execute(new NfTablesBatch().AddTable(_table).DeleteTable(_table));
-        }
+        Table(socket, withBytes: false).Delete();
     }
+
+    /// <summary>The elements have the counts: they come and go one by one.</summary>
+    private static ManagedTable Table(NfTablesSocket socket, bool withBytes) =>
+        new(socket, _table, () => Define(withBytes)) { Ignores = static difference => difference.Object == NfObjectKind.Element };
 
     private static Port PortOf(NfElement element) => (element.Key.Span[0], BinaryPrimitives.ReadUInt16BigEndian(element.Key.Span[4..]));
 

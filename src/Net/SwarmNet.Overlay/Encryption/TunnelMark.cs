@@ -9,29 +9,13 @@ namespace SwarmNet.Overlay.Encryption;
 /// Marks the frames of a network in the network's own namespace, before they reach its tunnel device. The device looks up its route with the mark, and so
 /// finds the IPsec policy even when somebody has flushed the rules of the host's namespace. Not thread-safe; its owner locks.
 /// </summary>
-internal sealed class TunnelMark : IDisposable
+internal sealed class TunnelMark(NetworkNamespace network) : IDisposable
 {
     private static readonly NfTable _table = new(NfFamily.Bridge, ClearTextRules.Table.Name);
-    private readonly NfTablesSocket _socket;
+    private readonly NfTablesSocket _socket = NfTablesSocket.Open(network);
 
-    public TunnelMark(NetworkNamespace network) => _socket = NfTablesSocket.Open(network);
-
-    /// <summary>Compares the kernel's table with what is wanted, and puts right what differs.</summary>
-    public IReadOnlyList<Repair> Repair(bool inspectOnly = false)
-    {
-        NfTablesBatch wanted = Define();
-        if (_socket.GetSnapshot(_table).DifferencesFrom(NfTableSnapshot.Of(wanted, _table)).Count == 0)
-        {
-            return [];
-        }
-
-        if (!inspectOnly)
-        {
-            _socket.Execute(wanted);
-        }
-
-        return [new Repair($"table bridge {_table.Name}", "was missing or altered")];
-    }
+    /// <inheritdoc cref="ManagedTable.Repair"/>
+    public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => new ManagedTable(_socket, _table, Define) { Title = $"table bridge {_table.Name}" }.Repair(inspectOnly);
 
     public void Dispose() => _socket.Dispose();
 

@@ -1,8 +1,8 @@
 using System.Net;
 using SwarmNet.Linux;
-using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Gateway;
 
@@ -16,7 +16,7 @@ namespace SwarmNet.Overlay.Gateway;
 /// here; who has which is read from the links, so that a restarted process knows. They vanish with their namespaces. Turns on
 /// IPv4 forwarding. Thread-safe.
 /// </remarks>
-public sealed partial class HostGateway : IDisposable
+public sealed class HostGateway : IDisposable
 {
     /// <summary>Name of the nf_tables table (family ip). Only this table is ever touched.</summary>
     public const string TableName = "swarmnet_gateway";
@@ -27,13 +27,12 @@ public sealed partial class HostGateway : IDisposable
     /// <summary>Of open namespaces, which see each other.</summary>
     private const string OpenPrefix = PortPrefix + "o";
 
-    private const string Alias = "swarmnet gateway";
-    private static readonly NfTable _table = new(NfFamily.Ip, TableName);
-
     private readonly HostGatewayOptions _options;
     private readonly Lock _lock = new();
     private readonly Rtnetlink _links;
     private readonly NfTablesSocket _netfilter;
+    private readonly GatewayLink _link;
+    private readonly ManagedTable _table;
     private uint _lastAddress; // freed addresses rest: the next one is searched behind it
 
     private HostGateway(HostGatewayOptions options, Rtnetlink links, NfTablesSocket netfilter)
@@ -41,13 +40,14 @@ public sealed partial class HostGateway : IDisposable
         _options = options;
         _links = links;
         _netfilter = netfilter;
-        Subnet = EnsureGateway();
-        HostSysctl.Set(options.Namespace, "net.ipv4.ip_forward", "1");
-        _netfilter.Execute(Rules());
+        _link = new GatewayLink(options, links);
+        _table = new ManagedTable(netfilter, GatewayRules.Table, () => GatewayRules.Define(Subnet));
+        _link.Repair();
+        _table.Write();
     }
 
     /// <summary>Addresses of the gateway and of what is attached.</summary>
-    public IPv4Prefix Subnet { get; }
+    public IPv4Prefix Subnet => _link.Subnet;
 
     /// <summary>The gateway's address: the default route of what is attached, and the host as seen from there.</summary>
     public IPAddress Gateway => Subnet.First;
@@ -72,15 +72,7 @@ public sealed partial class HostGateway : IDisposable
         {
             netfilter?.Dispose();
             links.Dispose();
-            if (e is NetlinkException or LinuxException)
-            {
-                Exception explained = KernelSupport.Explained($"The gateway {options.Name} cannot be made", e);
-                if (explained != e)
-                {
-                    throw explained;
-                }
-            }
-
+            KernelSupport.ThrowIfExplained($"The gateway {options.Name} cannot be made", e);
             throw;
         }
     }
@@ -125,6 +117,46 @@ public sealed partial class HostGateway : IDisposable
         }
     }
 
+    /// <summary>Compares link, address, forwarding and rules with what is wanted, and puts differences right.</summary>
+    /// <param name="inspectOnly">Change nothing.</param>
+    /// <returns>What was different.</returns>
+    public IReadOnlyList<Repair> Repair(bool inspectOnly = false)
+    {
+        lock (_lock)
+        {
+            return [.. _link.Repair(inspectOnly), .. _table.Repair(inspectOnly)];
+        }
+    }
+
+    /// <summary>Compares what <see cref="Attach"/> made for a namespace with what is wanted, and puts differences right, a missing interface included.</summary>
+    /// <param name="target">The namespace.</param>
+    /// <param name="interfaceName">Name of the interface there.</param>
+    /// <param name="address">The address that it got.</param>
+    /// <param name="inspectOnly">Change nothing.</param>
+    /// <param name="isOpen">As it was attached.</param>
+    /// <returns>What was different.</returns>
+    public IReadOnlyList<Repair> RepairAttached(NetworkNamespace target, string interfaceName, IPAddress address, bool inspectOnly = false, bool isOpen = false)
+    {
+        lock (_lock)
+        {
+            var repairs = new List<Repair>();
+            using Rtnetlink targetSide = Rtnetlink.Open(target);
+            (PairOf(target, interfaceName, address, isOpen) with { IsInspection = inspectOnly }).Ensure(_links, targetSide, repairs);
+            string port = PortOf(address, isOpen);
+            if (_links.FindLink(port) is not { } link || !_links.GetRoutes().Any(route => route.Link == link.Index && route.Destination.Equals(new IPNetwork(address, 32))))
+            {
+                repairs.Add(new Repair($"route {address}/32 dev {port}", "was missing"));
+            }
+
+            if (!inspectOnly && repairs.Count > 0)
+            {
+                AddHostRoute(address, isOpen);
+            }
+
+            return repairs;
+        }
+    }
+
     /// <summary>Removes links and rules, and disposes this object.</summary>
     public void Delete()
     {
@@ -137,7 +169,7 @@ public sealed partial class HostGateway : IDisposable
             }
 
             _links.Execute(batch.DeleteLink(_options.Name, ignoreMissing: true));
-            _netfilter.Execute(new NfTablesBatch().AddTable(_table).DeleteTable(_table));
+            _table.Delete();
             Dispose();
         }
     }
@@ -158,67 +190,6 @@ public sealed partial class HostGateway : IDisposable
 
     private static RtnetlinkBatch Remove(RtnetlinkBatch batch, IPAddress address) =>
         batch.DeleteLink(PortOf(address, isOpen: false), ignoreMissing: true).DeleteLink(PortOf(address, isOpen: true), ignoreMissing: true);
-
-    private IPv4Prefix EnsureGateway()
-    {
-        LinkEntry? gateway = _links.FindLink(_options.Name);
-        if (gateway is not null && (gateway.Kind != "bridge" || gateway.Alias != Alias))
-        {
-            throw new OverlayException($"The link {_options.Name} exists already and was not made by SwarmNet: delete it or choose another name.");
-        }
-
-        IPv4Prefix subnet = (gateway is null ? null : SubnetOf(gateway)) ?? ChooseSubnet();
-        if (gateway is null)
-        {
-            _links.Execute(new RtnetlinkBatch()
-                .AddLink(new BridgeSpec { Name = _options.Name, Mtu = _options.Mtu, Address = subnet.First.ToMac() })
-                .SetAlias(_options.Name, Alias));
-            gateway = _links.GetLink(_options.Name);
-        }
-
-        _links.Execute(new RtnetlinkBatch()
-            .EnsureAddress(new AddressEntry { Link = gateway.Index, Address = subnet.First, PrefixLength = subnet.Length })
-            .SetUp(gateway.Index));
-        return subnet;
-    }
-
-    /// <summary>The subnet of a gateway that is there, when it is the wanted one or none is wanted.</summary>
-    private IPv4Prefix? SubnetOf(LinkEntry gateway)
-    {
-        var batch = new RtnetlinkBatch();
-        IPv4Prefix? found = null;
-        foreach (AddressEntry address in _links.GetAddresses(gateway.Index))
-        {
-            if (address.Address.AddressFamily != System.Net.Sockets.AddressFamily.InterNetwork)
-            {
-                continue;
-            }
-
-            var subnet = new IPv4Prefix(address.Address, address.PrefixLength);
-            if (found is null && (_options.Subnet is null || _options.Subnet == subnet))
-            {
-                found = subnet;
-            }
-            else
-            {
-                batch.DeleteAddress(address, ignoreMissing: true);
-            }
-        }
-
-        _links.Execute(batch);
-        return found;
-    }
-
-    private IPv4Prefix ChooseSubnet()
-    {
-        if (_options.Subnet is { } wanted)
-        {
-            return wanted;
-        }
-
-        return SubnetPicker.Pick(_options.Pools, _links, _options.Taken)
-            ?? throw new OverlayException($"No subnet is free for the gateway {_options.Name}: the host's routes overlap all of {string.Join(", ", _options.Pools.Select(pool => pool.Base))}; give one explicitly.");
-    }
 
     /// <summary>The address of the link whose other end is this interface; null when it is not one of ours.</summary>
     private static IPAddress? FindAddress(IReadOnlyList<LinkEntry> links, LinkEntry? target)
@@ -241,34 +212,6 @@ public sealed partial class HostGateway : IDisposable
         return allocated;
     }
 
-    private NfTablesBatch Rules()
-    {
-        const uint DestinationTranslated = 0x20;
-        var batch = new NfTablesBatch();
-        batch.ReplaceTable(_table)
-            .AddBaseChain(_table, "raw_prerouting", NfChainType.Filter, NfHook.Prerouting, NfPriority.Raw)
-            .AddBaseChain(_table, "forward", NfChainType.Filter, NfHook.Forward, NfPriority.Filter)
-            .AddBaseChain(_table, "postrouting", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat);
-
-        // route_localnet is on for published ports; nobody attached may use it to reach the host's 127.0.0.1.
-        Attached(batch.AddRule(_table, "raw_prerouting"), NfMetaKey.InInterfaceName, NfCompare.Equal)
-            .Ipv4Destination(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, 0x7f000000, 8).Verdict(NfVerdict.Drop).End();
-
-        // Between attached namespaces only by published ports, unless both are open.
-        batch.AddRule(_table, "forward").Meta(NfMetaKey.InInterfaceName, NfRegister.Reg1).Compare(NfRegister.Reg1, NfCompare.Equal, "swgwo"u8)
-            .Meta(NfMetaKey.OutInterfaceName, NfRegister.Reg1).Compare(NfRegister.Reg1, NfCompare.Equal, "swgwo"u8).Verdict(NfVerdict.Accept).End();
-        Attached(Attached(batch.AddRule(_table, "forward"), NfMetaKey.InInterfaceName, NfCompare.Equal), NfMetaKey.OutInterfaceName, NfCompare.Equal)
-            .ConntrackNone(NfCtKey.Status, DestinationTranslated).Verdict(NfVerdict.Drop).End();
-
-        Attached(batch.AddRule(_table, "postrouting"), NfMetaKey.OutInterfaceName, NfCompare.NotEqual)
-            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, Subnet.NetworkValue, Subnet.Length).Masquerade().End();
-        // By a published port back to one that is attached: it must not see an address that it has itself.
-        Attached(batch.AddRule(_table, "postrouting"), NfMetaKey.OutInterfaceName, NfCompare.Equal)
-            .ConntrackAny(NfCtKey.Status, DestinationTranslated)
-            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, Subnet.NetworkValue, Subnet.Length).Masquerade().End();
-        return batch;
-    }
-
     private VethPair PairOf(NetworkNamespace target, string interfaceName, IPAddress address, bool isOpen) => new()
     {
         PortPrefix = isOpen ? OpenPrefix : PortPrefix,
@@ -281,10 +224,6 @@ public sealed partial class HostGateway : IDisposable
         Mtu = _options.Mtu,
         Routes = [(new IPNetwork(IPAddress.Any, 0), Gateway)],
     };
-
-    /// <summary>Tests for the interfaces of attached namespaces by the start of their names (nft: "swgw*").</summary>
-    private static NfRule Attached(NfRule rule, NfMetaKey key, NfCompare comparison) =>
-        rule.Meta(key, NfRegister.Reg1).Compare(NfRegister.Reg1, comparison, "swgw"u8);
 
     /// <summary>The way from the host to one attached namespace, also for what comes from 127.0.0.1 to a published port.</summary>
     private void AddHostRoute(IPAddress address, bool isOpen)

@@ -54,12 +54,12 @@ internal sealed class ReturnRules
     {
         var batch = new NfTablesBatch();
         Define(batch, mode);
-        List<Repair> repairs = new TableRepair(_table, static difference => difference is { Object: NfObjectKind.Element, Name: UdpClients }).Run(socket, batch, inspectOnly);
+        List<Repair> repairs = new ManagedTable(socket, _table, () => batch) { Ignores = static difference => difference is { Object: NfObjectKind.Element, Name: UdpClients } }.Repair(inspectOnly);
         if (mode == ReturnPathMode.EgressHook)
         {
             batch.Clear();
             DefineDevice(batch);
-            repairs.AddRange(new TableRepair(_device, static _ => false).Run(socket, batch, inspectOnly));
+            repairs.AddRange(new ManagedTable(socket, _device, () => batch).Repair(inspectOnly));
         }
 
         return repairs;

@@ -1,4 +1,5 @@
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Mesh;
 
@@ -36,10 +37,10 @@ internal static class UserRules
     /// <summary>Removes the table when it is as it was made: nobody has put anything into it.</summary>
     public static void DeleteUnused(NfTablesSocket socket)
     {
-        NfTableSnapshot found = socket.GetSnapshot(_table);
-        if (found.Entry is not null && found.DifferencesFrom(NfTableSnapshot.Of(Define(), _table)).Count == 0)
+        var table = new ManagedTable(socket, _table, Define);
+        if (table.Compare().Count == 0)
         {
-            socket.Execute(new NfTablesBatch().DeleteTable(_table));
+            table.Delete();
         }
     }
 

@@ -119,15 +119,7 @@ public sealed class OverlayNetwork : IDisposable
                 NetworkNamespace.Delete(options.NamespacePath);
             }
 
-            if (e is NetlinkException or LinuxException)
-            {
-                Exception explained = KernelSupport.Explained($"Network {options.Id} cannot be made", e);
-                if (explained != e)
-                {
-                    throw explained;
-                }
-            }
-
+            KernelSupport.ThrowIfExplained($"Network {options.Id} cannot be made", e);
             throw;
         }
     }
@@ -208,15 +200,7 @@ public sealed class OverlayNetwork : IDisposable
                     _current = null; // a peer of this address is wanted again
                 }
 
-                if (e is NetlinkException)
-                {
-                    Exception explained = KernelSupport.Explained($"An endpoint of network {_options.Id} cannot be made", e);
-                    if (explained != e)
-                    {
-                        throw explained;
-                    }
-                }
-
+                KernelSupport.ThrowIfExplained($"An endpoint of network {_options.Id} cannot be made", e);
                 throw;
             }
         }

@@ -30,7 +30,7 @@ internal sealed class SenderGuard : IDisposable
 
     private SenderGuard(NetworkNamespace network)
     {
-        _guard = new GuardTable(network, _table, [Macs, Addresses, Addresses6], NameLength, Define);
+        _guard = new GuardTable(network, _table, NameLength, Define);
     }
 
     /// <summary>Opens it in a network's namespace; null when this kernel filters no bridged frames.</summary>

@@ -38,7 +38,7 @@ public sealed class TunnelGuard : IDisposable
     {
         _port = port;
         _isIPv6 = family == AddressFamily.InterNetworkV6;
-        _guard = new GuardTable(host, _table, [Networks, Ends], NfType.Pad(VniLength), Define);
+        _guard = new GuardTable(host, _table, NfType.Pad(VniLength), Define);
     }
 
     /// <summary>Opens it over what an earlier process left; changes nothing yet.</summary>

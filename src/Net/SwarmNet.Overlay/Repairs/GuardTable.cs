@@ -1,23 +1,44 @@
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
+using Element = (string Set, SwarmNet.Netlink.NfTables.NfBytes Key);
 
 namespace SwarmNet.Overlay.Repairs;
 
 /// <summary>
-/// An nf_tables table of fixed rules that drop what its sets do not name. Elements belong to owners, whose key is the first part of theirs. The kernel keeps them:
+/// A <see cref="ManagedTable"/> of fixed rules that drop packets by what its sets name. Elements belong to owners, whose key is the first part of theirs. The kernel keeps them:
 /// a new object over a table of before goes on with its elements. Not thread-safe; its owner locks.
 /// </summary>
-/// <param name="ns">Where the table is; null = the namespace of this process.</param>
-/// <param name="table">The table.</param>
-/// <param name="sets">Names of its sets.</param>
-/// <param name="ownerLength">Bytes of an owner's key.</param>
-/// <param name="define">Appends sets, chains and rules to a transaction that has made the table.</param>
-internal sealed class GuardTable(NetworkNamespace? ns, NfTable table, IReadOnlyList<string> sets, int ownerLength, Action<NfTablesBatch> define) : IDisposable
+internal sealed class GuardTable : IDisposable
 {
-    private readonly NfTablesSocket _socket = NfTablesSocket.Open(ns);
-    private readonly TableRepair _repair = new(table, static _ => false);
-    private readonly Dictionary<NfBytes, HashSet<(string Set, NfBytes Key)>> _elements = [];
+    private readonly NfTable _name;
+    private readonly int _ownerLength;
+    private readonly ManagedTable _table;
+    private readonly Dictionary<NfBytes, HashSet<Element>> _elements = [];
     private bool _isKnown;
+
+    /// <param name="ns">Where the table is; null = the namespace of this process.</param>
+    /// <param name="table">The table.</param>
+    /// <param name="ownerLength">Bytes of an owner's key.</param>
+    /// <param name="define">Appends sets, chains and rules to a transaction that has made the table.</param>
+    /// <param name="title">What reports call it; null = its name.</param>
+    public GuardTable(NetworkNamespace? ns, NfTable table, int ownerLength, Action<NfTablesBatch> define, string? title = null)
+    {
+        (_name, _ownerLength) = (table, ownerLength);
+        Socket = NfTablesSocket.Open(ns);
+        _table = new ManagedTable(Socket, table, Define) { Title = title ?? $"table {table.Name}" };
+
+        NfTablesBatch Define()
+        {
+            NfTablesBatch batch = new NfTablesBatch().ReplaceTable(table);
+            define(batch);
+            return Append(batch, _elements.Values.SelectMany(static elements => elements), add: true);
+        }
+    }
+
+    public NfTablesSocket Socket { get; }
+
+    /// <summary>Those of an earlier process are among them from the first change on.</summary>
+    public IEnumerable<NfBytes> Owners => _elements.Keys;
 
     /// <summary>Whether anything is said of this owner; an empty set of elements counts.</summary>
     public bool Has(ReadOnlySpan<byte> owner)
@@ -32,46 +53,45 @@ internal sealed class GuardTable(NetworkNamespace? ns, NfTable table, IReadOnlyL
     {
         Adopt();
         var key = new NfBytes(owner);
-        HashSet<(string Set, NfBytes Key)> wanted = [.. elements.Select(static element => (element.Set, new NfBytes(element.Key)))];
-        HashSet<(string Set, NfBytes Key)> present = _elements.GetValueOrDefault(key) ?? [];
-        if (!present.SetEquals(wanted))
+        HashSet<Element> wanted = [.. elements.Select(static element => (element.Set, new NfBytes(element.Key)))];
+        HashSet<Element> present = _elements.GetValueOrDefault(key) ?? [];
+        List<Element> going = [.. present.Where(element => !wanted.Contains(element))], coming = [.. wanted.Where(element => !present.Contains(element))];
+        if (going.Count + coming.Count > 0)
         {
-            var batch = new NfTablesBatch();
-            Append(batch, [.. present.Except(wanted)], add: false);
-            Append(batch, [.. wanted.Except(present)], add: true);
-            _socket.Execute(batch);
+            Socket.Execute(Append(Append(new NfTablesBatch(), going, add: false), coming, add: true));
         }
 
         _elements[key] = wanted;
-        return present.Except(wanted).Count() + wanted.Except(present).Count();
+        return going.Count + coming.Count;
     }
 
-    /// <summary>Removes an owner and its elements; nothing when there is none.</summary>
-    public void Remove(ReadOnlySpan<byte> owner)
+    /// <summary>Removes an owner and its elements; false when there is none. No table is made for that.</summary>
+    public bool Remove(ReadOnlySpan<byte> owner)
     {
-        if (Has(owner))
+        if (!(_isKnown || _table.Exists) || !Has(owner))
         {
-            Set(owner, []);
-            _elements.Remove(new NfBytes(owner));
+            return false;
         }
+
+        Set(owner, []);
+        return _elements.Remove(new NfBytes(owner));
     }
 
-    /// <summary>Compares the kernel's table with what is wanted, and puts right what differs, within one transaction.</summary>
-    /// <param name="inspectOnly">Leave it as it is.</param>
-    public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => _isKnown ? _repair.Run(_socket, Define(), inspectOnly) : [];
+    /// <inheritdoc cref="ManagedTable.Repair"/>
+    public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => _isKnown ? _table.Repair(inspectOnly) : [];
 
-    /// <summary>Removes the table. Absence is not an error.</summary>
+    /// <inheritdoc cref="ManagedTable.Delete"/>
     public void Delete()
     {
-        _socket.Execute(new NfTablesBatch().AddTable(table).DeleteTable(table));
+        _table.Delete();
         _elements.Clear();
         _isKnown = false;
     }
 
     /// <summary>Closes the socket; the rules stay in force.</summary>
-    public void Dispose() => _socket.Dispose();
+    public void Dispose() => Socket.Dispose();
 
-    /// <summary>Takes over the elements of an earlier process; makes the table if there is none, or one with other rules.</summary>
+    /// <summary>Takes over the elements of an earlier process, where they fit the sets of now; makes the table if there is none, or one with other rules.</summary>
     private void Adopt()
     {
         if (_isKnown)
@@ -79,40 +99,32 @@ internal sealed class GuardTable(NetworkNamespace? ns, NfTable table, IReadOnlyL
             return;
         }
 
-        foreach (string set in _socket.GetSets(table).Select(static entry => entry.Set.Name).Intersect(sets))
+        foreach ((string set, NfSetEntry wanted) in _table.Wanted().Sets)
         {
-            foreach (NfElement element in _socket.GetElements(table, set).Where(element => element.Key.Length >= ownerLength))
+            foreach (NfElement element in Socket.FindSet(_name, set)?.Set.Key.Length == wanted.Set.Key.Length ? Socket.GetElements(_name, set) : [])
             {
-                var owner = new NfBytes(element.Key.Span[..ownerLength]);
-                (_elements.TryGetValue(owner, out HashSet<(string, NfBytes)>? elements) ? elements : _elements[owner] = []).Add((set, new NfBytes(element.Key.Span)));
+                var owner = new NfBytes(element.Key.Span[.._ownerLength]);
+                (_elements.TryGetValue(owner, out HashSet<Element>? elements) ? elements : _elements[owner] = []).Add((set, new NfBytes(element.Key.Span)));
             }
         }
 
-        _repair.Run(_socket, Define(), inspectOnly: false);
+        _table.Repair();
         _isKnown = true;
     }
 
-    /// <summary>The whole table in one transaction: there is no moment without it.</summary>
-    private NfTablesBatch Define()
+    private NfTablesBatch Append(NfTablesBatch batch, IEnumerable<Element> changes, bool add)
     {
-        var batch = new NfTablesBatch();
-        batch.ReplaceTable(table);
-        define(batch);
-        Append(batch, [.. _elements.Values.SelectMany(static elements => elements)], add: true);
-        return batch;
-    }
-
-    private void Append(NfTablesBatch batch, List<(string Set, NfBytes Key)> changes, bool add)
-    {
-        foreach (string set in sets)
+        foreach (IGrouping<string, Element> set in changes.GroupBy(static element => element.Set))
         {
-            NfElements elements = add ? batch.AddElements(table, set) : batch.DeleteElements(table, set);
-            foreach ((_, NfBytes key) in changes.Where(change => change.Set == set))
+            NfElements elements = add ? batch.AddElements(_name, set.Key) : batch.DeleteElements(_name, set.Key);
+            foreach ((_, NfBytes key) in set)
             {
                 elements.Key(key.Span);
             }
 
             elements.End();
         }
+
+        return batch;
     }
 }
