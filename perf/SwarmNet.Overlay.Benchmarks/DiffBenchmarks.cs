@@ -19,7 +19,8 @@ public class DiffBenchmarks
     private BalancePlan _oneBackendMore = new();
     private readonly ServiceList _list = new(new VipCodec());
     private List<VirtualService> _listed = [];
-    private List<OverlayPeer> _peers = [];
+    private readonly PeerClaims _claims = new(IPAddress.None);
+    private readonly OverlayPeer _onePeer = new(IPAddress.Parse("10.3.0.1"), IPAddress.Parse("10.99.0.3"));
     private ForwardingState _peersInForce = new();
     private ForwardingState _samePeers = new();
 
@@ -38,9 +39,13 @@ public class DiffBenchmarks
         _list.Compare(_listed);
         _list.Commit();
         var vtep = IPAddress.Parse("10.99.0.2");
-        _peers = [.. Enumerable.Range(1, Count).Select(i => new OverlayPeer(new IPAddress(new byte[] { 10, 1, (byte)(i >> 8), (byte)i }), vtep))];
-        _peersInForce = ForwardingState.Of(_peers, IPAddress.None, new HashSet<IPAddress>());
-        _samePeers = ForwardingState.Of(_peers, IPAddress.None, new HashSet<IPAddress>());
+        for (int i = 1; i <= Count; i++)
+        {
+            _claims.Add(new OverlayPeer(new IPAddress(new byte[] { 10, 1, (byte)(i >> 8), (byte)i }), vtep));
+        }
+
+        _claims.Settle();
+        (_peersInForce, _samePeers) = (_claims.Wanted(), _claims.Wanted());
     }
 
     [Benchmark]
@@ -72,7 +77,13 @@ public class DiffBenchmarks
     public int PeersUnchanged() => ForwardingDiff.Compute(_peersInForce, _samePeers).Count;
 
     [Benchmark]
-    public int PeersToState() => ForwardingState.Of(_peers, IPAddress.None, new HashSet<IPAddress>()).Neighbours.Count;
+    public int OnePeerComesAndGoes()
+    {
+        _claims.Add(_onePeer);
+        int changes = _claims.Settle().Count;
+        _claims.Remove(_onePeer);
+        return changes + _claims.Settle().Count;
+    }
 
     private Dictionary<ulong, WantedFrontend?> Services(int backends) =>
         Enumerable.Range(1, Count).ToDictionary(static i => (ulong)i, i => (WantedFrontend?)new WantedFrontend(Targets(i, backends)));

@@ -7,7 +7,6 @@ namespace SwarmNet.Overlay.Networks;
 public sealed class ForwardingDiffTests
 {
     private static readonly IPAddress _localVtep = IPAddress.Parse("10.99.0.1");
-    private static readonly HashSet<IPAddress> _noEndpoints = [];
     private static readonly MacAddress _mac = MacAddress.Parse("02:42:0a:14:01:05");
 
     [Test]
@@ -60,8 +59,10 @@ public sealed class ForwardingDiffTests
     [Test]
     public void Peers_of_this_host_and_addresses_of_local_endpoints_are_left_out()
     {
-        var state = ForwardingState.Of([Peer(5, 1), Peer(6, 2), Peer(7, 2)], _localVtep, new HashSet<IPAddress> { IPAddress.Parse("10.20.1.6") });
-        Assert.That(state.Neighbours.Keys, Is.EqualTo(new[] { IPAddress.Parse("10.20.1.7") }));
+        PeerClaims claims = Claims(Peer(5, 1), Peer(6, 2), Peer(7, 2));
+        claims.SetLocal(IPAddress.Parse("10.20.1.6"), isLocal: true);
+        claims.Settle();
+        Assert.That(claims.Wanted().Neighbours.Keys, Is.EqualTo(new[] { IPAddress.Parse("10.20.1.7") }));
     }
 
     [Test]
@@ -107,6 +108,49 @@ public sealed class ForwardingDiffTests
                 Assert.That(changes, Is.Unique, "nothing is changed twice");
             });
         }
+    }
+
+    /// <summary>Few addresses, MAC addresses and hosts, so that claims collide in every way.</summary>
+    [Test]
+    public void The_changes_of_any_history_add_up_to_what_its_end_alone_would_give()
+    {
+        var random = new Random(TestSeed.Next());
+        var claims = new PeerClaims(_localVtep);
+        var kernel = new ForwardingState();
+        List<OverlayPeer> peers = [];
+        HashSet<IPAddress> local = [];
+        for (int step = 0; step < 3000; step++)
+        {
+            OverlayPeer peer = Peer((byte)random.Next(1, 7), (byte)random.Next(1, 4), (ulong)random.Next(3)) with { Mac = new MacAddress(2, 0, 0, 0, 0, (byte)random.Next(4)) };
+            if (random.Next(8) == 0)
+            {
+                claims.SetLocal(peer.EndpointIp, !local.Remove(peer.EndpointIp) && random.Next(3) == 0 && local.Add(peer.EndpointIp));
+            }
+            else if (random.Next(16) < peers.Count)
+            {
+                peer = peers[random.Next(peers.Count)];
+                peers.Remove(peer);
+                claims.Remove(peer);
+            }
+            else if (!peers.Contains(peer))
+            {
+                peers.Add(peer);
+                claims.Add(peer);
+            }
+
+            if (random.Next(3) == 0)
+            {
+                Apply(kernel, claims.Settle());
+                List<OverlayPeer> counting = [.. Newest(peers, static p => p.EndpointIp).Where(p => !p.Vtep.Equals(_localVtep) && !local.Contains(p.EndpointIp))];
+                Assert.That(kernel.Neighbours, Is.EquivalentTo(counting.ToDictionary(static p => p.EndpointIp, static p => p.Mac)));
+                Assert.That(kernel.Tunnels, Is.EquivalentTo(Newest(counting, static p => p.Mac).ToDictionary(static p => p.Mac, static p => p.Vtep)));
+                Assert.That(kernel.Ports, Is.EquivalentTo(kernel.Tunnels.Keys));
+                Assert.That(ForwardingDiff.Compute(kernel, claims.Wanted()), Is.Empty);
+            }
+        }
+
+        static IEnumerable<OverlayPeer> Newest<TKey>(List<OverlayPeer> all, Func<OverlayPeer, TKey> key) =>
+            all.OrderByDescending(static p => p.Generation).ThenBy(static p => $"{p.Vtep} {p.Mac}", StringComparer.Ordinal).DistinctBy(key);
     }
 
     /// <summary>
@@ -187,7 +231,15 @@ public sealed class ForwardingDiffTests
     private static OverlayPeer[] RandomPeers(Random random) =>
         [.. Enumerable.Range(0, random.Next(12)).Select(_ => Peer((byte)random.Next(1, 9), (byte)random.Next(1, 5), (ulong)random.Next(4)))];
 
-    private static ForwardingState State(params OverlayPeer[] peers) => ForwardingState.Of(peers, _localVtep, _noEndpoints);
+    private static ForwardingState State(params OverlayPeer[] peers) => Claims(peers).Wanted();
+
+    private static PeerClaims Claims(params OverlayPeer[] peers)
+    {
+        var claims = new PeerClaims(_localVtep);
+        Array.ForEach(peers, claims.Add);
+        claims.Settle();
+        return claims;
+    }
 
     private static IPAddress Vtep(byte number) => new(new byte[] { 10, 99, 0, number });
 

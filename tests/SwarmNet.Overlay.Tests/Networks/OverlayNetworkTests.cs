@@ -65,6 +65,50 @@ public sealed class OverlayNetworkTests
     }
 
     [Test]
+    public void Single_peers_come_move_and_go_beside_the_list_but_not_before_it()
+    {
+        OverlayPeer listed = new(IPAddress.Parse("10.0.1.10"), IPAddress.Parse("10.99.0.2")), single = new(IPAddress.Parse("10.0.1.11"), listed.Vtep);
+        OverlayPeer moved = single with { Vtep = IPAddress.Parse("10.99.0.3") };
+        using OverlayNetwork network = OpenWithTask();
+        Assert.That(() => network.ChangePeers([], [single]), Throws.InvalidOperationException.With.Message.Contains("SetPeers first"));
+
+        network.SetPeers([listed]);
+        Assert.That(network.ChangePeers([moved], [single, listed]), Is.EqualTo(3));
+        Assert.That(network.ChangePeers([single], [moved]), Is.EqualTo(1));
+        Assert.That(_net.Exec("demo", "bridge fdb show dev vxlan0"), Does.Contain("02:42:0a:00:01:0b dst 10.99.0.3").And.Contain("02:42:0a:00:01:0a dst 10.99.0.2"));
+        Assert.That(network.Inspect(), Is.Empty);
+        Assert.That(network.SetPeers([listed, listed]), Is.EqualTo(3), "a list of two, and one peer less");
+        Assert.That(_net.Exec("demo", "ip neigh show dev vxlan0"), Does.Contain("10.0.1.10 ").And.Not.Contain("10.0.1.11 "));
+    }
+
+    [Test]
+    public void A_change_that_the_kernel_has_refused_is_made_with_the_next()
+    {
+        OverlayPeer first = new(IPAddress.Parse("10.0.1.10"), IPAddress.Parse("10.99.0.2")), second = new(IPAddress.Parse("10.0.1.11"), first.Vtep);
+        using OverlayNetwork network = OpenWithTask();
+        network.SetPeers([]);
+        _net.Exec("demo", "ip link set vxlan0 nomaster");
+        Assert.That(() => network.ChangePeers([], [first]), Throws.InstanceOf<NetlinkException>());
+        _net.Exec("demo", "ip link set vxlan0 master br0");
+        _net.Exec("demo", "bridge link set dev vxlan0 learning off");
+
+        network.ChangePeers([], [second]);
+        Assert.That(network.Inspect(), Is.Empty);
+    }
+
+    [Test]
+    public void An_endpoint_that_cannot_be_made_hides_no_peer()
+    {
+        using OverlayNetwork network = OpenWithTask();
+        var peer = new OverlayPeer(IPAddress.Parse("10.0.1.10"), IPAddress.Parse("10.99.0.2"));
+        network.SetPeers([peer]);
+        Assert.That(() => network.AttachEndpoint(_net["task"], "lo", peer.EndpointIp), Throws.InstanceOf<OverlayException>());
+
+        network.SetPeers([peer]);
+        Assert.That(_net.Exec("demo", "ip neigh show dev vxlan0"), Does.Contain("10.0.1.10 lladdr"));
+    }
+
+    [Test]
     public void A_network_is_removed_once_nothing_is_attached_and_its_vni_is_free()
     {
         OpenWithTask().Dispose();

@@ -19,40 +19,4 @@ internal sealed class ForwardingState
     /// first frames to every local endpoint.
     /// </summary>
     public HashSet<MacAddress> Ports { get; } = [];
-
-    /// <summary>
-    /// The tables for these peers, in whatever order they come. Peers at <paramref name="localVtep"/> and peers whose address a local endpoint has
-    /// are left out; of several peers with one address (an endpoint that is moving) the newest generation counts.
-    /// </summary>
-    public static ForwardingState Of(IEnumerable<OverlayPeer> peers, IPAddress localVtep, IReadOnlySet<IPAddress> localEndpoints)
-    {
-        var newest = new Dictionary<IPAddress, OverlayPeer>();
-        foreach (OverlayPeer peer in peers)
-        {
-            if (!localEndpoints.Contains(peer.EndpointIp) && (!newest.TryGetValue(peer.EndpointIp, out OverlayPeer? other) || peer.Supersedes(other)))
-            {
-                newest[peer.EndpointIp] = peer;
-            }
-        }
-
-        var state = new ForwardingState();
-        var owners = new Dictionary<MacAddress, OverlayPeer>(newest.Count);
-        foreach ((IPAddress ip, OverlayPeer peer) in newest)
-        {
-            if (peer.Vtep.Equals(localVtep))
-            {
-                continue;
-            }
-
-            state.Neighbours.Add(ip, peer.Mac);
-            state.Ports.Add(peer.Mac);
-            if (!owners.TryGetValue(peer.Mac, out OverlayPeer? other) || peer.Supersedes(other))
-            {
-                owners[peer.Mac] = peer;
-                state.Tunnels[peer.Mac] = peer.Vtep;
-            }
-        }
-
-        return state;
-    }
 }

@@ -1,4 +1,3 @@
-using System.Net;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Repairs;
 
@@ -35,6 +34,4 @@ internal abstract record NetworkChange(Repair Repair)
     public sealed record Address(AddressEntry Entry, bool Add, Repair Repair) : NetworkChange(Repair);
 
     public sealed record Stray(FdbEntry Entry, Repair Repair) : NetworkChange(Repair);
-
-    public sealed record Forwarding(int Tunnel, ForwardingChange Entry, Repair Repair) : NetworkChange(Repair);
 }

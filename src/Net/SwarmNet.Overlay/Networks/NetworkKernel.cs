@@ -18,12 +18,11 @@ internal sealed class NetworkKernel(OverlayNetworkOptions options, NetworkNamesp
             Sysctls = wanted.Sysctls().ToDictionary(static sysctl => sysctl.Name, sysctl => ns.TryGetSysctl(sysctl.Name)),
             Links = byName,
             Addresses = [.. links.GetAddresses().Where(address => bridges.Contains(address.Link))],
-            Forwarding = tunnels.ToDictionary(static tunnel => tunnel.Index, tunnel => ForwardingKernel.Load(links, tunnel.Index)),
             Strays = [.. links.GetFdb().Where(entry => entry.Master is not null && entry.State == NeighbourState.NoArp && !tunnels.Exists(tunnel => tunnel.Index == entry.Link))],
         };
     }
 
-    /// <summary>Applies changes in their order; neighbours and forwarding entries in one batch.</summary>
+    /// <summary>Applies changes in their order.</summary>
     public void Apply(IReadOnlyList<NetworkChange> changes)
     {
         var batch = new RtnetlinkBatch();
@@ -58,13 +57,15 @@ internal sealed class NetworkKernel(OverlayNetworkOptions options, NetworkNamesp
                 case NetworkChange.Stray stray:
                     batch.DeleteFdb(stray.Entry with { Flags = NeighbourFlags.Master }, ignoreMissing: true);
                     break;
-                case NetworkChange.Forwarding forwarding:
-                    ForwardingKernel.Append(batch, forwarding.Tunnel, [forwarding.Entry]);
-                    break;
             }
         }
 
-        // ENODEV: a link that went in this moment is missing in the next observation.
+        ExecuteWhereLinksRemain(links, batch);
+    }
+
+    /// <summary>For repairs: a link that went in this moment is no error, it is missing in the next observation.</summary>
+    public static void ExecuteWhereLinksRemain(Rtnetlink links, RtnetlinkBatch batch)
+    {
         if (!links.TryExecute(batch) && batch.Failures.FirstOrDefault(static failure => failure.Errno != Errno.ENODEV) is { } failure)
         {
             throw failure;

@@ -14,9 +14,6 @@ internal sealed record NetworkObservation
     /// <summary>Addresses of the bridges.</summary>
     public IReadOnlyList<AddressEntry> Addresses { get; init; } = [];
 
-    /// <summary>Forwarding tables by the tunnel device's index.</summary>
-    public IReadOnlyDictionary<int, ForwardingState> Forwarding { get; init; } = new Dictionary<int, ForwardingState>();
-
     /// <summary>Static entries of the bridges for other ports than the tunnels: nobody but the kernel has reason to make any.</summary>
     public IReadOnlyList<FdbEntry> Strays { get; init; } = [];
 }

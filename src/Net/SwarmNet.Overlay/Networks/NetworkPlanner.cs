@@ -5,7 +5,7 @@ using SwarmNet.Overlay.Repairs;
 namespace SwarmNet.Overlay.Networks;
 
 /// <summary>
-/// Compares what is wanted of a network with what the kernel has. Pure. A link that is missing is one step; what belongs to it (its index is not known
+/// Compares what is wanted of a network's settings, links and addresses with what the kernel has. Pure. A link that is missing is one step; what belongs to it (its index is not known
 /// before) is the next: observe, plan and apply again until nothing differs, which at the same time verifies.
 /// </summary>
 internal static class NetworkPlanner
@@ -35,7 +35,7 @@ internal static class NetworkPlanner
             PlanBridge(wanted.Options, subnet, observed, changes);
             if (wanted.Options.HasTunnel)
             {
-                PlanTunnel(wanted, subnet, observed, changes);
+                PlanTunnel(wanted.Options, subnet, observed, changes);
             }
         }
 
@@ -84,9 +84,8 @@ internal static class NetworkPlanner
         }
     }
 
-    private static void PlanTunnel(WantedNetwork wanted, OverlaySubnet subnet, NetworkObservation observed, List<NetworkChange> changes)
+    private static void PlanTunnel(OverlayNetworkOptions options, OverlaySubnet subnet, NetworkObservation observed, List<NetworkChange> changes)
     {
-        OverlayNetworkOptions options = wanted.Options;
         if (!Exists(subnet.Tunnel, "vxlan", link => IsWanted(options, subnet, link), observed, changes, out LinkEntry? tunnel))
         {
             changes.Add(new NetworkChange.AddTunnel(subnet, new Repair($"tunnel {subnet.Tunnel}", "was missing")));
@@ -98,13 +97,6 @@ internal static class NetworkPlanner
         if (tunnel!.PortKind == "bridge" && tunnel.BridgePort is not { Learning: false })
         {
             changes.Add(new NetworkChange.BridgePort(tunnel.Index, new BridgePortSpec { Learning = false }, new Repair($"bridge port {subnet.Tunnel}", "learned addresses")));
-        }
-
-        if (wanted.Forwarding.TryGetValue(subnet.Number, out ForwardingState? forwarding) && tunnel.PortKind == "bridge"
-            && observed.Forwarding.TryGetValue(tunnel.Index, out ForwardingState? actual))
-        {
-            changes.AddRange(ForwardingDiff.Compute(actual, forwarding)
-                .Select(entry => new NetworkChange.Forwarding(tunnel.Index, entry, Describe(entry, actual, subnet))));
         }
     }
 
@@ -166,16 +158,5 @@ internal static class NetworkPlanner
         {
             changes.Add(change with { Repair = new Repair($"link {link.Name}", string.Join(", ", wrong)) });
         }
-    }
-
-    private static Repair Describe(in ForwardingChange change, ForwardingState actual, OverlaySubnet subnet)
-    {
-        (string subject, bool had) = change.Table switch
-        {
-            ForwardingTable.Neighbour => ($"neighbour {change.Address} of {subnet.Tunnel}", actual.Neighbours.ContainsKey(change.Address!)),
-            ForwardingTable.Tunnel => ($"forwarding entry {change.Mac} of {subnet.Tunnel}", actual.Tunnels.ContainsKey(change.Mac)),
-            _ => ($"forwarding entry {change.Mac} of {subnet.Bridge}", actual.Ports.Contains(change.Mac)),
-        };
-        return new Repair(subject, !change.Add ? "was not wanted" : had ? "was another" : "was missing");
     }
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
@@ -18,61 +17,41 @@ namespace SwarmNet.Overlay.Networks;
 /// </remarks>
 public sealed class OverlayNetwork : IDisposable
 {
-    private const string PortPrefix = "ep";
+    /// <summary>A bridge, what hangs on it and the peers take four rounds; more differ only when somebody else changes them at the same time.</summary>
+    private const int MaxRounds = 7;
 
-    /// <summary>A bridge and what hangs on it take three rounds; more differ only when somebody else changes them at the same time.</summary>
-    private const int MaxRounds = 6;
-
-    private readonly OverlayNetworkOptions _options;
-    private readonly IReadOnlyList<OverlaySubnet> _subnets;
     private readonly Lock _lock = new();
     private readonly Rtnetlink _links;
     private readonly NetworkKernel _kernel;
-    private readonly SenderGuard? _senders;
-
-    /// <summary>Endpoints on this host: IPv4 address, and IPv6 address where there is one.</summary>
-    private readonly Dictionary<IPAddress, IPAddress?> _endpoints = [];
-    private OverlayPeer[]? _peers;
-
-    /// <summary>What is in force, by subnet; null = unknown.</summary>
-    private Dictionary<int, ForwardingState>? _current;
+    private readonly NetworkPeers _peers;
+    private readonly NetworkEndpoints _endpoints;
 
     private OverlayNetwork(OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links)
     {
-        _options = options;
-        _subnets = options.Subnets;
-        Namespace = ns;
-        _links = links;
+        (Options, Namespace, _links) = (options, ns, links);
         _kernel = new NetworkKernel(options, ns, links);
-        _senders = SenderGuard.TryOpen(ns);
+        _peers = new NetworkPeers(options, links);
+        _endpoints = new NetworkEndpoints(options, ns, links, _peers);
         try
         {
-            Converge([]);
-            LoadEndpoints();
-            foreach ((IPAddress address, IPAddress? address6) in _endpoints)
-            {
-                // Of a process that kept no such list; one that has another Ethernet address is attached again by its owner.
-                if (_senders?.Has(PortOf(address)) == false)
-                {
-                    _senders.Set(PortOf(address), MacOf(address), address, address6);
-                }
-            }
+            Converge();
+            _endpoints.Adopt();
         }
         catch
         {
-            _senders?.Dispose();
+            _endpoints.Dispose();
             throw;
         }
     }
 
     /// <summary>Whether endpoints are kept from taking each other's addresses: false where the kernel filters no bridged frames (CONFIG_NF_TABLES_BRIDGE).</summary>
-    public bool HasSenderGuard => _senders is not null;
+    public bool HasSenderGuard => _endpoints.HasSenderGuard;
 
     /// <summary>The network's own namespace; owned by this object.</summary>
     public NetworkNamespace Namespace { get; }
 
     /// <summary>What this network is.</summary>
-    public OverlayNetworkOptions Options => _options;
+    public OverlayNetworkOptions Options { get; }
 
     /// <summary>IPv4 addresses of the endpoints on this host, also of those that an earlier process attached.</summary>
     public IReadOnlyList<IPAddress> Endpoints
@@ -81,7 +60,7 @@ public sealed class OverlayNetwork : IDisposable
         {
             lock (_lock)
             {
-                return [.. _endpoints.Keys.OrderBy(static address => address.ToUInt32())];
+                return [.. _endpoints.Addresses.OrderBy(static address => address.ToUInt32())];
             }
         }
     }
@@ -97,7 +76,7 @@ public sealed class OverlayNetwork : IDisposable
     public static OverlayNetwork Open(OverlayNetworkOptions options)
     {
         options.Check();
-        (NetworkNamespace ns, bool isNew) = OpenOrCreate(options);
+        (NetworkNamespace ns, bool isNew) = OverlayNamespace.OpenOrCreate(options);
         Rtnetlink? links = null;
         try
         {
@@ -106,17 +85,13 @@ public sealed class OverlayNetwork : IDisposable
         }
         catch (Exception e)
         {
-            if (isNew && links is not null)
+            using (ns)
+            using (links)
             {
-                // Now, not with the namespace: its VNIs may be needed at once.
-                DeleteTunnels(links);
-            }
-
-            links?.Dispose();
-            ns.Dispose();
-            if (isNew)
-            {
-                NetworkNamespace.Delete(options.NamespacePath);
+                if (isNew)
+                {
+                    OverlayNamespace.Delete(options.NamespacePath, links);
+                }
             }
 
             KernelSupport.ThrowIfExplained($"Network {options.Id} cannot be made", e);
@@ -129,41 +104,42 @@ public sealed class OverlayNetwork : IDisposable
     /// <returns>False when an endpoint is attached: the network stays.</returns>
     public static bool DeleteUnused(string namespacePath)
     {
-        if (EndpointNamespace.TryOpen(namespacePath) is { } ns)
+        using NetworkNamespace? ns = EndpointNamespace.TryOpen(namespacePath);
+        using Rtnetlink? links = ns is null ? null : Rtnetlink.Open(ns);
+        if (links?.GetLinks().Any(NetworkEndpoints.IsPort) == true)
         {
-            using (ns)
-            using (Rtnetlink links = Rtnetlink.Open(ns))
-            {
-                if (links.GetLinks().Any(static link => VethPair.AddressOf(link, PortPrefix) is not null))
-                {
-                    return false;
-                }
-
-                DeleteTunnels(links);
-            }
+            return false;
         }
 
-        NetworkNamespace.Delete(namespacePath);
+        OverlayNamespace.Delete(namespacePath, links);
         return true;
     }
 
     /// <summary>
     /// Enters these, and only these, remote endpoints. Peers on this host (their VTEP is the local one) and outside the subnets are ignored, so that the
-    /// whole network's endpoints may be passed. What does not change is not touched; the same list in the same order again costs no system call and no
-    /// allocation.
+    /// whole network's endpoints may be passed. What does not change is not touched; the same peers again cost no system call, and as a list no allocation.
     /// </summary>
     /// <returns>Number of kernel entries that changed.</returns>
+    /// <exception cref="InvalidOperationException">The network has no tunnel.</exception>
     public int SetPeers(IReadOnlyCollection<OverlayPeer> peers)
     {
         lock (_lock)
         {
-            if (_current is not null && IsSame(_peers, peers))
-            {
-                return 0;
-            }
+            return _peers.Set(peers as IReadOnlyList<OverlayPeer> ?? [.. peers]);
+        }
+    }
 
-            _peers = [.. peers];
-            return ApplyPeers();
+    /// <summary>
+    /// As <see cref="SetPeers"/> with the peers of before, less some and plus some; the time is that of the change, however many there are. A peer that moves is in both lists,
+    /// as it was and as it is, and its entry is replaced in place. One that is not there to be removed, or is there already, is no error.
+    /// </summary>
+    /// <returns>Number of kernel entries that changed.</returns>
+    /// <exception cref="InvalidOperationException"><see cref="SetPeers"/> has not been called: what an earlier process has entered would be lost.</exception>
+    public int ChangePeers(IReadOnlyList<OverlayPeer> removed, IReadOnlyList<OverlayPeer> added)
+    {
+        lock (_lock)
+        {
+            return _peers.Change(removed, added);
         }
     }
 
@@ -178,29 +154,13 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
-            VethPair pair = PairOf(target, interfaceName, address, mac, address6);
-            bool added = _endpoints.TryAdd(address, address6);
-            _endpoints[address] = address6;
             try
             {
-                if (added && _peers is not null)
-                {
-                    ApplyPeers(); // it may have been a peer until now
-                }
-
-                _senders?.Set(pair.PortName, pair.Mac, address, address6);
-                using Rtnetlink targetSide = Rtnetlink.Open(target);
-                pair.Ensure(_links, targetSide);
+                _endpoints.Attach(_endpoints.PairOf(target, interfaceName, address, mac, address6));
             }
-            catch (Exception e)
+            catch (NetlinkException e)
             {
-                if (added)
-                {
-                    _endpoints.Remove(address);
-                    _current = null; // a peer of this address is wanted again
-                }
-
-                KernelSupport.ThrowIfExplained($"An endpoint of network {_options.Id} cannot be made", e);
+                KernelSupport.ThrowIfExplained($"An endpoint of network {Options.Id} cannot be made", e);
                 throw;
             }
         }
@@ -211,13 +171,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
-            _endpoints.Remove(address);
-            _links.Execute(new RtnetlinkBatch().DeleteLink(PortOf(address), ignoreMissing: true));
-            _senders?.Remove(PortOf(address));
-            if (_peers is not null)
-            {
-                ApplyPeers();
-            }
+            _endpoints.Detach(address);
         }
     }
 
@@ -230,11 +184,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
-            var repairs = new List<Repair>();
-            _current = null;
-            Converge(repairs);
-            repairs.AddRange(_senders?.Repair(inspectOnly: false) ?? []);
-            return repairs;
+            return [.. Converge(), .. _endpoints.RepairGuard(inspectOnly: false)];
         }
     }
 
@@ -243,8 +193,9 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
-            WantedNetwork wanted = Wanted();
-            return [.. NetworkPlanner.Plan(wanted, _kernel.Observe(wanted)).Select(static change => change.Repair), .. _senders?.Repair(inspectOnly: true) ?? []];
+            List<Repair> found = [.. Plan().Select(static change => change.Repair)];
+            _peers.Apply(found, inspectOnly: true);
+            return [.. found, .. _endpoints.RepairGuard(inspectOnly: true)];
         }
     }
 
@@ -264,15 +215,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
-            var repairs = new List<Repair>();
-            using Rtnetlink targetSide = Rtnetlink.Open(target);
-            (PairOf(target, interfaceName, address, mac, address6) with { IsInspection = inspectOnly }).Ensure(_links, targetSide, repairs);
-            if (_peers is not null)
-            {
-                StaleNeighbours.Drop(targetSide, interfaceName, (_current ?? WantedForwarding()).Values.Select(static state => state.Neighbours), inspectOnly, repairs);
-            }
-
-            return repairs;
+            return _endpoints.Repair(_endpoints.PairOf(target, interfaceName, address, mac, address6) with { IsInspection = inspectOnly });
         }
     }
 
@@ -284,18 +227,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
-            List<IPAddress> before = [.. _endpoints.Keys];
-            _endpoints.Clear();
-            LoadEndpoints();
-            before.RemoveAll(_endpoints.ContainsKey);
-            before.ForEach(address => _senders?.Remove(PortOf(address)));
-            int lost = before.Count;
-            if (lost > 0 && _peers is not null)
-            {
-                ApplyPeers();
-            }
-
-            return lost;
+            return _endpoints.Reload();
         }
     }
 
@@ -304,175 +236,50 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
-            // The namespace's links would go later, in the background; until then the VNI would count as in use
-            // and endpoints would keep their interfaces.
-            _links.Execute(new RtnetlinkBatch().DeleteGroup(NetworkPlanner.EndpointGroup));
-            DeleteTunnels(_links);
+            OverlayNamespace.Delete(Options.NamespacePath, _links);
             Dispose();
-            NetworkNamespace.Delete(_options.NamespacePath);
         }
     }
 
     /// <summary>Closes the descriptors; the network stays and works.</summary>
     public void Dispose()
     {
-        _senders?.Dispose();
+        _endpoints.Dispose();
         _links.Dispose();
         Namespace.Dispose();
     }
 
-    private static void DeleteTunnels(Rtnetlink links)
+    private List<NetworkChange> Plan()
     {
-        var batch = new RtnetlinkBatch();
-        foreach (LinkEntry tunnel in links.GetLinks().Where(static link => link.Kind == "vxlan"))
-        {
-            batch.DeleteLink(tunnel.Name, ignoreMissing: true);
-        }
-
-        links.Execute(batch);
+        var wanted = new WantedNetwork(Options) { Ports = _endpoints.Ports() };
+        return NetworkPlanner.Plan(wanted, _kernel.Observe(wanted));
     }
 
-    private static (NetworkNamespace Namespace, bool IsNew) OpenOrCreate(OverlayNetworkOptions options)
+    /// <summary>Observes, plans and applies until nothing differs: the links, and when they are as wanted, the peers on them.</summary>
+    /// <returns>What was different.</returns>
+    private List<Repair> Converge()
     {
-        try
+        var repairs = new List<Repair>();
+        for (int round = 0; ; round++)
         {
-            return (NetworkNamespace.Open(options.NamespacePath), false);
-        }
-        catch (LinuxException e) when (e.Errno is Errno.ENOENT or Errno.EINVAL)
-        {
-            using Rtnetlink host = Rtnetlink.Open(options.HostNamespace);
-            IEnumerable<IPNetwork> subnets = options.Subnets.Select(static subnet => new IPNetwork(subnet.Subnet.Network, subnet.Subnet.Length));
-            foreach (IPNetwork subnet in options.IPv6Subnet is { } ipv6 ? subnets.Append(ipv6) : subnets)
-            {
-                if (HostRoutes.FindCollision(subnet, host.GetRoutes(), host.GetAddresses(), host.GetLinks()) is { } collision)
-                {
-                    throw new OverlayException(
-                        $"The subnet {subnet} of network {options.Id} overlaps {collision} of this host, which its endpoints could not reach then: give the network another subnet.");
-                }
-            }
-
-            NetworkNamespace.Delete(options.NamespacePath); // a plain file, when an earlier process died in between
-            return (NetworkNamespace.Create(options.NamespacePath), true);
-        }
-    }
-
-    private void LoadEndpoints()
-    {
-        foreach (LinkEntry link in _links.GetLinks())
-        {
-            if (VethPair.AddressOf(link, PortPrefix) is { } address)
-            {
-                _endpoints[address.ToIPAddress()] = VethPair.Address6Of(link);
-            }
-        }
-    }
-
-    private VethPair PairOf(NetworkNamespace target, string interfaceName, IPAddress address, MacAddress? mac, IPAddress? address6)
-    {
-        OverlaySubnet subnet = SubnetOf(address) ?? throw new ArgumentException(
-            $"The address {address} is outside the subnet {string.Join(", ", _subnets.Select(static s => s.Subnet))} of network {_options.Id}.", nameof(address));
-        if (address6 is not null && _options.IPv6Subnet?.Contains(address6) != true)
-        {
-            throw new ArgumentException($"The address {address6} is outside the IPv6 subnet {_options.IPv6Subnet?.ToString() ?? "(none)"} of network {_options.Id}.", nameof(address6));
-        }
-
-        return new VethPair
-        {
-            PortPrefix = PortPrefix,
-            Bridge = _links.FindLink(subnet.Bridge)?.Index ?? 0, // 0: missing, which is another repair
-            PortNamespace = Namespace,
-            Target = target,
-            InterfaceName = interfaceName,
-            Address = address,
-            PrefixLength = subnet.Subnet.Length,
-            Mac = mac ?? MacOf(address),
-            Address6 = address6,
-            PrefixLength6 = _options.IPv6Subnet?.PrefixLength ?? 0,
-            Mtu = _options.Mtu,
-            Group = NetworkPlanner.EndpointGroup,
-            Routes = [.. _subnets.Where(other => other.Number != subnet.Number)
-                .Select(other => (new IPNetwork(other.Subnet.Network, other.Subnet.Length), subnet.Gateway))],
-        };
-    }
-
-    private static string PortOf(IPAddress address) => VethPair.PortOf(PortPrefix, address);
-
-    private OverlaySubnet? SubnetOf(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork
-        ? _subnets.FirstOrDefault(subnet => subnet.Subnet.Contains(address))
-        : _options.IPv6Subnet?.Contains(address) == true ? _subnets[0] : null;
-
-    private WantedNetwork Wanted() => new(_options)
-    {
-        Ports = _endpoints.Keys.ToDictionary(PortOf, address => SubnetOf(address)!),
-        Forwarding = _peers is null ? new Dictionary<int, ForwardingState>() : WantedForwarding(),
-    };
-
-    private Dictionary<int, ForwardingState> WantedForwarding()
-    {
-        HashSet<IPAddress> local = [.. _endpoints.Keys, .. _endpoints.Values.OfType<IPAddress>()];
-        return _subnets.ToDictionary(
-            static subnet => subnet.Number,
-            subnet => ForwardingState.Of(_peers!.Where(peer => SubnetOf(peer.EndpointIp) == subnet), _options.LocalVtep, local));
-    }
-
-    /// <summary>Observes, plans and applies until nothing differs.</summary>
-    private void Converge(List<Repair> repairs)
-    {
-        WantedNetwork wanted = Wanted();
-        List<NetworkChange> changes;
-        for (int round = 0; (changes = NetworkPlanner.Plan(wanted, _kernel.Observe(wanted))).Count > 0; round++)
-        {
-            if (round == MaxRounds)
-            {
-                throw new OverlayException($"The network {_options.Id} does not become what is wanted: {changes[0].Repair}; does somebody else change it?");
-            }
-
-            _kernel.Apply(changes);
-            repairs.AddRange(changes.Select(static change => change.Repair));
-        }
-
-        _current = _peers is null ? null : (Dictionary<int, ForwardingState>)wanted.Forwarding;
-    }
-
-    private static bool IsSame(OverlayPeer[]? before, IReadOnlyCollection<OverlayPeer> peers)
-    {
-        if (before is null || before.Length != peers.Count || peers is not IReadOnlyList<OverlayPeer> list)
-        {
-            return false;
-        }
-
-        for (int i = 0; i < before.Length; i++)
-        {
-            if (!before[i].Equals(list[i]))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private int ApplyPeers()
-    {
-        Dictionary<int, ForwardingState> wanted = WantedForwarding();
-        int count = 0;
-        Dictionary<int, ForwardingState>? current = _current;
-        _current = null; // unknown until the kernel has taken all of it
-        foreach (OverlaySubnet subnet in _subnets)
-        {
-            int tunnel = _links.GetLink(subnet.Tunnel).Index;
-            IReadOnlyList<ForwardingChange> changes = ForwardingDiff.Compute(
-                current?[subnet.Number] ?? ForwardingKernel.Load(_links, tunnel), wanted[subnet.Number]);
+            List<NetworkChange> changes = Plan();
+            List<Repair> found = [.. changes.Select(static change => change.Repair)];
             if (changes.Count > 0)
             {
-                var batch = new RtnetlinkBatch(64 * changes.Count);
-                ForwardingKernel.Append(batch, tunnel, changes);
-                _links.Execute(batch);
-                count += changes.Count;
+                _peers.Doubt();
+                _kernel.Apply(changes);
             }
-        }
+            else if (_peers.Apply(found) == 0)
+            {
+                return repairs;
+            }
 
-        _current = wanted;
-        return count;
+            if (round == MaxRounds)
+            {
+                throw new OverlayException($"The network {Options.Id} does not become what is wanted: {found[0]}; does somebody else change it?");
+            }
+
+            repairs.AddRange(found);
+        }
     }
 }

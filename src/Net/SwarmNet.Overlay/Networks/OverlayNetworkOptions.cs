@@ -54,6 +54,10 @@ public sealed record OverlayNetworkOptions
     /// <summary>Bytes that the tunnel adds to a packet: inner Ethernet 14, outer IPv4 20 or IPv6 40, UDP 8, VXLAN 8 (RFC 7348 §5).</summary>
     public static int Overhead(AddressFamily underlay) => underlay == AddressFamily.InterNetworkV6 ? 70 : 50;
 
+    /// <summary>Whether the address belongs on that subnet's bridge; those of <see cref="IPv6Subnet"/> are on the first one's.</summary>
+    internal bool IsIn(OverlaySubnet subnet, IPAddress address) =>
+        address.AddressFamily == AddressFamily.InterNetwork ? subnet.Subnet.Contains(address) : subnet.Number == 0 && IPv6Subnet?.Contains(address) == true;
+
     /// <exception cref="ArgumentException">A value is out of its range, or two contradict each other.</exception>
     internal void Check()
     {

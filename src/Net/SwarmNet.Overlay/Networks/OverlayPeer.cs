@@ -21,17 +21,19 @@ public sealed record OverlayPeer(IPAddress EndpointIp, MacAddress Mac, IPAddress
     /// </summary>
     public ulong Generation { get; init; }
 
-    internal bool Supersedes(OverlayPeer other)
-    {
-        if (Generation != other.Generation)
-        {
-            return Generation > other.Generation;
-        }
+    /// <summary>Of peers that claim the same, the first one counts. Only equal peers compare as equal.</summary>
+    internal static IComparer<OverlayPeer> Precedence { get; } = Comparer<OverlayPeer>.Create(static (a, b) =>
+        b.Generation.CompareTo(a.Generation) is not 0 and int byAge ? byAge
+        : Compare(a.Vtep, b.Vtep) is not 0 and int byHost ? byHost
+        : a.Mac != b.Mac ? string.CompareOrdinal(a.Mac.ToString(), b.Mac.ToString())
+        : Compare(a.EndpointIp, b.EndpointIp));
 
+    private static int Compare(IPAddress first, IPAddress second)
+    {
         Span<byte> a = stackalloc byte[16], b = stackalloc byte[16];
-        Vtep.TryWriteBytes(a, out int lengthA);
-        other.Vtep.TryWriteBytes(b, out int lengthB);
+        first.TryWriteBytes(a, out int lengthA);
+        second.TryWriteBytes(b, out int lengthB);
         int order = lengthA != lengthB ? lengthA - lengthB : a[..lengthA].SequenceCompareTo(b[..lengthB]);
-        return order < 0 || (order == 0 && string.CompareOrdinal(Mac.ToString(), other.Mac.ToString()) < 0);
+        return order == 0 && lengthA == a.Length ? first.ScopeId.CompareTo(second.ScopeId) : order;
     }
 }

@@ -13,8 +13,7 @@ internal static class StaleNeighbours
     private const NeighbourState Resolved = NeighbourState.Reachable | NeighbourState.Stale | NeighbourState.Delay | NeighbourState.Probe;
 
     /// <summary>Finds, and unless it is an inspection drops, cached entries that differ from what is wanted. What somebody entered by hand is left alone.</summary>
-    public static void Drop(
-        Rtnetlink target, string interfaceName, IEnumerable<IReadOnlyDictionary<IPAddress, MacAddress>> wanted, bool isInspection, List<Repair> repairs)
+    public static void Drop(Rtnetlink target, string interfaceName, Func<IPAddress, MacAddress?> resolve, bool isInspection, List<Repair> repairs)
     {
         if (target.FindLink(interfaceName) is not { } link)
         {
@@ -25,13 +24,10 @@ internal static class StaleNeighbours
         int before = repairs.Count;
         foreach (NeighbourEntry cached in target.GetNeighbours(link.Index))
         {
-            foreach (IReadOnlyDictionary<IPAddress, MacAddress> subnet in wanted)
+            if ((cached.State & Resolved) != 0 && cached.LinkLayerAddress is { } mac && resolve(cached.Address) is { } right && mac != right)
             {
-                if ((cached.State & Resolved) != 0 && cached.LinkLayerAddress is { } mac && subnet.TryGetValue(cached.Address, out MacAddress right) && mac != right)
-                {
-                    repairs.Add(new Repair($"neighbour {cached.Address} in the cache of {interfaceName}", $"had {mac} instead of {right}"));
-                    batch.DeleteNeighbour(cached, ignoreMissing: true);
-                }
+                repairs.Add(new Repair($"neighbour {cached.Address} in the cache of {interfaceName}", $"had {mac} instead of {right}"));
+                batch.DeleteNeighbour(cached, ignoreMissing: true);
             }
         }
 

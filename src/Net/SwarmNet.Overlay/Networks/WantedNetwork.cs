@@ -1,5 +1,3 @@
-using System.Net;
-
 namespace SwarmNet.Overlay.Networks;
 
 /// <summary>What the kernel is to have of a network; plain values.</summary>
@@ -7,9 +5,6 @@ internal sealed record WantedNetwork(OverlayNetworkOptions Options)
 {
     /// <summary>Names of the ports of this host's endpoints, by which their subnets' bridges know them.</summary>
     public IReadOnlyDictionary<string, OverlaySubnet> Ports { get; init; } = new Dictionary<string, OverlaySubnet>();
-
-    /// <summary>Forwarding tables by number of the subnet; empty = nobody has said yet what they should be.</summary>
-    public IReadOnlyDictionary<int, ForwardingState> Forwarding { get; init; } = new Dictionary<int, ForwardingState>();
 
     /// <summary>Kernel settings of the network's namespace; what the kernel does not have is left out.</summary>
     public IEnumerable<(string Name, string Value)> Sysctls()
