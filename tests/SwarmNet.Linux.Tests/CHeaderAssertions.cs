@@ -42,6 +42,17 @@ internal sealed class CHeaderAssertions
         }
     }
 
+    /// <summary>All values of an enum, in rising order as unsigned numbers, by their names in C.</summary>
+    internal void Values<T>(string prefix, params string[] names)
+        where T : struct, Enum
+    {
+        Assert.That(names, Has.Length.EqualTo(Enum.GetValues<T>().Length), typeof(T).Name);
+        foreach ((string name, T value) in names.Zip(Enum.GetValues<T>()))
+        {
+            Equal(prefix + name, Convert.ToInt64(value, CultureInfo.InvariantCulture));
+        }
+    }
+
     /// <summary>Size of a struct and offsets of its fields.</summary>
     internal void Struct(Type type, string cName)
     {

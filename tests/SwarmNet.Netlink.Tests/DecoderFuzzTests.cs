@@ -3,6 +3,7 @@ using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Netlink.Route.TrafficControl;
 using SwarmNet.Netlink.Xfrm;
 using static SwarmNet.Linux.LibCExtras;
 
@@ -24,6 +25,9 @@ public sealed class DecoderFuzzTests
         ("address", static m => AddressEntry.TryParse(m, out _)),
         ("route", static m => RouteEntry.TryParse(m, out _)),
         ("rule", static m => RuleEntry.TryParse(m, out _)),
+        ("qdisc", static m => Qdisc.TryParse(m, out _)),
+        ("class", static m => TcClass.TryParse(m, out _)),
+        ("filter", static m => TcFilter.TryParse(m, out _)),
         ("neighbour", static m => NeighbourEntry.TryParse(m, out _)),
         ("fdb", static m => FdbEntry.TryParse(m, out _)),
         ("namespace id", static m => NamespaceIdEntry.TryParse(m, out _)),
@@ -39,7 +43,7 @@ public sealed class DecoderFuzzTests
     {
         Dictionary<string, int> decoded = Fuzz(EncodedMessages());
 
-        foreach (string name in new[] { "link", "address", "route", "rule", "neighbour", "fdb", "event", "state", "policy", "flow" })
+        foreach (string name in new[] { "link", "address", "route", "rule", "qdisc", "class", "filter", "neighbour", "fdb", "event", "state", "policy", "flow" })
         {
             Assert.That(decoded.GetValueOrDefault(name), Is.GreaterThan(100), $"{name}: the mutations must leave some intact, or nothing was tested");
         }
@@ -174,6 +178,11 @@ public sealed class DecoderFuzzTests
             .AddRoute(new RouteEntry { Destination = IPNetwork.Parse("10.0.0.0/8"), Gateway = IPAddress.Loopback, Source = IPAddress.Loopback, Table = 1000 })
             .AddRule(new RuleEntry { From = IPNetwork.Parse("10.0.0.0/8"), To = IPNetwork.Parse("10.0.0.0/8"), Mark = 1, InInterface = "a" })
             .DeleteNeighbour(new NeighbourEntry { Link = 3, Address = IPAddress.Loopback });
+        foreach ((_, TcObject value) in TcSamples.Common.Concat(TcSamples.Modules))
+        {
+            TcSamples.Add(route, value);
+        }
+
         var xfrm = new XfrmBatch();
         var selector = new XfrmSelector { Source = IPNetwork.Parse("10.0.0.0/8"), Destination = IPNetwork.Parse("10.0.0.1/32"), Protocol = 17, DestinationPort = 4789 };
         var template = new XfrmTemplate { Source = IPAddress.Loopback, Destination = IPAddress.Loopback };

@@ -53,6 +53,17 @@ internal static class Generators
         from a in NetworkOf(IPv4) from b in NetworkOf(IPv4) select (a, b),
         from a in NetworkOf(IPv6) from b in NetworkOf(IPv6) select (a, b));
 
+    /// <summary>Attributes of a later kernel.</summary>
+    internal static Gen<ValueList<RawAttribute>> Unknown =>
+        from count in Gen.Choose(0, 2)
+        from attributes in (
+            from type in Gen.OneOf(Gen.Choose(50, 70), Gen.Choose(50, 0x3fff))
+            from length in Gen.Choose(0, 9)
+            from bytes in Bytes(length)
+            from isNested in Bool
+            select new RawAttribute((ushort)type, [.. bytes], isNested)).ArrayOf(count)
+        select ValueList.Create<RawAttribute>(attributes);
+
     internal static Gen<byte[]> Bytes(int length) => U8.ArrayOf(length);
 
     internal static Gen<T?> OrNull<T>(this Gen<T> values)

@@ -10,14 +10,19 @@ namespace SwarmNet.Netlink;
 /// </summary>
 public readonly ref struct NetlinkAttribute
 {
-    internal NetlinkAttribute(ushort type, ReadOnlySpan<byte> value)
+    private readonly ushort _typeAndFlags;
+
+    internal NetlinkAttribute(ushort typeAndFlags, ReadOnlySpan<byte> value)
     {
-        Type = type;
+        _typeAndFlags = typeAndFlags;
         Value = value;
     }
 
     /// <summary>nla_type without its two flag bits.</summary>
-    public ushort Type { get; }
+    public ushort Type => (ushort)(_typeAndFlags & NetlinkConstants.NLA_TYPE_MASK);
+
+    /// <summary>NLA_F_NESTED; the older families send nests without it.</summary>
+    public bool IsNested => (_typeAndFlags & NetlinkConstants.NLA_F_NESTED) != 0;
 
     /// <summary>The value without padding.</summary>
     public ReadOnlySpan<byte> Value { get; }

@@ -31,8 +31,7 @@ public ref struct NetlinkAttributeReader
             return false;
         }
 
-        ushort type = (ushort)(MemoryMarshal.Read<ushort>(_rest[2..]) & NLA_TYPE_MASK);
-        attribute = new NetlinkAttribute(type, _rest[AttributeHeaderLength..length]);
+        attribute = new NetlinkAttribute(MemoryMarshal.Read<ushort>(_rest[2..]), _rest[AttributeHeaderLength..length]);
         _rest = _rest[Math.Min(Align(length), _rest.Length)..];
         return true;
     }

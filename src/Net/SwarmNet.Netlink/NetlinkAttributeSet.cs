@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace SwarmNet.Netlink;
 
 /// <summary>
@@ -35,6 +37,10 @@ public sealed class NetlinkAttributeSet
         _entries.Add(type, new Entry(name, null, selector, choose));
         return this;
     }
+
+    /// <summary>Adds an attribute under the name of its constant.</summary>
+    internal NetlinkAttributeSet With(ushort type, NetlinkAttributeSet? nested = null, [CallerArgumentExpression(nameof(type))] string name = "") =>
+        Add(type, name, nested);
 
     internal string NameOf(ushort type) => _entries.TryGetValue(type, out Entry entry) ? entry.Name : $"attribute {type}";
 

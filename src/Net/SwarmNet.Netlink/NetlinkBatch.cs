@@ -52,6 +52,25 @@ public class NetlinkBatch : NetlinkWriter
         _entries.Add(new Entry(sequence, MessageStart, operation, subject, tolerated));
     }
 
+    /// <summary>Writes a whole request. When <paramref name="write"/> refuses the value halfway, the batch is as it was before.</summary>
+    private protected void Request<T>(
+        ushort type, NetlinkFlags flags, string operation, string? subject, T value, Action<NetlinkWriter, T> write, Errno tolerated = Errno.None)
+    {
+        Begin(type, flags, operation, subject, tolerated);
+        try
+        {
+            write(this, value);
+        }
+        catch
+        {
+            _entries.RemoveAt(_entries.Count - 1);
+            DropOpenMessage();
+            throw;
+        }
+
+        EndMessage();
+    }
+
     /// <summary>Called before a transaction is sent: adds its end.</summary>
     internal virtual void Seal()
     {

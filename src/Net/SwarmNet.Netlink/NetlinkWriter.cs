@@ -176,6 +176,13 @@ public class NetlinkWriter
         return sequence;
     }
 
+    /// <summary>Forgets the open message.</summary>
+    private protected void DropOpenMessage()
+    {
+        _length = _messageStart;
+        _messageStart = -1;
+    }
+
     /// <summary>Adds flags to a message that was written before.</summary>
     private protected void OrFlags(int messageStart, NetlinkFlags flags)
     {

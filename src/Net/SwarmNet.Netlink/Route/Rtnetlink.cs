@@ -1,5 +1,6 @@
 using System.Net;
 using SwarmNet.Linux;
+using SwarmNet.Netlink.Route.TrafficControl;
 using static SwarmNet.Linux.LibCExtras;
 using static SwarmNet.Netlink.Route.RouteConstants;
 
@@ -140,6 +141,17 @@ public sealed class Rtnetlink : IDisposable
         return link == 0 ? all : [.. all.Where(entry => entry.Link == link)];
     }
 
+    /// <summary>Queueing disciplines of one link, or of all (0).</summary>
+    public IReadOnlyList<Qdisc> GetQdiscs(int link = 0) =>
+        QueryTrafficControl<Qdisc>(RTM_GETQDISC, link, default, Qdisc.TryParse, "list qdiscs").FindAll(qdisc => link == 0 || qdisc.Link == link);
+
+    /// <summary>Classes of all queueing disciplines of a link.</summary>
+    public IReadOnlyList<TcClass> GetClasses(int link) => QueryTrafficControl<TcClass>(RTM_GETTCLASS, link, default, TcClass.TryParse, "list classes");
+
+    /// <summary>Filters of a queueing discipline, of a class, or of <see cref="TcHandle.ClsactIngress"/> or <see cref="TcHandle.ClsactEgress"/>.</summary>
+    public IReadOnlyList<TcFilter> GetFilters(int link, TcHandle parent) =>
+        QueryTrafficControl<TcFilter>(RTM_GETTFILTER, link, parent, TcFilter.TryParse, "list filters");
+
     /// <summary>The number by which this namespace calls another (see <see cref="LinkEntry.LinkNamespaceId"/>); null when it has none yet.</summary>
     public int? GetNamespaceId(NetworkNamespace target)
     {
@@ -163,6 +175,14 @@ public sealed class Rtnetlink : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _socket.Dispose();
+
+    private List<T> QueryTrafficControl<T>(ushort type, int link, TcHandle parent, NetlinkParser<T> parser, string operation)
+    {
+        NetlinkWriter request = BeginDump(type);
+        request.Append(new tcmsg { tcm_ifindex = link, tcm_parent = parent.Value });
+        request.EndMessage();
+        return _socket.Query(request, parser, operation, RouteSchema.Of);
+    }
 
     private static NetlinkWriter BeginDump(ushort type)
     {
