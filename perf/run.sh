@@ -10,6 +10,7 @@ list() {
     echo "  footprint       the same two: memory idle, in use and after it, size, start of the command line"
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
+    echo "  growth          [WORD...] how costs grow from 10 to 100,000; words choose (services, tasks, peers, entries); rewrites its tables in perf/README.md and their pictures"
     echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
     echo "  page            the page of swarm ui in Chromium, on 100 simulated nodes with 5,000 tasks: time until it is shown, processor time while it is watched"
     echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, latency, failover, partition); trials=N"
@@ -72,6 +73,18 @@ dataplane() {
     echo "machine: $(nproc) processors, $(uname -r); $(ip -V | cut -d' ' -f3 | tr -d ,), $(nft -v | cut -d' ' -f1,2)"
     echo
     dotnet perf/SwarmNet.Perf.DataPlane/bin/Release/net10.0/SwarmNet.Perf.DataPlane.dll "$@"
+}
+
+growth() {
+    local root=$PWD
+    build perf/SwarmNet.Perf.Growth
+    if [ -n "$smoke" ]; then # its figures mean nothing: they go into a copy
+        root=$TMPDIR/growth
+        mkdir -p "$root/perf" "$root/docs/images" && cp perf/README.md "$root/perf" || exit 1
+    fi
+    # Whatever ends it, its namespaces end with it.
+    unshare --net --mount --propagation private sh -c 'mount -t tmpfs tmpfs /run && ip link set lo up && exec "$@"' sh \
+        dotnet perf/SwarmNet.Perf.Growth/bin/Release/net10.0/SwarmNet.Perf.Growth.dll "$root" "$@"
 }
 
 observe() {
@@ -203,6 +216,7 @@ smoke() {
     done
     has gossip serf ip && try gossip gossip
     try gossip-sim gossip_sim
+    has growth ip unshare && try growth growth
     has page chromium && try page page
     if has "raft beside etcd" etcd ip nft; then try raft raft; else try "raft core" raft core; fi
     has "dns beside dnsmasq" dnsmasq && peers+=(dnsmasq)
@@ -226,6 +240,7 @@ case "${1:-}" in
     engine) control_plane engine ;;
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
+    growth) shift; growth "$@" ;;
     observe) observe ;;
     raft) shift; raft "$@" ;;
     dns) shift; dns "$@" ;;

@@ -65,7 +65,7 @@ public sealed class TunnelGuard : IDisposable
     {
         lock (_lock)
         {
-            return Set(vni, vteps.Where(vtep => vtep.AddressFamily == AddressFamily.InterNetworkV6 == _isIPv6));
+            return Set(vni, vteps.Where(vtep => vtep.AddressFamily == AddressFamily.InterNetworkV6 == _isIPv6).Distinct()); // callers have a host once for each of its endpoints
         }
     }
 
