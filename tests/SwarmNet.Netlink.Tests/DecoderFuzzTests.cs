@@ -35,6 +35,7 @@ public sealed class DecoderFuzzTests
         ("state", static m => XfrmStateEntry.TryParse(m, out _)),
         ("policy", static m => XfrmPolicySpec.TryParse(m, out _)),
         ("flow", static m => ConntrackFlowView.TryCreate(m, out ConntrackFlowView flow) && flow.ToFlow() != default),
+        ("flow event", static m => ConntrackEvent.TryParse(m, out _)),
         ("count", static m => ConntrackSocket.TryParseCount(m, out _)),
     ];
 

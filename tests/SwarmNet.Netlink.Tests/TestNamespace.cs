@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Netlink;
@@ -16,6 +18,14 @@ internal sealed class TestNamespace : IDisposable
     {
         Namespace.Dispose();
         NetworkNamespace.Delete(_path);
+    }
+
+    /// <summary>A bound UDP socket inside, which gives up waiting after 20 s.</summary>
+    internal Socket Udp(IPEndPoint local)
+    {
+        Socket socket = Namespace.Run(() => new Socket(local.AddressFamily, SocketType.Dgram, ProtocolType.Udp) { ReceiveTimeout = 20_000 });
+        socket.Bind(local);
+        return socket;
     }
 
     /// <summary>Runs a tool inside and returns what it prints; fails the test when it exits with another status than 0.</summary>

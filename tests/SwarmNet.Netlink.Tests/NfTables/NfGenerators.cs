@@ -100,6 +100,7 @@ internal static class NfGenerators
             : type == typeof(string) ? (name == "Chain" ? Name.OrNone().Select(v => (object?)v) : Name.Select(v => (object?)v))
             : type == typeof(bool) ? Generators.Bool.Select(v => (object?)v)
             : type == typeof(byte) ? Generators.U8.Select(v => (object?)v)
+            : type == typeof(ushort) ? Generators.U16.Select(v => (object?)v)
             : type == typeof(int) ? Gen.Choose(0, 65535).Select(v => (object?)v)
             : type == typeof(uint) ? Generators.U32.Select(v => (object?)v)
             : type == typeof(ulong) ? Generators.U64.Select(v => (object?)v)

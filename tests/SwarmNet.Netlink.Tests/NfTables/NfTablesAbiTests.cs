@@ -1,4 +1,5 @@
 using SwarmNet.Linux;
+using SwarmNet.Netlink.Conntrack;
 
 namespace SwarmNet.Netlink.NfTables;
 
@@ -12,7 +13,8 @@ public sealed class NfTablesAbiTests
     {
         var abi = new CHeaderAssertions(
             "sys/socket.h", "linux/netfilter.h", "linux/netfilter/nfnetlink.h", "linux/netfilter/nf_tables.h", "linux/netfilter/nf_nat.h",
-            "linux/netfilter/nfnetlink_cttimeout.h", "linux/netfilter/nfnetlink_conntrack.h", "linux/in.h", "linux/in6.h", "linux/netfilter_arp.h");
+            "linux/netfilter/nfnetlink_cttimeout.h", "linux/netfilter/nfnetlink_conntrack.h", "linux/in.h", "linux/in6.h", "linux/netfilter_arp.h",
+            "linux/netfilter/nf_conntrack_common.h", "linux/netfilter/nf_conntrack_tcp.h");
         abi.Constants(typeof(NfConstants), static name => name.Contains('_', StringComparison.Ordinal));
         abi.Constants(typeof(Conntrack.ConntrackConstants), static name => name.Contains('_', StringComparison.Ordinal));
         abi.Equal("sizeof(struct nfgenmsg)", NfConstants.NfGenMsgLength);
@@ -52,6 +54,12 @@ public sealed class NfTablesAbiTests
         .. Of<NfDynamicSetOperation>("NFT_DYNSET_OP_", ("Add", "ADD"), ("Update", "UPDATE"), ("Delete", "DELETE")),
         .. Of<NfNatFlags>("NF_NAT_RANGE_", ("Random", "PROTO_RANDOM"), ("Persistent", "PERSISTENT"), ("FullyRandom", "PROTO_RANDOM_FULLY"), ("NetMap", "NETMAP")),
         .. Of<NfRejectType>("NFT_REJECT_", ("Icmp", "ICMP_UNREACH"), ("TcpReset", "TCP_RST"), ("IcmpAny", "ICMPX_UNREACH")),
+        .. Of<NfRejectReason>("NFT_REJECT_ICMPX_", ("NoRoute", "NO_ROUTE"), ("PortUnreachable", "PORT_UNREACH"), ("HostUnreachable", "HOST_UNREACH"), ("Prohibited", "ADMIN_PROHIBITED")),
+        .. Of<NfSocketKey>("NFT_SOCKET_", ("Transparent", "TRANSPARENT"), ("Mark", "MARK"), ("Wildcard", "WILDCARD"), ("ControlGroup", "CGROUPV2")),
+        .. Of<NfQueueFlags>("NFT_QUEUE_FLAG_", ("Bypass", "BYPASS"), ("CpuFanout", "CPU_FANOUT")),
+        ("IPS_EXPECTED", ConntrackStatus.Expected), ("IPS_SEEN_REPLY", ConntrackStatus.SeenReply), ("IPS_ASSURED", ConntrackStatus.Assured),
+        ("IPS_CONFIRMED", ConntrackStatus.Confirmed), ("IPS_SRC_NAT", ConntrackStatus.SourceNat), ("IPS_DST_NAT", ConntrackStatus.DestinationNat),
+        ("IPS_DYING", ConntrackStatus.Dying), ("IPS_FIXED_TIMEOUT", ConntrackStatus.FixedTimeout), ("IPS_OFFLOAD", ConntrackStatus.Offloaded),
         .. Of<NfRouteKey>("NFT_RT_", ("ClassId", "CLASSID"), ("NextHop4", "NEXTHOP4"), ("NextHop6", "NEXTHOP6"), ("TcpSegmentSize", "TCPMSS"), ("Ipsec", "XFRM")),
         .. Of<NfXfrmKey>("NFT_XFRM_KEY_", ("DestinationIpv4", "DADDR_IP4"), ("DestinationIpv6", "DADDR_IP6"), ("SourceIpv4", "SADDR_IP4"), ("SourceIpv6", "SADDR_IP6"), ("RequestId", "REQID"), ("Spi", "SPI")),
         .. Of<NfVerdict>("", ("Drop", "NF_DROP"), ("Accept", "NF_ACCEPT"), ("Continue", "NFT_CONTINUE"), ("Break", "NFT_BREAK"), ("Jump", "NFT_JUMP"), ("Goto", "NFT_GOTO"), ("Return", "NFT_RETURN")),

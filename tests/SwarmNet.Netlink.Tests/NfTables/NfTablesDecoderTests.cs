@@ -116,7 +116,7 @@ public sealed class NfTablesDecoderTests
                 .Limit(limit).Log(new NfLog { Prefix = "p" }).Quota(new NfQuota(5)).SymmetricHash(NfRegister.R0, 8).JenkinsHash(NfRegister.R0, 4, NfRegister.R1, 8, 1)
                 .DynamicSet(NfDynamicSetOperation.Update, "s", NfRegister.R0, timeoutMs: 5, expressions: carried).Object(NfObjectType.Counter, "n").ObjectOf("m", NfRegister.R0)
                 .SetEtherDestination(NfRegister.R0).SaveMark().RestoreMark().Reject(NfRejectType.IcmpAny, 1).FromIpsec(true)
-                .Nat(true, NfFamily.Ip, NfRegister.R0, null, NfRegister.R1, null, NfNatFlags.Random).Masquerade().Redirect(NfRegister.R0).End("why");
+                .Nat(true, NfFamily.Ip, NfRegister.R0, null, NfRegister.R1, null, NfNatFlags.Random).Masquerade(portMin: null).Redirect(NfRegister.R0).End("why");
         }
     }
 

@@ -36,7 +36,7 @@ public sealed class NfTablesKernelTests : NfTablesKernelFixture
         batch.AddRule(Table, "pre").L4ProtocolIs(6).DestinationPort(NfRegister.R0).Equal(NfRegister.R0, [0, 53])
             .Immediate(NfRegister.R0, [0, 80]).Redirect(NfRegister.R0).End();
         batch.AddRule(Table, "post").InterfaceName(NfMetaKey.OutInterfaceName, NfCompare.NotEqual, "br0")
-            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, 0xac120000, 16).Masquerade().End();
+            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, 0xac120000, 16).Masquerade();
         batch.AddRule(Table, "post").ConntrackAny(NfCtKey.Status, 0x20).Immediate(NfRegister.R0, [10, 0, 0, 1]).SourceNat(NfRegister.R0).End();
         batch.AddRule(Table, "out").Conntrack(NfCtKey.Mark, NfRegister.Reg1).SetMeta(NfMetaKey.Mark, NfRegister.Reg1).End();
         batch.AddRule(Table, "out").Meta(NfMetaKey.Mark, NfRegister.Reg1).SetConntrack(NfCtKey.Mark, NfRegister.Reg1).End();

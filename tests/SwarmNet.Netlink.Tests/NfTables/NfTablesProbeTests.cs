@@ -14,6 +14,8 @@ public sealed class NfTablesProbeTests
     [TestCase(NfFeature.CtTimeout, "table ip t {\n ct timeout x { protocol tcp; policy = { established : 100 }\n }\n }")]
     [TestCase(NfFeature.ConcatRanges, "table ip t {\n set s { type ipv4_addr . inet_service; flags interval; elements = { 10.0.0.0/8 . 80-90 }\n }\n }")]
     [TestCase(NfFeature.FlowTable, "table inet t {\n flowtable f { hook ingress priority 0; devices = { lo }\n }\n chain c { type filter hook forward priority 0;\n flow add @f\n }\n }")]
+    [TestCase(NfFeature.Socket, "table inet t {\n chain c { socket transparent 1\n }\n }")]
+    [TestCase(NfFeature.Queue, "table inet t {\n chain c { queue to 0\n }\n }")]
     [TestCase(NfFeature.JenkinsHash, "table ip t {\n chain c { meta mark set jhash ip saddr mod 8\n }\n }")]
     [TestCase(NfFeature.ConnectionLimit, "table ip t {\n chain c { ct count 8 accept\n }\n }")]
     [TestCase(NfFeature.TransparentProxy, "table ip t {\n chain c { type filter hook prerouting priority -150;\n meta l4proto tcp tproxy to :80\n }\n }")]

@@ -14,11 +14,13 @@ internal static class ConntrackConstants
     internal const ushort CTA_TUPLE_REPLY = 2;
     internal const ushort CTA_STATUS = 3;
     internal const ushort CTA_PROTOINFO = 4;
+    internal const ushort CTA_NAT_SRC = 6;
     internal const ushort CTA_TIMEOUT = 7;
     internal const ushort CTA_MARK = 8;
     internal const ushort CTA_COUNTERS_ORIG = 9;
     internal const ushort CTA_COUNTERS_REPLY = 10;
     internal const ushort CTA_ID = 12;
+    internal const ushort CTA_NAT_DST = 13;
     internal const ushort CTA_ZONE = 18;
     internal const ushort CTA_MARK_MASK = 21;
     internal const ushort CTA_FILTER = 25;
@@ -47,11 +49,24 @@ internal static class ConntrackConstants
 
     internal const ushort CTA_PROTOINFO_TCP = 1;
     internal const ushort CTA_PROTOINFO_TCP_STATE = 1;
+    internal const ushort CTA_PROTOINFO_TCP_FLAGS_ORIGINAL = 4;
+    internal const ushort CTA_PROTOINFO_TCP_FLAGS_REPLY = 5;
+    internal const byte IP_CT_TCP_FLAG_BE_LIBERAL = 8;
+
+    internal const ushort CTA_NAT_V4_MINIP = 1;
+    internal const ushort CTA_NAT_PROTO = 3;
+    internal const ushort CTA_NAT_V6_MINIP = 4;
+    internal const ushort CTA_PROTONAT_PORT_MIN = 1;
+
+    internal const int NFNLGRP_CONNTRACK_NEW = 1;
+    internal const int NFNLGRP_CONNTRACK_UPDATE = 2;
+    internal const int NFNLGRP_CONNTRACK_DESTROY = 3;
 
     internal const ushort CTA_COUNTERS_PACKETS = 1;
     internal const ushort CTA_COUNTERS_BYTES = 2;
 
     internal const byte IPPROTO_ICMP = 1;
+    internal const byte IPPROTO_TCP = 6;
     internal const byte IPPROTO_ICMPV6 = 58;
 
     internal static ushort MessageType(byte message) => (ushort)((NfTables.NfConstants.NFNL_SUBSYS_CTNETLINK << 8) | message);

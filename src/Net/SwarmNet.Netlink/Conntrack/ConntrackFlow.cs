@@ -4,10 +4,14 @@ namespace SwarmNet.Netlink.Conntrack;
 /// <param name="Original">The direction of the first packet, before translation.</param>
 /// <param name="Reply">What answers look like before they are translated back: its source is who really answers.</param>
 /// <param name="Id">The kernel's number of the entry.</param>
-/// <param name="Status">IPS_* bits: answered 2, assured 4, confirmed 8, source translated 0x10, destination translated 0x20.</param>
+/// <param name="Status">Bits of <see cref="ConntrackStatus"/>.</param>
 /// <param name="Mark">The flow's mark.</param>
 public readonly record struct ConntrackFlow(ConntrackTuple Original, ConntrackTuple Reply, uint Id, uint Status, uint Mark)
 {
+    /// <summary>A flow without translation, for <see cref="ConntrackBatch.AddFlow"/>.</summary>
+    public ConntrackFlow(ConntrackTuple original, uint timeoutSeconds)
+        : this(original, original.Reverse(), 0, 0, 0) => TimeoutSeconds = timeoutSeconds;
+
     /// <summary>The flow's zone; 0 = the default one.</summary>
     public ushort Zone { get; init; }
 

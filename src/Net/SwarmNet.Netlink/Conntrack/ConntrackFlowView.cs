@@ -18,7 +18,7 @@ public readonly ref struct ConntrackFlowView
     /// <summary>The kernel's number of the entry.</summary>
     public uint Id => UInt32(CTA_ID);
 
-    /// <summary>IPS_* bits.</summary>
+    /// <summary>Bits of <see cref="ConntrackStatus"/>.</summary>
     public uint Status => UInt32(CTA_STATUS);
 
     /// <summary>The flow's mark.</summary>
@@ -30,11 +30,11 @@ public readonly ref struct ConntrackFlowView
     /// <summary>The flow's zone.</summary>
     public ushort Zone => _attributes.TryFind(CTA_ZONE, out NetlinkAttribute zone) ? zone.UInt16BigEndian : (ushort)0;
 
-    /// <summary>Reads an entry; false for another message, a family other than IPv4 and IPv6, or bad bytes.</summary>
+    /// <summary>Reads an entry or a notification; false for another message, a family other than IPv4 and IPv6, or bad bytes.</summary>
     public static bool TryCreate(in NetlinkMessage message, out ConntrackFlowView view)
     {
         view = default;
-        if (message.Type != MessageType(IPCTNL_MSG_CT_NEW))
+        if (message.Type != MessageType(IPCTNL_MSG_CT_NEW) && message.Type != MessageType(IPCTNL_MSG_CT_DELETE))
         {
             return false;
         }

@@ -18,6 +18,11 @@ internal static class ConntrackSchema
 
     private static readonly NetlinkAttributeSet _flow = new NetlinkAttributeSet(headerBytes: NfTables.NfConstants.NfGenMsgLength)
         .Add(CTA_TUPLE_ORIG, nameof(CTA_TUPLE_ORIG), _tuple)
+        .Add(CTA_TUPLE_REPLY, nameof(CTA_TUPLE_REPLY), _tuple)
+        .Add(CTA_NAT_SRC, nameof(CTA_NAT_SRC))
+        .Add(CTA_NAT_DST, nameof(CTA_NAT_DST))
+        .Add(CTA_PROTOINFO, nameof(CTA_PROTOINFO))
+        .Add(CTA_TIMEOUT, nameof(CTA_TIMEOUT))
         .Add(CTA_STATUS, nameof(CTA_STATUS))
         .Add(CTA_MARK, nameof(CTA_MARK))
         .Add(CTA_ZONE, nameof(CTA_ZONE))

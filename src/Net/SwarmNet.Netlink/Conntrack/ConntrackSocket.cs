@@ -36,6 +36,23 @@ public sealed class ConntrackSocket : IDisposable
         return _socket.Query<uint>(request, TryParseCount, "count flows", ConntrackSchema.Of).FirstOrDefault();
     }
 
+    /// <summary>The flow that has this tuple in either direction, without a walk through the table; null when there is none.</summary>
+    public ConntrackFlow? FindFlow(in ConntrackTuple tuple, ushort zone = 0)
+    {
+        ConntrackBatch.RequireOneFamily(tuple, tuple);
+        NetlinkWriter request = Begin(IPCTNL_MSG_CT_GET, NetlinkFlags.Ack, tuple.Source);
+        ConntrackBatch.PutKey(request, tuple, zone);
+        request.EndMessage();
+        try
+        {
+            return _socket.Query<ConntrackEvent>(request, ConntrackEvent.TryParse, "get flow", ConntrackSchema.Of) is [var found] ? found.Flow : null;
+        }
+        catch (NetlinkException e) when (e.Errno == Errno.ENOENT)
+        {
+            return null;
+        }
+    }
+
     /// <summary>All IPv4 and IPv6 flows, of all zones.</summary>
     public IReadOnlyList<ConntrackFlow> GetFlows() => GetFlows(default(ConntrackFilter));
 

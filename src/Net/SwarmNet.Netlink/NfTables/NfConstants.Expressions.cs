@@ -131,6 +131,15 @@ internal static partial class NfConstants
     internal const ushort NFTA_TPROXY_REG_ADDR = 2;
     internal const ushort NFTA_TPROXY_REG_PORT = 3;
 
+    internal const ushort NFTA_QUEUE_NUM = 1;
+    internal const ushort NFTA_QUEUE_TOTAL = 2;
+    internal const ushort NFTA_QUEUE_FLAGS = 3;
+    internal const ushort NFTA_QUEUE_SREG_QNUM = 4;
+
+    internal const ushort NFTA_SOCKET_KEY = 1;
+    internal const ushort NFTA_SOCKET_DREG = 2;
+    internal const ushort NFTA_SOCKET_LEVEL = 3;
+
     internal const ushort NFTA_RT_DREG = 1;
     internal const ushort NFTA_RT_KEY = 2;
 

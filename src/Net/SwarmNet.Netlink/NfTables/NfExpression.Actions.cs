@@ -81,6 +81,23 @@ public abstract partial record NfExpression
         internal override void AppendTo(NfRule rule) => rule.Limit(Rate);
     }
 
+    /// <summary>Hands the packet to a program.</summary>
+    /// <param name="First">Number of the queue.</param>
+    /// <param name="Count">Over how many queues flows are spread.</param>
+    /// <param name="Flags">How.</param>
+    public sealed record Queue(ushort First, ushort Count, NfQueueFlags Flags) : NfExpression
+    {
+        internal override void AppendTo(NfRule rule) => rule.Queue(First, Count, Flags);
+    }
+
+    /// <summary>Hands the packet to a program, by a queue that was computed.</summary>
+    /// <param name="Number">Register with the number of the queue.</param>
+    /// <param name="Flags">How.</param>
+    public sealed record QueueOf(NfRegister Number, NfQueueFlags Flags) : NfExpression
+    {
+        internal override void AppendTo(NfRule rule) => rule.QueueOf(Number, Flags);
+    }
+
     /// <summary>Tests the number of flows.</summary>
     /// <param name="Count">How many.</param>
     /// <param name="Over">Matches above it.</param>

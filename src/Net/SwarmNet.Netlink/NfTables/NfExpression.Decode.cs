@@ -61,6 +61,8 @@ public abstract partial record NfExpression
         return name.SequenceEqual("fib"u8)
                 ? new Fib((NfFibResult)view.UInt32(NFTA_FIB_RESULT), (NfFibFlags)view.UInt32(NFTA_FIB_FLAGS), view.Register(NFTA_FIB_DREG))
             : name.SequenceEqual("rt"u8) ? new Route((NfRouteKey)view.UInt32(NFTA_RT_KEY), view.Register(NFTA_RT_DREG))
+            : name.SequenceEqual("socket"u8)
+                ? new Socket((NfSocketKey)view.UInt32(NFTA_SOCKET_KEY), view.Register(NFTA_SOCKET_DREG), view.UInt32(NFTA_SOCKET_LEVEL))
             : name.SequenceEqual("xfrm"u8)
                 ? new Transformation((NfXfrmKey)view.UInt32(NFTA_XFRM_KEY), view.Byte(NFTA_XFRM_DIR) != 0, view.Register(NFTA_XFRM_DREG), view.UInt32(NFTA_XFRM_SPNUM))
             : null;
@@ -149,6 +151,14 @@ public abstract partial record NfExpression
             return new Redirect(
                 view.OptionalRegister(NFTA_REDIR_REG_PROTO_MIN), view.EndRegister(NFTA_REDIR_REG_PROTO_MAX, NFTA_REDIR_REG_PROTO_MIN),
                 (NfNatFlags)view.UInt32(NFTA_REDIR_FLAGS) & NatChoice);
+        }
+
+        if (name.SequenceEqual("queue"u8))
+        {
+            var flags = (NfQueueFlags)view.UInt16(NFTA_QUEUE_FLAGS);
+            return view.Has(NFTA_QUEUE_SREG_QNUM)
+                ? new QueueOf(view.Register(NFTA_QUEUE_SREG_QNUM), flags)
+                : new Queue(view.UInt16(NFTA_QUEUE_NUM), view.UInt16(NFTA_QUEUE_TOTAL), flags);
         }
 
         return name.SequenceEqual("tproxy"u8)

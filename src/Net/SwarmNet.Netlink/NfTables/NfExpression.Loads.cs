@@ -112,4 +112,13 @@ public abstract partial record NfExpression
     {
         internal override void AppendTo(NfRule rule) => rule.Immediate(To, Value.Span);
     }
+
+    /// <summary>Loads a property of the packet's local socket.</summary>
+    /// <param name="Key">Which.</param>
+    /// <param name="To">First register.</param>
+    /// <param name="Level">Of a control group, below the root.</param>
+    public sealed record Socket(NfSocketKey Key, NfRegister To, uint Level) : NfExpression
+    {
+        internal override void AppendTo(NfRule rule) => rule.Socket(Key, To, Level);
+    }
 }

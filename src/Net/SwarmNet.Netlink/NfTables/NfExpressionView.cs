@@ -41,6 +41,8 @@ public readonly ref struct NfExpressionView
 
     internal ulong UInt64(ushort type) => Attributes.TryFind(type, out NetlinkAttribute attribute) ? attribute.UInt64BigEndian : 0;
 
+    internal ushort UInt16(ushort type) => Attributes.TryFind(type, out NetlinkAttribute attribute) ? attribute.UInt16BigEndian : (ushort)0;
+
     internal byte Byte(ushort type) => Attributes.TryFind(type, out NetlinkAttribute attribute) ? attribute.Byte : (byte)0;
 
     internal bool Has(ushort type) => Attributes.TryFind(type, out _);

@@ -69,6 +69,12 @@ public enum NfFeature
     /// <summary>Transparent proxies (Linux 4.19).</summary>
     TransparentProxy,
 
+    /// <summary>Properties of a packet's socket (Linux 4.18).</summary>
+    Socket,
+
+    /// <summary>Queues to programs.</summary>
+    Queue,
+
     /// <summary>Lowering TCP's maximum segment size to the path's (Linux 4.14).</summary>
     SegmentClamp,
 

@@ -21,6 +21,8 @@ public sealed class NfFeatureException : NotSupportedException
         NfFeature.ConcatRanges => "ranges over concatenations (Linux 5.6 or later)",
         NfFeature.FlowTable => "flow tables (CONFIG_NF_FLOW_TABLE_INET, CONFIG_NFT_FLOW_OFFLOAD)",
         NfFeature.CatchAll => "catch-all elements (Linux 5.13 or later)",
+        NfFeature.Socket => "matches of sockets (CONFIG_NFT_SOCKET)",
+        NfFeature.Queue => "queues to programs (CONFIG_NFT_QUEUE)",
         _ => $"support for {feature}",
     };
 }

@@ -163,7 +163,7 @@ public readonly ref partial struct NfRule
     }
 
     /// <summary>Translates the source to the address of the outgoing interface, and to a port of a range if given.</summary>
-    public NfRule Masquerade(NfRegister? portMin = null, NfRegister? portMax = null, NfNatFlags flags = NfNatFlags.None)
+    public NfRule Masquerade(NfRegister? portMin, NfRegister? portMax = null, NfNatFlags flags = NfNatFlags.None)
     {
         Expression expression = Begin("masq"u8);
         PutNatFlags(NFTA_MASQ_FLAGS, flags);
@@ -205,6 +205,24 @@ public readonly ref partial struct NfRule
     {
         Expression expression = Begin("flow_offload"u8);
         _writer.PutString(NFTA_FLOW_TABLE_NAME, flowTable);
+        return Close(expression);
+    }
+
+    /// <summary>Hands the packet to the program that listens to the queue whose number, 4 bytes in host order, is in the register.</summary>
+    public NfRule QueueOf(NfRegister number, NfQueueFlags flags = NfQueueFlags.None)
+    {
+        Expression expression = Begin("queue"u8);
+        _writer.PutBigEndian(NFTA_QUEUE_SREG_QNUM, (uint)number);
+        _writer.PutBigEndian(NFTA_QUEUE_FLAGS, (ushort)flags);
+        return Close(expression);
+    }
+
+    internal NfRule Queue(ushort first, ushort count, NfQueueFlags flags)
+    {
+        Expression expression = Begin("queue"u8);
+        _writer.PutBigEndian(NFTA_QUEUE_NUM, first);
+        _writer.PutBigEndian(NFTA_QUEUE_TOTAL, count);
+        _writer.PutBigEndian(NFTA_QUEUE_FLAGS, (ushort)flags);
         return Close(expression);
     }
 

@@ -29,7 +29,7 @@ public readonly ref partial struct NfRule
     }
 
     /// <summary>Goes on up to a rate, or with <see cref="NfLimit.Over"/> above it.</summary>
-    public NfRule Limit(in NfLimit limit)
+    public NfRule Limit(scoped in NfLimit limit)
     {
         Expression expression = Begin("limit"u8);
         limit.PutAttributes(_writer);
@@ -37,7 +37,7 @@ public readonly ref partial struct NfRule
     }
 
     /// <summary>Goes on until a number of bytes has passed, or with <see cref="NfQuota.Over"/> from then on.</summary>
-    public NfRule Quota(in NfQuota quota)
+    public NfRule Quota(scoped in NfQuota quota)
     {
         Expression expression = Begin("quota"u8);
         quota.PutAttributes(_writer);
@@ -75,7 +75,7 @@ public readonly ref partial struct NfRule
     public NfRule NoTrack() => Close(Begin("notrack"u8));
 
     /// <summary>Writes the packet to the kernel's log, or sends it to a group of user programs.</summary>
-    public NfRule Log(in NfLog log)
+    public NfRule Log(scoped in NfLog log)
     {
         Expression expression = Begin("log"u8);
         log.PutAttributes(_writer);
@@ -88,6 +88,19 @@ public readonly ref partial struct NfRule
         Expression expression = Begin("rt"u8);
         _writer.PutBigEndian(NFTA_RT_DREG, (uint)to);
         _writer.PutBigEndian(NFTA_RT_KEY, (uint)key);
+        return Close(expression);
+    }
+
+    /// <summary>Loads a property of the packet's local socket; goes on when there is one (prerouting, input, output).</summary>
+    /// <param name="key">Which.</param>
+    /// <param name="to">First register.</param>
+    /// <param name="level">For <see cref="NfSocketKey.ControlGroup"/>: of the groups from the root (0) down to the socket's, which one.</param>
+    public NfRule Socket(NfSocketKey key, NfRegister to, uint level = 0)
+    {
+        Expression expression = Begin("socket"u8);
+        _writer.PutBigEndian(NFTA_SOCKET_KEY, (uint)key);
+        _writer.PutBigEndian(NFTA_SOCKET_DREG, (uint)to);
+        _writer.PutBigEndian(NFTA_SOCKET_LEVEL, level);
         return Close(expression);
     }
 

@@ -7,7 +7,8 @@ namespace SwarmNet.Netlink.NfTables;
 
 /// <summary>
 /// A rule under construction: a list of expressions, each reading and writing registers; the rule ends at the first that does not
-/// match. Made by <see cref="NfTablesBatch.AddRule"/>, finished by <see cref="End"/>. This part: loads and tests.
+/// match. Made by <see cref="NfTablesBatch.AddRule"/>, finished by <see cref="End"/>. Most rules are written in words
+/// instead (<see cref="NfMatches"/>), which stand on these methods. This part: loads and tests.
 /// </summary>
 public readonly ref partial struct NfRule
 {
@@ -29,6 +30,8 @@ public readonly ref partial struct NfRule
         _writer = writer;
         _element = element;
     }
+
+    internal NfRuleContext Context => _batch?.Context ?? throw new InvalidOperationException("These expressions do not make a rule.");
 
     /// <summary>Loads bytes of a header.</summary>
     public NfRule Payload(NfPayloadBase header, int offset, int length, NfRegister to)
@@ -78,6 +81,14 @@ public readonly ref partial struct NfRule
 
     /// <summary>Loads the destination port of TCP, UDP, SCTP or DCCP; test the protocol first.</summary>
     public NfRule DestinationPort(NfRegister to) => Payload(NfPayloadBase.Transport, 2, 2, to);
+
+    // These two words are no extensions as the others are: the literal 0 would be taken for a register.
+
+    /// <summary><c>tcp sport 53</c>, after the protocol; a word as those of <see cref="NfPacketMatches"/>.</summary>
+    public NfRule SourcePort(int port) => this.Is(NfField.SourcePort, (ulong)port);
+
+    /// <summary><c>tcp dport 22</c>, after the protocol; a word as those of <see cref="NfPacketMatches"/>.</summary>
+    public NfRule DestinationPort(int port) => this.Is(NfField.DestinationPort, (ulong)port);
 
     /// <summary>Loads a property of the packet.</summary>
     public NfRule Meta(NfMetaKey key, NfRegister to)
@@ -137,8 +148,11 @@ public readonly ref partial struct NfRule
     public NfRule Equal(NfRegister register, scoped ReadOnlySpan<byte> value) => Compare(register, NfCompare.Equal, value);
 
     /// <summary>Goes on for this transport protocol (6 TCP, 17 UDP).</summary>
-    public NfRule L4ProtocolIs(byte protocol, NfRegister scratch = NfRegister.Reg1) =>
-        Meta(NfMetaKey.L4Protocol, scratch).Equal(scratch, [protocol]);
+    public NfRule L4ProtocolIs(byte protocol, NfRegister scratch = NfRegister.Reg1)
+    {
+        Context.Transport = protocol;
+        return Meta(NfMetaKey.L4Protocol, scratch).Equal(scratch, [protocol]);
+    }
 
     /// <summary>Goes on when the packet's interface has, or has not, this name (at most 15 characters).</summary>
     public NfRule InterfaceName(NfMetaKey key, NfCompare comparison, scoped ReadOnlySpan<char> name, NfRegister scratch = NfRegister.Reg1)
@@ -227,30 +241,28 @@ public readonly ref partial struct NfRule
         return Close(expression);
     }
 
-    /// <summary>Goes on when the destination is an address of this namespace (nft: <c>fib daddr type local</c>).</summary>
+    /// <summary>Goes on when the destination is an address of this namespace (nft: <c>fib daddr type local</c>); takes a <c>Not</c>.</summary>
     public NfRule DestinationIsLocal(NfRegister scratch = NfRegister.Reg1)
     {
         Span<byte> local = stackalloc byte[4];
         MemoryMarshal.Write(local, 2u); // RTN_LOCAL
-        return Fib(NfFibResult.AddressType, NfFibFlags.DestinationAddress, scratch).Equal(scratch, local);
+        NfCompare comparison = Context.TakeComparison();
+        return Fib(NfFibResult.AddressType, NfFibFlags.DestinationAddress, scratch).Compare(scratch, comparison, local);
     }
 
     /// <summary>Finishes the rule.</summary>
     /// <param name="comment">At most 127 bytes of UTF-8, shown by nft(8).</param>
     public NfTablesBatch End(string? comment = null)
     {
-        if (_batch is null)
-        {
-            throw new InvalidOperationException("These expressions do not make a rule.");
-        }
-
+        Context.RequireWritable();
         _writer.EndNested(_list);
         if (comment is not null)
         {
             NfUserData.PutComment(_writer, NFTA_RULE_USERDATA, NfUserData.RuleComment, comment);
         }
 
-        return _batch.End();
+        Context.Close();
+        return _batch!.End();
     }
 
     /// <summary>Adds an expression that is a value, for example one of a dumped rule.</summary>
@@ -263,6 +275,7 @@ public readonly ref partial struct NfRule
     /// <summary>An expression by its name and encoded attributes.</summary>
     internal NfRule Raw(string name, scoped ReadOnlySpan<byte> attributes)
     {
+        _batch?.Context.RequireWritable();
         int element = _writer.BeginNested(_element);
         _writer.PutString(NFTA_EXPR_NAME, name);
         int data = _writer.BeginNested(NFTA_EXPR_DATA);
@@ -291,6 +304,7 @@ public readonly ref partial struct NfRule
 
     private Expression Begin(scoped ReadOnlySpan<byte> name)
     {
+        _batch?.Context.RequireWritable();
         int element = _writer.BeginNested(_element);
         _writer.PutString(NFTA_EXPR_NAME, name);
         return new Expression(element, _writer.BeginNested(NFTA_EXPR_DATA));

@@ -64,11 +64,11 @@ public sealed partial class NfTablesBatch
         return End();
     }
 
-    /// <summary>Starts a rule at the end of a chain. Nothing else may be encoded until its <see cref="NfRule.End"/>.</summary>
+    /// <summary>Starts a rule at the end of a chain. Nothing else may be encoded until its verdict (<see cref="NfStatements"/>) or <see cref="NfRule.End"/>.</summary>
     public NfRule AddRule(NfTable table, string chain)
     {
         BeginRule(NFT_MSG_NEWRULE, table, chain, NetlinkFlags.Create | NetlinkFlags.Append, "add rule to chain");
-        return BeginExpressions();
+        return BeginExpressions(table, chain);
     }
 
     /// <summary>Starts a rule behind the one with this handle.</summary>
@@ -76,14 +76,14 @@ public sealed partial class NfTablesBatch
     {
         BeginRule(NFT_MSG_NEWRULE, table, chain, NetlinkFlags.Create | NetlinkFlags.Append, "add rule to chain");
         _writer.PutBigEndian(NFTA_RULE_POSITION, handle);
-        return BeginExpressions();
+        return BeginExpressions(table, chain);
     }
 
     /// <summary>Starts a rule at the beginning of a chain.</summary>
     public NfRule InsertRule(NfTable table, string chain)
     {
         BeginRule(NFT_MSG_NEWRULE, table, chain, NetlinkFlags.Create, "insert rule into chain");
-        return BeginExpressions();
+        return BeginExpressions(table, chain);
     }
 
     /// <summary>Starts a rule in front of the one with this handle.</summary>
@@ -91,7 +91,7 @@ public sealed partial class NfTablesBatch
     {
         BeginRule(NFT_MSG_NEWRULE, table, chain, NetlinkFlags.Create, "insert rule into chain");
         _writer.PutBigEndian(NFTA_RULE_POSITION, handle);
-        return BeginExpressions();
+        return BeginExpressions(table, chain);
     }
 
     /// <summary>Starts a rule that takes the place of the one with this handle, and gets a new handle.</summary>
@@ -99,7 +99,7 @@ public sealed partial class NfTablesBatch
     {
         BeginRule(NFT_MSG_NEWRULE, table, chain, NetlinkFlags.Replace, "replace rule of chain");
         _writer.PutBigEndian(NFTA_RULE_HANDLE, handle);
-        return BeginExpressions();
+        return BeginExpressions(table, chain);
     }
 
     /// <summary>Deletes the rule with this handle.</summary>
@@ -147,5 +147,9 @@ public sealed partial class NfTablesBatch
         _writer.PutString(NFTA_RULE_CHAIN, chain);
     }
 
-    private NfRule BeginExpressions() => new(this, _writer.BeginNested(NFTA_RULE_EXPRESSIONS));
+    private NfRule BeginExpressions(NfTable table, string chain)
+    {
+        Context.Open(table.Family, chain);
+        return new NfRule(this, _writer.BeginNested(NFTA_RULE_EXPRESSIONS));
+    }
 }

@@ -28,8 +28,14 @@ public sealed partial class NfTablesBatch
 
     internal NfTransaction Writer => _writer;
 
+    internal NfRuleContext Context { get; } = new();
+
     /// <summary>Forgets all changes and keeps the buffer.</summary>
-    public void Clear() => _writer.Clear();
+    public void Clear()
+    {
+        _writer.Clear();
+        Context.Close();
+    }
 
     /// <summary>
     /// The kernel carries the transaction out only if its rules are still those of this generation (<see cref="NfTablesSocket.GetGeneration"/>);
@@ -66,8 +72,18 @@ public sealed partial class NfTablesBatch
     /// <summary>Makes a table, empty whether or not it existed: what follows replaces its content atomically.</summary>
     public NfTablesBatch ReplaceTable(NfTable table) => AddTable(table).DeleteTable(table).AddTable(table);
 
-    internal void Begin(byte message, NfFamily family, NetlinkFlags flags, string operation, string subject) =>
+    /// <summary>The transaction, to be sent: never with half a rule.</summary>
+    internal NfTransaction Finished()
+    {
+        Context.RequireFinished();
+        return _writer;
+    }
+
+    internal void Begin(byte message, NfFamily family, NetlinkFlags flags, string operation, string subject)
+    {
+        Context.RequireFinished();
         _writer.BeginChange(message, flags, (byte)family, operation, subject);
+    }
 
     internal NfTablesBatch End()
     {

@@ -65,11 +65,11 @@ public static class NfTablesProbe
         switch (feature)
         {
             case NfFeature.Tables:
-                return Rule().L4ProtocolIs(6).DestinationPort(R0).Equal(R0, [0, 80]).Counter().Verdict(NfVerdict.Accept).End();
+                return Rule().Tcp.DestinationPort(80).Counter().Accept();
             case NfFeature.IpNat:
                 batch.AddTable(ip).AddBaseChain(ip, "d", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
                     .AddBaseChain(ip, "s", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat);
-                batch.AddRule(ip, "s").Masquerade().End();
+                batch.AddRule(ip, "s").Masquerade();
                 return batch.AddRule(ip, "d").Immediate(R0, [10, 0, 0, 1]).DestinationNat(R0).End();
             case NfFeature.Ip6Nat:
                 var ip6 = new NfTable(NfFamily.Ip6, name);
@@ -109,7 +109,7 @@ public static class NfTablesProbe
                 batch.AddTable(inet).AddBaseChain(inet, "c", NfChainType.Filter, NfHook.Prerouting, NfPriority.Filter);
                 return batch.AddRule(inet, "c").DestinationIsLocal().End();
             case NfFeature.Conntrack:
-                return Rule().ConntrackAny(NfCtKey.State, 8).SaveMark().End();
+                return Rule().ConntrackState(NfCtState.New).SaveMark().End();
             case NfFeature.Reject:
                 return Rule().Reject(NfRejectType.IcmpAny, 1).End();
             case NfFeature.Limit:
@@ -143,7 +143,11 @@ public static class NfTablesProbe
                 return Rule().Immediate(R0, [10, 0, 0, 1]).SetPayload(R0, NfPayloadBase.Network, 12, 4, NfChecksum.Ipv4Address).End();
             case NfFeature.TransparentProxy:
                 batch.AddTable(ip).AddBaseChain(ip, "c", NfChainType.Filter, NfHook.Prerouting, NfPriority.Mangle);
-                return batch.AddRule(ip, "c").L4ProtocolIs(6).Immediate(R0, [0, 80]).TransparentProxy(NfFamily.Ip, null, R0).End();
+                return batch.AddRule(ip, "c").Tcp.TransparentProxyTo(80).End();
+            case NfFeature.Socket:
+                return Rule().SocketIsTransparent().End();
+            case NfFeature.Queue:
+                return Rule().QueueTo(0);
             case NfFeature.SegmentClamp:
                 batch.AddTable(inet).AddBaseChain(inet, "c", NfChainType.Filter, NfHook.Forward, NfPriority.Filter);
                 return batch.AddRule(inet, "c").L4ProtocolIs(6).ClampSegmentSize().End();

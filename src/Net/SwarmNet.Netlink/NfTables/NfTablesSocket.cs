@@ -33,12 +33,12 @@ public sealed class NfTablesSocket : IDisposable
     {
         if (!batch.IsEmpty)
         {
-            _socket.Execute(batch.Writer);
+            _socket.Execute(batch.Finished());
         }
     }
 
     /// <summary>As <see cref="Execute"/>; true when all took effect, else none did: see <see cref="NfTablesBatch.Failures"/>.</summary>
-    public bool TryExecute(NfTablesBatch batch) => batch.IsEmpty || _socket.TryExecute(batch.Writer);
+    public bool TryExecute(NfTablesBatch batch) => batch.IsEmpty || _socket.TryExecute(batch.Finished());
 
     /// <summary>Number that changes with every transaction on the rules of the namespace.</summary>
     public uint GetGeneration()

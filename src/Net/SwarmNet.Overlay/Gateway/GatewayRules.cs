@@ -28,11 +28,11 @@ internal static class GatewayRules
             .ConntrackNone(NfCtKey.Status, DestinationTranslated).Verdict(NfVerdict.Drop).End();
 
         Attached(batch.AddRule(Table, "postrouting"), NfMetaKey.OutInterfaceName, NfCompare.NotEqual)
-            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, subnet.NetworkValue, subnet.Length).Masquerade().End();
+            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, subnet.NetworkValue, subnet.Length).Masquerade();
         // By a published port back to one that is attached: it must not see an address that it has itself.
         Attached(batch.AddRule(Table, "postrouting"), NfMetaKey.OutInterfaceName, NfCompare.Equal)
             .ConntrackAny(NfCtKey.Status, DestinationTranslated)
-            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, subnet.NetworkValue, subnet.Length).Masquerade().End();
+            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, subnet.NetworkValue, subnet.Length).Masquerade();
         return batch;
     }
 

@@ -78,19 +78,19 @@ internal static class MeshRules
     private static void DefineSources(NfTablesBatch batch, NfTable table, RoutingMeshOptions options)
     {
         // Backends whose answers would not come back through this host.
-        ToIngress().Ipv4Destination(NfRegister.R0).InSet(Translated, NfRegister.R0).Masquerade().End();
+        ToIngress().Ipv4Destination(NfRegister.R0).InSet(Translated, NfRegister.R0).Masquerade();
         // An SCTP server answers from whichever of its addresses its routes prefer (RFC 9260, 6.4), so that a flow cannot tell which host asked.
-        ToIngress().L4ProtocolIs(Sctp).Masquerade().End();
+        ToIngress().L4ProtocolIs(Sctp).Masquerade();
         // Neighbours on the ingress overlay itself, to whom the backend would answer directly.
-        ToIngress().InterfaceName(NfMetaKey.InInterfaceName, NfCompare.Equal, options.IngressInterface).Masquerade().End();
+        ToIngress().InterfaceName(NfMetaKey.InInterfaceName, NfCompare.Equal, options.IngressInterface).Masquerade();
         foreach (IPv4Prefix source in options.LocalSources)
         {
-            ToIngress().Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, source.NetworkValue, source.Length).Masquerade().End();
+            ToIngress().Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, source.NetworkValue, source.Length).Masquerade();
         }
 
         batch.AddRule(table, "postrouting").InterfaceName(NfMetaKey.OutInterfaceName, NfCompare.NotEqual, "lo")
             .ConntrackAny(NfCtKey.Status, DestinationTranslated)
-            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, 0x7f000000, 8).Masquerade().End();
+            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, NfCompare.Equal, 0x7f000000, 8).Masquerade();
 
         NfRule ToIngress() => batch.AddRule(table, "postrouting").InterfaceName(NfMetaKey.OutInterfaceName, NfCompare.Equal, options.IngressInterface)
             .ConntrackAny(NfCtKey.Status, DestinationTranslated);
