@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using SwarmNet.Netlink.NfTables;
 
 namespace SwarmNet.Overlay.Encryption;
 
@@ -14,9 +15,15 @@ public sealed class ClearTextRulesTests
         Assert.That(ClearTextTest.Datagram(vni).AsSpan(4, 3).ToArray(), Is.EqualTo(ClearTextRules.Key(vni)));
     }
 
-    [Test]
-    public void Only_IPv6_needs_flows_to_be_tracked() =>
-        Assert.That(ClearTextRules.Of(4789, AddressFamily.InterNetworkV6), Has.Count.EqualTo(ClearTextRules.Of(4789, AddressFamily.InterNetwork).Count + 1));
+    [TestCase(AddressFamily.InterNetwork, false)]
+    [TestCase(AddressFamily.InterNetworkV6, true)]
+    public void Only_IPv6_needs_flows_to_be_tracked(AddressFamily family, bool tracks)
+    {
+        var batch = new NfTablesBatch();
+        ClearTextRules.Define(batch, 4789, family);
+        IReadOnlyList<NfRuleEntry> rules = NfTableSnapshot.Of(batch, ClearTextRules.Table).Rules("input");
+        Assert.That(rules.SelectMany(rule => rule.Expressions).OfType<NfExpression.Conntrack>().Any(), Is.EqualTo(tracks));
+    }
 
     [Test]
     public void A_key_does_not_show_its_secret() => Assert.That(new TunnelKey(7, new byte[16]).ToString(), Is.EqualTo("key 7"));

@@ -10,7 +10,7 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
 {
     private static readonly NfTable _table = ClearTextRules.Table;
 
-    private readonly GuardTable _guard = new(ns, _table, ClearTextRules.VniLength, batch => Define(batch, port, family), $"table inet {_table.Name}");
+    private readonly GuardTable _guard = new(ns, _table, ClearTextRules.VniLength, batch => ClearTextRules.Define(batch, port, family), $"table inet {_table.Name}");
 
     /// <summary>VNIs in the set; those of an earlier process among them from the first change on.</summary>
     public IEnumerable<uint> Vnis => _guard.Owners.Select(static key => ClearTextRules.Vni(key.Span));
@@ -40,27 +40,4 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
     public void Delete() => _guard.Delete();
 
     public void Dispose() => _guard.Dispose();
-
-    private static void Define(NfTablesBatch batch, ushort port, AddressFamily family)
-    {
-        batch.AddObject(_table, new NfObject.Counter(ClearTextRules.DroppedOut))
-            .AddObject(_table, new NfObject.Counter(ClearTextRules.DroppedIn))
-            .AddObject(_table, new NfObject.Counter(ClearTextRules.TestArrived))
-            .AddSet(_table, ClearTextRules.Set);
-        foreach (NfBaseChain chain in ClearTextRules.Chains)
-        {
-            batch.AddBaseChain(_table, chain);
-        }
-
-        foreach ((string chain, NfExpression[] expressions) in ClearTextRules.Of(port, family))
-        {
-            NfRule rule = batch.AddRule(_table, chain);
-            foreach (NfExpression expression in expressions)
-            {
-                rule.Add(expression);
-            }
-
-            rule.End();
-        }
-    }
 }

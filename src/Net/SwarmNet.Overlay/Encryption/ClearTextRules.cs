@@ -1,12 +1,11 @@
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using SwarmNet.Netlink.NfTables;
 
 namespace SwarmNet.Overlay.Encryption;
 
 /// <summary>
 /// What the table of a host says. Tunnel packets of the VNIs in the set get the mark that the IPsec policies look for, and are dropped where
-/// they would leave without our transformation, or have arrived without it. Pure data.
+/// they would leave without our transformation, or have arrived without it. Pure.
 /// </summary>
 internal static class ClearTextRules
 {
@@ -27,61 +26,47 @@ internal static class ClearTextRules
     /// <summary>Behind the translation of sources (100), which looks for the policy again, and whatever others have.</summary>
     private const int Last = 1000;
 
-    private const byte Udp = 17;
     private const int VniOffset = 8 + 4; // UDP header, then the fifth byte of VXLAN's (RFC 7348 §5)
     public const int VniLength = 3;
     private const ushort LoopbackType = 772; // ARPHRD_LOOPBACK
-    private const NfRegister R0 = NfRegister.R0;
 
-    public static readonly NfSet Set = new() { Name = Vnis, Key = NfType.Integer(VniLength) };
-
-    /// <summary>The base chains.</summary>
-    public static IReadOnlyList<NfBaseChain> Chains { get; } =
-    [
-        new() { Name = "output", Type = NfChainType.Route, Hook = NfHook.Output, Priority = NfPriority.Mangle },
-        new() { Name = "postrouting", Type = NfChainType.Filter, Hook = NfHook.Postrouting, Priority = Last },
-        new() { Name = "input", Type = NfChainType.Filter, Hook = NfHook.Input, Priority = NfPriority.Raw },
-        new() { Name = "arrived", Type = NfChainType.Filter, Hook = NfHook.Input, Priority = Last },
-    ];
-
-    /// <summary>The rules, in order.</summary>
+    /// <summary>Adds all that the table has but its VNIs.</summary>
+    /// <param name="batch">Makes the table.</param>
     /// <param name="port">UDP port of the tunnels.</param>
     /// <param name="family">Of the tunnels' addresses.</param>
-    public static IReadOnlyList<(string Chain, NfExpression[] Expressions)> Of(ushort port, AddressFamily family)
+    public static void Define(NfTablesBatch batch, ushort port, AddressFamily family)
     {
-        NfExpression[] match =
-        [
-            new NfExpression.Meta(NfMetaKey.L4Protocol, R0),
-            Equal([Udp]),
-            new NfExpression.Payload(NfPayloadBase.Transport, 2, 2, R0),
-            Equal([(byte)(port >> 8), (byte)port]),
-            new NfExpression.Payload(NfPayloadBase.Transport, VniOffset, VniLength, R0),
-            new NfExpression.InSet(Vnis, R0, Invert: false),
-        ];
+        batch.AddObject(Table, new NfObject.Counter(DroppedOut))
+            .AddObject(Table, new NfObject.Counter(DroppedIn))
+            .AddObject(Table, new NfObject.Counter(TestArrived))
+            .AddSet(Table, new NfSet { Name = Vnis, Key = NfType.Integer(VniLength) })
+            .AddBaseChain(Table, "output", NfChainType.Route, NfHook.Output, NfPriority.Mangle)
+            .AddBaseChain(Table, "postrouting", NfChainType.Filter, NfHook.Postrouting, Last)
+            .AddBaseChain(Table, "input", NfChainType.Filter, NfHook.Input, NfPriority.Raw)
+            .AddBaseChain(Table, "arrived", NfChainType.Filter, NfHook.Input, Last);
+
         // The self-test sends clear text past the rules for what leaves, to meet those for what arrives: over loopback only.
-        NfExpression[] isMarked = [new NfExpression.Meta(NfMetaKey.Mark, R0), Equal(Host(ClearTextTest.Mark))];
-        NfExpression[] isTest = [new NfExpression.Meta(NfMetaKey.OutInterfaceType, R0), Equal(Host(LoopbackType)), .. isMarked];
-        var accept = new NfExpression.Verdict(NfVerdict.Accept, null);
-        var drop = new NfExpression.Verdict(NfVerdict.Drop, null);
-        var rules = new List<(string, NfExpression[])>
-        {
-            ("output", [.. isTest, accept]),
-            ("output", [.. match, new NfExpression.Immediate(R0, new NfBytes(Host(TransformSet.Id))), new NfExpression.SetMeta(NfMetaKey.Mark, R0)]),
-            ("postrouting", [.. isTest, accept]),
-            ("postrouting", [.. match, .. Transformed(outgoing: true), accept]),
-            ("postrouting", [.. match, new NfExpression.Object(NfObjectType.Counter, DroppedOut), drop]),
-        };
+        Rule("output").Is(NfField.OutInterfaceType, LoopbackType).Mark(ClearTextTest.Mark).Accept();
+        Rule("postrouting").Is(NfField.OutInterfaceType, LoopbackType).Mark(ClearTextTest.Mark).Accept();
+        Tunnel(Rule("arrived").Mark(ClearTextTest.Mark)).Counter(TestArrived).End();
+
+        // Our own transformation, not any: that a packet came through another IPsec tunnel of the host proves nothing.
+        Tunnel(Rule("output")).SetMark(TransformSet.Id).End();
+        Tunnel(Rule("postrouting")).IpsecRequestId(TransformSet.Id, outgoing: true).Accept();
+        Tunnel(Rule("postrouting")).Counter(DroppedOut).Drop();
         if (family == AddressFamily.InterNetworkV6)
         {
             // IPv6 fragments pass the input hook one by one, and a first one need not hold the VNI, unless flows are tracked: to load one's
             // state is what asks for that. IPv4 puts them together before the hook.
-            rules.Add(("input", [new NfExpression.Conntrack(NfCtKey.State, R0, null)]));
+            Rule("input").Conntrack(NfCtKey.State, NfRegister.R0).End();
         }
 
-        rules.Add(("input", [.. match, .. Transformed(outgoing: false), accept]));
-        rules.Add(("input", [.. match, new NfExpression.Object(NfObjectType.Counter, DroppedIn), drop]));
-        rules.Add(("arrived", [.. isMarked, .. match, new NfExpression.Object(NfObjectType.Counter, TestArrived)]));
-        return rules;
+        Tunnel(Rule("input")).IpsecRequestId(TransformSet.Id, outgoing: false).Accept();
+        Tunnel(Rule("input")).Counter(DroppedIn).Drop();
+
+        NfRule Rule(string chain) => batch.AddRule(Table, chain);
+
+        NfRule Tunnel(NfRule rule) => rule.Udp.DestinationPort(port).In(Vnis, NfField.Payload(NfPayloadBase.Transport, VniOffset, VniLength));
     }
 
     /// <summary>A key of the set.</summary>
@@ -89,20 +74,4 @@ internal static class ClearTextRules
 
     /// <summary>The VNI of a key of the set.</summary>
     public static uint Vni(ReadOnlySpan<byte> key) => ((uint)key[0] << 16) | ((uint)key[1] << 8) | key[2];
-
-    /// <summary>
-    /// Our own transformation, not any: that a packet came through another IPsec tunnel of the host proves nothing. Without any the rule ends here.
-    /// </summary>
-    private static NfExpression[] Transformed(bool outgoing) =>
-        [new NfExpression.Transformation(NfXfrmKey.RequestId, outgoing, R0, 0), Equal(Host(TransformSet.Id))];
-
-    private static NfExpression.Compare Equal(byte[] value) => new(R0, NfCompare.Equal, new NfBytes(value));
-
-    private static byte[] Host<T>(T value)
-        where T : unmanaged
-    {
-        byte[] bytes = new byte[Marshal.SizeOf<T>()];
-        MemoryMarshal.Write(bytes, value);
-        return bytes;
-    }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
@@ -23,9 +22,7 @@ internal sealed class TunnelMark(NetworkNamespace network) : IDisposable
     {
         var batch = new NfTablesBatch();
         batch.ReplaceTable(_table).AddBaseChain(_table, new NfBaseChain { Name = "postrouting", Hook = NfHook.Postrouting, Priority = NfPriority.Filter });
-        Span<byte> mark = stackalloc byte[sizeof(uint)];
-        MemoryMarshal.Write(mark, TransformSet.Id);
         // All frames: what leaves by an endpoint's port loses the mark where it enters the endpoint's namespace.
-        return batch.AddRule(_table, "postrouting").Immediate(NfRegister.R0, mark).SetMeta(NfMetaKey.Mark, NfRegister.R0).End();
+        return batch.AddRule(_table, "postrouting").SetMark(TransformSet.Id).End();
     }
 }

@@ -25,7 +25,7 @@ public sealed class HostGateway : IDisposable
     public const string PortPrefix = "swgw";
 
     /// <summary>Of open namespaces, which see each other.</summary>
-    private const string OpenPrefix = PortPrefix + "o";
+    internal const string OpenPrefix = PortPrefix + "o";
 
     private readonly HostGatewayOptions _options;
     private readonly Lock _lock = new();

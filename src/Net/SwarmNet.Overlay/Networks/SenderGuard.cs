@@ -87,25 +87,21 @@ internal sealed class SenderGuard : IDisposable
         }
 
         batch.AddBaseChain(_table, Chain, NfChainType.Filter, NfHook.Prerouting, Priority);
-        Unless(FromEndpoint(), NfPayloadBase.LinkLayer, 6, MacAddress.Length, Macs);
+        FromEndpoint().Not.In(Macs, NfField.InInterfaceName, NfField.EtherSource).Drop();
 
         // An ARP probe has no sender (RFC 5227 §2.1.1); nobody remembers it.
-        Unless(
-            FromEndpoint().Meta(NfMetaKey.Protocol, NfRegister.R0).Equal(NfRegister.R0, [0x08, 0x06])
-                .Payload(NfPayloadBase.Network, 14, 4, NfRegister.R0).Compare(NfRegister.R0, NfCompare.NotEqual, [0, 0, 0, 0]),
-            NfPayloadBase.Network, 14, 4, Addresses);
-        Unless(Neighbour(Solicitation, NfPayloadBase.Network, 8), NfPayloadBase.Network, 8, 16, Addresses6);
-        Unless(Neighbour(Advertisement, NfPayloadBase.Transport, 8), NfPayloadBase.Transport, 8, 16, Addresses6);
+        FromEndpoint().Not.Is(NfField.ArpSender, 0).Not.In(Addresses, NfField.InInterfaceName, NfField.ArpSender).Drop();
+        Neighbour(Solicitation, NfPayloadBase.Network); // its source
+        Neighbour(Advertisement, NfPayloadBase.Transport); // its target
 
-        NfRule FromEndpoint() => batch.AddRule(_table, Chain).Meta(NfMetaKey.InInterfaceGroup, NfRegister.R0)
-            .Equal(NfRegister.R0, BitConverter.GetBytes(NetworkPlanner.EndpointGroup));
+        NfRule FromEndpoint() => batch.AddRule(_table, Chain).Is(NfField.InInterfaceGroup, NetworkPlanner.EndpointGroup);
 
         // Link-local addresses are the endpoints' own matter; the unspecified one is a probe's.
-        NfRule Neighbour(byte type, NfPayloadBase header, int offset) => FromEndpoint().L4ProtocolIs(Icmp6)
-            .Payload(NfPayloadBase.Transport, 0, 1, NfRegister.R0).Equal(NfRegister.R0, [type])
-            .Payload(header, offset, 1, NfRegister.R0).Compare(NfRegister.R0, NfCompare.NotEqual, [0xfe]).Compare(NfRegister.R0, NfCompare.NotEqual, [0]);
-
-        void Unless(NfRule match, NfPayloadBase header, int offset, int length, string set) => match.Meta(NfMetaKey.InInterfaceName, NfRegister.R0)
-            .Payload(header, offset, length, NfRegister.R4).InSet(set, NfRegister.R0, invert: true).Verdict(NfVerdict.Drop).End();
+        void Neighbour(byte type, NfPayloadBase header)
+        {
+            NfField first = NfField.Payload(header, 8, 1);
+            FromEndpoint().Protocol(Icmp6).Is(NfField.Payload(NfPayloadBase.Transport, 0, 1), type).Not.Is(first, 0xfe).Not.Is(first, 0)
+                .Not.In(Addresses6, NfField.InInterfaceName, NfField.Payload(header, 8, 16)).Drop();
+        }
     }
 }

@@ -23,7 +23,6 @@ public sealed class TunnelGuard : IDisposable
     private const string Networks = "networks";
     private const string Ends = "ends";
     private const string Chain = "input";
-    private const byte Udp = 17;
     private const int VniOffset = 8 + 4; // UDP header, then the fifth byte of VXLAN's (RFC 7348 §5)
     private const int VniLength = 3;
 
@@ -115,11 +114,10 @@ public sealed class TunnelGuard : IDisposable
             batch.AddRule(_table, Chain).Conntrack(NfCtKey.State, NfRegister.R0).End();
         }
 
-        batch.AddRule(_table, Chain).L4ProtocolIs(Udp)
-            .DestinationPort(NfRegister.R0).Equal(NfRegister.R0, [(byte)(_port >> 8), (byte)_port])
-            .Payload(NfPayloadBase.Transport, VniOffset, VniLength, NfRegister.R0).InSet(Networks, NfRegister.R0)
-            .Payload(NfPayloadBase.Network, _isIPv6 ? 8 : 12, _isIPv6 ? 16 : 4, NfRegister.R1).InSet(Ends, NfRegister.R0, invert: true)
-            .Verdict(NfVerdict.Drop).End();
+        // The source as bytes, without a test of the version: with one, packets of the other version would pass.
+        NfField vni = NfField.Payload(NfPayloadBase.Transport, VniOffset, VniLength);
+        NfField source = _isIPv6 ? NfField.Payload(NfPayloadBase.Network, 8, 16) : NfField.Payload(NfPayloadBase.Network, 12, 4);
+        batch.AddRule(_table, Chain).Udp.DestinationPort(_port).In(Networks, vni).Not.In(Ends, vni, source).Drop();
     }
 
     /// <summary>The network identifier, padded as the kernel pads what it loads.</summary>
