@@ -89,7 +89,7 @@ internal static class NfWordCases
         new(Routed, "tcp dport 80 redirect to :8080", r => r.Tcp.DestinationPort(80).RedirectTo(8080)),
         new(Routed, "meta l4proto tcp tproxy to :3128 accept", r => r.Tcp.TransparentProxyTo(3128).Accept()),
         new([Ip, Inet], "meta l4proto udp tproxy ip to 10.0.0.1:3128", r => r.Udp.TransparentProxyTo(3128, One).End()),
-        .. Refusals([Ip, Ip6, Inet, NetDev]),
+        .. Refusals(Routed),
     ];
 
     /// <summary>What needs modules that many hosts' kernels lack.</summary>
