@@ -31,6 +31,10 @@ internal static unsafe class RawFrame
     public static byte[] NeighbourAdvertisement(MacAddress sender, IPAddress address) =>
         Icmp6(sender, IPAddress.Parse("fe80::bad"), [136, 0, 0, 0, 0x20, 0, 0, 0, .. address.GetAddressBytes(), 2, 1, .. Bytes(sender)]);
 
+    /// <summary>Asks for a neighbour, who remembers where the source is (RFC 4861 §4.3).</summary>
+    public static byte[] NeighbourSolicitation(MacAddress sender, IPAddress source) =>
+        Icmp6(sender, source, [135, 0, 0, 0, 0, 0, 0, 0, .. IPAddress.Parse("fe80::1").GetAddressBytes(), 1, 1, .. Bytes(sender)]);
+
     /// <summary>Sends it by an interface of a namespace.</summary>
     public static void Send(NetworkNamespace from, string interfaceName, byte[] frame)
     {
