@@ -25,6 +25,7 @@ public sealed class DecoderFuzzTests
         ("address", static m => AddressEntry.TryParse(m, out _)),
         ("route", static m => RouteEntry.TryParse(m, out _)),
         ("rule", static m => RuleEntry.TryParse(m, out _)),
+        ("next hop", static m => NextHopEntry.TryParse(m, out _)),
         ("qdisc", static m => Qdisc.TryParse(m, out _)),
         ("class", static m => TcClass.TryParse(m, out _)),
         ("filter", static m => TcFilter.TryParse(m, out _)),
@@ -44,7 +45,7 @@ public sealed class DecoderFuzzTests
     {
         Dictionary<string, int> decoded = Fuzz(EncodedMessages());
 
-        foreach (string name in new[] { "link", "address", "route", "rule", "qdisc", "class", "filter", "neighbour", "fdb", "event", "state", "policy", "flow" })
+        foreach (string name in new[] { "link", "address", "route", "rule", "next hop", "qdisc", "class", "filter", "neighbour", "fdb", "event", "state", "policy", "flow" })
         {
             Assert.That(decoded.GetValueOrDefault(name), Is.GreaterThan(100), $"{name}: the mutations must leave some intact, or nothing was tested");
         }
@@ -75,7 +76,7 @@ public sealed class DecoderFuzzTests
             {
                 // A header that leads into the payload, so that more than the first check is reached.
                 BitConverter.TryWriteBytes(input, input.Length);
-                BitConverter.TryWriteBytes(input[4..], (ushort)(random.Next(2) == 0 ? random.Next(2, 91) : 0x100 + random.Next(6)));
+                BitConverter.TryWriteBytes(input[4..], (ushort)(random.Next(2) == 0 ? random.Next(2, 107) : 0x100 + random.Next(6)));
             }
 
             Decode(input, null, round);
@@ -179,6 +180,11 @@ public sealed class DecoderFuzzTests
             .AddRoute(new RouteEntry { Destination = IPNetwork.Parse("10.0.0.0/8"), Gateway = IPAddress.Loopback, Source = IPAddress.Loopback, Table = 1000 })
             .AddRule(new RuleEntry { From = IPNetwork.Parse("10.0.0.0/8"), To = IPNetwork.Parse("10.0.0.0/8"), Mark = 1, InInterface = "a" })
             .DeleteNeighbour(new NeighbourEntry { Link = 3, Address = IPAddress.Loopback });
+        foreach ((_, object value) in RoutingFixture.Samples)
+        {
+            RoutingFixture.Add(route, value);
+        }
+
         foreach ((_, TcObject value) in TcSamples.Common.Concat(TcSamples.Modules))
         {
             TcSamples.Add(route, value);

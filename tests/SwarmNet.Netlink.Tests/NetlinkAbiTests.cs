@@ -13,7 +13,7 @@ public sealed class NetlinkAbiTests
     {
         var abi = new CHeaderAssertions(
             "sys/socket.h", "linux/netlink.h", "linux/rtnetlink.h", "linux/if.h", "linux/if_link.h", "linux/if_addr.h", "linux/neighbour.h",
-            "linux/fib_rules.h", "linux/veth.h", "linux/net_namespace.h");
+            "linux/fib_rules.h", "linux/nexthop.h", "linux/veth.h", "linux/net_namespace.h");
         abi.Constants(typeof(NetlinkConstants), static name => name.Contains('_', StringComparison.Ordinal) && name != "NLA_TYPE_MASK");
         abi.Equal("(unsigned short)NLA_TYPE_MASK", NetlinkConstants.NLA_TYPE_MASK); // an int in C, with the high bits set
         abi.Constants(typeof(RouteConstants), static name => name != nameof(RouteConstants.RtGenMsgLength));
@@ -25,6 +25,13 @@ public sealed class NetlinkAbiTests
         abi.Struct(typeof(rtmsg), "struct rtmsg");
         abi.Struct(typeof(ndmsg), "struct ndmsg");
         abi.Struct(typeof(fib_rule_hdr), "struct fib_rule_hdr");
+        foreach (Type type in new[] { typeof(rtnexthop), typeof(rta_cacheinfo), typeof(fib_rule_uid_range), typeof(fib_rule_port_range), typeof(nhmsg), typeof(nexthop_grp) })
+        {
+            abi.Struct(type, $"struct {type.Name}");
+        }
+
+        abi.Values<RuleAction>("FR_ACT_", "TO_TBL", "GOTO", "NOP", "BLACKHOLE", "UNREACHABLE", "PROHIBIT");
+        abi.Values<RouteState>("", "0", "RTNH_F_DEAD", "RTNH_F_OFFLOAD", "RTNH_F_LINKDOWN", "RTNH_F_TRAP");
         foreach ((string name, NetlinkFlags flag) in new[]
         {
             ("NLM_F_REQUEST", NetlinkFlags.Request), ("NLM_F_MULTI", NetlinkFlags.Multi), ("NLM_F_ACK", NetlinkFlags.Ack),

@@ -33,6 +33,10 @@ internal ref struct AttributePicker
         return (_present & Bit(type)) != 0 && _attributes.TryFind(type, out attribute);
     }
 
+    /// <summary>Looks at one without taking it; its value is empty when it is not there.</summary>
+    internal readonly NetlinkAttribute Peek(ushort type) =>
+        (_present & Bit(type)) != 0 && _attributes.TryFind(type, out NetlinkAttribute attribute) ? attribute : default;
+
     /// <summary>A host-endian number or a struct; null when it is not there.</summary>
     internal T? Take<T>(ushort type)
         where T : unmanaged
@@ -77,6 +81,15 @@ internal ref struct AttributePicker
         foreach (ushort type in types)
         {
             _taken |= Bit(type);
+        }
+    }
+
+    /// <summary>Keeps settings out of <see cref="Rest"/> that the kernel lists also when nobody has made them.</summary>
+    internal void DropZeros(params ReadOnlySpan<ushort> types)
+    {
+        foreach (ushort type in types)
+        {
+            _taken |= Peek(type).Value.ContainsAnyExcept((byte)0) ? 0 : Bit(type);
         }
     }
 

@@ -235,30 +235,6 @@ public sealed class RtnetlinkKernelTests
     }
 
     [Test]
-    public void Routes_with_several_next_hops_and_rules_that_are_more_than_they_seem_are_not_taken_for_simple_ones()
-    {
-        Execute(batch => batch.AddLink(Veth("a", 11, "b", 12)).SetUp("a").SetUp("b")
-            .AddAddress(new AddressEntry { Link = 11, Address = IPAddress.Parse("10.20.1.5"), PrefixLength = 24 })
-            .AddAddress(new AddressEntry { Link = 12, Address = IPAddress.Parse("10.20.2.5"), PrefixLength = 24 }));
-        _host.Exec("ip", "route add 10.30.0.0/16 nexthop via 10.20.1.1 dev a weight 3 nexthop via 10.20.2.1 dev b");
-        RouteEntry several = _rtnetlink.GetRoutes().Single(static route => route.Destination == IPNetwork.Parse("10.30.0.0/16"));
-        Assert.That(several.Hops, Is.EqualTo(new[] { new RouteHop(IPAddress.Parse("10.20.1.1"), 11, 3), new RouteHop(IPAddress.Parse("10.20.2.1"), 12, 1) }));
-        Assert.That((several.Gateway, several.Link), Is.EqualTo(((IPAddress?)null, 0)));
-        Assert.That(() => Execute(batch => batch.ReplaceRoute(several)), Throws.ArgumentException.With.Message.Contains("2 next hops"));
-        Execute(batch => batch.DeleteRoute(several));
-        Assert.That(_host.Exec("ip", "route show"), Does.Not.Contain("10.30.0.0"));
-
-        var inverted = new RuleEntry { Priority = 500, Table = 1000, From = IPNetwork.Parse("10.20.1.5/32"), IsInverted = true };
-        Execute(batch => batch.AddRule(inverted));
-        Assert.That(_host.Exec("ip", "rule show"), Does.Contain("500:\tnot from 10.20.1.5 lookup 1000"));
-        _host.Exec("ip", "rule add priority 501 ipproto tcp dport 80 lookup 1000");
-        _host.Exec("ip", "rule add priority 502 lookup main suppress_prefixlength 0");
-        IReadOnlyList<RuleEntry> rules = _rtnetlink.GetRules();
-        Assert.That(rules.Where(static rule => rule.Table == 1000 || rule.Priority == 502), Is.EqualTo(new[] { inverted }));
-        Assert.That(rules.Select(static rule => rule.Priority), Does.Contain(32766u), "the kernel's own");
-    }
-
-    [Test]
     public void Neighbours_and_forwarding_entries_are_set_listed_and_removed()
     {
         MacAddress mac = MacAddress.Parse("02:42:0a:14:01:05");

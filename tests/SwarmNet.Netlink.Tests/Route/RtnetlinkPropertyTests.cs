@@ -48,54 +48,6 @@ public sealed class RtnetlinkPropertyTests
             Flags = flags,
         };
 
-    internal static Gen<RouteEntry> Route =>
-        from networks in Generators.NetworkPair
-        from gateway in (networks.First.BaseAddress.GetAddressBytes().Length == 4 ? Generators.IPv4 : Generators.IPv6).OrNone()
-        from source in (networks.First.BaseAddress.GetAddressBytes().Length == 4 ? Generators.IPv4 : Generators.IPv6).OrNone()
-        from link in Gen.Choose(0, int.MaxValue)
-        from table in Generators.U32.Where(t => t != 0)
-        from priority in Generators.U32
-        from protocol in Generators.U8
-        from scope in Generators.U8
-        from type in Generators.U8
-        from onLink in Generators.Bool
-        select new RouteEntry
-        {
-            Destination = networks.First,
-            Gateway = gateway,
-            Source = source,
-            Link = link,
-            Table = table,
-            Priority = priority,
-            Protocol = protocol,
-            Scope = scope,
-            Type = type,
-            OnLink = onLink,
-        };
-
-    internal static Gen<RuleEntry> Rule =>
-        from networks in Generators.NetworkPair
-        from hasFrom in Generators.Bool
-        from hasTo in Generators.Bool
-        from priority in Generators.U32
-        from table in Generators.U32.Where(t => t != 0)
-        from mark in Generators.U32.OrNull()
-        from mask in Gen.Elements<uint?>(null, 0xffu, 0xf0f0u)
-        from iif in Generators.LinkName.OrNone()
-        from oif in Generators.LinkName.OrNone()
-        select new RuleEntry
-        {
-            IsIPv6 = networks.First.BaseAddress.GetAddressBytes().Length == 16,
-            From = hasFrom && networks.First.PrefixLength > 0 ? networks.First : null,
-            To = hasTo && networks.Second.PrefixLength > 0 ? networks.Second : null,
-            Priority = priority,
-            Table = table,
-            Mark = mark,
-            MarkMask = mark is null ? null : mask,
-            InInterface = iif,
-            OutInterface = oif,
-        };
-
     internal static Gen<VxlanSpec> Vxlan =>
         from name in Generators.LinkName
         from vni in Gen.Choose(0, 0xffffff)
@@ -184,14 +136,6 @@ public sealed class RtnetlinkPropertyTests
         Property.RoundTrips(Address, static (x, w) => ((RtnetlinkBatch)w).AddAddress(x), AddressEntry.TryParse, static () => new RtnetlinkBatch());
 
     [Test]
-    public void Routes() =>
-        Property.RoundTrips(Route, static (x, w) => ((RtnetlinkBatch)w).AddRoute(x), RouteEntry.TryParse, static () => new RtnetlinkBatch());
-
-    [Test]
-    public void Rules() =>
-        Property.RoundTrips(Rule, static (x, w) => ((RtnetlinkBatch)w).AddRule(x), RuleEntry.TryParse, static () => new RtnetlinkBatch());
-
-    [Test]
     public void Vxlan_devices() => Property.Holds(Vxlan, spec => Assert.That(AddAndParse(spec).Vxlan, Is.EqualTo(new VxlanInfo
     {
         Vni = spec.Vni,
@@ -260,8 +204,8 @@ public sealed class RtnetlinkPropertyTests
         });
 
     [Test]
-    public void Unknown_attributes_are_skipped() => Property.Holds(
-        from fdb in Fdb from rule in Rule from type in Gen.Choose(200, 0x3fff) from length in Gen.Choose(0, 9) from bytes in Generators.Bytes(length) select (fdb, rule, type, bytes),
+    public void Unknown_attributes_are_skipped_by_a_forwarding_entry_and_kept_by_a_rule() => Property.Holds(
+        from fdb in Fdb from rule in RoutingCodecTests.Rule from type in Gen.Choose(200, 0x3fff) from length in Gen.Choose(0, 9) from bytes in Generators.Bytes(length) select (fdb, rule, type, bytes),
         sample =>
         {
             // The attribute of a later kernel comes first and last.
@@ -271,7 +215,8 @@ public sealed class RtnetlinkPropertyTests
             reader.TryRead(out NetlinkMessage fdb);
             reader.TryRead(out NetlinkMessage rule);
             Assert.That(Surrounded<FdbEntry>(fdb, FdbEntry.TryParse), Is.EqualTo(sample.fdb));
-            Assert.That(Surrounded<RuleEntry>(rule, RuleEntry.TryParse), Is.EqualTo(sample.rule));
+            var unknown = new RawAttribute((ushort)sample.type, [.. sample.bytes]);
+            Assert.That(Surrounded<RuleEntry>(rule, RuleEntry.TryParse), Is.EqualTo(sample.rule with { Other = [unknown, .. sample.rule.Other, unknown] }));
 
             T? Surrounded<T>(NetlinkMessage message, NetlinkParser<T> parser)
             {

@@ -68,8 +68,9 @@ public abstract class TwinFixture
                 .AddAddress(new AddressEntry { Link = B, Address = Ip("10.2.0.1"), PrefixLength = 24 })
                 .ReplaceNeighbour(new NeighbourEntry { Link = A, Address = Ip("10.1.0.2"), LinkLayerAddress = new MacAddress(2, 0, 0, 0, 0, B) }));
 
-            // Asking for a link makes the kernel take note of its carrier now, and not a moment later.
-            _ = (Netlink.GetLink(A), Netlink.GetLink(B));
+            // The kernel takes note of a carrier a moment later, and sends nothing before.
+            const byte Up = 6;
+            Assert.That(SpinWait.SpinUntil(() => Netlink.GetLink(A).OperationalState == Up && Netlink.GetLink(B).OperationalState == Up, TimeSpan.FromSeconds(60)));
         }
 
         internal TestNamespace Host { get; } = new();

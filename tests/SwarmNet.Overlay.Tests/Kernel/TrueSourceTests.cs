@@ -141,6 +141,7 @@ public sealed class TrueSourceTests(ReturnPathMode mode)
         Assert.That(path.Repair(), Is.Empty);
         _net.Exec("task2", "ip neigh del 169.254.255.254 dev eth1");
         _net.Exec("task2", "ip rule del priority 21336");
+        _net.Exec("task2", "ip rule add priority 21336 ipproto sctp lookup 21335"); // a stranger's, of that priority and to that table
         _net.Exec("task2", "nft delete table ip swarmnet_return");
         Assert.That(path.Repair(inspectOnly: true), Has.Count.EqualTo(3));
         Assert.That(path.Repair(), Has.Count.EqualTo(3), "looking changed nothing");

@@ -13,6 +13,21 @@ internal static class AddressEncoding
     internal static void PutAddress(this NetlinkWriter writer, ushort type, MacAddress address) =>
         address.WriteTo(writer.PutSpan(type, MacAddress.Length));
 
+    internal static void PutOptional(this NetlinkWriter writer, ushort type, IPAddress? address)
+    {
+        if (address is not null)
+        {
+            writer.PutAddress(type, address);
+        }
+    }
+
+    /// <summary>The address of a network, whose length is in the header; nothing for all addresses.</summary>
+    internal static void PutNetwork(this NetlinkWriter writer, ushort type, IPNetwork? network) =>
+        writer.PutOptional(type, network is { PrefixLength: > 0 } some ? some.BaseAddress : null);
+
+    /// <summary>True for no address, too.</summary>
+    internal static bool IsOf(byte family, IPAddress? address) => address is null || FamilyOf(address) == family;
+
     internal static byte FamilyOf(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork ? AF_INET : AF_INET6;
 
     /// <summary>An address of 4 or 16 bytes; null for any other length.</summary>

@@ -1,6 +1,6 @@
 namespace SwarmNet.Netlink.Route;
 
-/// <summary>Numbers of linux/rtnetlink.h, if_link.h, if_addr.h, neighbour.h, fib_rules.h, if_bridge.h; a test compares them with the headers.</summary>
+/// <summary>Numbers of linux/rtnetlink.h, if_link.h, if_addr.h, neighbour.h, fib_rules.h, nexthop.h, if_bridge.h; a test compares them with the headers.</summary>
 internal static class RouteConstants
 {
     /// <summary>sizeof(struct rtgenmsg), padded.</summary>
@@ -40,6 +40,9 @@ internal static class RouteConstants
     internal const ushort RTM_NEWNSID = 88;
     internal const ushort RTM_DELNSID = 89;
     internal const ushort RTM_GETNSID = 90;
+    internal const ushort RTM_NEWNEXTHOP = 104;
+    internal const ushort RTM_DELNEXTHOP = 105;
+    internal const ushort RTM_GETNEXTHOP = 106;
 
     internal const int RTNLGRP_LINK = 1;
     internal const int RTNLGRP_NEIGH = 3;
@@ -49,6 +52,7 @@ internal static class RouteConstants
     internal const int RTNLGRP_IPV6_IFADDR = 9;
     internal const int RTNLGRP_IPV6_ROUTE = 11;
     internal const int RTNLGRP_IPV6_RULE = 19;
+    internal const int RTNLGRP_NEXTHOP = 32;
 
     internal const uint IFF_UP = 1;
 
@@ -140,35 +144,77 @@ internal static class RouteConstants
     internal const ushort RTA_GATEWAY = 5;
     internal const ushort RTA_PRIORITY = 6;
     internal const ushort RTA_PREFSRC = 7;
+    internal const ushort RTA_METRICS = 8;
     internal const ushort RTA_MULTIPATH = 9;
+    internal const ushort RTA_CACHEINFO = 12;
     internal const ushort RTA_TABLE = 15;
     internal const ushort RTA_VIA = 18;
+    internal const ushort RTA_PREF = 20;
+    internal const ushort RTA_ENCAP_TYPE = 21;
+    internal const ushort RTA_ENCAP = 22;
+    internal const ushort RTA_EXPIRES = 23;
+    internal const ushort RTA_PAD = 24;
+    internal const ushort RTA_NH_ID = 30;
+
+    internal const ushort RTAX_LOCK = 1;
+    internal const ushort RTAX_MTU = 2;
+    internal const ushort RTAX_WINDOW = 3;
+    internal const ushort RTAX_ADVMSS = 8;
+    internal const ushort RTAX_HOPLIMIT = 10;
+    internal const ushort RTAX_INITCWND = 11;
+    internal const ushort RTAX_FEATURES = 12;
+    internal const ushort RTAX_RTO_MIN = 13;
+    internal const ushort RTAX_INITRWND = 14;
+    internal const ushort RTAX_QUICKACK = 15;
+    internal const ushort RTAX_CC_ALGO = 16;
+
+    internal const ushort NHA_ID = 1;
+    internal const ushort NHA_GROUP = 2;
+    internal const ushort NHA_GROUP_TYPE = 3;
+    internal const ushort NHA_BLACKHOLE = 4;
+    internal const ushort NHA_OIF = 5;
+    internal const ushort NHA_GATEWAY = 6;
+    internal const ushort NHA_ENCAP = 8;
+    internal const ushort NHA_FDB = 11;
+    internal const ushort NHA_RES_GROUP = 12;
+    internal const ushort NHA_RES_GROUP_BUCKETS = 1;
+    internal const ushort NHA_RES_GROUP_IDLE_TIMER = 2;
+    internal const ushort NHA_RES_GROUP_UNBALANCED_TIMER = 3;
+    internal const ushort NEXTHOP_GRP_TYPE_RES = 1;
 
     internal const byte RT_SCOPE_UNIVERSE = 0;
     internal const byte RT_SCOPE_LINK = 253;
+    internal const byte RT_SCOPE_HOST = 254;
     internal const byte RT_SCOPE_NOWHERE = 255;
     internal const byte RT_TABLE_UNSPEC = 0;
+    internal const byte RTN_UNSPEC = 0;
     internal const byte RTN_UNICAST = 1;
+    internal const byte RTN_LOCAL = 2;
+    internal const byte RTN_BROADCAST = 3;
+    internal const byte RTN_ANYCAST = 4;
+    internal const byte RTN_MULTICAST = 5;
     internal const uint RTNH_F_ONLINK = 4;
-    internal const uint RTM_F_CLONED = 0x200;
     internal const uint RTM_F_FIB_MATCH = 0x2000;
 
     internal const ushort FRA_DST = 1;
     internal const ushort FRA_SRC = 2;
     internal const ushort FRA_IIFNAME = 3;
+    internal const ushort FRA_GOTO = 4;
     internal const ushort FRA_PRIORITY = 6;
     internal const ushort FRA_FWMARK = 10;
-    internal const ushort FRA_TUN_ID = 12;
     internal const ushort FRA_SUPPRESS_IFGROUP = 13;
     internal const ushort FRA_SUPPRESS_PREFIXLEN = 14;
     internal const ushort FRA_TABLE = 15;
     internal const ushort FRA_FWMASK = 16;
     internal const ushort FRA_OIFNAME = 17;
+    internal const ushort FRA_PAD = 18;
     internal const ushort FRA_L3MDEV = 19;
     internal const ushort FRA_UID_RANGE = 20;
+    internal const ushort FRA_PROTOCOL = 21;
     internal const ushort FRA_IP_PROTO = 22;
+    internal const ushort FRA_SPORT_RANGE = 23;
+    internal const ushort FRA_DPORT_RANGE = 24;
     internal const uint FIB_RULE_INVERT = 2;
-    internal const byte FR_ACT_TO_TBL = 1;
 
     internal const ushort NDA_DST = 1;
     internal const ushort NDA_LLADDR = 2;

@@ -1,27 +1,43 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using System.Runtime.InteropServices;
 using static SwarmNet.Netlink.Route.RouteConstants;
 
 namespace SwarmNet.Netlink.Route;
 
-/// <summary>A route, to be set or as listed.</summary>
+/// <summary>
+/// A route, to be set or as listed; what is listed can be set again and is then the same route. The kernel fills in <see cref="Scope"/>, the link of a
+/// gateway, and for IPv6 a priority of 1024.
+/// </summary>
 public sealed record RouteEntry
 {
     /// <summary>Table main.</summary>
     public const uint MainTable = 254;
 
+    private readonly Observed<RouteState> _state;
+
     /// <summary>Where it leads; 0.0.0.0/0 or ::/0 = default.</summary>
     public required IPNetwork Destination { get; init; }
 
-    /// <summary>Next hop, or null.</summary>
+    /// <summary>IPv6: only for packets from there; null = all.</summary>
+    public IPNetwork? From { get; init; }
+
+    /// <summary>IPv4: only for packets with this DS field; 0 = all.</summary>
+    public byte Tos { get; init; }
+
+    /// <summary>Next hop, or null. That of an IPv4 route may be an IPv6 address (RFC 8950).</summary>
     public IPAddress? Gateway { get; init; }
 
     /// <summary>Interface index, 0 = by the gateway.</summary>
     public int Link { get; init; }
 
-    /// <summary>The next hops of a route with several, which has no <see cref="Gateway"/> and no <see cref="Link"/>; else empty. Such a route can be listed and deleted, not set.</summary>
-    public IReadOnlyList<RouteHop> Hops { get; init; } = [];
+    /// <summary>The next hops of a route with several, which has no <see cref="Gateway"/> and no <see cref="Link"/>; else empty. At most 1,024.</summary>
+    public ValueList<RouteHop> Hops { get; init; }
+
+    /// <summary>
+    /// The <see cref="NextHopEntry"/> that it uses; 0 = none. <see cref="Gateway"/>, <see cref="Link"/>, <see cref="OnLink"/> and <see cref="Hops"/> are
+    /// then listed as that object has them, and are not written.
+    /// </summary>
+    public uint NextHopId { get; init; }
 
     /// <summary>Preferred source address, or null.</summary>
     public IPAddress? Source { get; init; }
@@ -29,137 +45,40 @@ public sealed record RouteEntry
     /// <summary>Routing table.</summary>
     public uint Table { get; init; } = MainTable;
 
-    /// <summary>Metric.</summary>
+    /// <summary>What ip-route(8) calls metric: of routes to one destination the lowest is used.</summary>
     public uint Priority { get; init; }
 
     /// <summary>RTPROT_*: 2 kernel, 3 boot, 4 static.</summary>
     public byte Protocol { get; init; } = 3;
 
-    /// <summary>RT_SCOPE_*; null: universe with a gateway or IPv6, else link.</summary>
+    /// <summary>RT_SCOPE_*; null: as ip-route(8) chooses, which is link for an IPv4 route without a gateway.</summary>
     public byte? Scope { get; init; }
 
-    /// <summary>RTN_*: 1 unicast, 6 blackhole, 7 unreachable.</summary>
+    /// <summary>RTN_*: 1 unicast, 2 local, 6 blackhole, 7 unreachable.</summary>
     public byte Type { get; init; } = RTN_UNICAST;
 
     /// <summary>Pretend that the gateway is reachable on the link.</summary>
     public bool OnLink { get; init; }
 
+    /// <summary>MTU and settings of TCP for this way, or null.</summary>
+    public RouteMetrics? Metrics { get; init; }
+
+    /// <summary>IPv6: preference of the router (RFC 4191): 0 medium, 1 high, 3 low.</summary>
+    public byte Preference { get; init; }
+
+    /// <summary>IPv6: seconds until it ends, rounded up; null = never.</summary>
+    public uint? ExpiresSeconds { get; init; }
+
+    /// <summary>RTA_* attributes without a property: encapsulation, realms, those of later kernels.</summary>
+    public ValueList<RawAttribute> Other { get; init; }
+
+    /// <summary>As listed; not written and not compared.</summary>
+    public RouteState State { get => _state.Value; internal init => _state = new(value); }
+
     /// <summary>Reads an RTM_NEWROUTE message; false when it is none or broken.</summary>
     public static bool TryParse(in NetlinkMessage message, [MaybeNullWhen(false)] out RouteEntry entry)
     {
-        entry = null;
-        return message.Type == RTM_NEWROUTE && TryRead(message, out entry);
-    }
-
-    /// <summary>Reads the content of an RTM_NEWROUTE or RTM_DELROUTE message; false when it is broken.</summary>
-    internal static bool TryRead(in NetlinkMessage message, [MaybeNullWhen(false)] out RouteEntry entry)
-    {
-        entry = null;
-        if (!message.TryReadHeader(out rtmsg header))
-        {
-            return false;
-        }
-
-        ReadOnlySpan<byte> destination = default;
-        IPAddress? gateway = null;
-        IPAddress? source = null;
-        int link = 0;
-        List<RouteHop>? hops = null;
-        uint table = header.rtm_table;
-        uint priority = 0;
-        NetlinkAttributeReader attributes = message.Attributes<rtmsg>();
-        while (attributes.TryRead(out NetlinkAttribute attribute))
-        {
-            switch (attribute.Type)
-            {
-                case RTA_DST:
-                    destination = attribute.Value;
-                    break;
-                case RTA_GATEWAY:
-                    gateway = AddressEncoding.ReadAddress(attribute.Value);
-                    break;
-                case RTA_VIA:
-                    gateway = ReadVia(attribute.Value);
-                    break;
-                case RTA_MULTIPATH:
-                    if (!TryReadHops(attribute.Value, hops = []))
-                    {
-                        return false;
-                    }
-
-                    break;
-                case RTA_PREFSRC:
-                    source = AddressEncoding.ReadAddress(attribute.Value);
-                    break;
-                case RTA_OIF:
-                    link = attribute.Int32;
-                    break;
-                case RTA_TABLE:
-                    table = attribute.UInt32;
-                    break;
-                case RTA_PRIORITY:
-                    priority = attribute.UInt32;
-                    break;
-            }
-        }
-
-        if (attributes.Malformed || !AddressEncoding.TryMakeNetwork(header.rtm_family, destination, header.rtm_dst_len, out IPNetwork network))
-        {
-            return false;
-        }
-
-        entry = new RouteEntry
-        {
-            Destination = network,
-            Gateway = gateway,
-            Link = link,
-            Hops = (IReadOnlyList<RouteHop>?)hops ?? [],
-            Source = source,
-            Table = table,
-            Priority = priority,
-            Protocol = header.rtm_protocol,
-            Scope = header.rtm_scope,
-            Type = header.rtm_type,
-            OnLink = (header.rtm_flags & RTNH_F_ONLINK) != 0,
-        };
-        return true;
-    }
-
-    // struct rtvia: the address family, then an address of another family than the route's.
-    private static IPAddress? ReadVia(ReadOnlySpan<byte> via) => via.Length > sizeof(ushort) ? AddressEncoding.ReadAddress(via[sizeof(ushort)..]) : null;
-
-    // struct rtnexthop: u16 length, u8 flags, u8 weight - 1, i32 interface; then attributes.
-    private static bool TryReadHops(ReadOnlySpan<byte> bytes, List<RouteHop> hops)
-    {
-        const int headerBytes = 8;
-        while (!bytes.IsEmpty)
-        {
-            if (!MemoryMarshal.TryRead(bytes, out ushort length) || length < headerBytes || length > bytes.Length)
-            {
-                return false;
-            }
-
-            IPAddress? gateway = null;
-            NetlinkAttributeReader attributes = new(bytes[headerBytes..length]);
-            while (attributes.TryRead(out NetlinkAttribute attribute))
-            {
-                gateway = attribute.Type switch
-                {
-                    RTA_GATEWAY => AddressEncoding.ReadAddress(attribute.Value),
-                    RTA_VIA => ReadVia(attribute.Value),
-                    _ => gateway,
-                };
-            }
-
-            if (attributes.Malformed)
-            {
-                return false;
-            }
-
-            hops.Add(new RouteHop(gateway, MemoryMarshal.Read<int>(bytes[4..]), bytes[3] + 1));
-            bytes = bytes[Math.Min(NetlinkConstants.Align(length), bytes.Length)..];
-        }
-
-        return true;
+        entry = message.Type == RTM_NEWROUTE ? RouteCodec.Read(message) : null;
+        return entry is not null;
     }
 }

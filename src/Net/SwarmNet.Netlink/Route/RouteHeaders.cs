@@ -69,3 +69,64 @@ internal struct fib_rule_hdr
     internal byte action;
     internal uint flags;
 }
+
+/// <summary><c>struct rtnexthop</c>, linux/rtnetlink.h.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct rtnexthop
+{
+    internal ushort rtnh_len;
+    internal byte rtnh_flags;
+    internal byte rtnh_hops;
+    internal int rtnh_ifindex;
+}
+
+/// <summary><c>struct rta_cacheinfo</c>, linux/rtnetlink.h.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct rta_cacheinfo
+{
+    internal uint rta_clntref;
+    internal uint rta_lastuse;
+    internal int rta_expires;
+    internal uint rta_error;
+    internal uint rta_used;
+    internal uint rta_id;
+    internal uint rta_ts;
+    internal uint rta_tsage;
+}
+
+/// <summary><c>struct fib_rule_uid_range</c>, linux/fib_rules.h.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct fib_rule_uid_range
+{
+    internal uint start;
+    internal uint end;
+}
+
+/// <summary><c>struct fib_rule_port_range</c>, linux/fib_rules.h.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct fib_rule_port_range
+{
+    internal ushort start;
+    internal ushort end;
+}
+
+/// <summary><c>struct nhmsg</c>, linux/nexthop.h.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct nhmsg
+{
+    internal byte nh_family;
+    internal byte nh_scope;
+    internal byte nh_protocol;
+    internal byte resvd;
+    internal uint nh_flags;
+}
+
+/// <summary><c>struct nexthop_grp</c>, linux/nexthop.h.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct nexthop_grp
+{
+    internal uint id;
+    internal byte weight;
+    internal byte resvd1;
+    internal ushort resvd2;
+}

@@ -88,7 +88,26 @@ internal static class RouteSchema
         .With(RTA_GATEWAY)
         .With(RTA_PRIORITY)
         .With(RTA_PREFSRC)
-        .With(RTA_TABLE);
+        .With(RTA_TABLE)
+        .With(RTA_METRICS)
+        .With(RTA_MULTIPATH)
+        .With(RTA_VIA)
+        .With(RTA_PREF)
+        .With(RTA_ENCAP_TYPE)
+        .With(RTA_ENCAP)
+        .With(RTA_EXPIRES)
+        .With(RTA_NH_ID);
+
+    private static readonly NetlinkAttributeSet _nextHop = new NetlinkAttributeSet(headerBytes: 8)
+        .With(NHA_ID)
+        .With(NHA_GROUP)
+        .With(NHA_GROUP_TYPE)
+        .With(NHA_BLACKHOLE)
+        .With(NHA_OIF)
+        .With(NHA_GATEWAY)
+        .With(NHA_ENCAP)
+        .With(NHA_FDB)
+        .With(NHA_RES_GROUP);
 
     private static readonly NetlinkAttributeSet _rule = new NetlinkAttributeSet(headerBytes: 12)
         .With(FRA_DST)
@@ -98,7 +117,16 @@ internal static class RouteSchema
         .With(FRA_FWMARK)
         .With(FRA_TABLE)
         .With(FRA_FWMASK)
-        .With(FRA_OIFNAME);
+        .With(FRA_OIFNAME)
+        .With(FRA_GOTO)
+        .With(FRA_SUPPRESS_IFGROUP)
+        .With(FRA_SUPPRESS_PREFIXLEN)
+        .With(FRA_L3MDEV)
+        .With(FRA_UID_RANGE)
+        .With(FRA_PROTOCOL)
+        .With(FRA_IP_PROTO)
+        .With(FRA_SPORT_RANGE)
+        .With(FRA_DPORT_RANGE);
 
     private static readonly NetlinkAttributeSet _neighbour = new NetlinkAttributeSet(headerBytes: 12)
         .With(NDA_DST)
@@ -121,6 +149,7 @@ internal static class RouteSchema
         RTM_NEWROUTE or RTM_DELROUTE or RTM_GETROUTE => _route,
         RTM_NEWNEIGH or RTM_DELNEIGH or RTM_GETNEIGH => _neighbour,
         RTM_NEWRULE or RTM_DELRULE or RTM_GETRULE => _rule,
+        RTM_NEWNEXTHOP or RTM_DELNEXTHOP or RTM_GETNEXTHOP => _nextHop,
         RTM_NEWNSID or RTM_DELNSID or RTM_GETNSID => _namespaceId,
         >= RTM_NEWQDISC and <= RTM_GETTFILTER => TcSchema.Message,
         _ => null,

@@ -107,7 +107,16 @@ public sealed class Rtnetlink : IDisposable
         }
     }
 
-    /// <summary>Rules that look up a table.</summary>
+    /// <summary>Next hops that are objects, and their groups, by rising number.</summary>
+    public IReadOnlyList<NextHopEntry> GetNextHops()
+    {
+        NetlinkWriter request = BeginDump(RTM_GETNEXTHOP);
+        request.Append(default(nhmsg));
+        request.EndMessage();
+        return _socket.Query<NextHopEntry>(request, NextHopEntry.TryParse, "list next hops", RouteSchema.Of);
+    }
+
+    /// <summary>All rules of one family, in the order in which they are tried.</summary>
     public IReadOnlyList<RuleEntry> GetRules(bool ipv6 = false)
     {
         NetlinkWriter request = BeginDump(RTM_GETRULE);

@@ -2,7 +2,7 @@ using static SwarmNet.Netlink.Route.RouteConstants;
 
 namespace SwarmNet.Netlink.Route;
 
-/// <summary>A change of a link, address, route, rule, neighbour or forwarding entry; exactly one of them is not null, except after a loss.</summary>
+/// <summary>A change of a link, address, route, next hop, rule, neighbour or forwarding entry; exactly one of them is not null, except after a loss.</summary>
 public readonly record struct RtnetlinkEvent
 {
     private readonly object? _entry;
@@ -28,6 +28,9 @@ public readonly record struct RtnetlinkEvent
     /// <summary>The route, or null.</summary>
     public RouteEntry? Route => _entry as RouteEntry;
 
+    /// <summary>The next hop or group, or null.</summary>
+    public NextHopEntry? NextHop => _entry as NextHopEntry;
+
     /// <summary>The rule, or null.</summary>
     public RuleEntry? Rule => _entry as RuleEntry;
 
@@ -37,15 +40,16 @@ public readonly record struct RtnetlinkEvent
     /// <summary>The forwarding entry, or null.</summary>
     public FdbEntry? Fdb => _entry as FdbEntry;
 
-    /// <summary>Reads a notification; false when it is of another kind, broken, or of a cached route.</summary>
+    /// <summary>Reads a notification; false when it is of another kind or broken.</summary>
     public static bool TryParse(in NetlinkMessage message, out RtnetlinkEvent value)
     {
         object? entry = message.Type switch
         {
             RTM_NEWLINK or RTM_DELLINK => LinkEntry.TryRead(message, out LinkEntry? link) ? link : null,
             RTM_NEWADDR or RTM_DELADDR => AddressEntry.TryRead(message, out AddressEntry? address) ? address : null,
-            RTM_NEWROUTE or RTM_DELROUTE => RouteEntry.TryRead(message, out RouteEntry? route) ? route : null,
-            RTM_NEWRULE or RTM_DELRULE => RuleEntry.TryRead(message, out RuleEntry? rule) ? rule : null,
+            RTM_NEWROUTE or RTM_DELROUTE => RouteCodec.Read(message),
+            RTM_NEWNEXTHOP or RTM_DELNEXTHOP => NextHopCodec.Read(message),
+            RTM_NEWRULE or RTM_DELRULE => RuleCodec.Read(message),
             RTM_NEWNEIGH or RTM_DELNEIGH => FdbEntry.TryRead(message, out FdbEntry? fdb) ? fdb
                 : NeighbourEntry.TryRead(message, out NeighbourEntry? neighbour) ? neighbour : null,
             _ => null,

@@ -22,6 +22,9 @@ public enum RtnetlinkGroups
     /// <summary>Neighbours, and forwarding entries of bridges and vxlan devices.</summary>
     Neighbour = 16,
 
+    /// <summary>Next hops as objects, and their groups.</summary>
+    NextHop = 32,
+
     /// <summary>All of them.</summary>
-    All = Link | Address | Route | Rule | Neighbour,
+    All = Link | Address | Route | Rule | Neighbour | NextHop,
 }

@@ -28,6 +28,7 @@ public sealed class RtnetlinkMonitor : NetlinkMonitor<RtnetlinkEvent>
         Add(RtnetlinkGroups.Route, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV6_ROUTE);
         Add(RtnetlinkGroups.Rule, RTNLGRP_IPV4_RULE, RTNLGRP_IPV6_RULE);
         Add(RtnetlinkGroups.Neighbour, RTNLGRP_NEIGH);
+        Add(RtnetlinkGroups.NextHop, RTNLGRP_NEXTHOP);
         return new RtnetlinkMonitor(NetlinkSubscription.Open(NETLINK_ROUTE, numbers.ToArray(), ns, receiveBufferBytes));
 
         void Add(RtnetlinkGroups group, params ReadOnlySpan<int> ofGroup)

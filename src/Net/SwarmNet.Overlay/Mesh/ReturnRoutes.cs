@@ -31,7 +31,7 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links)
     {
         _link = links.FindLink(options.InterfaceName)?.Index
             ?? throw new OverlayException($"There is no interface {options.InterfaceName} in {options.Namespace.Path}.");
-        foreach (RuleEntry rule in links.GetRules().Where(static rule => rule.Priority == MarkPriority && rule.Mark is not null))
+        foreach (RuleEntry rule in links.GetRules().Where(static rule => rule.Mark is { } mark && rule == MarkRule(Address(mark))))
         {
             _entries.Add(Address(rule.Mark!.Value));
         }
@@ -63,14 +63,14 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links)
     {
         var repairs = new List<Repair>();
         IReadOnlyList<RuleEntry> rules = links.GetRules();
-        Check(rules.Any(static rule => rule.Priority == SourcePriority && rule.Table == Table), "rule of the ingress address");
+        Check(rules.Contains(SourceRule()), "rule of the ingress address");
         IReadOnlyList<RouteEntry> routes = links.GetRoutes(Table);
         Check(routes.Any(route => route.Destination.PrefixLength == 0 && Equals(route.Gateway, _asked) && route.Link == _link), "route to entry hosts");
         Check(routes.Any(route => route.Destination.PrefixLength == options.Subnet.Length && route.Link == _link), "route to the ingress overlay");
         Check(
             links.GetNeighbours(_link).Any(static neighbour => neighbour.Address.Equals(_asked) && neighbour.LinkLayerAddress == AskedMac && neighbour.State == NeighbourState.Permanent),
             "neighbour that stands for entry hosts");
-        Check(_entries.All(entry => rules.Any(rule => rule.Priority == MarkPriority && rule.Mark == Mark(entry))), "rules of entry hosts");
+        Check(_entries.All(entry => rules.Contains(MarkRule(entry))), "rules of entry hosts");
         if (repairs.Count > 0 && !inspectOnly)
         {
             links.Execute(Append(new RtnetlinkBatch()));

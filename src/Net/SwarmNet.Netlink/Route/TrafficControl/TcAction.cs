@@ -32,7 +32,7 @@ public abstract record TcAction
         {
             var attributes = new AttributePicker(item.Nested);
             attributes.Drop(TCA_ACT_INDEX, TCA_ACT_PAD, TCA_ACT_USED_HW_STATS, TCA_ACT_IN_HW_COUNT);
-            if (item.Nested.TryFind(TCA_ACT_FLAGS, out NetlinkAttribute flags) && flags.UInt32 is TCA_ACT_FLAGS_SKIP_HW or TCA_ACT_FLAGS_SKIP_SW)
+            if (attributes.Peek(TCA_ACT_FLAGS).UInt32 is TCA_ACT_FLAGS_SKIP_HW or TCA_ACT_FLAGS_SKIP_SW)
             {
                 attributes.Drop(TCA_ACT_FLAGS); // it has these from its filter
             }
