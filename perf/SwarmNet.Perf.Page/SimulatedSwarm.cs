@@ -31,7 +31,7 @@ public sealed class SimulatedSwarm : IAsyncDisposable
         _start.Nodes.Add(Enumerable.Range(1, Nodes).Select(NewNode));
         _start.Services.Add(s_stacks.SelectMany(stack => s_parts.Select(part => NewService(stack, part))));
         _start.Tasks.Add(Enumerable.Range(0, Tasks).Select(NewTask));
-        _store.RestoreSnapshot(_start.VersionIndex, new(_start.ToByteArray()));
+        _store.RestoreSnapshot(_start.VersionIndex, new MemoryStream(_start.ToByteArray()));
         _store.Start(new LocalProposer(_store, _start.VersionIndex));
     }
 

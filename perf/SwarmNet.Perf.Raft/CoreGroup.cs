@@ -15,7 +15,7 @@ internal sealed class CoreGroup
         Settle();
     }
 
-    /// <summary>Proposes a command so many times, and returns when all have it committed and have forgotten all but the newest entries.</summary>
+    /// <summary>Proposes a command so many times, and returns when it is committed and all have forgotten all but the newest entries.</summary>
     public void Propose(byte[] command, int times)
     {
         for (int i = 0; i < times; i++)

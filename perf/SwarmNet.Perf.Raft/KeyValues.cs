@@ -1,10 +1,9 @@
-using System.Buffers;
 using System.Buffers.Binary;
 
 namespace SwarmNet.Perf.Raft;
 
-/// <summary>Keys and values. A command is a u16 key length, key and value; a snapshot is commands, each behind its u32 length.</summary>
-internal sealed class KeyValues : SwarmNet.Raft.IStateMachine
+/// <summary>Keys and values. A command is a u16 key length, key and value; its result is the index, as etcd's is its revision.</summary>
+internal sealed class KeyValues : SwarmNet.Raft.IStateMachine<ulong>
 {
     private readonly Dictionary<string, byte[]> _values = [];
 
@@ -17,35 +16,36 @@ internal sealed class KeyValues : SwarmNet.Raft.IStateMachine
         return command;
     }
 
-    public void Apply(ulong index, ReadOnlySpan<byte> command)
+    public ulong Apply(ulong index, ReadOnlySpan<byte> command)
     {
         int keyBytes = BinaryPrimitives.ReadUInt16LittleEndian(command);
         _values[System.Text.Encoding.ASCII.GetString(command.Slice(2, keyBytes))] = command[(2 + keyBytes)..].ToArray();
+        return index;
     }
 
-    public Action<IBufferWriter<byte>> CaptureSnapshot()
+    public Action<Stream> CaptureSnapshot()
     {
         KeyValuePair<string, byte[]>[] values = [.. _values];
-        return writer =>
+        return stream =>
         {
+            using BinaryWriter writer = new(stream);
+            writer.Write(values.Length);
             foreach ((string key, byte[] value) in values)
             {
-                byte[] command = Command(key, value);
-                BinaryPrimitives.WriteInt32LittleEndian(writer.GetSpan(4), command.Length);
-                writer.Advance(4);
-                writer.Write(command);
+                writer.Write(key);
+                writer.Write(value.Length);
+                writer.Write(value);
             }
         };
     }
 
-    public void RestoreSnapshot(ulong index, ReadOnlySequence<byte> snapshot)
+    public void RestoreSnapshot(ulong index, Stream snapshot)
     {
         _values.Clear();
-        for (ReadOnlySpan<byte> rest = snapshot.ToArray(); rest.Length > 0;)
+        using BinaryReader reader = new(snapshot);
+        for (int count = reader.ReadInt32(); count > 0; count--)
         {
-            int length = BinaryPrimitives.ReadInt32LittleEndian(rest);
-            Apply(index, rest.Slice(4, length));
-            rest = rest[(4 + length)..];
+            _values[reader.ReadString()] = reader.ReadBytes(reader.ReadInt32());
         }
     }
 }

@@ -1,8 +1,8 @@
 using SwarmNet.Perf;
 using SwarmNet.Perf.Raft;
 
-// member ...: one of our processes. Otherwise words choose measurements: core, writes, latency, failover, partition; without any, all. trials=N is
-// how often each kind of failure happens.
+// member ...: one of our processes. Otherwise words choose measurements: core, writes, latency, failover, partition; without any, all. alone is
+// the rows of writes with one client. trials=N is how often each kind of failure happens.
 if (args is ["member", ..])
 {
     await Member.RunAsync(args[1..]);
@@ -47,7 +47,7 @@ async Task MeasureAsync()
         MeasureCore();
     }
 
-    if (Wanted("writes") || Wanted("latency"))
+    if (Wanted("writes") || Wanted("alone") || Wanted("latency"))
     {
         using Cluster ours = new OurCluster(Path.Combine(folder, "ours"));
         using Cluster peer = new EtcdCluster(Path.Combine(folder, "etcd"));
@@ -95,18 +95,23 @@ async Task MeasureLoadAsync(Cluster ours, Cluster peer)
     // A runtime compiles what is often called while it runs: at one write at a time that would go on for minutes, and be most of what is measured.
     await Load.RunAsync(ours, 256, 3 * roundTime);
     await Load.RunAsync(peer, 256, 3 * roundTime);
-    double slowest = double.MaxValue;
-    if (Wanted("writes") || Wanted("latency"))
+
+    // So it would be with the connections by which each round asks for its figures.
+    for (int i = 0; i < Smoke.Or(100, 1); i++)
     {
-        int[] counts = Wanted("writes") ? [1, 64, 256, 1000] : [64];
-        foreach (int clients in counts)
-        {
-            (LoadResult[] a, LoadResult[] b) = await PairedAsync($"{clients} clients", ours, peer, cluster => Load.RunAsync(cluster, clients, roundTime));
-            Add($"{clients} client{(clients == 1 ? "" : "s")}: acknowledged writes", "/s", clients == 1 ? 1 : 2, false, a, b, static r => r.WritesPerSecond);
-            Add($"{clients} client{(clients == 1 ? "" : "s")}: servers' processor time per write", "µs", 0.5, true, a, b, static r => r.ProcessorMicroseconds);
-            Add($"{clients} client{(clients == 1 ? "" : "s")}: fsyncs per write, all members", "", 1, true, a, b, static r => r.Fsyncs);
-            slowest = clients == 64 ? Math.Min(Median(a.Select(static r => r.WritesPerSecond)), Median(b.Select(static r => r.WritesPerSecond))) : slowest;
-        }
+        await ours.FsyncsAsync();
+        await peer.FsyncsAsync();
+    }
+
+    double slowest = double.MaxValue;
+    int[] counts = Wanted("writes") ? [1, 64, 256, 1000] : [.. Wanted("alone") ? [1] : (int[])[], .. Wanted("latency") ? [64] : (int[])[]];
+    foreach (int clients in counts)
+    {
+        (LoadResult[] a, LoadResult[] b) = await PairedAsync($"{clients} clients", ours, peer, cluster => Load.RunAsync(cluster, clients, roundTime));
+        Add($"{clients} client{(clients == 1 ? "" : "s")}: acknowledged writes", "/s", clients == 1 ? 1 : 2, false, a, b, static r => r.WritesPerSecond);
+        Add($"{clients} client{(clients == 1 ? "" : "s")}: servers' processor time per write", "µs", 0.5, true, a, b, static r => r.ProcessorMicroseconds);
+        Add($"{clients} client{(clients == 1 ? "" : "s")}: fsyncs per write, all members", "", 1, true, a, b, static r => r.Fsyncs);
+        slowest = clients == 64 ? Math.Min(Median(a.Select(static r => r.WritesPerSecond)), Median(b.Select(static r => r.WritesPerSecond))) : slowest;
     }
 
     if (Wanted("latency"))

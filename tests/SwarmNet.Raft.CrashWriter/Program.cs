@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -60,15 +59,17 @@ internal sealed class LineMachine : IStateMachine
     public void Apply(ulong index, ReadOnlySpan<byte> command) =>
         _lines.Add([.. Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{index} ")), .. command, (byte)'\n']);
 
-    public Action<IBufferWriter<byte>> CaptureSnapshot()
+    public Action<Stream> CaptureSnapshot()
     {
         byte[][] lines = [.. _lines];
         return writer => Array.ForEach(lines, line => writer.Write(line));
     }
 
-    public void RestoreSnapshot(ulong index, ReadOnlySequence<byte> snapshot)
+    public void RestoreSnapshot(ulong index, Stream snapshot)
     {
         _lines.Clear();
-        _lines.Add(snapshot.ToArray());
+        using MemoryStream lines = new();
+        snapshot.CopyTo(lines);
+        _lines.Add(lines.ToArray());
     }
 }

@@ -247,6 +247,8 @@ public sealed partial class SwarmManager
             ForceNewCluster = options.ForceNewCluster,
             DataKeys = keys.Contents.Keys.DataKeys,
             Transport = connections.Transport,
+            // Events, the live stream and revoked grants come from each manager's own replica.
+            EagerCommit = true,
             TimeProvider = options.TimeProvider,
             Logger = options.LoggerFactory?.CreateLogger("SwarmNet.Raft"),
         };

@@ -4,7 +4,7 @@ namespace SwarmNet.Raft;
 public interface IRaftTransport
 {
     /// <summary>
-    /// Queues a message to <see cref="RaftMessage.To"/>. Called on the node's own thread: must not block or throw; drop what cannot be queued.
+    /// Queues a message to <see cref="RaftMessage.To"/>. Called by one thread at a time: must not block or throw; drop what cannot be queued.
     /// Its entries are valid until the call returns: encode or copy them.
     /// Messages that arrive go to <see cref="RaftNode.TryReceive"/> or <see cref="RaftNode.ReceiveAsync"/>.
     /// </summary>

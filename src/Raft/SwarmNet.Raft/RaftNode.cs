@@ -1,82 +1,47 @@
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
-
 namespace SwarmNet.Raft;
 
 /// <summary>
-/// A running member of a Raft cluster: owns the folder, the clock, and three threads: one decides and sends, one writes, and one runs the state
-/// machine. The first waits for neither, so a slow disk or a slow command costs no leadership. All members may be called from any thread. A failed disk, a broken invariant or a throw of the state machine stops the node for good
-/// (<see cref="Completion"/> faults): reopen it to recover. A full disk does not: see <see cref="RaftDiskFullException"/>.
+/// A running member of a Raft cluster, for a program that brings ids, transport and changes of the membership itself; <see cref="RaftCluster"/> does
+/// without. It owns the folder, the clock, and three threads: one decides and sends, one writes, and one runs the state machine. The first waits for
+/// neither, so a slow disk or a slow command costs no leadership. All members may be called from any thread; who finds the node idle decides and
+/// sends on the calling thread. A failed disk, a broken invariant or a throw of the state machine stops the node for good (<see cref="Completion"/> faults): reopen
+/// it to recover. A full disk does not: see <see cref="RaftDiskFullException"/>.
 /// </summary>
-public sealed partial class RaftNode : IAsyncDisposable
+public sealed class RaftNode : IAsyncDisposable
 {
     private const int InputCapacity = 4096;
 
     private readonly RaftNodeOptions _options;
-    private readonly ILogger _logger;
-    private readonly FileStream _lock;
     private readonly SnapshotStore _snapshots;
-    private readonly WriteAheadLog _wal;
-    private readonly PayloadTransforms _transforms;
-    private readonly DiskThread _disk;
-    private readonly ApplyThread _apply;
-    private readonly SnapshotPieces _pieces;
-    private readonly RaftCore _core;
     private readonly NodeInbox _inbox;
-    private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly ITimer _timer;
-    private RaftStatus _status;
-    private int _dueTicks;
-    private int _disposed;
+    private readonly NodeState _state;
+    private readonly NodeDriver _driver;
 
-    private RaftNode(RaftNodeOptions options, IStateMachine machine, FileStream folderLock, RecoveredState state)
+    private RaftNode(RaftNodeOptions options, IStateMachine machine, NodeFolder folder)
     {
         _options = options;
-        _logger = options.Logger ?? NullLogger.Instance;
-        _lock = folderLock;
-        _snapshots = state.Snapshots;
-        _wal = state.Log;
-        _transforms = state.Transforms;
-        _snapshotIndex = _handedIndex = state.Snapshot.Index;
-        _snapshotLengthBytes = state.Snapshot.Data.Length;
-        _snapshotEntries = options.SnapshotEntries;
-        _core = new RaftCore(new RaftCoreOptions
-        {
-            NodeId = options.NodeId,
-            Membership = state.Snapshot.Membership,
-            Seed = options.Seed ?? Random.Shared.Next(),
-            HardState = state.Contents.HardState,
-            Entries = state.Contents.Entries,
-            SnapshotIndex = state.Snapshot.Index,
-            SnapshotTerm = state.Snapshot.Term,
-            ElectionTicks = options.ElectionTicks,
-        });
+        _snapshots = folder.State.Snapshots;
         _inbox = new NodeInbox(InputCapacity, options.MaxPendingBytes);
-        _disk = new DiskThread(_wal, _snapshots, options.NodeId, _inbox.WakeUp);
-        _apply = new ApplyThread(machine, state.Snapshot.Index, options.NodeId, status => StatusChanged?.Invoke(status), _inbox.WakeUp);
-        _pieces = new SnapshotPieces(_snapshots, _inbox.WakeUp);
-        _status = CurrentStatus();
-        _timer = options.TimeProvider.CreateTimer(
-            static node => ((RaftNode)node!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _state = new NodeState(options, machine, folder.State, status => StatusChanged?.Invoke(status), _inbox.WakeUp, Work);
+        _driver = new NodeDriver(options, _inbox, _state, folder);
     }
 
     /// <summary>The state after the last round of work.</summary>
-    public RaftStatus Status => Volatile.Read(ref _status);
+    public RaftStatus Status => _state.Status;
 
     /// <summary>A snapshot is taken after this many entries; 0 = only on request. At first that of the options; a change counts at once.</summary>
     public int SnapshotEntries
     {
-        get => Volatile.Read(ref _snapshotEntries);
+        get => _state.Snapshots.Entries;
         set
         {
             ArgumentOutOfRangeException.ThrowIfNegative(value);
-            Volatile.Write(ref _snapshotEntries, value);
+            _state.Snapshots.Entries = value;
             _inbox.WakeUp();
         }
     }
 
-    /// <summary>How many snapshots stay beside the newest, see <see cref="RaftNodeOptions.OldSnapshots"/>. A change counts from the next snapshot on.</summary>
+    /// <summary>How many snapshots stay beside the newest, see <see cref="RaftOptions.OldSnapshots"/>. A change counts from the next snapshot on.</summary>
     public int OldSnapshots
     {
         get => _snapshots.OldSnapshots;
@@ -87,10 +52,10 @@ public sealed partial class RaftNode : IAsyncDisposable
     /// While the disk is full: the sentence that says so; null otherwise. Such a node follows nothing new: at a follower, a read is confirmed by
     /// the leader and yet waits for entries that cannot be written here.
     /// </summary>
-    public string? DiskProblem => _disk.Full?.Message;
+    public string? DiskProblem => _state.DiskProblem;
 
     /// <summary>Ends when the node is disposed; faults when it had to stop.</summary>
-    public Task Completion => _completion.Task;
+    public Task Completion => _driver.Completion;
 
     /// <summary>
     /// Raised when term, leader, role or membership change, on the thread that runs the state machine: never while a command is applied. Do not
@@ -111,6 +76,7 @@ public sealed partial class RaftNode : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfZero(options.NodeId);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.MaxPendingBytes);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.SnapshotBytes);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.TickInterval, TimeSpan.Zero);
         if (options.DataKeys.Any(static key => key.Length != AesGcmTransform.KeyBytes))
         {
             throw new ArgumentException($"A data key has {AesGcmTransform.KeyBytes} bytes.", nameof(options));
@@ -118,12 +84,10 @@ public sealed partial class RaftNode : IAsyncDisposable
 
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.MaxCommandBytes, RecordHeader.MaxLengthBytes / 2);
         RaftNode node = Create(options, machine);
-        node._disk.Start();
-        node._apply.Start();
-        new Thread(node.Run) { IsBackground = true, Name = $"raft-{options.NodeId:x}" }.Start();
+        node._driver.Start();
         try
         {
-            await node._recovered.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await node._state.Recovered.WaitAsync(cancellationToken).ConfigureAwait(false);
             return node;
         }
         catch
@@ -135,7 +99,7 @@ public sealed partial class RaftNode : IAsyncDisposable
 
     /// <summary>
     /// Appends a command and waits until it is committed and applied on this node. Concurrent proposals share a write to disk. A full queue
-    /// makes the caller wait, and so does a disk or a state machine that is behind (<see cref="RaftNodeOptions.MaxPendingBytes"/>). The bytes must not change until the node has compacted the entry: pass a copy if the buffer is reused.
+    /// makes the caller wait, and so does a disk or a state machine that is behind (<see cref="RaftOptions.MaxPendingBytes"/>). The bytes must not change until the node has compacted the entry: pass a copy if the buffer is reused.
     /// Cancelling only stops the waiting; the command may still be committed.
     /// </summary>
     /// <returns>The command's index in the log.</returns>
@@ -206,6 +170,43 @@ public sealed partial class RaftNode : IAsyncDisposable
         AskAsync<ulong>(new NodeInput(NodeInputKind.Snapshot), cancellationToken);
 
     /// <summary>
+    /// Encrypts with <paramref name="key"/> (32 bytes) from now on: when it returns, the log goes on in a file of that key, and so does every
+    /// snapshot that begins later. Keep the key where the next start finds it <em>before</em> the call: a crash at any point leaves a folder that
+    /// opens with this key first and the older ones after it. The older ones are needed until <see cref="DropOlderDataKeysAsync"/> returns.
+    /// </summary>
+    /// <exception cref="RaftDiskFullException">There was no space for a new file; the log goes on with the key before, call it again.</exception>
+    /// <exception cref="RaftProposalLostException">The node was stopped; whether the key is in use is unknown.</exception>
+    public async ValueTask AddDataKeyAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default)
+    {
+        if (key.Length != AesGcmTransform.KeyBytes)
+        {
+            throw new ArgumentException($"A data key has {AesGcmTransform.KeyBytes} bytes, not {key.Length}.", nameof(key));
+        }
+
+        await AskAsync<ulong>(new NodeInput(NodeInputKind.DataKey, Command: key), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Replaces every file that is not written with the newest key (by a snapshot, once the entries in those files are applied here) and forgets the
+    /// older keys: when it returns, the folder opens with the newest key alone. Nothing is lost when it is cut short by a crash or cancelled: call it again,
+    /// also after a start with several keys. Waits as long as the cluster has no majority to commit what an older file holds.
+    /// </summary>
+    /// <exception cref="RaftDiskFullException">There was no space for the snapshot; the older keys are still needed.</exception>
+    /// <exception cref="RaftProposalLostException">The node was stopped; the older keys may still be needed.</exception>
+    public async ValueTask DropOlderDataKeysAsync(CancellationToken cancellationToken = default)
+    {
+        do
+        {
+            ulong index = await AskAsync<ulong>(new NodeInput(NodeInputKind.OlderKeys), cancellationToken).ConfigureAwait(false);
+            if (index > 0)
+            {
+                await AskAsync<ulong>(new NodeInput(NodeInputKind.Snapshot, Index: index), cancellationToken).ConfigureAwait(false);
+            }
+        }
+        while (await AskAsync<ulong>(new NodeInput(NodeInputKind.DropOlderKeys), cancellationToken).ConfigureAwait(false) == 0);
+    }
+
+    /// <summary>
     /// Hands over a message from another node; false when the node is stopped or too busy (the sender's next message will do). The bytes of its
     /// entries and of its snapshot are kept: they must not change.
     /// </summary>
@@ -224,32 +225,55 @@ public sealed partial class RaftNode : IAsyncDisposable
     /// <summary>Stops the node and closes its files. Proposals on their way fail with <see cref="RaftProposalLostException"/>.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) == 0)
-        {
-            await _timer.DisposeAsync().ConfigureAwait(false);
-            _inbox.Close();
-        }
+        _inbox.Close();
+        await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
-        await _completion.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    /// <summary>As <see cref="TryReceive"/>, but wakes nobody: the caller calls <see cref="Work"/> when it has queued all that has come.</summary>
+    internal bool TryQueue(in RaftMessage message) => _inbox.TryAdd(new NodeInput(NodeInputKind.Message, message), wake: false);
+
+    /// <summary>Takes the node's turn on this thread, unless another one has it. Waits for nothing.</summary>
+    internal void Work() => _driver.Work(mayWrite: false);
+
+    /// <summary>As <see cref="Work"/>, for a thread that may wait for the disk: if that is idle, it writes the entries too, and answers.</summary>
+    internal void WorkAndWrite() => _driver.WorkAndWrite();
+
+    private static RaftNode Create(RaftNodeOptions options, IStateMachine machine)
+    {
+        NodeFolder folder = NodeFolder.Open(options);
+        try
+        {
+            if (folder.State.Snapshot.Index is > 0 and ulong index)
+            {
+                using SnapshotReader snapshot = folder.State.Snapshots.Open(index);
+                machine.RestoreSnapshot(index, snapshot);
+            }
+
+            return new RaftNode(options, machine, folder);
+        }
+        catch
+        {
+            folder.Dispose();
+            throw;
+        }
     }
 
     private async ValueTask<T> AskAsync<T>(NodeInput input, CancellationToken cancellationToken)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         TaskCompletionSource<T> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!await _inbox.AddAsync(input with { Completion = completion }, cancellationToken).ConfigureAwait(false))
+        input = input with { Completion = completion };
+
+        // While the node is busy its own thread takes all that has come meanwhile, and they share messages and writes.
+        if (_state.IsIdle && _inbox.TryAdd(input, wake: false))
+        {
+            Work();
+        }
+        else if (!await _inbox.AddAsync(input, cancellationToken).ConfigureAwait(false))
         {
             throw new RaftProposalLostException($"Raft node {_options.NodeId:x} is stopped; nothing was done.");
         }
 
         return await completion.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
-
-    private void OnTimer()
-    {
-        Interlocked.Increment(ref _dueTicks);
-        _inbox.WakeUp();
-    }
-
-    private RaftStatus CurrentStatus() => new(
-        _core.NodeId, _core.Term, _core.LeaderId, _core.Role, _core.CommitIndex, _apply.AppliedIndex, _core.Membership);
 }

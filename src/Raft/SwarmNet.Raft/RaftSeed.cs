@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace SwarmNet.Raft;
 
 /// <summary>A folder for a cluster that begins with a given state, as from a backup, instead of with nothing.</summary>
@@ -30,7 +28,6 @@ public static class RaftSeed
         options.Files.CreateFolder(options.Directory);
         using PayloadTransforms transforms = new(options.DataKeys);
         RaftMembership membership = new(options.Voters.Count == 0 ? [options.NodeId] : options.Voters);
-        RaftSnapshot snapshot = new(index, term, membership, new ReadOnlySequence<byte>(state));
 
         // The log without a snapshot is refused, so this order leaves nothing that could be taken for whole.
         WriteAheadLogOptions logOptions = new()
@@ -43,11 +40,11 @@ public static class RaftSeed
         };
         using (WriteAheadLog log = WriteAheadLog.Open(logOptions, 0, 0, out _))
         {
-            log.Append(new HardState(term, 0, index), [], snapshot);
+            log.Append(new HardState(term, 0, index), [], (index, term));
         }
 
         SnapshotStore snapshots = new(snapshotFolder, options.NodeId, transforms, options.Files);
         snapshots.Prepare();
-        snapshots.Save(snapshot);
+        snapshots.Save(index, term, membership, stream => stream.Write(state.Span));
     }
 }

@@ -58,7 +58,7 @@ internal sealed class SimulatedSwarm(int count)
     private async Task<StoreView> ViewAsync()
     {
         await using var store = new ClusterStore(TimeProvider.System);
-        store.RestoreSnapshot(1, new(Store.ToByteArray()));
+        store.RestoreSnapshot(1, new MemoryStream(Store.ToByteArray()));
         return store.View;
     }
 

@@ -33,7 +33,7 @@ public sealed class LiveTests
         Assert.That(await NextAsync(), Is.EqualTo("n1 n2(is down: silent) web:1"));
         engine.Node.Status = engine.Node.Status with { Error = "leaderless" };
         Assert.That(await NextAsync(), Is.EqualTo("leaderless"));
-        engine.Store.RestoreSnapshot(900, default);
+        engine.Store.RestoreSnapshot(900, Stream.Null);
         Assert.That(await NextAsync(), Is.EqualTo("reset leaderless"));
 
         Task ChangeAsync(Action<StoreTransaction> change) => engine.Store.UpdateAsync(change, cancellationToken);

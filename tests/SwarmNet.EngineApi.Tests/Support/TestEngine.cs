@@ -61,7 +61,7 @@ internal sealed class TestEngine : IAsyncDisposable
         StoreSnapshot snapshot, Func<EngineApiOptions, EngineApiOptions>? configure = null, Node? self = null, string error = "")
     {
         var store = new ClusterStore(TimeProvider.System);
-        store.RestoreSnapshot(snapshot.VersionIndex, new(Google.Protobuf.MessageExtensions.ToByteArray(snapshot)));
+        store.RestoreSnapshot(snapshot.VersionIndex, new MemoryStream(Google.Protobuf.MessageExtensions.ToByteArray(snapshot)));
         store.Start(new LocalProposer(store, snapshot.VersionIndex));
         var peers = self is null
             ? [new Peer { NodeId = "l913u9yfotbcid7ufifhbcebk", Addr = "10.200.0.1:2377" }]

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Google.Protobuf;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
@@ -99,11 +98,11 @@ public sealed class VersionTests
         var stale = VersionOf(_fixture.View, kind);
         var read = VersionOf(await UpdateAsync(_fixture.Control, kind, stale));
         await NoteAsync(kind);
-        var buffer = new ArrayBufferWriter<byte>();
+        var buffer = new MemoryStream();
         _fixture.Store.CaptureSnapshot()(buffer);
 
         await using var next = new ClusterStore(TimeProvider.System);
-        next.RestoreSnapshot(_fixture.View.Index, new ReadOnlySequence<byte>(buffer.WrittenMemory));
+        next.RestoreSnapshot(_fixture.View.Index, new MemoryStream(buffer.ToArray()));
         next.Start(new Continuation(next));
         var control = new ControlApi(next);
         Assert.That(await RefusalOf(() => UpdateAsync(control, kind, stale)), Is.EqualTo(Refusal));

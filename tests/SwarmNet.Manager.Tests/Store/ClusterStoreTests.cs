@@ -1,4 +1,3 @@
-using System.Buffers;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 using static SwarmNet.Manager.Tests.Store.StoreFixture;
@@ -220,12 +219,12 @@ public sealed class ClusterStoreTests
             replayed.Apply((ulong)i + 1, _fixture.Log.Entries[i]);
         }
 
-        var buffer = new ArrayBufferWriter<byte>();
+        var buffer = new MemoryStream();
         var write = _fixture.Store.CaptureSnapshot();
         await _fixture.Create(new Network { Id = "w2", Spec = new NetworkSpec { Annotations = new Annotations { Name = "later" } } });
         write(buffer);
         var restored = new ClusterStore(_fixture.Time);
-        restored.RestoreSnapshot(3, new ReadOnlySequence<byte>(buffer.WrittenMemory));
+        restored.RestoreSnapshot(3, new MemoryStream(buffer.ToArray()));
 
         foreach (var other in new[] { replayed.View, restored.View })
         {

@@ -63,7 +63,7 @@ public sealed class StoreWatcherTests
         await _fixture.Create(Service("s1", "web"), new Node { Id = "n1" });
         Assert.That(Drain(watcher).Single().Subject, Is.InstanceOf<Node>());
 
-        _fixture.Store.RestoreSnapshot(9, default);
+        _fixture.Store.RestoreSnapshot(9, Stream.Null);
         Assert.That(Drain(watcher).Single().Kind, Is.EqualTo(StoreEventKind.Resync));
     }
 

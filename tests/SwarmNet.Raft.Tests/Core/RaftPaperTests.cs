@@ -212,6 +212,8 @@ public class RaftPaperTests
         Assert.That(rounds, Is.LessThan(6));
         Assert.That(follower.Core.LastIndex, Is.EqualTo(5));
         Assert.That(leader.Core.CommitIndex, Is.EqualTo(5));
+        leader.Core.Tick();
+        follower.Step(leader.Drain().Single(m => m.To == 2));
         Assert.That(follower.Core.CommitIndex, Is.EqualTo(5));
     }
 

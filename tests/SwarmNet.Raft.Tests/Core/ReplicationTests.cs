@@ -37,8 +37,7 @@ public class ReplicationTests
         }
 
         Assert.That(leader.Core.CommitIndex, Is.EqualTo(index));
-        Assert.That(leader.Core.TryGetReady(out ready) && ready.CommittedEntries.Count == 0);
-        leader.Core.AdvanceWriting();
+        Assert.That(leader.Core.TryGetReady(out _), Is.False, "nothing to apply");
         leader.Core.Persisted(write);
         Assert.That(leader.Core.TryGetReady(out ready) && ready.CommittedEntries.Single().Index == index);
     }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text;
 
@@ -12,15 +11,15 @@ internal sealed class LineMachine : IStateMachine
     public void Apply(ulong index, ReadOnlySpan<byte> command) =>
         Lines.Add(string.Create(CultureInfo.InvariantCulture, $"{index} {Encoding.ASCII.GetString(command)}"));
 
-    public Action<IBufferWriter<byte>> CaptureSnapshot()
+    public Action<Stream> CaptureSnapshot()
     {
         byte[] state = Encoding.ASCII.GetBytes(string.Concat(Lines.Select(line => line + "\n")));
         return writer => writer.Write(state);
     }
 
-    public void RestoreSnapshot(ulong index, ReadOnlySequence<byte> snapshot)
+    public void RestoreSnapshot(ulong index, Stream snapshot)
     {
         Lines.Clear();
-        Lines.AddRange(Encoding.ASCII.GetString(snapshot).Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Lines.AddRange(new StreamReader(snapshot).ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 }

@@ -28,6 +28,7 @@ internal sealed class ManualTicks : TimeProvider
         lock (_timers)
         {
             _timers.Add(new Timer(callback, state));
+            _timers[^1].Change(dueTime, period);
             return _timers[^1];
         }
     }

@@ -30,6 +30,7 @@ public class RaftNodeClusterTests
             await leader.DisposeAsync();
             nodes.Remove(lostId);
             RaftNode successor = await LeaderAsync();
+            await successor.ReadIndexAsync(cancellationToken);
             Assert.That(machines[successor.Status.NodeId].Applied[first], Is.EqualTo("first"));
             for (int i = 0; i < 60; i++)
             {

@@ -26,7 +26,7 @@ public class RaftNodeWaitingTests
         ulong term = leader.Status.Term;
         open.Reset();
         Task<ulong> write = leader.ProposeAsync("slow"u8.ToArray(), cancellationToken).AsTask();
-        await entered.WaitAsync(cancellationToken);
+        await _time.UntilAsync(() => entered.CurrentCount > 0, cancellationToken);
         await PassTimeAsync(cluster.Nodes[2], cancellationToken);
         Task<ulong> read = cluster.Nodes[1].ReadIndexAsync(cancellationToken).AsTask();
         await PassTimeAsync(cluster.Nodes[2], cancellationToken);
@@ -35,6 +35,26 @@ public class RaftNodeWaitingTests
         open.Set();
         Assert.That(await read, Is.GreaterThanOrEqualTo(await write));
         Assert.That(cluster.Nodes.Values.Select(node => node.Status.Term), Is.All.EqualTo(term), "no election");
+    }
+
+    [Test, CancelAfter(30_000)]
+    public async Task A_follower_waits_for_no_heartbeat_when_it_reads_or_the_leader_is_eager([Values] bool eager, CancellationToken cancellationToken)
+    {
+        await using NodeCluster cluster = new(cancellationToken) { Time = _time };
+        foreach (ulong id in (ulong[])[1, 2, 3])
+        {
+            await cluster.StartAsync(id, cluster.Options(id, bootstrap: true, [1, 2, 3]) with { EagerCommit = eager });
+        }
+
+        RaftNode leader = await LeadAsync(cluster, 1, cancellationToken);
+
+        // From here on no time passes.
+        for (int i = 0; i < 50; i++)
+        {
+            ulong index = await leader.ProposeAsync(new byte[1], cancellationToken);
+            await (eager ? cluster.UntilAsync(() => cluster.Machines[3].Applied.ContainsKey(index), "it is told") : cluster.Nodes[3].ReadIndexAsync(cancellationToken).AsTask());
+            Assert.That(cluster.Machines[3].Applied, Does.ContainKey(index));
+        }
     }
 
     [Test, CancelAfter(30_000)]

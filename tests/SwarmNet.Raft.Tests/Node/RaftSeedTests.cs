@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -13,9 +12,9 @@ public class RaftSeedTests
         RaftNodeOptions options = Options(folder, encrypted ? RandomNumberGenerator.GetBytes(32) : null);
         RecordingMachine source = new();
         source.Apply(41, "before"u8);
-        ArrayBufferWriter<byte> state = new();
+        using MemoryStream state = new();
         source.CaptureSnapshot()(state);
-        RaftSeed.Write(options, 41, 6, state.WrittenMemory);
+        RaftSeed.Write(options, 41, 6, state.ToArray());
         Dictionary<ulong, string> expected = new() { [41] = "before" };
         for (int start = 0; start < 3; start++)
         {
@@ -76,9 +75,9 @@ public class RaftSeedTests
     {
         RecordingMachine machine = new();
         machine.Apply(41, Encoding.UTF8.GetBytes(command));
-        ArrayBufferWriter<byte> state = new();
+        using MemoryStream state = new();
         machine.CaptureSnapshot()(state);
-        return state.WrittenMemory;
+        return state.ToArray();
     }
 
     private static RaftNodeOptions Options(string folder, byte[]? key) => new() { Directory = folder, NodeId = 9, DataKeys = key is null ? [] : [key] };

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 
@@ -37,7 +36,7 @@ internal sealed class RecordingMachine : IStateMachine
         }
     }
 
-    public Action<IBufferWriter<byte>> CaptureSnapshot()
+    public Action<Stream> CaptureSnapshot()
     {
         lock (_lock)
         {
@@ -50,13 +49,15 @@ internal sealed class RecordingMachine : IStateMachine
         }
     }
 
-    public void RestoreSnapshot(ulong index, ReadOnlySequence<byte> snapshot)
+    public void RestoreSnapshot(ulong index, Stream snapshot)
     {
         lock (_lock)
         {
             Restores++;
             _applied.Clear();
-            ReadOnlySpan<byte> rest = snapshot.ToArray();
+            using MemoryStream whole = new();
+            snapshot.CopyTo(whole);
+            ReadOnlySpan<byte> rest = whole.ToArray();
             while (rest.Length > 0)
             {
                 int length = BinaryPrimitives.ReadInt32LittleEndian(rest[8..]);
@@ -66,7 +67,7 @@ internal sealed class RecordingMachine : IStateMachine
         }
     }
 
-    private static void Write(KeyValuePair<ulong, string>[] applied, IBufferWriter<byte> writer)
+    private static void Write(KeyValuePair<ulong, string>[] applied, Stream writer)
     {
         Span<byte> head = stackalloc byte[12];
         foreach ((ulong index, string command) in applied)

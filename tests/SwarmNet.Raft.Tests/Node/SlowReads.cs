@@ -1,6 +1,6 @@
 namespace SwarmNet.Raft.Tests;
 
-/// <summary>The machine's file system, whose reads of whole files wait while it is closed.</summary>
+/// <summary>The machine's file system, where opening a file for reading waits while it is closed.</summary>
 internal sealed class SlowReads : IFileSystem, IDisposable
 {
     private readonly ManualResetEventSlim _open = new(true);
@@ -14,12 +14,12 @@ internal sealed class SlowReads : IFileSystem, IDisposable
 
     public void Open() => _open.Set();
 
-    public byte[] Read(string path)
+    public Stream OpenRead(string path)
     {
         Interlocked.Increment(ref _waiting);
         _open.Wait();
         Interlocked.Decrement(ref _waiting);
-        return Files.Read(path);
+        return Files.OpenRead(path);
     }
 
     public void CreateFolder(string path) => Files.CreateFolder(path);
@@ -28,7 +28,7 @@ internal sealed class SlowReads : IFileSystem, IDisposable
 
     public string[] List(string folder, string suffix) => Files.List(folder, suffix);
 
-    public int ReadStart(string path, Span<byte> destination) => Files.ReadStart(path, destination);
+    public byte[] Read(string path) => Files.Read(path);
 
     public IFile Create(string path) => Files.Create(path);
 

@@ -12,11 +12,11 @@ public class MutationTests
     /// </summary>
     private static readonly Dictionary<string, int> s_knownSeeds = new()
     {
-        [nameof(RaftMutant.OldTermCommittedByCounting)] = 380430045,
+        [nameof(RaftMutant.OldTermCommittedByCounting)] = 380430093,
         [nameof(RaftMutant.ReadBeforeFirstCommit)] = 6356415,
-        [nameof(RaftMutant.SnapshotPieceOutOfOrder)] = 189921688,
+        [nameof(RaftMutant.SnapshotPieceOutOfOrder)] = 189921717,
         [nameof(RaftMutant.StaleRequestAccepted)] = 802979796,
-        [nameof(RaftMutant.StaleResponseAccepted)] = 184776190,
+        [nameof(RaftMutant.StaleResponseAccepted)] = 184777763,
     };
 
     private static IEnumerable<string> CoreMutants => Enum.GetNames<RaftMutant>().Skip(1);

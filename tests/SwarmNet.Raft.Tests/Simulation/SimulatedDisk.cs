@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 
 namespace SwarmNet.Raft.Tests;
 
@@ -6,6 +7,7 @@ namespace SwarmNet.Raft.Tests;
 /// What survives a crash: the log and the snapshots of a node, written and recovered by its own code, on simulated files. Beside them is what they
 /// should hold; each recovery is compared with that.
 /// </summary>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "A crash disposes nothing.")]
 internal sealed class SimulatedDisk
 {
     // So that nearly every write begins a segment, and compaction removes one.
@@ -53,12 +55,12 @@ internal sealed class SimulatedDisk
     {
         try
         {
-            while (random.Next(20) == 0 && !_files.Try(() => _state = RaftNode.Recover(_options), random.Next(8)))
+            while (random.Next(20) == 0 && !_files.Try(() => _state = NodeFolder.Recover(_options), random.Next(10)))
             {
                 _files.Crash(random);
             }
 
-            _state = RaftNode.Recover(_options);
+            _state = NodeFolder.Recover(_options);
         }
         catch (Exception exception) when (exception is RaftException or IOException)
         {
@@ -70,7 +72,7 @@ internal sealed class SimulatedDisk
         {
             if (i == _open.Count)
             {
-                throw new SimulationFailure("recovery", $"node {_options.NodeId} comes back with {Describe(_state.Snapshot, _state.Contents.HardState, _state.Contents.Entries)} instead of {Describe(Snapshot, HardState, Log.Entries())}");
+                throw new SimulationFailure("recovery", $"node {_options.NodeId} comes back with {Describe(_state.Snapshot.Index, _state.Contents.HardState, _state.Contents.Entries)} instead of {Describe(Snapshot.Index, HardState, Log.Entries())}");
             }
 
             _open[i]();
@@ -99,12 +101,12 @@ internal sealed class SimulatedDisk
         if (next is not null)
         {
             _open.AddRange(StepsOf([next]));
-            _files.Try(() => Write([next]), random.Next(10));
+            _files.Try(() => Write([next]), random.Next(12));
         }
         else if (snapshot is not null)
         {
             _open.Add(() => Compact(snapshot));
-            _files.Try(() => SaveToFiles(snapshot), random.Next(10));
+            _files.Try(() => SaveToFiles(snapshot), random.Next(12));
         }
 
         _files.Crash(random);
@@ -122,7 +124,16 @@ internal sealed class SimulatedDisk
         Queue<WriteJob> jobs = new();
         foreach (SimulatedWrite write in writes)
         {
-            WriteJob job = new() { Writes = true, HardState = write.HardState, Snapshot = write.Snapshot };
+            WriteJob job = new() { Writes = true, HardState = write.HardState };
+            if (write.Snapshot is { } snapshot)
+            {
+                long half = snapshot.Data.Length / 2;
+                WriteJob first = new();
+                first.Add(new RaftSnapshotChunk(snapshot.Index, snapshot.Term, snapshot.Membership, 0, snapshot.Data.Slice(0, half), IsLast: false));
+                jobs.Enqueue(first);
+                job.Add(new RaftSnapshotChunk(snapshot.Index, snapshot.Term, snapshot.Membership, (ulong)half, snapshot.Data.Slice(half), IsLast: true));
+            }
+
             job.Add(write.Entries);
             if (KeepsTails && write.Entries.Length > 0)
             {
@@ -137,7 +148,7 @@ internal sealed class SimulatedDisk
 
     private void SaveToFiles(RaftSnapshot snapshot)
     {
-        _state!.Snapshots.Save(snapshot);
+        _state!.Snapshots.Save(snapshot.Index, snapshot.Term, snapshot.Membership, stream => stream.Write(snapshot.Data.ToArray()));
         WriteAll(new Queue<WriteJob>([new WriteJob { CompactIndex = _state.Snapshots.OldestIndex }]));
     }
 
@@ -195,12 +206,20 @@ internal sealed class SimulatedDisk
     private bool Holds(RecoveredState state) =>
         state.Contents.HardState == HardState
         && state.Snapshot.Index == Snapshot.Index && state.Snapshot.Term == Snapshot.Term && state.Snapshot.Membership.Equals(Snapshot.Membership)
-        && state.Snapshot.Data.ToArray().AsSpan().SequenceEqual(Snapshot.Data.ToArray())
+        && StateIn(state).AsSpan().SequenceEqual(Snapshot.Data.ToArray())
         && state.Contents.Entries.Select(Identity).SequenceEqual(Log.Entries().Select(Identity));
+
+    private static byte[] StateIn(RecoveredState state)
+    {
+        using SnapshotReader reader = state.Snapshots.Open(state.Snapshot.Index);
+        byte[] bytes = new byte[state.Snapshot.LengthBytes];
+        reader.ReadExactly(bytes);
+        return bytes;
+    }
 
     private static (ulong, ulong, EntryType, string) Identity(LogEntry entry) =>
         (entry.Term, entry.Index, entry.Type, Convert.ToHexString(entry.Data.Span));
 
-    private static string Describe(RaftSnapshot snapshot, HardState hardState, IReadOnlyList<LogEntry> entries) =>
-        $"{hardState}, a snapshot of entry {snapshot.Index} and {string.Join(' ', entries.Select(entry => $"{entry.Term}/{entry.Index}"))}";
+    private static string Describe(ulong snapshotIndex, HardState hardState, IReadOnlyList<LogEntry> entries) =>
+        $"{hardState}, a snapshot of entry {snapshotIndex} and {string.Join(' ', entries.Select(entry => $"{entry.Term}/{entry.Index}"))}";
 }

@@ -81,13 +81,7 @@ internal sealed class SimulatedFileSystem : IFileSystem
 
     public byte[] Read(string path) => Find(path).Content.ToArray();
 
-    public int ReadStart(string path, Span<byte> destination)
-    {
-        byte[] content = Find(path).Content;
-        int count = Math.Min(content.Length, destination.Length);
-        content.AsSpan(0, count).CopyTo(destination);
-        return count;
-    }
+    public Stream OpenRead(string path) => new MemoryStream(Find(path).Content, writable: false);
 
     public IFile Create(string path)
     {

@@ -22,6 +22,7 @@ internal sealed partial class Simulator
             SnapshotTerm = disk.Snapshot.Term,
             Entries = disk.Log.Entries(),
             ElectionTicks = _electionTicks,
+            EagerCommit = Chance(0.5),
             MaxAppendEntries = _oneByOne ? 1 : Pick(1, 1, 2, 3, 64),
             MaxAppendBytes = Pick(8, 1 << 20),
             MaxInflightMessages = Pick(1, 2, 8, 256),

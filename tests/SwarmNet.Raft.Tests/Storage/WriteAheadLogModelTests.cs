@@ -64,7 +64,7 @@ public class WriteAheadLogModelTests
                     _snapshot = (Last + (ulong)random.Next(1, 5), _state.Term);
                     _entries.Clear();
                     _state = _state with { Commit = _snapshot.Index };
-                    Write([], new RaftSnapshot(_snapshot.Index, _snapshot.Term, RaftMembership.Empty, default));
+                    Write([], _snapshot);
                     _log.Compact(_snapshot.Index);
                     break;
                 default:
@@ -92,7 +92,7 @@ public class WriteAheadLogModelTests
             Write(batch);
         }
 
-        private void Write(List<LogEntry> entries, RaftSnapshot? installed = null)
+        private void Write(List<LogEntry> entries, (ulong Index, ulong Term)? installed = null)
         {
             _log.Append(_state, entries, installed);
             _written = _state;

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Google.Protobuf;
 using SwarmNet.Manager.Files;
 using SwarmNet.Protocol;
@@ -42,15 +41,15 @@ public sealed partial class ClusterStore
     }
 
     /// <inheritdoc/>
-    public Action<IBufferWriter<byte>> CaptureSnapshot()
+    public Action<Stream> CaptureSnapshot()
     {
         // Neither a view nor an object in it ever changes.
         var view = _view;
-        return writer => view.ToSnapshot().WriteTo(writer);
+        return stream => view.ToSnapshot().WriteTo(stream);
     }
 
     /// <inheritdoc/>
-    public void RestoreSnapshot(ulong index, ReadOnlySequence<byte> snapshot)
+    public void RestoreSnapshot(ulong index, Stream snapshot)
     {
         var stored = StoreSnapshot.Parser.ParseFrom(snapshot);
         IEnumerable<IMessage> objects =

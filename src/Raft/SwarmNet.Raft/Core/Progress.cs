@@ -17,8 +17,11 @@ internal sealed class Progress(ulong id)
     /// <summary>Send an append although there is nothing new: everything allowed is sent but not acknowledged, so it may be lost.</summary>
     public bool NeedsProbe { get; set; }
 
-    /// <summary>The commit index in the last append.</summary>
+    /// <summary>The highest commit index that it was sent.</summary>
     public ulong SentCommit { get; set; }
+
+    /// <summary>The commit index that a read of its own waits for.</summary>
+    public ulong AwaitedCommit { get; set; }
 
     /// <summary>Whether it answered since the quorum was last checked.</summary>
     public bool RecentlyActive { get; set; }

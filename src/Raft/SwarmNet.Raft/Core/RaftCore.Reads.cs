@@ -75,6 +75,8 @@ public sealed partial class RaftCore
             else
             {
                 SendNow(new RaftMessage { Type = RaftMessageType.ReadIndexResponse, To = read.From, LogIndex = read.Index, Context = read.Id });
+                // The round's heartbeat has told it only as much as it was known to have.
+                FindProgress(read.From)?.AwaitedCommit = read.Index;
             }
         }
 

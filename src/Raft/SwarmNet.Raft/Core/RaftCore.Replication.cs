@@ -106,6 +106,7 @@ public sealed partial class RaftCore
             {
                 ulong commit = Is(RaftMutant.CommitBeyondMatch) ? _log.Committed : Math.Min(progress.Match, _log.Committed);
                 SendNow(new RaftMessage { Type = RaftMessageType.Heartbeat, To = progress.Id, Commit = commit, Context = _readRound });
+                progress.SentCommit = Math.Max(progress.SentCommit, commit);
             }
         }
     }
@@ -140,8 +141,8 @@ public sealed partial class RaftCore
             sent = true;
         }
 
-        // Followers learn the commit index at once rather than with the next entry or heartbeat.
-        bool commitDue = progress.State == ProgressState.Replicate && progress.SentCommit < _log.Committed;
+        // The commit index rides on the next entry or heartbeat, unless somebody waits for it.
+        bool commitDue = progress.State == ProgressState.Replicate && progress.SentCommit < (_options.EagerCommit ? _log.Committed : progress.AwaitedCommit);
         if (!sent && (commitDue || progress.NeedsProbe))
         {
             SendAppend(progress, 0);

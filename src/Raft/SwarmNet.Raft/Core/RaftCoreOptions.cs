@@ -33,6 +33,12 @@ public sealed class RaftCoreOptions
     /// <summary>Ticks between heartbeats of a leader; well below <see cref="ElectionTicks"/>. Default 1.</summary>
     public int HeartbeatTicks { get; init; } = 1;
 
+    /// <summary>
+    /// Whether a leader tells its followers of each commit at once, by a message of its own. Default false: they hear of it with the next entry or
+    /// heartbeat, or when a read of theirs needs it.
+    /// </summary>
+    public bool EagerCommit { get; init; }
+
     /// <summary>Most entries in one AppendEntries. Default 256.</summary>
     public int MaxAppendEntries { get; init; } = 256;
 

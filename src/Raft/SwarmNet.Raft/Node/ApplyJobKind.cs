@@ -6,7 +6,7 @@ internal enum ApplyJobKind : byte
     /// <summary>Apply a committed entry; then tell its proposer, if there is one (a TaskCompletionSource of its index).</summary>
     Entry,
 
-    /// <summary>Restore a <see cref="RaftSnapshot"/> from the leader.</summary>
+    /// <summary>Restore a snapshot from the leader out of a <see cref="SnapshotReader"/>, and close that.</summary>
     Restore,
 
     /// <summary>Take hold of the state for a <see cref="SnapshotSave"/>.</summary>

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace SwarmNet.Raft;
 
 /// <summary>
-/// The thread that runs the user's code: the state machine, in log order, and who hears of changes of the status. The node's own thread hands over
+/// The thread that runs the user's code: the state machine, in log order, and who hears of changes of the status. The node hands over
 /// and never waits for it. A throw ends it, and with it the node.
 /// </summary>
 internal sealed class ApplyThread
@@ -12,9 +12,10 @@ internal sealed class ApplyThread
     private readonly Action<RaftStatus> _statusChanged;
     private readonly Action _wake;
     private readonly Thread _thread;
-    private readonly object _gate = new();
+    private readonly Lock _gate = new();
+    private readonly Doorbell _bell = new();
 
-    // The owner's: added, not handed over yet.
+    // In the node's turn: added, not handed over yet.
     private readonly List<ApplyJob> _added = [];
 
     // Under the gate.
@@ -34,7 +35,7 @@ internal sealed class ApplyThread
     public ApplyThread(IStateMachine machine, ulong appliedIndex, ulong nodeId, Action<RaftStatus> statusChanged, Action wake)
     {
         _machine = machine;
-        _appliedIndex = appliedIndex;
+        _appliedIndex = HandedIndex = appliedIndex;
         _statusChanged = statusChanged;
         _wake = wake;
         _thread = new Thread(Run) { IsBackground = true, Name = $"raft-apply-{nodeId:x}" };
@@ -43,13 +44,16 @@ internal sealed class ApplyThread
     /// <summary>The last entry that the state machine has.</summary>
     public ulong AppliedIndex => Volatile.Read(ref _appliedIndex);
 
+    /// <summary>The last entry that was added, by itself or in a snapshot; behind the core's while a snapshot from the leader is being written.</summary>
+    public ulong HandedIndex { get; private set; }
+
     /// <summary>What the entries take that wait to be applied.</summary>
     public long WaitingBytes => Volatile.Read(ref _waitingBytes);
 
     /// <summary>What ended the thread.</summary>
     public Exception? Fault => Volatile.Read(ref _fault);
 
-    /// <summary>Whether the owner is woken for each piece of progress; otherwise its next tick is soon enough.</summary>
+    /// <summary>Whether the node is woken for each piece of progress; otherwise its next tick is soon enough.</summary>
     public bool IsWatched
     {
         get => Volatile.Read(ref _isWatched);
@@ -58,12 +62,17 @@ internal sealed class ApplyThread
 
     public void Start() => _thread.Start();
 
-    /// <summary>Adds something for the next <see cref="Flush"/>; the owner only.</summary>
+    /// <summary>Adds something for the next <see cref="Flush"/>; in the node's turn only.</summary>
     public void Add(in ApplyJob job)
     {
         if (job.Kind == ApplyJobKind.Entry)
         {
             Interlocked.Add(ref _waitingBytes, job.Entry.MemoryBytes);
+            HandedIndex = job.Entry.Index;
+        }
+        else if (job.Argument is SnapshotReader snapshot)
+        {
+            HandedIndex = snapshot.Header.Index;
         }
 
         _added.Add(job);
@@ -80,9 +89,9 @@ internal sealed class ApplyThread
         lock (_gate)
         {
             _waiting.AddRange(_added);
-            Monitor.Pulse(_gate);
         }
 
+        _bell.Ring();
         _added.Clear();
     }
 
@@ -93,9 +102,9 @@ internal sealed class ApplyThread
         lock (_gate)
         {
             _isStopping = true;
-            Monitor.Pulse(_gate);
         }
 
+        _bell.Ring();
         _thread.Join();
         Fail(CollectionsMarshal.AsSpan(_taken)[_at..], lost);
         Fail(CollectionsMarshal.AsSpan(_waiting), lost);
@@ -107,6 +116,7 @@ internal sealed class ApplyThread
         {
             (job.Argument as TaskCompletionSource<ulong>)?.TrySetException(lost);
             (job.Argument as List<TaskCompletionSource<ulong>>)?.ForEach(read => read.TrySetException(lost));
+            (job.Argument as SnapshotReader)?.Dispose();
         }
     }
 
@@ -136,13 +146,9 @@ internal sealed class ApplyThread
 
     private bool Take()
     {
+        _bell.Wait();
         lock (_gate)
         {
-            while (_waiting.Count == 0 && !_isStopping)
-            {
-                Monitor.Wait(_gate);
-            }
-
             if (_isStopping)
             {
                 return false;
@@ -164,9 +170,12 @@ internal sealed class ApplyThread
                 ((TaskCompletionSource<ulong>?)job.Argument)?.TrySetResult(job.Entry.Index);
                 break;
             case ApplyJobKind.Restore:
-                RaftSnapshot snapshot = (RaftSnapshot)job.Argument!;
-                _machine.RestoreSnapshot(snapshot.Index, snapshot.Data);
-                Volatile.Write(ref _appliedIndex, snapshot.Index);
+                using (SnapshotReader snapshot = (SnapshotReader)job.Argument!)
+                {
+                    _machine.RestoreSnapshot(snapshot.Header.Index, snapshot);
+                    Volatile.Write(ref _appliedIndex, snapshot.Header.Index);
+                }
+
                 break;
             case ApplyJobKind.Capture:
                 ((SnapshotSave)job.Argument!).Start(_machine.CaptureSnapshot());

@@ -2,13 +2,13 @@ using System.Diagnostics;
 
 namespace SwarmNet.Raft;
 
-/// <summary>Makes one batch of the jobs that wait: one write, one fsync. Used by one thread.</summary>
-internal sealed class GroupCommit(WriteAheadLog log, SnapshotStore snapshots)
+/// <summary>Makes one batch of the jobs that wait: one write, one fsync. Used by one thread at a time.</summary>
+internal sealed class GroupCommit(WriteAheadLog log, SnapshotStore snapshots) : IDisposable
 {
     private const int MaxBytes = 8 << 20;
 
     private readonly List<LogEntry> _entries = [];
-    private RaftSnapshot? _snapshot;
+    private readonly SnapshotReceiver _receiver = new(snapshots);
     private HardState _hardState;
     private ulong _compactIndex;
     private bool _writes;
@@ -16,16 +16,15 @@ internal sealed class GroupCommit(WriteAheadLog log, SnapshotStore snapshots)
     /// <summary>What the batch is made of, in order.</summary>
     public List<WriteJob> Jobs { get; } = [];
 
-    /// <summary>Takes as many jobs off the queue (not empty) as make one batch: a snapshot voids what is before it, so it begins one.</summary>
+    /// <summary>Takes as many jobs off the queue (not empty) as make one batch: a snapshot voids what is before it, so a piece begins one.</summary>
     public void Take(Queue<WriteJob> waiting)
     {
         Jobs.Clear();
         _entries.Clear();
         _writes = false;
         _compactIndex = 0;
-        _snapshot = waiting.Peek().Snapshot;
         long bytes = 0;
-        while (waiting.TryPeek(out WriteJob? job) && bytes < MaxBytes && (job.Snapshot is null || Jobs.Count == 0))
+        while (waiting.TryPeek(out WriteJob? job) && bytes < MaxBytes && (job.Piece is null || Jobs.Count == 0))
         {
             Jobs.Add(waiting.Dequeue());
             _compactIndex = Math.Max(_compactIndex, job.CompactIndex);
@@ -40,25 +39,28 @@ internal sealed class GroupCommit(WriteAheadLog log, SnapshotStore snapshots)
     }
 
     /// <summary>Does them all; they are durable when it returns.</summary>
-    /// <exception cref="RaftDiskFullException">The disk is full. Nothing was done: it can be tried again.</exception>
+    /// <exception cref="RaftDiskFullException">The disk is full. Nothing was acknowledged: it can be tried again.</exception>
     /// <exception cref="RaftStorageException">The disk failed.</exception>
     public void Write()
     {
-        if (_writes)
+        WriteJob first = Jobs[0];
+        if (first.Piece is { } piece)
         {
-            if (_snapshot is not null)
-            {
-                snapshots.Save(_snapshot);
-            }
-
-            long start = Stopwatch.GetTimestamp();
-            log.Append(_hardState, _entries, _snapshot);
-            RaftTelemetry.Writes.Record(Stopwatch.GetElapsedTime(start).TotalSeconds);
+            first.Installed ??= _receiver.Take(piece);
         }
 
-        if (_snapshot is not null || _compactIndex > 0)
+        SnapshotHeader? installed = first.Installed?.Header;
+        if (_writes)
         {
-            log.Compact(_snapshot is null ? _compactIndex : snapshots.OldestIndex);
+            long start = Stopwatch.GetTimestamp();
+            log.Append(_hardState, _entries, installed is null ? null : (installed.Index, installed.Term));
+            RaftTelemetry.Writes.Record(Stopwatch.GetElapsedTime(start).TotalSeconds);
+            _receiver.Committed(_hardState.Commit);
+        }
+
+        if (installed is not null || _compactIndex > 0)
+        {
+            log.Compact(installed is null ? _compactIndex : snapshots.OldestIndex);
         }
 
         foreach (WriteJob job in Jobs)
@@ -66,6 +68,8 @@ internal sealed class GroupCommit(WriteAheadLog log, SnapshotStore snapshots)
             DoKeyWork(job);
         }
     }
+
+    public void Dispose() => _receiver.Dispose();
 
     // Nothing else waits for it: a full disk is told to who asked.
     private void DoKeyWork(WriteJob job)

@@ -1,6 +1,6 @@
 namespace SwarmNet.Raft;
 
-/// <summary>What the owner thread takes.</summary>
+/// <summary>What a node takes in its turn.</summary>
 /// <param name="Kind">Says which of the others count.</param>
 /// <param name="Message">From another node.</param>
 /// <param name="Command">Of a proposal; or a data key.</param>

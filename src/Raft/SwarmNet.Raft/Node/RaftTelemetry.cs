@@ -8,7 +8,7 @@ internal static class RaftTelemetry
 {
     private static readonly Meter s_meter = new("SwarmNet.Raft");
 
-    public static readonly ConcurrentDictionary<RaftNode, bool> Nodes = [];
+    public static readonly ConcurrentDictionary<NodeState, bool> Nodes = [];
     public static readonly Counter<long> Snapshots = s_meter.CreateCounter<long>("swarmnet.raft.snapshots", "{snapshot}", "Snapshots taken.");
     public static readonly Histogram<double> Writes = s_meter.CreateHistogram<double>(
         "swarmnet.raft.log.write.duration", "s", "Writes to the log, with their fsync.", advice: new() { HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.1, 0.25, 1, 5] });
@@ -22,6 +22,6 @@ internal static class RaftTelemetry
         Gauge("swarmnet.raft.disk.full", "1 while the log has no space, else 0.", static node => node.DiskProblem is null ? 0 : 1);
     }
 
-    private static void Gauge(string name, string description, Func<RaftNode, long> read) => s_meter.CreateObservableGauge(
+    private static void Gauge(string name, string description, Func<NodeState, long> read) => s_meter.CreateObservableGauge(
         name, () => Nodes.Keys.Select(node => new Measurement<long>(read(node), new KeyValuePair<string, object?>("raft.node.id", $"{node.Status.NodeId:x}"))), description: description);
 }

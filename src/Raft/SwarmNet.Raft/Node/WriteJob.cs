@@ -1,6 +1,6 @@
 namespace SwarmNet.Raft;
 
-/// <summary>A write for the disk thread, and what waits for it. Reused: the owner thread makes it, the disk thread works on it, the owner takes it back.</summary>
+/// <summary>A write for the disk thread, and what waits for it. Reused: the node makes it, the disk works on it, the node takes it back.</summary>
 internal sealed class WriteJob
 {
     /// <summary>Of the <see cref="RaftReady"/>; of a job without a write, the last one before.</summary>
@@ -13,11 +13,14 @@ internal sealed class WriteJob
 
     public List<LogEntry> Entries { get; } = [];
 
-    /// <summary>What the entries take.</summary>
+    /// <summary>What the entries and the piece take.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>A snapshot from the leader that replaces all before.</summary>
-    public RaftSnapshot? Snapshot { get; set; }
+    /// <summary>A piece of a snapshot from the leader; with the last one it replaces all before.</summary>
+    public RaftSnapshotChunk? Piece { get; private set; }
+
+    /// <summary>After the last piece: the snapshot, open for who restores it.</summary>
+    public SnapshotReader? Installed { get; set; }
 
     /// <summary>To send when the write is durable.</summary>
     public List<RaftMessage> Messages { get; } = [];
@@ -33,6 +36,15 @@ internal sealed class WriteJob
     public ulong Answer { get; set; }
 
     public RaftDiskFullException? Refused { get; set; }
+
+    /// <summary>Whether it takes no more than one append to the log.</summary>
+    public bool IsPlain => Piece is null && CompactIndex == 0 && KeyWork == KeyWork.None;
+
+    public void Add(RaftSnapshotChunk piece)
+    {
+        Piece = piece;
+        Bytes += piece.Data.Length;
+    }
 
     public void Add(IReadOnlyList<LogEntry> entries)
     {
@@ -50,7 +62,8 @@ internal sealed class WriteJob
         Writes = false;
         HardState = default;
         Entries.Clear();
-        Snapshot = null;
+        Piece = null;
+        Installed = null;
         Messages.Clear();
         KeyWork = KeyWork.None;
         Asked = null;

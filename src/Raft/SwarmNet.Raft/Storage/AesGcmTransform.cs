@@ -4,9 +4,9 @@ using System.Security.Cryptography;
 namespace SwarmNet.Raft;
 
 /// <summary>
-/// Encryption at rest with AES-256-GCM (NIST SP 800-38D). Stored form: 12 bytes nonce, ciphertext, 16 bytes tag; the entry's index is
-/// authenticated with it. The id is the first four bytes of the key's SHA-256 (with the lowest bit set: 0 means plain), so that a file tells
-/// which key it needs.
+/// Encryption at rest with AES-256-GCM (NIST SP 800-38D). Stored form: 12 bytes nonce, ciphertext, 16 bytes tag; the entry's index, and the
+/// number of a snapshot's block, are authenticated with it. The id is the first four bytes of the key's SHA-256
+/// (with the lowest bit set: 0 means plain), so that a file tells which key it needs.
 /// </summary>
 internal sealed class AesGcmTransform : IPayloadTransform, IDisposable
 {
@@ -31,10 +31,9 @@ internal sealed class AesGcmTransform : IPayloadTransform, IDisposable
 
     public int MaxOverheadBytes => NonceBytes + TagBytes;
 
-    public int Store(ulong index, ReadOnlySpan<byte> plain, Span<byte> destination)
+    public int Store(ulong index, ReadOnlySpan<byte> plain, Span<byte> destination, ulong part = 0)
     {
-        Span<byte> associated = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(associated, index);
+        ReadOnlySpan<byte> associated = Associated(stackalloc byte[2 * sizeof(ulong)], index, part);
         // The log and a snapshot may be written at the same time.
         lock (_lock)
         {
@@ -51,15 +50,14 @@ internal sealed class AesGcmTransform : IPayloadTransform, IDisposable
         return plain.Length + MaxOverheadBytes;
     }
 
-    public byte[]? Load(ulong index, ReadOnlySpan<byte> stored)
+    public byte[]? Load(ulong index, ReadOnlySpan<byte> stored, ulong part = 0)
     {
         if (stored.Length < MaxOverheadBytes)
         {
             return null;
         }
 
-        Span<byte> associated = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(associated, index);
+        ReadOnlySpan<byte> associated = Associated(stackalloc byte[2 * sizeof(ulong)], index, part);
         byte[] plain = new byte[stored.Length - MaxOverheadBytes];
         try
         {
@@ -77,6 +75,13 @@ internal sealed class AesGcmTransform : IPayloadTransform, IDisposable
     }
 
     public void Dispose() => _cipher.Dispose();
+
+    private static ReadOnlySpan<byte> Associated(Span<byte> buffer, ulong index, ulong part)
+    {
+        BinaryPrimitives.WriteUInt64LittleEndian(buffer, index);
+        BinaryPrimitives.WriteUInt64LittleEndian(buffer[sizeof(ulong)..], part);
+        return part == 0 ? buffer[..sizeof(ulong)] : buffer;
+    }
 
     private void NextNonce()
     {

@@ -18,8 +18,8 @@ internal interface IFileSystem
     /// <summary>A whole file.</summary>
     byte[] Read(string path);
 
-    /// <summary>The first bytes of a file; returns how many there were.</summary>
-    int ReadStart(string path, Span<byte> destination);
+    /// <summary>Opens a file for reading and seeking; it stays readable when it is removed or replaced.</summary>
+    Stream OpenRead(string path);
 
     /// <summary>Makes a file that must not be there yet, for writing.</summary>
     IFile Create(string path);

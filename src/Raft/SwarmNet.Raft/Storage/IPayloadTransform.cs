@@ -12,9 +12,9 @@ internal interface IPayloadTransform
     /// <summary>Bytes that a stored payload takes more than a plain one, at most.</summary>
     int MaxOverheadBytes { get; }
 
-    /// <summary>Writes the stored form; returns its length.</summary>
-    int Store(ulong index, ReadOnlySpan<byte> plain, Span<byte> destination);
+    /// <summary>Writes the stored form; returns its length. <paramref name="part"/> numbers the blocks of a snapshot from 1; 0 = a whole payload.</summary>
+    int Store(ulong index, ReadOnlySpan<byte> plain, Span<byte> destination, ulong part = 0);
 
     /// <summary>Restores the plain form; null when it does not fit the stored bytes (a wrong key).</summary>
-    byte[]? Load(ulong index, ReadOnlySpan<byte> stored);
+    byte[]? Load(ulong index, ReadOnlySpan<byte> stored, ulong part = 0);
 }

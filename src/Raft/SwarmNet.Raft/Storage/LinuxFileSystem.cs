@@ -49,11 +49,7 @@ internal sealed class LinuxFileSystem(Action<SafeFileHandle> flush) : IFileSyste
 
     public byte[] Read(string path) => File.ReadAllBytes(path);
 
-    public int ReadStart(string path, Span<byte> destination)
-    {
-        using SafeFileHandle file = File.OpenHandle(path);
-        return RandomAccess.Read(file, destination, 0);
-    }
+    public Stream OpenRead(string path) => new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
 
     public IFile Create(string path) => new LinuxFile(File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write), flush);
 

@@ -42,16 +42,11 @@ internal sealed class PayloadTransforms : IDisposable
         Volatile.Write(ref _keys, [added, .. _keys.Where(key => key != added)]);
     }
 
-    /// <summary>Forgets all keys but the one that writes: no file is left that needs them.</summary>
-    public void ForgetOlder()
-    {
-        AesGcmTransform[] keys = _keys;
-        Volatile.Write(ref _keys, keys[..Math.Min(1, keys.Length)]);
-        foreach (AesGcmTransform key in keys.Skip(1))
-        {
-            key.Dispose();
-        }
-    }
+    /// <summary>
+    /// Forgets all keys but the one that writes: no file is left that needs them. They are not disposed: a snapshot that is on its way in or out may
+    /// still hold one.
+    /// </summary>
+    public void ForgetOlder() => Volatile.Write(ref _keys, _keys[..Math.Min(1, _keys.Length)]);
 
     public void Dispose() => Array.ForEach(_keys, static key => key.Dispose());
 }

@@ -9,11 +9,11 @@ internal sealed class PlainTransform : IPayloadTransform
 
     public int MaxOverheadBytes => 0;
 
-    public int Store(ulong index, ReadOnlySpan<byte> plain, Span<byte> destination)
+    public int Store(ulong index, ReadOnlySpan<byte> plain, Span<byte> destination, ulong part = 0)
     {
         plain.CopyTo(destination);
         return plain.Length;
     }
 
-    public byte[] Load(ulong index, ReadOnlySpan<byte> stored) => stored.ToArray();
+    public byte[] Load(ulong index, ReadOnlySpan<byte> stored, ulong part = 0) => stored.ToArray();
 }

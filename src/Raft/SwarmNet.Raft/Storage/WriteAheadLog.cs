@@ -51,7 +51,7 @@ internal sealed partial class WriteAheadLog : IDisposable
     /// <summary>Writes a batch and waits until it is durable. An entry at an index that the log has voids that one and all after it.</summary>
     /// <exception cref="RaftDiskFullException">The disk is full: nothing was written, the same batch can be tried again.</exception>
     /// <exception cref="RaftStorageException">The disk failed; the log accepts nothing more.</exception>
-    public void Append(in HardState hardState, IReadOnlyList<LogEntry> entries, RaftSnapshot? installed = null)
+    public void Append(in HardState hardState, IReadOnlyList<LogEntry> entries, (ulong Index, ulong Term)? installed = null)
     {
         ThrowIfFailed();
         if (hardState == _hardState && !_lacksState && entries.Count == 0 && installed is null)
@@ -77,7 +77,7 @@ internal sealed partial class WriteAheadLog : IDisposable
             BatchEncoder encoder = new(_buffer, _nextBatch, _chain, records, _transform);
             if (installed is not null)
             {
-                encoder.AddSnapshotInstalled(installed.Index, installed.Term);
+                encoder.AddSnapshotInstalled(installed.Value.Index, installed.Value.Term);
             }
 
             if (writeState)
@@ -99,7 +99,7 @@ internal sealed partial class WriteAheadLog : IDisposable
 
         _hardState = hardState;
         _lacksState = false;
-        NextIndex = entries.Count > 0 ? entries[^1].Index + 1 : installed is not null ? installed.Index + 1 : NextIndex;
+        NextIndex = entries.Count > 0 ? entries[^1].Index + 1 : installed is not null ? installed.Value.Index + 1 : NextIndex;
     }
 
     /// <summary>Begins a new segment when the current key is not the one that the last segment is written with.</summary>

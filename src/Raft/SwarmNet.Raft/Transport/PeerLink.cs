@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace SwarmNet.Raft;
 
 /// <summary>
-/// The way to one peer: a pipe that the node's thread encodes messages into, and a loop that keeps a connection and copies the pipe to it. The
+/// The way to one peer: a pipe that the node encodes messages into, and a loop that keeps a connection and copies the pipe to it. The
 /// pipe only ever holds whole messages: what is left of a lost connection is thrown away at a message's end.
 /// </summary>
 internal sealed partial class PeerLink : IAsyncDisposable
@@ -25,7 +25,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private volatile bool _isConnected;
     private long _dropped;
 
-    // The node's thread only.
+    // In the node's turn only.
     private ValueTask<FlushResult> _flush;
     private bool _isFull;
     private bool _isDirty;
@@ -44,7 +44,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             pauseWriterThreshold: options.MaxQueuedBytes,
             resumeWriterThreshold: options.MaxQueuedBytes / 2,
             minimumSegmentSize: SegmentBytes,
-            // The node's thread itself hands the bytes to the stream, as far as that takes them at once: a thread less to wake for each message.
+            // The sender's thread itself hands the bytes to the stream, as far as that takes them at once: a thread less to wake for each message.
             readerScheduler: PipeScheduler.Inline,
             useSynchronizationContext: false));
         _loop = Task.Run(RunAsync);

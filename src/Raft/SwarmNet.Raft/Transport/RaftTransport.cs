@@ -23,7 +23,7 @@ public sealed partial class RaftTransport : IRaftTransport, IAsyncDisposable
     private readonly ConcurrentDictionary<ulong, PeerLinks> _links = new();
     private readonly CancellationTokenSource _stopping = new();
 
-    // The node's thread only: the links to flush.
+    // In the node's turn only: the links to flush.
     private readonly List<PeerLink> _written = [];
     private RaftNode? _node;
     private int _disposed;
@@ -174,6 +174,7 @@ public sealed partial class RaftTransport : IRaftTransport, IAsyncDisposable
         {
             ReadResult result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
             ReadOnlySequence<byte> rest = result.Buffer;
+            RaftNode? node = Volatile.Read(ref _node);
             FrameStatus status;
             while ((status = frames.TryRead(ref rest, out RaftMessage message)) == FrameStatus.Message)
             {
@@ -184,8 +185,9 @@ public sealed partial class RaftTransport : IRaftTransport, IAsyncDisposable
                     break;
                 }
 
-                if (Volatile.Read(ref _node) is { } node && !node.TryReceive(message))
+                if (node is not null && !node.TryQueue(message))
                 {
+                    node.Work();
                     patience ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
                     patience.CancelAfter(_options.WriteTimeout / 2);
                     try
@@ -202,6 +204,7 @@ public sealed partial class RaftTransport : IRaftTransport, IAsyncDisposable
             }
 
             reader.AdvanceTo(rest.Start, rest.End);
+            node?.Work();
             if (status == FrameStatus.Malformed)
             {
                 LogMalformed(_logger, _options.NodeId, peerId);

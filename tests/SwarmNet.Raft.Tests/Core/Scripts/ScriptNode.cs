@@ -146,6 +146,7 @@ internal sealed class ScriptNode
         NodeId = Id,
         Membership = _snapshot.Membership,
         Seed = (int)Id,
+        EagerCommit = true,
         HardState = _hardState,
         SnapshotIndex = _snapshot.Index,
         SnapshotTerm = _snapshot.Term,

@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace SwarmNet.Raft;
 
 /// <summary>A snapshot of the state machine on its way to the disk: the state is taken hold of between two entries, and written by a thread of its own.</summary>
@@ -9,14 +7,14 @@ internal sealed class SnapshotSave(ulong index, ulong term, RaftMembership membe
     private bool _isDone;
 
     /// <summary>Once it is on disk.</summary>
-    public RaftSnapshot? Snapshot { get; private set; }
+    public SnapshotHeader? Snapshot { get; private set; }
 
     /// <summary>Why it is not.</summary>
     public Exception? Fault { get; private set; }
 
     public bool IsDone => Volatile.Read(ref _isDone);
 
-    public void Start(Action<IBufferWriter<byte>> writeTo)
+    public void Start(Action<Stream> writeTo)
     {
         _thread = new Thread(() => Save(writeTo)) { IsBackground = true, Name = "raft-snapshot" };
         _thread.Start();
@@ -25,15 +23,11 @@ internal sealed class SnapshotSave(ulong index, ulong term, RaftMembership membe
     /// <summary>Waits for its thread, if it has been started.</summary>
     public void Join() => _thread?.Join();
 
-    private void Save(Action<IBufferWriter<byte>> writeTo)
+    private void Save(Action<Stream> writeTo)
     {
         try
         {
-            ArrayBufferWriter<byte> writer = new();
-            writeTo(writer);
-            RaftSnapshot snapshot = new(index, term, membership, new ReadOnlySequence<byte>(writer.WrittenMemory));
-            store.Save(snapshot);
-            Snapshot = snapshot;
+            Snapshot = store.Save(index, term, membership, writeTo);
         }
         catch (Exception exception)
         {

@@ -2,33 +2,70 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace SwarmNet.Raft;
 
-public sealed partial class RaftNode
+/// <summary>A node's folder while it is open: locked, and read.</summary>
+internal sealed class NodeFolder : IDisposable
 {
     // asm-generic/errno-base.h EAGAIN: somebody else holds the lock (flock(2)). The runtime puts the errno into HResult.
     private const int Locked = 11;
 
-    private static RaftNode Create(RaftNodeOptions options, IStateMachine machine)
+    private readonly FileStream _lock;
+
+    private NodeFolder(FileStream folderLock, RecoveredState state) => (_lock, State) = (folderLock, state);
+
+    public RecoveredState State { get; }
+
+    public static NodeFolder Open(RaftNodeOptions options)
     {
         options.Files.CreateFolder(options.Directory);
         FileStream folderLock = LockFolder(options.Directory);
-        WriteAheadLog? log = null;
         try
         {
-            RecoveredState state = Recover(options);
-            log = state.Log;
-            if (state.Snapshot.Index > 0)
-            {
-                machine.RestoreSnapshot(state.Snapshot.Index, state.Snapshot.Data);
-            }
-
-            return new RaftNode(options, machine, folderLock, state);
+            return new NodeFolder(folderLock, Recover(options));
         }
         catch
         {
-            log?.Dispose();
             folderLock.Dispose();
             throw;
         }
+    }
+
+    /// <summary>The id of the node that a folder belongs to; 0 = it holds no state.</summary>
+    /// <exception cref="RaftDamagedException">No snapshot says it.</exception>
+    public static ulong OwnerOf(RaftOptions options) => SnapshotStore.OwnerOf(Path.Combine(options.Directory, "snapshots"), options.Files);
+
+    /// <summary>Reads a folder, repairs what a crash cut off, and begins anew where there is no state.</summary>
+    public static RecoveredState Recover(RaftNodeOptions options)
+    {
+        string logFolder = Path.Combine(options.Directory, "log");
+        string snapshotFolder = Path.Combine(options.Directory, "snapshots");
+        PayloadTransforms transforms = new(options.DataKeys);
+        SnapshotStore snapshots = new(snapshotFolder, options.NodeId, transforms, options.Files) { OldSnapshots = options.OldSnapshots };
+        snapshots.Prepare();
+        List<string> damaged = [];
+        SnapshotHeader? snapshot = snapshots.FindNewest(damaged);
+        foreach (string path in damaged)
+        {
+            NodeLog.DamagedSnapshot(options.Logger ?? NullLogger.Instance, options.NodeId, path);
+        }
+
+        snapshot ??= First(options, snapshots, logFolder);
+        WriteAheadLogOptions logOptions = new() { Folder = logFolder, NodeId = options.NodeId, SegmentBytes = options.SegmentBytes, Transforms = transforms, Files = options.Files };
+        WriteAheadLog log = WriteAheadLog.Open(logOptions, snapshot.Index, snapshot.Term, out LogContents contents);
+        if (contents.TruncatedBytes > 0)
+        {
+            NodeLog.TornTail(options.Logger ?? NullLogger.Instance, options.NodeId, contents.TruncatedBytes);
+        }
+
+        // A stop right after a snapshot leaves what it made needless.
+        log.Compact(snapshots.OldestIndex);
+        return new RecoveredState(snapshots, snapshot, log, options.ForceNewCluster ? ForceNewCluster(options, log, snapshot, contents) : contents, transforms);
+    }
+
+    public void Dispose()
+    {
+        State.Log.Dispose();
+        State.Transforms.Dispose();
+        _lock.Dispose();
     }
 
     private static FileStream LockFolder(string folder)
@@ -48,36 +85,8 @@ public sealed partial class RaftNode
         }
     }
 
-    /// <summary>Reads a folder, repairs what a crash cut off, and begins anew where there is no state.</summary>
-    internal static RecoveredState Recover(RaftNodeOptions options)
-    {
-        string logFolder = Path.Combine(options.Directory, "log");
-        string snapshotFolder = Path.Combine(options.Directory, "snapshots");
-        PayloadTransforms transforms = new(options.DataKeys);
-        SnapshotStore snapshots = new(snapshotFolder, options.NodeId, transforms, options.Files) { OldSnapshots = options.OldSnapshots };
-        snapshots.Prepare();
-        List<string> damaged = [];
-        RaftSnapshot? snapshot = snapshots.LoadNewest(damaged);
-        foreach (string path in damaged)
-        {
-            LogDamagedSnapshot(options.Logger ?? NullLogger.Instance, options.NodeId, path);
-        }
-
-        snapshot ??= First(options, snapshots, logFolder);
-        WriteAheadLogOptions logOptions = new() { Folder = logFolder, NodeId = options.NodeId, SegmentBytes = options.SegmentBytes, Transforms = transforms, Files = options.Files };
-        WriteAheadLog log = WriteAheadLog.Open(logOptions, snapshot.Index, snapshot.Term, out LogContents contents);
-        if (contents.TruncatedBytes > 0)
-        {
-            LogTornTail(options.Logger ?? NullLogger.Instance, options.NodeId, contents.TruncatedBytes);
-        }
-
-        // A stop right after a snapshot leaves what it made needless.
-        log.Compact(snapshots.OldestIndex);
-        return new RecoveredState(snapshots, snapshot, log, options.ForceNewCluster ? ForceNewCluster(options, log, snapshot, contents) : contents, transforms);
-    }
-
     // Nothing is cut off: what is not known to be committed may have been acknowledged by a majority that is gone.
-    private static LogContents ForceNewCluster(RaftNodeOptions options, WriteAheadLog log, RaftSnapshot snapshot, LogContents contents)
+    private static LogContents ForceNewCluster(RaftNodeOptions options, WriteAheadLog log, SnapshotHeader snapshot, LogContents contents)
     {
         try
         {
@@ -86,7 +95,7 @@ public sealed partial class RaftNode
             HardState hardState = new(term, options.NodeId, contents.HardState.Commit);
             LogEntry entry = new(term, index, EntryType.Membership, new RaftMembership([options.NodeId]).ToBytes());
             log.Append(hardState, [entry]);
-            LogForced(options.Logger ?? NullLogger.Instance, options.NodeId, index);
+            NodeLog.Forced(options.Logger ?? NullLogger.Instance, options.NodeId, index);
             return contents with { HardState = hardState, Entries = [.. contents.Entries, entry] };
         }
         catch
@@ -97,7 +106,7 @@ public sealed partial class RaftNode
     }
 
     // The first configuration is a snapshot of nothing at index 0, the same at every first voter; of a node that joins it is empty.
-    private static RaftSnapshot First(RaftNodeOptions options, SnapshotStore snapshots, string logFolder)
+    private static SnapshotHeader First(RaftNodeOptions options, SnapshotStore snapshots, string logFolder)
     {
         if (options.Files.List(logFolder, "").Length > 0)
         {
@@ -115,8 +124,6 @@ public sealed partial class RaftNode
 
         RaftMembership membership = options.Join ? RaftMembership.Empty
             : new RaftMembership(options.Voters.Count == 0 ? [options.NodeId] : options.Voters);
-        RaftSnapshot first = new(0, 0, membership, default);
-        snapshots.Save(first);
-        return first;
+        return snapshots.Save(0, 0, membership, static _ => { });
     }
 }

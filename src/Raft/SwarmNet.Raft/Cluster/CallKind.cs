@@ -1,0 +1,35 @@
+namespace SwarmNet.Raft;
+
+/// <summary>What a <see cref="CallFrame"/> asks or answers, and what its body is. Values are on the wire; never renumber.</summary>
+internal enum CallKind : byte
+{
+    /// <summary>Who are you? No body; the answer is an <see cref="Introduction"/>.</summary>
+    Introduce = 1,
+
+    /// <summary>To the leader: u64 id and UTF-8 address of who wants to be a member there. The answer is the <see cref="AddressBook"/>.</summary>
+    Admit = 2,
+
+    /// <summary>To the leader: u64 id of a learner that has caught up.</summary>
+    Promote = 3,
+
+    /// <summary>To the leader: the UTF-8 address of a member.</summary>
+    Remove = 4,
+
+    /// <summary>To the leader: a <see cref="ClusterEntry"/> with a command. Answered when it is applied there.</summary>
+    Propose = 5,
+
+    /// <summary>The answer, if it went well. Those below have a sentence in UTF-8.</summary>
+    Done = 128,
+
+    /// <summary>Nothing was done; ask again, maybe elsewhere.</summary>
+    NotNow = 129,
+
+    /// <summary>It makes no sense; nothing was done.</summary>
+    Refused = 130,
+
+    /// <summary>Nothing was done; the body is the path that cannot grow.</summary>
+    DiskFull = 131,
+
+    /// <summary>The outcome is unknown.</summary>
+    Lost = 132,
+}

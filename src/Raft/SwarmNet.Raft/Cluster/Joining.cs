@@ -1,0 +1,128 @@
+using System.Buffers.Binary;
+using System.Text;
+using Microsoft.Extensions.Logging;
+
+namespace SwarmNet.Raft;
+
+/// <summary>A member's way from an empty folder to its vote. Each step may be taken twice, so a crash anywhere is made up for by the next start.</summary>
+internal sealed class Joining(RaftClusterOptions options, AddressBook book, CallClient calls, ILogger logger)
+{
+    private string? _told;
+
+    /// <summary>
+    /// For an empty folder: whether to found a cluster, or to join one. The first member founds only when every other one has said that it has none: it
+    /// may be the one that has lost its folder.
+    /// </summary>
+    public async Task<bool> IsFounderAsync(CancellationToken cancellationToken)
+    {
+        string founder = options.Members[0];
+        string[] others = [.. options.Members.Where(address => address != options.Address).Distinct()];
+        while (true)
+        {
+            List<Task<Introduction>> answers = [.. others.Select(address => calls.IntroduceAsync(address, cancellationToken))];
+            if (await FirstAsync(answers, static other => other.HasCluster).ConfigureAwait(false) is not null)
+            {
+                return false;
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+            string? problem = answers.Find(static answer => answer.IsFaulted)?.Exception!.InnerException!.Message;
+            if (problem is null && founder == options.Address)
+            {
+                int at = answers.FindIndex(answer => answer.Result.Founder != founder);
+                return at < 0 ? true : throw new RaftException(
+                    $"The members of {founder} begin with itself, those of {others[at]} with {(await answers[at].ConfigureAwait(false)).Founder}; give all first members the same list.");
+            }
+
+            await PauseAsync(problem ?? $"{founder} has not founded the cluster yet.", cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns when the node votes, at its address, among so many voters at least.</summary>
+    public async Task UntilVoterAsync(RaftNode node, int voters, CancellationToken cancellationToken)
+    {
+        ulong id = node.Status.NodeId;
+        while (!node.Completion.IsCompleted)
+        {
+            RaftMembership membership = node.Status.Membership;
+            try
+            {
+                if (!membership.IsVoter(id) || book.Applied.GetValueOrDefault(id) != options.Address)
+                {
+                    await AskForVoteAsync(node, cancellationToken).ConfigureAwait(false);
+                }
+                else if (membership.Voters.Count >= voters)
+                {
+                    book.ForgetHeard();
+                    return;
+                }
+                else
+                {
+                    await PauseAsync($"{membership.Voters.Count} of {voters} members vote.", cancellationToken).ConfigureAwait(false);
+                }
+            }
+            catch (RaftException exception) when (exception is not RaftMembershipException)
+            {
+                await PauseAsync(exception.Message, cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        await node.Completion.ConfigureAwait(false);
+    }
+
+    private static async Task<Introduction?> FirstAsync(IEnumerable<Task<Introduction>> answers, Predicate<Introduction> isWanted)
+    {
+        await foreach (Task<Introduction> answer in Task.WhenEach(answers).ConfigureAwait(false))
+        {
+            if (answer.Exception is null && !answer.IsCanceled && await answer.ConfigureAwait(false) is var other && isWanted(other))
+            {
+                return other;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task AskForVoteAsync(RaftNode node, CancellationToken cancellationToken)
+    {
+        string leader = await FindLeaderAsync(node, cancellationToken).ConfigureAwait(false);
+        byte[] id = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(id, node.Status.NodeId);
+        book.Hear(await calls.CallAsync(leader, CallKind.Admit, [.. id, .. Encoding.UTF8.GetBytes(options.Address)], cancellationToken).ConfigureAwait(false));
+
+        // Thesis §4.2.1: it has caught up when a round of replication takes less than an election timeout. A read is such a round.
+        long start;
+        do
+        {
+            start = options.TimeProvider.GetTimestamp();
+            await node.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+        }
+        while (options.TimeProvider.GetElapsedTime(start) > options.ElectionTicks * options.TickInterval);
+
+        await calls.CallAsync(leader, CallKind.Promote, id, cancellationToken).ConfigureAwait(false);
+        await node.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<string> FindLeaderAsync(RaftNode node, CancellationToken cancellationToken)
+    {
+        if (node.Status.Role == RaftRole.Leader)
+        {
+            return options.Address;
+        }
+
+        string[] others = [.. options.Members.Union(book.Applied.Values).Where(address => address != options.Address)];
+        Introduction? other = await FirstAsync(
+            others.Select(address => calls.IntroduceAsync(address, cancellationToken)), static other => other.Leader.Length > 0).ConfigureAwait(false);
+        return other?.Leader ?? throw new RaftUnavailableException($"None of {string.Join(", ", others)} answers and knows a leader.");
+    }
+
+    private Task PauseAsync(string reason, CancellationToken cancellationToken)
+    {
+        if (reason != _told)
+        {
+            ClusterLog.Waiting(logger, options.Address, _told = reason);
+        }
+
+        return Task.Delay(options.TickInterval, options.TimeProvider, cancellationToken);
+    }
+}

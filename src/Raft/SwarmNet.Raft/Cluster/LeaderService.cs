@@ -1,0 +1,104 @@
+using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Microsoft.Extensions.Logging;
+
+namespace SwarmNet.Raft;
+
+/// <summary>What a leader does for the members, itself among them. Elsewhere each call throws <see cref="RaftNotLeaderException"/>.</summary>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The semaphore has no wait handle.")]
+internal sealed class LeaderService(RaftClusterOptions options, RaftNode node, AddressBook book, CallClient calls, ILogger logger)
+{
+    // One change of the members at a time: each is made from the book and the membership as they are.
+    private readonly SemaphoreSlim _changing = new(1);
+
+    public async ValueTask<byte[]> ServeAsync(CallKind kind, byte[] body, CancellationToken cancellationToken)
+    {
+        switch (kind)
+        {
+            case CallKind.Propose when ClusterEntry.IsCommand(body):
+                await node.ProposeAsync(body, cancellationToken).ConfigureAwait(false);
+                return [];
+            case CallKind.Admit when body.Length > sizeof(ulong):
+                await AdmitAsync(BinaryPrimitives.ReadUInt64LittleEndian(body), Encoding.UTF8.GetString(body.AsSpan(sizeof(ulong))), cancellationToken).ConfigureAwait(false);
+                return AddressBook.ToBytes(book.Applied);
+            case CallKind.Promote when body.Length == sizeof(ulong):
+                await ChangeAsync(status => Task.FromResult(Promotion(status.Membership, BinaryPrimitives.ReadUInt64LittleEndian(body))), cancellationToken).ConfigureAwait(false);
+                return [];
+            case CallKind.Remove:
+                await ChangeAsync(status => Task.FromResult(Removal(status.Membership, Encoding.UTF8.GetString(body))), cancellationToken).ConfigureAwait(false);
+                return [];
+            default:
+                throw new RaftMembershipException($"{options.Address} knows no call {(byte)kind} of {body.Length} bytes; run the same version on all members.");
+        }
+    }
+
+    private async Task AdmitAsync(ulong id, string address, CancellationToken cancellationToken)
+    {
+        // Whoever had that address is removed, so it must be true.
+        _ = MemberAddress.Parse(address);
+        if (id != node.Status.NodeId && (await calls.IntroduceAsync(address, cancellationToken).ConfigureAwait(false)).NodeId != id)
+        {
+            throw new RaftMembershipException($"At {address} the leader finds another member than the one that asks to be there; give each its own address.");
+        }
+
+        await ChangeAsync(
+            async status =>
+            {
+                Dictionary<ulong, string> addresses = new(book.Applied.Where(entry => status.Membership.Contains(entry.Key)))
+                {
+                    [status.NodeId] = options.Address,
+                    [id] = address,
+                };
+                if (addresses.Count != book.Applied.Count || addresses.Except(book.Applied).Any())
+                {
+                    await node.ProposeAsync(ClusterEntry.OfAddresses(addresses), status.Term, cancellationToken).ConfigureAwait(false);
+                }
+
+                List<MembershipChange> changes = [.. At(status.Membership, address).Where(change => change.NodeId != id)];
+                return status.Membership.Contains(id) ? changes : [.. changes, new MembershipChange(MembershipChangeType.AddLearner, id)];
+            },
+            cancellationToken).ConfigureAwait(false);
+    }
+
+    private static List<MembershipChange> Promotion(RaftMembership membership, ulong id) =>
+        membership.Learners.Contains(id) ? [new MembershipChange(MembershipChangeType.AddVoter, id)] : [];
+
+    private List<MembershipChange> Removal(RaftMembership membership, string address) => At(membership, address) is { Count: > 0 } changes ? changes
+        : throw new RaftMembershipException(
+            $"No member is at {address}; there are {string.Join(", ", book.Applied.Where(entry => membership.Contains(entry.Key)).Select(static entry => entry.Value))}.");
+
+    // The removal of who is there.
+    private List<MembershipChange> At(RaftMembership membership, string address) => [.. book.Applied
+        .Where(entry => entry.Value == address && membership.Contains(entry.Key))
+        .Select(static entry => new MembershipChange(MembershipChangeType.Remove, entry.Key))];
+
+    private async Task ChangeAsync(Func<RaftStatus, Task<List<MembershipChange>>> plan, CancellationToken cancellationToken)
+    {
+        await _changing.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            // After the read, the book has all that earlier leaders wrote.
+            ulong term = Leading().Term;
+            await node.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+            RaftStatus status = Leading();
+            if (status.Term != term)
+            {
+                throw new RaftNotLeaderException(status.NodeId, 0);
+            }
+
+            List<MembershipChange> changes = await plan(status).ConfigureAwait(false);
+            if (changes.Count > 0)
+            {
+                changes.ForEach(change => ClusterLog.Changing(logger, options.Address, change.Type, change.NodeId, book.Find(change.NodeId)));
+                await node.ChangeMembershipAsync(changes, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+
+    private RaftStatus Leading() => node.Status is var status && status.Role == RaftRole.Leader ? status : throw new RaftNotLeaderException(status.NodeId, status.LeaderId);
+}

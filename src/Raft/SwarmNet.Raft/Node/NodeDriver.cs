@@ -1,0 +1,128 @@
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace SwarmNet.Raft;
+
+/// <summary>
+/// Gives a node its turns, and its end. Waking a thread costs more than a turn, so the thread that brings news takes the turn itself where it can: a
+/// proposer's, a connection's, the disk's. The node's own thread takes the rest: ticks, and all that comes while the node is busy.
+/// </summary>
+internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeState state, NodeFolder folder)
+{
+    // After a stop of the process time goes on where it was: what waits in the queue may be a leader's heartbeat.
+    private const int MaxTicksAtOnce = 2;
+
+    // A thread that is not the node's has other things to do.
+    private const int MaxGuestTurns = 3;
+
+    private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _dueTicks;
+
+    // Of who has the turn.
+    private List<NodeInput> _inputs = [];
+    private Exception? _fault;
+
+    /// <summary>Ends when the inbox is closed and the folder too; faults when the node had to stop.</summary>
+    public Task Completion => _completion.Task;
+
+    public void Start()
+    {
+        ITimer timer = options.TimeProvider.CreateTimer(static self => ((NodeDriver)self!).OnTimer(), this, options.TickInterval, options.TickInterval);
+        state.Start();
+        inbox.WakeUp();
+        new Thread(() => Run(timer)) { IsBackground = true, Name = $"raft-{options.NodeId:x}" }.Start();
+    }
+
+    /// <summary>Takes the turn, if it is free; false: it was not. With <paramref name="mayWrite"/> the disk is not told of its jobs.</summary>
+    public bool Work(bool mayWrite)
+    {
+        if (!inbox.TryBeginTurn())
+        {
+            return false;
+        }
+
+        TakeTurns(MaxGuestTurns, mayWrite);
+        return true;
+    }
+
+    /// <summary>The turn is given back for the write: heartbeats and votes go on, however long that takes.</summary>
+    public void WorkAndWrite()
+    {
+        if (Work(mayWrite: true) && state.Disk.TryWriteHere())
+        {
+            Work(mayWrite: false);
+        }
+    }
+
+    private void Run(ITimer timer)
+    {
+        RaftTelemetry.Nodes[state] = true;
+        while (inbox.WaitForTurn())
+        {
+            TakeTurns(long.MaxValue, mayWrite: false);
+        }
+
+        RaftTelemetry.Nodes.TryRemove(state, out _);
+        timer.Dispose();
+        Stop();
+    }
+
+    private void TakeTurns(long most, bool mayWrite)
+    {
+        long heldBytes = 0;
+        do
+        {
+            try
+            {
+                inbox.Take(ref _inputs);
+                heldBytes = state.Turn(_inputs, Math.Min(Interlocked.Exchange(ref _dueTicks, 0), MaxTicksAtOnce));
+                if (!mayWrite)
+                {
+                    state.Disk.Flush();
+                }
+            }
+            catch (Exception exception)
+            {
+                _fault = exception;
+                inbox.Close();
+            }
+        }
+        while (!inbox.TryEndTurn(heldBytes, mayGoOn: --most > 0));
+    }
+
+    private void OnTimer()
+    {
+        Interlocked.Increment(ref _dueTicks);
+        inbox.WakeUp();
+    }
+
+    private void Stop()
+    {
+        if (_fault is not null)
+        {
+            NodeLog.Fault(options.Logger ?? NullLogger.Instance, options.NodeId, _fault);
+        }
+
+        RaftProposalLostException lost = _fault is null
+            ? new RaftProposalLostException($"Raft node {options.NodeId:x} was closed; whether what was asked came about is unknown.")
+            : new RaftProposalLostException($"Raft node {options.NodeId:x} stopped: {_fault.Message}", _fault);
+        state.Stop(lost);
+
+        // Those that were taken but not worked on, and those that came after.
+        FailInputs(lost);
+        inbox.Take(ref _inputs);
+        FailInputs(lost);
+        folder.Dispose();
+        _ = _fault is null ? _completion.TrySetResult() : _completion.TrySetException(_fault);
+    }
+
+    private void FailInputs(RaftProposalLostException lost)
+    {
+        foreach (NodeInput input in _inputs)
+        {
+            (input.Completion as TaskCompletionSource<ulong>)?.TrySetException(lost);
+            (input.Completion as TaskCompletionSource<IReadOnlyList<RaftPeerProgress>>)?.TrySetException(lost);
+        }
+
+        _inputs.Clear();
+    }
+}
