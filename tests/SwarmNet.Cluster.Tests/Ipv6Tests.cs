@@ -20,6 +20,9 @@ public sealed class Ipv6Tests
             (await lab.OnAsync($"node{n}", "ip", "-4", "addr", "flush", "dev", "eth0")).Ok();
         }
 
+        // As ufw leaves a host.
+        (await lab.OnAsync("node1", "ip6tables", "-P", "FORWARD", "DROP")).Ok();
+
         await lab.InitAsync(2, manager: "fd77::11");
         Assert.That((await lab.SwarmAsync("node1", "doctor")).Ok().Text, Does.Contain("2 nodes and 1 pair examined").And.Not.Contain("[mtu]"));
         (await lab.OnAsync("node1", "swarm", "network", "create", "-d", "overlay", "--ipv6", "--subnet", "fd00:5::/64", "dual")).Ok();
@@ -57,16 +60,22 @@ public sealed class Ipv6Tests
                 (await InTaskAsync($"for i in $(seq {times}); do printf 'GET {path} HTTP/1.0\\r\\n\\r\\n' | nc -w 5 {address} 80 | tail -n 1; done")).Lines;
         }
 
+        await lab.ServeAsync("node1", "old", "1/1", "-p", "8081:80", "busybox", "sh", "-c", Server.Replace("-p 80", "-p 0.0.0.0:80", StringComparison.Ordinal));
         foreach (var address in new[] { "fd77::11", "fd77::12" })
         {
             // The mesh hears of the tasks by a network of its own, sooner or later than what was asked before.
             await LabHarness.UntilAsync(
                 async () => (await lab.OnAsync("outside", "curl", "-sS", "-m", "5", $"http://[{address}]:8080/", $"http://[{address}]:8080/")).Lines.Distinct().Count() == 2,
                 $"both tasks answer on the published port of {address}");
+            await LabHarness.UntilAsync(async () => await SeenAsync(8080) is ["[fd77::1]", "[fd77::1]"], $"both tasks see the client of {address}");
+            await LabHarness.UntilAsync(async () => await SeenAsync(8081) is [var node, _] && node.StartsWith("10.0.0.", StringComparison.Ordinal), $"a server of IPv4 alone answers at {address}");
+
+            async Task<IReadOnlyList<string>> SeenAsync(int port) =>
+                (await lab.OnAsync("outside", ["curl", "-sS", "-m", "5", .. Enumerable.Repeat($"http://[{address}]:{port}/cgi-bin/client", 2)])).Lines;
         }
 
         Assert.That((await lab.OnAsync("node1", "swarm", "network", "doctor", "-q")).Ok().Text, Is.Empty, "what was made is what is wanted");
-        (await lab.OnAsync("node1", "swarm", "service", "rm", "web", "client")).Ok();
+        (await lab.OnAsync("node1", "swarm", "service", "rm", "web", "client", "old")).Ok();
         await LabHarness.UntilAsync(async () => (await lab.OnAsync("node1", "swarm", "network", "rm", "dual")).ExitCode == 0, "the network is free");
     }
 

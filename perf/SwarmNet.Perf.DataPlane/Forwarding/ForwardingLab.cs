@@ -203,6 +203,7 @@ internal sealed class ForwardingLab : IDisposable
             InterfaceName = "ingress",
             Address = IPAddress.Parse("10.65.0.21"),
             Subnet = IPv4Prefix.Parse("10.65.0.0/24"),
+            Ports = [new ServedPort(ProtocolType.Tcp, 8080, Servers.HttpPort), new ServedPort(ProtocolType.Tcp, 8081, Servers.BulkPort)],
         }));
     }
 

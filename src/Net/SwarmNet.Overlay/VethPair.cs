@@ -115,7 +115,12 @@ internal sealed record VethPair
         {
             // Before the links are up. Ports have no IPv6 address of their own.
             LimitIPv6(PortNamespace, PortName, isUsed: false);
-            LimitIPv6(Target, InterfaceName, isUsed: Address6 is not null);
+
+            // One that is up has been through this, and may have got IPv6 for published ports since.
+            if (!end!.IsUp || Address6 is not null)
+            {
+                LimitIPv6(Target, InterfaceName, isUsed: Address6 is not null);
+            }
         }
 
         EnsurePort(portSide, port!, isPair ? repairs : null);

@@ -18,6 +18,14 @@ public class EndpointKeyTests
     }
 
     [Test]
+    public void A_stock_engines_key_is_told_from_ours()
+    {
+        var now = (ulong)new DateTimeOffset(2500, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        Assert.That(EndpointKey.IsStock(EndpointKey.Of(now, "net", "task")), Is.False);
+        Assert.That(EndpointKey.IsStock("5f1c0e8a9b7d4c3e2a1f6b8d9c0e7a4b3d2c1f0e9a8b7c6d0e4f3a2b1c9d8e7f"), Is.True);
+    }
+
+    [Test]
     public void Of_an_endpoints_generations_the_newest_counts_in_any_order()
     {
         var random = TestContext.CurrentContext.Random;

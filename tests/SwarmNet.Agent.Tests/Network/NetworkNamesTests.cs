@@ -93,6 +93,14 @@ public sealed class NetworkNamesTests
     }
 
     [Test]
+    public void That_a_port_takes_ipv6_travels_to_the_mesh_of_other_nodes()
+    {
+        var told = Task(1) with { Ports = [new PublishedPort(6, 8080, 80) { AcceptsIPv6 = true }, new PublishedPort(6, 8081, 81)] };
+        var ports = NetworkNames.Of([EndpointRecords.ParseEndpoint(told.Id, EndpointRecords.ToBytes(told))!]).PublishedPorts;
+        Assert.That(ports.Where(port => port.Value.Backends[0].AcceptsIPv6).Select(port => port.Key.Port), Is.EqualTo(new[] { 8080 }));
+    }
+
+    [Test]
     public void An_endpoint_without_a_service_has_its_own_names_only()
     {
         var names = NetworkNames.Of([Task(1) with { ServiceId = "", ServiceName = "", Aliases = [], VirtualIp = null }]);

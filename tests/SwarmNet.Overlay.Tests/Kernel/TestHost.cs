@@ -14,11 +14,13 @@ internal sealed class TestHost : IDisposable
     private readonly TestNet _net;
     private readonly List<ReturnPath> _returnPaths = [];
     private readonly ReturnPathMode? _mode;
+    private readonly ReturnMemory _memory;
 
-    public TestHost(TestNet net, int number, ReturnPathMode? mode = null)
+    public TestHost(TestNet net, int number, ReturnPathMode? mode = null, ReturnMemory memory = ReturnMemory.Sockets)
     {
         _net = net;
         _mode = mode;
+        _memory = memory;
         Number = number;
         Demo = OpenNetwork("demo", 4097, "10.0.1.0/24", "10.0.1.1");
         Ingress = OpenNetwork("ingress", 4096, "10.0.0.0/24", "10.0.0.1");
@@ -66,6 +68,7 @@ internal sealed class TestHost : IDisposable
             Subnet = Ingress.Options.Subnet,
             Ports = [new ServedPort(ProtocolType.Tcp, 8080, 80), new ServedPort(ProtocolType.Udp, 5300, 53)],
             Mode = _mode,
+            Memory = _memory,
         }));
         _returnPaths[^1].SetEntries([.. Enumerable.Range(101, 3).Select(static host => IPAddress.Parse($"10.0.0.{host}"))]);
     }

@@ -9,9 +9,11 @@ namespace SwarmNet.Overlay.Kernel;
 /// address 10.0.0.1N; host N's own there is 10.0.0.10N.
 /// </summary>
 [Category("Kernel")]
-[TestFixture(ReturnPathMode.EgressHook)]
-[TestFixture(ReturnPathMode.RoutingRules)]
-public sealed class TrueSourceTests(ReturnPathMode mode)
+[TestFixture(ReturnPathMode.EgressHook, ReturnMemory.Sockets)]
+[TestFixture(ReturnPathMode.RoutingRules, ReturnMemory.Sockets)]
+[TestFixture(ReturnPathMode.EgressHook, ReturnMemory.ConnectionMarks)]
+[TestFixture(ReturnPathMode.RoutingRules, ReturnMemory.ConnectionMarks)]
+public sealed class TrueSourceTests(ReturnPathMode mode, ReturnMemory memory)
 {
     private TestNet _net = null!;
     private TestHost[] _hosts = null!;
@@ -23,7 +25,7 @@ public sealed class TrueSourceTests(ReturnPathMode mode)
         try
         {
             _net.Switch("underlay", "eth0", ("host1", "10.99.0.1/24"), ("host2", "10.99.0.2/24"), ("host3", "10.99.0.3/24"), ("stranger", "10.99.0.50/24"));
-            _hosts = [.. Enumerable.Range(1, 3).Select(number => new TestHost(_net, number, mode))];
+            _hosts = [.. Enumerable.Range(1, 3).Select(number => new TestHost(_net, number, mode, memory))];
             foreach (TestHost host in _hosts)
             {
                 string name = $"task{host.Number}";
@@ -56,7 +58,7 @@ public sealed class TrueSourceTests(ReturnPathMode mode)
     }
 
     [Test]
-    public void It_works_in_the_wanted_manner() => Assert.That(_hosts[0].ReturnPaths[0].Mode, Is.EqualTo(mode));
+    public void It_works_in_the_wanted_manner() => Assert.That((_hosts[0].ReturnPaths[0].Mode, _hosts[0].ReturnPaths[0].Memory), Is.EqualTo((mode, memory)));
 
     // Twelve ways: a stranger, a host and a task, through their own host and others, to a server that is on the entry host, on the client's, or on neither.
     [TestCase("stranger", "10.99.0.1", 1, ExpectedResult = "10.99.0.50")]
@@ -97,6 +99,7 @@ public sealed class TrueSourceTests(ReturnPathMode mode)
     public async Task An_entry_host_of_another_engine_is_answered()
     {
         Publish(2, translated: false);
+        _hosts[1].ReturnPaths[0].RedirectPublishedPorts();
         Assert.That(await TestNet.AskTcp(_net["host1"], "10.0.0.12", 8080), Is.EqualTo("task2 10.0.0.101"));
         Assert.That(await TestNet.AskUdp(_net["host1"], "10.0.0.12", 5300), Is.EqualTo("task2 10.0.0.101"));
     }

@@ -72,7 +72,7 @@ public sealed class RoutingMeshTests
         counts = PortCounters.Read(_net["node"], [web, udp], withBytes: true);
         Assert.That((counts[web].Connections, counts[udp].Connections), Is.EqualTo((6, 0)));
 
-        _net.Exec("node", $"nft flush table ip {PortCounters.TableName}");
+        _net.Exec("node", $"nft flush table inet {PortCounters.TableName}");
         PortCounters.Read(_net["node"], [web], withBytes: false);
         await TestNet.AskTcp(_net["stranger"], NodeIp, 8080);
         Assert.That(PortCounters.Read(_net["node"], [web], withBytes: false)[web], Is.EqualTo(new PortCount(1, 0, 0, 0)));

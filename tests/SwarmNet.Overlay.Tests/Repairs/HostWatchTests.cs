@@ -81,7 +81,7 @@ public sealed class HostWatchTests
     public async Task Of_iptables_what_decides_over_forwarding_is_told_and_nothing_else()
     {
         await using HostWatch watch = Start();
-        _net.Exec("node", "nft add table ip filter; add chain ip filter INPUT; add rule ip filter INPUT accept; add table ip6 filter; add chain ip6 filter FORWARD");
+        _net.Exec("node", "nft add table ip filter; add chain ip filter INPUT; add rule ip filter INPUT accept; add table inet filter; add chain inet filter FORWARD");
         _net.Exec("node", "nft add table ip swarmnet_gateway");
         await TestNet.Until(() => !_told.IsEmpty, _limit, "the gateway's table");
         Assert.That(_told.ToArray(), Is.EqualTo(new[] { HostGateway.TableName }));

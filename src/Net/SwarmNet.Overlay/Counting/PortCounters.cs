@@ -13,7 +13,7 @@ namespace SwarmNet.Overlay.Counting;
 /// </summary>
 public static class PortCounters
 {
-    /// <summary>Name of the table (family ip).</summary>
+    /// <summary>Name of the table (family inet).</summary>
     public const string TableName = "swarmnet_counters";
 
     private const uint DestinationTranslated = 0x20;
@@ -22,7 +22,7 @@ public static class PortCounters
     private const string Received = "received";
     private const string Sent = "sent";
 
-    private static readonly NfTable _table = new(NfFamily.Ip, TableName);
+    private static readonly NfTable _table = new(NfFamily.Inet, TableName);
     private static readonly string[] _sets = [Connections, Refused, Received, Sent];
 
     /// <summary>Counts these, and only these, from now on, and tells what they have so far: 0 for a new port, and for all after somebody has damaged the table.</summary>
@@ -39,7 +39,11 @@ public static class PortCounters
         }
 
         using var socket = NfTablesSocket.Open(ns);
-        Table(socket, withBytes).Repair();
+        if (Table(socket, withBytes).Repair().Count > 0)
+        {
+            DeleteFormer(socket);
+        }
+
         var found = _sets.ToDictionary(static set => set, set => socket.GetElements(_table, set).ToLookup(PortOf));
         var batch = new NfTablesBatch();
         foreach ((string set, ILookup<Port, NfElement> present) in found)
@@ -65,11 +69,18 @@ public static class PortCounters
     {
         using var socket = NfTablesSocket.Open(ns);
         Table(socket, withBytes: false).Delete();
+        DeleteFormer(socket);
     }
+
+    /// <summary>Earlier versions counted in the family ip.</summary>
+    private static void DeleteFormer(NfTablesSocket socket) => new ManagedTable(socket, new NfTable(NfFamily.Ip, TableName), static () => new()).Delete();
 
     /// <summary>The elements have the counts: they come and go one by one.</summary>
     private static ManagedTable Table(NfTablesSocket socket, bool withBytes) =>
         new(socket, _table, () => Define(withBytes)) { Ignores = static difference => difference.Object == NfObjectKind.Element };
+
+    /// <summary>Whether every packet of published ports is wanted here.</summary>
+    internal static bool CountsBytes(NfTablesSocket socket) => socket.FindChain(_table, "requests") is not null;
 
     private static Port PortOf(NfElement element) => (element.Key.Span[0], BinaryPrimitives.ReadUInt16BigEndian(element.Key.Span[4..]));
 
@@ -92,8 +103,8 @@ public static class PortCounters
         }
 
         // A chain of type nat sees the first packet of a flow only, and not even that when an earlier one at its hook has translated it.
-        Count(Begin("untranslated_prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat + 1).DestinationIsLocal(), Refused);
-        Count(Begin("untranslated_output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat + 1).DestinationIsLocal(), Refused);
+        Count(Untranslated(Begin("untranslated_prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat + 1)), Refused);
+        Count(Untranslated(Begin("untranslated_output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat + 1)), Refused);
         Count(Translated(Begin("first", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat - 1), NfCtDirection.Original), Connections);
         if (withBytes)
         {
@@ -105,6 +116,9 @@ public static class PortCounters
 
         NfRule Begin(string chain, NfChainType type, NfHook hook, int priority) => batch.AddBaseChain(_table, chain, type, hook, priority).AddRule(_table, chain);
     }
+
+    // Of IPv6 that is the proxy's, whose own connection is counted.
+    private static NfRule Untranslated(NfRule rule) => rule.Meta(NfMetaKey.NfProtocol, NfRegister.R0).Equal(NfRegister.R0, [(byte)NfFamily.Ip]).DestinationIsLocal();
 
     private static NfRule Translated(NfRule rule, NfCtDirection direction) =>
         rule.ConntrackAny(NfCtKey.Status, DestinationTranslated).Conntrack(NfCtKey.Direction, NfRegister.R0).Equal(NfRegister.R0, [(byte)direction]);

@@ -7,52 +7,51 @@ namespace SwarmNet.Overlay.Mesh;
 /// <summary>Which tracked flows a change of the published ports makes void.</summary>
 /// <param name="plan">The change.</param>
 /// <param name="state">What is in force after it.</param>
-internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, FrontendState> state)
+/// <param name="family">Of the mesh.</param>
+internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, FrontendState> state, AddressFamily family)
 {
     private const byte UdpProtocol = 17;
-    private const uint SourceTranslated = 0x10;
-    private const uint DestinationTranslated = 0x20;
 
     private readonly ulong[] _ranges = [.. state.Keys.Concat(plan.Result.Keys).Where(static id => PortFrontend.Of(id).IsRange).Distinct()];
 
     /// <summary>
-    /// Forgets flows to backends that left: of UDP, which has no connections, at once; others when the backend is not even drained any more. And UDP flows that
+    /// Flows to backends that left: of UDP, which has no connections, at once; others when the backend is not even drained any more. And UDP flows that
     /// began before their port was published, which would never be translated.
     /// </summary>
-    public void Forget(ConntrackSocket socket)
+    public List<ConntrackFlow> Find(ConntrackSocket socket)
     {
         if (plan.LeavingTargets.Count + plan.GoneTargets.Count + plan.AddedTiers.Count == 0)
         {
-            return;
+            return [];
         }
 
         var gone = plan.LeavingTargets.Concat(plan.GoneTargets).Select(static pair => (uint)(pair.Target >> 16)).ToHashSet();
         var filters = new List<ConntrackFilter>(2);
         if (gone.Count > 0)
         {
-            filters.Add(new ConntrackFilter { StatusSet = DestinationTranslated });
+            filters.Add(new ConntrackFilter { StatusSet = ConntrackStatus.DestinationNat });
         }
 
         if (plan.AddedTiers.Count > 0)
         {
-            filters.Add(new ConntrackFilter { Protocol = UdpProtocol, StatusClear = SourceTranslated | DestinationTranslated });
+            filters.Add(new ConntrackFilter { Protocol = UdpProtocol, StatusClear = ConntrackStatus.SourceNat | ConntrackStatus.DestinationNat });
         }
 
-        // Its owner's lock keeps a backend from coming back between the two.
+        // Its owner's lock keeps a backend from coming back before they are forgotten.
         List<ConntrackFlow> flows = [.. socket.GetFlows([.. filters])];
-        flows.RemoveAll(flow => flow.Original.Destination.AddressFamily != AddressFamily.InterNetwork
-            || !((flow.Status & DestinationTranslated) != 0 ? IsOrphan(flow, gone) : IsUntranslated(flow)));
-        socket.DeleteFlows(flows);
+        flows.RemoveAll(flow => flow.Original.Destination.AddressFamily != family
+            || !((flow.Status & ConntrackStatus.DestinationNat) != 0 ? IsOrphan(flow, gone) : IsUntranslated(flow)));
+        return flows;
     }
 
     private bool IsOrphan(in ConntrackFlow flow, HashSet<uint> gone)
     {
-        if (flow.Original.Protocol is not (6 or UdpProtocol or 132) || !gone.Contains(flow.Reply.Source.ToUInt32()))
+        if (flow.Original.Protocol is not (6 or UdpProtocol or 132) || !gone.Contains(MeshAddress.ServerOf(flow.Reply.Source)))
         {
             return false;
         }
 
-        ulong target = ((ulong)flow.Reply.Source.ToUInt32() << 16) | flow.Reply.SourcePort;
+        ulong target = ((ulong)MeshAddress.ServerOf(flow.Reply.Source) << 16) | flow.Reply.SourcePort;
         bool isTouched = false;
         foreach (ulong frontend in Covering(flow.Original))
         {
@@ -87,7 +86,7 @@ internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, Fro
     /// <summary>Frontends that are, or were, for a destination.</summary>
     private IEnumerable<ulong> Covering(ConntrackTuple original)
     {
-        uint address = original.Destination.ToUInt32();
+        uint address = family == AddressFamily.InterNetwork ? original.Destination.ToUInt32() : 0;
         yield return new PortFrontend(address, original.Protocol, original.DestinationPort).Id;
         yield return new PortFrontend(0, original.Protocol, original.DestinationPort).Id;
         foreach (ulong range in _ranges)

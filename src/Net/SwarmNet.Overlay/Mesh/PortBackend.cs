@@ -16,4 +16,7 @@ public sealed record PortBackend(IPAddress Ip, ushort TargetPort, int Weight = 1
     /// asked (see <see cref="ReturnPath"/>), as with containers of another engine on the same overlay.
     /// </summary>
     public bool TranslatesSource { get; init; }
+
+    /// <summary>It answers on this port of its <see cref="MeshAddress"/> too (see <see cref="ReturnPath.FindIPv6Ports"/>), so that an <see cref="IPv6Mesh"/> can send clients there.</summary>
+    public bool AcceptsIPv6 { get; init; }
 }

@@ -9,7 +9,7 @@ namespace SwarmNet.Overlay.Mesh;
 /// Holds a socket on every published port, so that no other process takes the port and tools show who has it. Nothing ever
 /// arrives there: packets are translated or refused before. Not thread-safe.
 /// </summary>
-internal sealed class PortGuard(NetworkNamespace? ns) : IDisposable
+internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = AddressFamily.InterNetwork) : IDisposable
 {
     // null where the kernel has no sockets of the protocol, so that nobody can take the port either.
     private readonly Dictionary<GuardedPort, FileDescriptor?> _sockets = [];
@@ -107,22 +107,31 @@ internal sealed class PortGuard(NetworkNamespace? ns) : IDisposable
     private FileDescriptor Open(ProtocolType protocol)
     {
         int type = protocol == ProtocolType.Udp ? SOCK_DGRAM : SOCK_STREAM;
-        return ns is null ? FileDescriptor.OpenSocket(AF_INET, type, (int)protocol) : ns.OpenSocket(AF_INET, type, (int)protocol);
+        int domain = family == AddressFamily.InterNetworkV6 ? AF_INET6 : AF_INET;
+        return ns is null ? FileDescriptor.OpenSocket(domain, type, (int)protocol) : ns.OpenSocket(domain, type, (int)protocol);
     }
 
-    private static unsafe Errno Bind(FileDescriptor opened, GuardedPort port)
+    private unsafe Errno Bind(FileDescriptor opened, GuardedPort port)
     {
+        int one = 1;
         if (port.Protocol != ProtocolType.Udp)
         {
             // Connections of an earlier listener may still be in TIME_WAIT; a listener is a conflict all the same.
-            int one = 1;
             _ = setsockopt(opened.Number, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(int));
         }
 
+        if (family == AddressFamily.InterNetworkV6)
+        {
+            _ = setsockopt(opened.Number, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof(int));
+        }
+
+        var address6 = new sockaddr_in6 { sin6_family = AF_INET6, sin6_port = htons(port.Port) };
         var address = new sockaddr_in { sin_family = AF_INET, sin_port = htons(port.Port) };
         port.HostIp?.TryWriteBytes(new Span<byte>(address.sin_addr.s_addr, 4), out _);
+        int bound = family == AddressFamily.InterNetworkV6 ? bind(opened.Number, (sockaddr*)&address6, sizeof(sockaddr_in6)) : bind(opened.Number, (sockaddr*)&address, sizeof(sockaddr_in));
+
         // A backlog of 0 would end an SCTP socket's listening, and is an error where it has not begun.
-        return bind(opened.Number, (sockaddr*)&address, sizeof(sockaddr_in)) == 0 && (port.Protocol == ProtocolType.Udp || listen(opened.Number, 1) == 0)
+        return bound == 0 && (port.Protocol == ProtocolType.Udp || listen(opened.Number, 1) == 0)
             ? Errno.None
             : LinuxException.LastErrno;
     }

@@ -8,7 +8,7 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.Overlay.Mesh;
 
 /// <summary>
-/// Published TCP ports on the IPv6 addresses of a host whose mesh is IPv4: a connection to such a port is taken here and carried on to the same port of 127.0.0.1, which the
+/// Published TCP ports on the IPv6 addresses of a host, for what an <see cref="IPv6Mesh"/> cannot translate: a connection to such a port is taken here and carried on to the same port of 127.0.0.1, which the
 /// mesh translates. Backends see the host's address, not the client's. Works only while the process lives; connections end with it.
 /// </summary>
 /// <remarks>

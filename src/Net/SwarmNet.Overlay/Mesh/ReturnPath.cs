@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
@@ -11,16 +12,18 @@ namespace SwarmNet.Overlay.Mesh;
 /// the ingress interface and go to the host that the client asked, which alone can translate them back.
 /// </summary>
 /// <remarks>
-/// <para>A new flow is marked with the last four bytes of its sender's Ethernet address. Entry hosts have addresses as <see cref="Networks.OverlayNetwork.MacOf"/>
-/// makes them, so this is the host's IPv4 address on the ingress overlay, and the answer's Ethernet destination can be computed: nobody needs to know the hosts. The mark of
-/// answers is read by the egress hook, or by routing rules.</para>
+/// <para>What a client sends is marked with the last four bytes of its sender's Ethernet address. Entry hosts have addresses as <see cref="Networks.OverlayNetwork.MacOf"/>
+/// makes them, so this is the host's IPv4 address on the ingress overlay, and the answer's Ethernet destination can be computed: nobody needs to know the hosts. The mark is
+/// kept as <see cref="Memory"/> says and given to the answers, where the egress hook reads it, or routing rules.</para>
 /// <para>A server that answers UDP from an unbound socket would send from the address of its default route; what goes to a client of the ingress overlay gets
 /// the address that the client's question was translated to.</para>
+/// <para>With <see cref="ReturnMemory.Sockets"/> and the egress hook the interface also gets its <see cref="MeshAddress"/>, for the clients of an <see cref="IPv6Mesh"/>,
+/// unless IPv6 is turned off in the namespace.</para>
 /// <para>Clients whose addresses lie in the ingress overlay are answered directly: these are hosts that translate the source. Thread-safe.</para>
 /// </remarks>
 public sealed class ReturnPath : IDisposable
 {
-    /// <summary>Name of the tables (families ip and netdev). Only these are ever touched.</summary>
+    /// <summary>Name of the tables (families ip, ip6 and netdev). Only these are ever touched.</summary>
     public const string TableName = ReturnRules.TableName;
 
     private readonly ReturnPathOptions _options;
@@ -29,18 +32,22 @@ public sealed class ReturnPath : IDisposable
     private readonly Rtnetlink _links;
     private readonly ReturnRules _rules;
     private readonly ReturnRoutes _routes;
+    private ReturnRoutes6? _routes6;
 
     private ReturnPath(ReturnPathOptions options)
     {
         _options = options;
         _netfilter = NfTablesSocket.Open(options.Namespace);
         _links = Rtnetlink.Open(options.Namespace);
-        _rules = new ReturnRules(options);
+        _rules = new ReturnRules(options, _netfilter);
         _routes = new ReturnRoutes(options, _links);
     }
 
     /// <summary>How it works here.</summary>
-    public ReturnPathMode Mode { get; private set; }
+    public ReturnPathMode Mode => _rules.Mode;
+
+    /// <summary>Where entry hosts are remembered here.</summary>
+    public ReturnMemory Memory => _rules.Memory;
 
     /// <summary>Makes the return path of a namespace, or completes and adopts what an earlier process made.</summary>
     /// <exception cref="OverlayException">There is no such interface.</exception>
@@ -72,6 +79,33 @@ public sealed class ReturnPath : IDisposable
         }
     }
 
+    /// <summary>
+    /// Answers entry hosts of another engine too, from now on and for later processes. They show their own address and send to the published port rather than to the server's:
+    /// such <see cref="ReturnPathOptions.Ports"/> are redirected, for which the namespace's flows are tracked. One that is at the same time another's target is left alone.
+    /// </summary>
+    public void RedirectPublishedPorts()
+    {
+        lock (_lock)
+        {
+            _rules.Redirect();
+        }
+    }
+
+    /// <summary>
+    /// Those of <see cref="ReturnPathOptions.Ports"/> to which clients of IPv6 can be sent as they are (<see cref="PortBackend.AcceptsIPv6"/>): TCP ports on which
+    /// somebody listens with IPv6 now, and UDP ports, for which there is no other way. None without a <see cref="MeshAddress"/>. Takes up to some milliseconds.
+    /// </summary>
+    public IReadOnlyList<ServedPort> FindIPv6Ports()
+    {
+        if (_routes6?.HasAddress != true)
+        {
+            return [];
+        }
+
+        var listening = new Lazy<HashSet<ushort>>(() => IPv6Listeners.PortsOn(_options.Namespace, MeshAddress.Of(_options.Address)));
+        return [.. _options.Ports.Where(port => port.Protocol == ProtocolType.Udp || (port.Protocol == ProtocolType.Tcp && listening.Value.Contains(port.Target)))];
+    }
+
     /// <summary>Compares the kernel with what was made, and puts right what somebody else changed.</summary>
     /// <param name="inspectOnly">Change nothing.</param>
     /// <returns>What was different; empty when all was well.</returns>
@@ -80,7 +114,7 @@ public sealed class ReturnPath : IDisposable
         lock (_lock)
         {
             // An interface that is gone, or is another one, is not ours to repair: who attached it opens a new path.
-            return _routes.IsThere ? [.. _rules.Repair(_netfilter, Mode, inspectOnly), .. _routes.Repair(inspectOnly)] : [];
+            return _routes.IsThere ? [.. _rules.Repair(inspectOnly), .. RepairSettings(inspectOnly), .. _routes.Repair(inspectOnly), .. _routes6?.Repair(inspectOnly) ?? []] : [];
         }
     }
 
@@ -89,8 +123,9 @@ public sealed class ReturnPath : IDisposable
     {
         lock (_lock)
         {
-            ReturnRules.Delete(_netfilter);
+            _rules.Delete();
             _routes.Delete();
+            _routes6?.Delete();
         }
     }
 
@@ -106,6 +141,20 @@ public sealed class ReturnPath : IDisposable
         // Clients come in by an interface that the route to them does not lead to. The greater of this setting and the one of "all" counts, and 2 is the greatest.
         _options.Namespace.SetSysctl($"net/ipv4/conf/{_options.InterfaceName}/rp_filter", "2");
         _routes.Build();
-        Mode = _rules.Build(_netfilter);
+        _rules.Build();
+        RepairSettings(inspectOnly: false);
+        _routes6 = _rules.HasIPv6 ? new ReturnRoutes6(_options, _links, _routes.Link) : null;
+        _routes6?.Repair(inspectOnly: false);
+    }
+
+    private List<Repair> RepairSettings(bool inspectOnly)
+    {
+        List<string> wrong = Memory == ReturnMemory.Sockets ? [.. SocketMarkRules.Settings.Where(name => _options.Namespace.TryGetSysctl(name) == "0")] : [];
+        if (!inspectOnly)
+        {
+            wrong.ForEach(name => _options.Namespace.SetSysctl(name, "1"));
+        }
+
+        return wrong.ConvertAll(static name => new Repair($"setting {name}", "was 0 instead of 1"));
     }
 }

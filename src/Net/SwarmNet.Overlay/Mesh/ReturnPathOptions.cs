@@ -6,7 +6,7 @@ namespace SwarmNet.Overlay.Mesh;
 /// <summary>Where a <see cref="ReturnPath"/> is.</summary>
 public sealed record ReturnPathOptions
 {
-    /// <summary>The server's namespace; need not stay open.</summary>
+    /// <summary>The server's namespace; must stay open.</summary>
     public required NetworkNamespace Namespace { get; init; }
 
     /// <summary>Its interface on the ingress overlay.</summary>
@@ -18,11 +18,11 @@ public sealed record ReturnPathOptions
     /// <summary>The ingress overlay's subnet, in which the entry hosts have their addresses.</summary>
     public required IPv4Prefix Subnet { get; init; }
 
-    /// <summary>
-    /// The ports that it serves. Entry hosts of another engine, which show their own address, send to the published port rather than to the server's: these are
-    /// redirected. A published port that is at the same time another's target is left alone.
-    /// </summary>
+    /// <summary>The ports that it serves. Needed for IPv6 and for <see cref="ReturnPath.RedirectPublishedPorts"/>; IPv4 is answered on any.</summary>
     public IReadOnlyList<ServedPort> Ports { get; init; } = [];
+
+    /// <summary>Of a new return path; one that an earlier process made keeps its own.</summary>
+    public ReturnMemory Memory { get; init; }
 
     /// <summary>Null = the egress hook, or routing rules where the kernel has none.</summary>
     public ReturnPathMode? Mode { get; init; }

@@ -15,8 +15,8 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links)
     public static readonly MacAddress AskedMac = new(0x02, 0, 0, 0, 0, 0xfe);
 
     // Any number that others do not use; ip-rule(8) shows it. Before table main (32766), and marks before sources.
-    private const uint Table = 0x5357;
-    private const uint SourcePriority = 21_336;
+    public const uint Table = 0x5357;
+    public const uint SourcePriority = 21_336;
     private const uint MarkPriority = 21_335;
     private static readonly IPAddress _asked = IPAddress.Parse("169.254.255.254");
     private static readonly IPNetwork _everywhere = new(IPAddress.Any, 0);
@@ -26,6 +26,12 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links)
 
     /// <summary>Whether the interface is still the one that this was built for.</summary>
     public bool IsThere => links.FindLink(options.InterfaceName)?.Index == _link;
+
+    /// <summary>Index of the interface.</summary>
+    public int Link => _link;
+
+    /// <summary>The bits in which the addresses of a subnet agree.</summary>
+    public static uint MaskOf(IPv4Prefix subnet) => subnet.Length == 0 ? 0 : uint.MaxValue << (32 - subnet.Length);
 
     public void Build()
     {

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Net.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
@@ -7,186 +5,126 @@ using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Mesh;
 
-/// <summary>The nf_tables half of a <see cref="ReturnPath"/>: marks flows by their entry host, and sends the answers of marked ones there.</summary>
-internal sealed class ReturnRules
+/// <summary>The nf_tables half of a <see cref="ReturnPath"/>: tables that give answers their entry host as a mark, and one that sends marked answers there.</summary>
+internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket socket)
 {
     public const string TableName = "swarmnet_return";
 
-    private const byte UdpProtocol = 17;
-    private const string UdpClients = "udp_clients";
-    private const string Redirected = "redirected";
-    private const int MaxUdpClients = 65_536;
-    private static readonly TimeSpan _udpClientLife = TimeSpan.FromMinutes(3); // longer than connection tracking remembers
     private static readonly NfTable _table = new(NfFamily.Ip, TableName);
+    private static readonly NfTable _table6 = new(NfFamily.Ip6, TableName);
     private static readonly NfTable _device = new(NfFamily.NetDev, TableName);
 
-    // Ethernet addresses of hosts begin so (see OverlayNetwork.MacOf); the IPv4 address follows.
-    private static ReadOnlySpan<byte> HostPrefix => [0x02, 0x42];
+    private bool _redirects;
 
-    private readonly ReturnPathOptions _options;
-    private readonly byte[] _address;
-    private readonly byte[] _network = new byte[4];
-    private readonly byte[] _mask = new byte[4];
+    public ReturnPathMode Mode { get; private set; }
 
-    public ReturnRules(ReturnPathOptions options)
+    public ReturnMemory Memory { get; private set; }
+
+    public bool HasIPv6 { get; private set; }
+
+    /// <summary>Makes the tables unless they are there.</summary>
+    public void Build()
     {
-        _options = options;
-        _address = options.Address.GetAddressBytes();
-        BinaryPrimitives.WriteUInt32BigEndian(_network, options.Subnet.NetworkValue);
-        BinaryPrimitives.WriteUInt32BigEndian(_mask, options.Subnet.Length == 0 ? 0 : uint.MaxValue << (32 - options.Subnet.Length));
+        // Connections that an earlier process has seen begin are remembered in its way, and in no other.
+        HashSet<string> chains = [.. socket.GetChains(_table).Select(static chain => chain.Name)];
+        Memory = chains.Contains("entry") ? ReturnMemory.ConnectionMarks : chains.Contains("udp_question") ? ReturnMemory.Sockets : options.Memory;
+        _redirects = chains.Contains(RedirectRules.Chain);
+        Mode = options.Mode != ReturnPathMode.RoutingRules && TryMake(_device, isOptional: options.Mode is null) ? ReturnPathMode.EgressHook : ReturnPathMode.RoutingRules;
+        if (!chains.Contains(Version()))
+        {
+            socket.Execute(Define(_table));
+        }
+
+        HasIPv6 = Mode == ReturnPathMode.EgressHook && Memory == ReturnMemory.Sockets && (socket.FindChain(_table6, Version()) is not null || TryMake(_table6, isOptional: true));
     }
 
-    /// <summary>Makes the tables unless they are there, and says how answers find the host.</summary>
-    public ReturnPathMode Build(NfTablesSocket socket)
+    /// <summary>Adds <see cref="RedirectRules"/>, where a port needs them.</summary>
+    public void Redirect()
     {
-        ReturnPathMode mode = BuildDevice(socket) ? ReturnPathMode.EgressHook : ReturnPathMode.RoutingRules;
-        if (socket.FindChain(_table, Version(mode)) is null)
+        if (!_redirects && RedirectRules.Of(options.Ports).Count > 0)
         {
             var batch = new NfTablesBatch();
-            Define(batch, mode);
+            RedirectRules.Define(batch, _table, options);
             socket.Execute(batch);
+            _redirects = true;
         }
-
-        return mode;
     }
 
-    public List<Repair> Repair(NfTablesSocket socket, ReturnPathMode mode, bool inspectOnly)
+    public List<Repair> Repair(bool inspectOnly)
     {
-        var batch = new NfTablesBatch();
-        Define(batch, mode);
-        List<Repair> repairs = new ManagedTable(socket, _table, () => batch) { Ignores = static difference => difference is { Object: NfObjectKind.Element, Name: UdpClients } }.Repair(inspectOnly);
-        if (mode == ReturnPathMode.EgressHook)
-        {
-            batch.Clear();
-            DefineDevice(batch);
-            repairs.AddRange(new ManagedTable(socket, _device, () => batch).Repair(inspectOnly));
-        }
-
-        return repairs;
+        NfTable[] tables = HasIPv6 ? [_table, _table6, _device] : Mode == ReturnPathMode.EgressHook ? [_table, _device] : [_table];
+        return [.. tables.SelectMany(table => Managed(table).Repair(inspectOnly))];
     }
 
-    public static void Delete(NfTablesSocket socket)
+    public void Delete() => Array.ForEach([_table, _table6, _device], table => Managed(table).Delete());
+
+    private ManagedTable Managed(NfTable table) => new(socket, table, () => Define(table))
     {
-        socket.Execute(new NfTablesBatch().AddTable(_table).DeleteTable(_table));
-        if (socket.FindTable(_device) is not null)
-        {
-            socket.Execute(new NfTablesBatch().DeleteTable(_device));
-        }
-    }
+        Ignores = static difference => difference.Object == NfObjectKind.Element && SocketMarkRules.IsFilledByRules(difference.Name),
+    };
 
     /// <summary>A change of these is a change of the rules.</summary>
-    private string Version(ReturnPathMode mode)
+    private string Version()
     {
         uint ports = 0;
-        foreach ((byte protocol, ushort published, ushort target) in Redirections())
+        foreach (ServedPort port in RedirectRules.Of(options.Ports))
         {
-            ports = (ports * 16_777_619) ^ ((uint)protocol << 24) ^ ((uint)published << 8) ^ target;
+            ports = (ports * 16_777_619) ^ ((uint)port.Protocol << 24) ^ ((uint)port.Published << 8) ^ port.Target;
         }
 
-        return $"v1_{_options.InterfaceName}_{_options.Address}_{_options.Subnet.Length}_{mode}_{ports:x8}";
+        return $"v1_{options.InterfaceName}_{options.Address}_{options.Subnet.Length}_{Mode}_{ports:x8}";
     }
 
-    private bool BuildDevice(NfTablesSocket socket)
+    private bool TryMake(NfTable table, bool isOptional)
     {
-        if (_options.Mode == ReturnPathMode.RoutingRules)
-        {
-            return false;
-        }
-
-        var batch = new NfTablesBatch();
-        DefineDevice(batch);
         try
         {
-            socket.Execute(batch);
+            socket.Execute(Define(table));
             return true;
         }
-        catch (NetlinkException e) when (_options.Mode is null && e.Errno is Errno.EOPNOTSUPP or Errno.EINVAL or Errno.ENOENT)
+        catch (NetlinkException e) when (isOptional && (e.Errno == Errno.EINVAL || KernelSupport.IsUnsupported(e.Errno)))
         {
             return false;
         }
     }
 
-    private void DefineDevice(NfTablesBatch batch)
+    private NfTablesBatch Define(NfTable table)
     {
-        batch.ReplaceTable(_device).AddBaseChain(_device, new NfBaseChain { Name = "egress", Type = NfChainType.Filter, Hook = NfHook.Egress, Devices = [_options.InterfaceName] });
+        NfTablesBatch batch = new NfTablesBatch().ReplaceTable(table);
+        if (table == _device)
+        {
+            return DefineDevice(batch);
+        }
+
+        batch.AddChain(table, Version());
+        if (Memory == ReturnMemory.Sockets)
+        {
+            new SocketMarkRules(table, options).Define(batch);
+        }
+        else
+        {
+            ConnectionMarkRules.Define(batch, table, options, Mode);
+        }
+
+        if (_redirects && table == _table)
+        {
+            RedirectRules.Define(batch, table, options);
+        }
+
+        return batch;
+    }
+
+    private NfTablesBatch DefineDevice(NfTablesBatch batch)
+    {
         Span<byte> asked = stackalloc byte[6];
         ReturnRoutes.AskedMac.WriteTo(asked);
-        batch.AddRule(_device, "egress")
+        return batch.AddBaseChain(_device, new NfBaseChain { Name = "egress", Type = NfChainType.Filter, Hook = NfHook.Egress, Devices = [options.InterfaceName] })
+            .AddRule(_device, "egress")
             .Payload(NfPayloadBase.LinkLayer, 0, 6, NfRegister.R0).Equal(NfRegister.R0, asked)
             .Meta(NfMetaKey.Mark, NfRegister.R2)
-            .Immediate(NfRegister.R3, HostPrefix)
+            .Immediate(NfRegister.R3, IngressPackets.HostPrefix)
             .SetPayload(NfRegister.R3, NfPayloadBase.LinkLayer, 0, 2)
             .SetPayload(NfRegister.R2, NfPayloadBase.LinkLayer, 2, 4)
             .End();
-    }
-
-    private void Define(NfTablesBatch batch, ReturnPathMode mode)
-    {
-        batch.ReplaceTable(_table)
-            .AddChain(_table, Version(mode))
-            .AddChain(_table, "entry")
-            .AddSet(_table, new NfSet
-            {
-                Name = UdpClients,
-                Key = NfType.Concat(NfType.Ipv4Address, NfType.InetService, NfType.InetService),
-                Flags = NfSetFlags.Timeout | NfSetFlags.Eval,
-                Timeout = _udpClientLife,
-                Size = MaxUdpClients,
-            })
-            .AddSet(_table, new NfSet { Name = Redirected, Key = NfType.Concat(NfType.InetProtocol, NfType.InetService), Data = NfType.InetService })
-            .AddBaseChain(_table, "prerouting", NfChainType.Filter, NfHook.Prerouting, NfPriority.Mangle)
-            .AddBaseChain(_table, "raw_output", NfChainType.Route, NfHook.Output, NfPriority.Raw)
-            .AddBaseChain(_table, "output", mode == ReturnPathMode.EgressHook ? NfChainType.Filter : NfChainType.Route, NfHook.Output, NfPriority.Mangle)
-            .AddBaseChain(_table, "nat_prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat);
-        FromIngress("prerouting", NfCompare.NotEqual).Payload(NfPayloadBase.LinkLayer, 6, 2, NfRegister.R0).Equal(NfRegister.R0, HostPrefix)
-            .Conntrack(NfCtKey.Direction, NfRegister.R0).Equal(NfRegister.R0, [0]).Verdict(NfVerdict.Jump, "entry").End();
-        batch.AddRule(_table, "entry").Payload(NfPayloadBase.LinkLayer, 8, 4, NfRegister.R0).SetConntrack(NfCtKey.Mark, NfRegister.R0).End();
-        batch.AddRule(_table, "entry").L4ProtocolIs(UdpProtocol).Ipv4Source(NfRegister.R0).SourcePort(NfRegister.R1).DestinationPort(NfRegister.R2)
-            .DynamicSet(NfDynamicSetOperation.Update, UdpClients, NfRegister.R0).End();
-
-        // Before connection tracking, which would take it for a flow of its own.
-        batch.AddRule(_table, "raw_output").L4ProtocolIs(UdpProtocol)
-            .Ipv4Source(NfRegister.R0).Compare(NfRegister.R0, NfCompare.NotEqual, _address)
-            .Ipv4Destination(NfRegister.R0).DestinationPort(NfRegister.R1).SourcePort(NfRegister.R2).InSet(UdpClients, NfRegister.R0)
-            .Immediate(NfRegister.R0, _address).SetPayload(NfRegister.R0, NfPayloadBase.Network, 12, 4, NfChecksum.Ipv4Address).End();
-
-        batch.AddRule(_table, "output").Conntrack(NfCtKey.Direction, NfRegister.R0).Equal(NfRegister.R0, [1])
-            .Conntrack(NfCtKey.Mark, NfRegister.R1)
-            .Bitwise(NfRegister.R1, NfRegister.R2, _mask, stackalloc byte[4]).Equal(NfRegister.R2, _network)
-            .SetMeta(NfMetaKey.Mark, NfRegister.R1).End();
-
-        FromIngress("nat_prerouting", NfCompare.Equal).Meta(NfMetaKey.L4Protocol, NfRegister.R0).DestinationPort(NfRegister.R1)
-            .Lookup(Redirected, NfRegister.R0, NfRegister.R2).Redirect(NfRegister.R2).End();
-        AppendRedirections(batch);
-
-        NfRule FromIngress(string chain, NfCompare inSubnet) => batch.AddRule(_table, chain)
-            .InterfaceName(NfMetaKey.InInterfaceName, NfCompare.Equal, _options.InterfaceName)
-            .Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, inSubnet, _options.Subnet.NetworkValue, _options.Subnet.Length);
-    }
-
-    private void AppendRedirections(NfTablesBatch batch)
-    {
-        Span<byte> key = stackalloc byte[8];
-        Span<byte> data = stackalloc byte[2];
-        NfElements elements = batch.AddElements(_table, Redirected);
-        foreach ((byte protocol, ushort published, ushort target) in Redirections())
-        {
-            key.Clear();
-            key[0] = protocol;
-            BinaryPrimitives.WriteUInt16BigEndian(key[4..], published);
-            BinaryPrimitives.WriteUInt16BigEndian(data, target);
-            elements.Pair(key, data);
-        }
-
-        elements.End();
-    }
-
-    private IEnumerable<(byte Protocol, ushort Published, ushort Target)> Redirections()
-    {
-        var targets = _options.Ports.Select(static port => (port.Protocol, port.Target)).ToHashSet();
-        return _options.Ports
-            .Where(port => !targets.Contains((port.Protocol, port.Published)))
-            .Select(static port => (MeshWishes.Number(port.Protocol), port.Published, port.Target))
-            .Distinct();
     }
 }

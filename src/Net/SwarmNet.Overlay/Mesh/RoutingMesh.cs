@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Balancing;
@@ -19,10 +20,12 @@ namespace SwarmNet.Overlay.Mesh;
 /// Thread-safe.</para>
 /// <para>A second table, <see cref="UserTableName"/>, is the host owner's: it is made when it is not there, and never touched again. Its chain
 /// <see cref="UserChainName"/> sees what clients send to published ports, at priority -10 of the forward hook, before this mesh's rules and other firewalls' usual ones.</para>
+/// <para>Where the kernel has flow tables a third, <see cref="FlowsTableName"/>, lets long TCP connections pass by all rules, while the owner's table has none and
+/// <see cref="Counting.PortCounters"/> counts no bytes; <see cref="Repair"/> notices when that changes. The ports' IPv6 side is an <see cref="IPv6Mesh"/>.</para>
 /// </remarks>
 public sealed class RoutingMesh : IDisposable
 {
-    /// <summary>Name of the table (family ip). Only this table is ever touched.</summary>
+    /// <summary>Name of the table (family ip).</summary>
     public const string TableName = "swarmnet_mesh";
 
     /// <summary>Name of the table (family ip) with the host owner's rules.</summary>
@@ -31,6 +34,9 @@ public sealed class RoutingMesh : IDisposable
     /// <summary>The chain in it that is the owner's to fill.</summary>
     public const string UserChainName = UserRules.Chain;
 
+    /// <summary>Name of the table (family ip) with the flow table.</summary>
+    public const string FlowsTableName = FlowOffload.TableName;
+
     private static readonly NfTable _table = new(NfFamily.Ip, TableName);
 
     private readonly RoutingMeshOptions _options;
@@ -38,14 +44,17 @@ public sealed class RoutingMesh : IDisposable
     private readonly BalancerEngine _engine;
     private readonly TranslatedBackends _translated = new(_table);
     private readonly PortGuard _guard;
+    private readonly FlowOffload _offload;
     private PublishedPort[]? _ports;
 
     private RoutingMesh(RoutingMeshOptions options)
     {
         _options = options;
         _guard = new PortGuard(options.Namespace);
-        string version = string.Join('_', ["v6", options.IngressInterface, .. options.LocalSources.Select(static source => $"{source.NetworkValue:x8}{source.Length}")]);
-        _engine = new BalancerEngine(options.Namespace, _table, new PortCodec(), version, Define);
+        string version = string.Join('_', ["v7", options.IngressInterface, .. options.LocalSources.Select(static source => $"{source.NetworkValue:x8}{source.Length}")]);
+        var codec = new PortCodec();
+        _engine = new BalancerEngine(options.Namespace, _table, codec, version, (batch, sets) => MeshRules.Define(batch, _table, sets, codec, options));
+        _offload = new FlowOffload(options, NfFamily.Ip, _engine.Socket);
     }
 
     /// <summary>
@@ -62,7 +71,7 @@ public sealed class RoutingMesh : IDisposable
         var mesh = new RoutingMesh(options);
         try
         {
-            UserRules.Ensure(mesh._engine.Socket);
+            UserRules.Repair(mesh._engine.Socket, NfFamily.Ip, inspectOnly: false);
             mesh.Prepare();
             return mesh;
         }
@@ -102,7 +111,7 @@ public sealed class RoutingMesh : IDisposable
             int changed;
             try
             {
-                changed = Apply(wishes, ports.Count > 0);
+                changed = Apply(wishes, copy);
             }
             catch
             {
@@ -123,13 +132,7 @@ public sealed class RoutingMesh : IDisposable
     {
         lock (_lock)
         {
-            List<Repair> repairs = RepairTable(inspectOnly);
-            if (UserRules.Ensure(_engine.Socket, inspectOnly))
-            {
-                repairs.Add(new Repair($"table {UserTableName}", "was missing"));
-            }
-
-            return repairs;
+            return [.. RepairTable(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip, inspectOnly), .. _ports is null ? [] : _offload.Repair(inspectOnly)];
         }
     }
 
@@ -139,8 +142,9 @@ public sealed class RoutingMesh : IDisposable
         lock (_lock)
         {
             _ports = null;
+            _offload.SetPorts([]);
             _engine.Delete();
-            UserRules.DeleteUnused(_engine.Socket);
+            UserRules.DeleteUnused(_engine.Socket, NfFamily.Ip);
             _guard.Keep([]);
         }
     }
@@ -161,15 +165,16 @@ public sealed class RoutingMesh : IDisposable
         }
     }
 
-    private int Apply(MeshWishes wishes, bool publishes)
+    private int Apply(MeshWishes wishes, PublishedPort[] ports)
     {
         Prepare();
-        PrepareHost(publishes);
+        PrepareHost(ports.Length > 0);
         int differences = 0;
         BalancePlan plan = _engine.Apply(
             wishes.Frontends, isComplete: true, batch => differences = _translated.Append(batch, _translated.Addresses, wishes.Translated));
         _translated.Commit(wishes.Translated);
-        new MeshFlows(plan, _engine.Current).Forget(_engine.Socket.Conntrack);
+        _offload.SetPorts(ports);
+        _offload.Forget(new MeshFlows(plan, _engine.Current, AddressFamily.InterNetwork).Find(_engine.Socket.Conntrack));
         return plan.Count + differences;
     }
 
@@ -209,6 +214,4 @@ public sealed class RoutingMesh : IDisposable
             HostSysctl.TrySet(_options.Namespace, $"net/ipv4/conf/{_options.IngressInterface}/arp_announce", "2");
         }
     }
-
-    private void Define(NfTablesBatch batch, BalanceSets sets) => MeshRules.Define(batch, _table, sets, _options);
 }

@@ -2,7 +2,7 @@ using SwarmNet.Linux;
 
 namespace SwarmNet.Overlay.Mesh;
 
-/// <summary>What a <see cref="RoutingMesh"/> works on.</summary>
+/// <summary>What a <see cref="RoutingMesh"/> or an <see cref="IPv6Mesh"/> works on.</summary>
 public sealed record RoutingMeshOptions
 {
     /// <summary>The host's namespace; null = the one of this process.</summary>

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Counting;
 using SwarmNet.Overlay.Encryption;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
@@ -18,10 +19,11 @@ public sealed class HostWatch : IAsyncDisposable
     /// <summary>firewalld's table, which is told of when it is made or removed: firewalld has forgotten then what it was told of the gateway's interfaces.</summary>
     public const string FirewalldTable = "firewalld";
 
-    /// <summary>The table of iptables(8), which is told of when its chain FORWARD changes: what that lets pass decides over all that goes through the host.</summary>
+    /// <summary>The table of iptables(8) and ip6tables(8), which is told of when its chain FORWARD changes: what that lets pass decides over all that goes through the host.</summary>
     public const string FilterTable = "filter";
 
-    private static readonly string[] _tables = [TunnelEncryption.TableName, HostGateway.TableName, RoutingMesh.TableName, RoutingMesh.UserTableName, FirewalldTable, FilterTable];
+    private static readonly string[] _tables =
+        [TunnelEncryption.TableName, HostGateway.TableName, RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, PortCounters.TableName, FirewalldTable, FilterTable];
 
     private readonly NfTablesMonitor _monitor;
     private readonly Func<IReadOnlySet<string>, CancellationToken, Task> _changed;
@@ -72,7 +74,7 @@ public sealed class HostWatch : IAsyncDisposable
         NfTable? table = change.Elements?.Table ?? change.Table?.Table ?? change.Chain?.Table ?? change.Rule?.Table ?? change.Set?.Table ?? change.Object?.Table;
         bool isEntry = change.Elements is not null && table?.Name != TunnelEncryption.TableName;
         bool isInFirewalld = change.Table is null && table?.Name == FirewalldTable;
-        bool isElsewhere = table?.Name == FilterTable && (table.Value.Family != NfFamily.Ip || (change.Rule?.Chain ?? change.Chain?.Name) != "FORWARD");
+        bool isElsewhere = table?.Name == FilterTable && (table.Value.Family is not (NfFamily.Ip or NfFamily.Ip6) || (change.Rule?.Chain ?? change.Chain?.Name) != "FORWARD");
         return table is { } found && !isEntry && !isInFirewalld && !isElsewhere && _tables.Contains(found.Name) ? found.Name : "";
     }
 

@@ -26,6 +26,11 @@ internal static class EndpointKey
         generations > 0 && key.Length == Digits && ulong.TryParse(key.AsSpan(EndpointDigits), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var generation)
             ? string.Create(CultureInfo.InvariantCulture, $"{key.AsSpan(0, EndpointDigits)}{generation + generations:x16}") : key;
 
+    /// <summary>
+    /// Whether a stock engine has made the key. Milliseconds since 1970 begin with five zeros for five centuries; one in a million random keys does too, and is taken for ours.
+    /// </summary>
+    public static bool IsStock(string key) => key.Length != Digits || !key.AsSpan(EndpointDigits).StartsWith("00000");
+
     /// <summary>The part that all generations share. Of a stock engine's key, which is random, any part is unique.</summary>
     public static ReadOnlySpan<char> EndpointOf(string key) => key.Length == Digits ? key.AsSpan(0, EndpointDigits) : key;
 

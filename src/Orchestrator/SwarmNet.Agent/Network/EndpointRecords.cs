@@ -115,11 +115,15 @@ internal static class EndpointRecords
         Protocol = port.Protocol switch { 17 => PortProtocol.Udp, 132 => PortProtocol.Sctp, _ => PortProtocol.Tcp },
         PublishedPort = port.Published,
         TargetPort = port.Target,
+        AcceptsIpv6 = port.AcceptsIPv6,
     };
 
     private static IEnumerable<PublishedPort> ParsePorts(IEnumerable<PortConfig> ports) => ports
         .Where(p => p.PublishedPort <= ushort.MaxValue && p.TargetPort is > 0 and <= ushort.MaxValue)
-        .Select(p => new PublishedPort(p.Protocol switch { PortProtocol.Udp => 17, PortProtocol.Sctp => 132, _ => 6 }, (ushort)p.PublishedPort, (ushort)p.TargetPort, p.Name));
+        .Select(p => new PublishedPort(p.Protocol switch { PortProtocol.Udp => 17, PortProtocol.Sctp => 132, _ => 6 }, (ushort)p.PublishedPort, (ushort)p.TargetPort, p.Name)
+        {
+            AcceptsIPv6 = p.AcceptsIpv6,
+        });
 
     private static IPAddress? Parse6(string text) =>
         IPAddress.TryParse(text, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 && address.ScopeId == 0 ? address : null;

@@ -16,7 +16,7 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
     public InterfaceAddress? Address6 { get; init; }
 
     /// <summary>What it serves; null for the node's own endpoint, which serves nothing.</summary>
-    public NetworkEndpoint? Service { get; init; }
+    public NetworkEndpoint? Service { get; set; }
 
     /// <summary>True once the task runs: only then is the service announced.</summary>
     public bool IsEnabled { get; set; }

@@ -43,4 +43,8 @@ public sealed record NetworkEndpoint(
 /// <param name="Published">Port on every node.</param>
 /// <param name="Target">Port in the task.</param>
 /// <param name="Name">For SRV records; may be empty.</param>
-public readonly record struct PublishedPort(byte Protocol, ushort Published, ushort Target, string Name = "");
+public readonly record struct PublishedPort(byte Protocol, ushort Published, ushort Target, string Name = "")
+{
+    /// <summary>The endpoint takes clients of IPv6 there as they are; never that of a stock engine.</summary>
+    public bool AcceptsIPv6 { get; init; }
+}

@@ -89,7 +89,7 @@ public sealed class NetworkNames
         foreach (var port in endpoints.SelectMany(e => e.Ports.Select(p => (Port: p, Endpoint: e))).GroupBy(p => new PublishedPortKey(p.Port.Protocol, p.Port.Published)))
         {
             var backends = port.DistinctBy(p => (p.Endpoint.Address, p.Port.Target))
-                .Select(p => new PortBackend(p.Endpoint.Address, p.Port.Target, WeightOf(p.Endpoint)) { TranslatesSource = !p.Endpoint.Policy.ShowsSource });
+                .Select(p => new PortBackend(p.Endpoint.Address, p.Port.Target, WeightOf(p.Endpoint)) { TranslatesSource = !p.Endpoint.Policy.ShowsSource, AcceptsIPv6 = p.Port.AcceptsIPv6 });
             _published.Add(port.Key, new MeshPort((ProtocolType)port.Key.Protocol, port.Key.Port, [.. backends])
             {
                 Affinity = AffinityOf(port.Select(p => p.Endpoint)),

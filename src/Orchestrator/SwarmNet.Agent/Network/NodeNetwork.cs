@@ -23,6 +23,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     private readonly OverlayNetworks _overlays;
     private readonly LanNetworks _lans;
     private readonly TaskSandboxes _sandboxes;
+    private readonly IPv6PortWatch _ipv6Ports;
     private readonly NetworkRepairs _repairs;
     private readonly TrafficMetrics _metrics;
     private readonly TrafficSampler _traffic;
@@ -48,6 +49,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _metrics = new TrafficMetrics(options.CountsPortBytes, time, logger);
         _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);
         _sandboxes = new TaskSandboxes(options, _overlays, _lans, new TaskPorts(edge, logger), edge, _metrics);
+        _ipv6Ports = new IPv6PortWatch(_gate, _sandboxes, _overlays, time, logger);
         _overlays.Changed += _sandboxes.Update;
         _overlays.IngressChanged += _metrics.UseIngress;
         Resumption = new NetworkResumption(_memory, _gate, _overlays, _sandboxes, _security, logger);
@@ -66,8 +68,12 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         AddAsync(task.Id, () => _sandboxes.Build(task, containerId), cancellationToken);
 
     /// <inheritdoc/>
-    public Task EnableServiceAsync(string taskId, CancellationToken cancellationToken) =>
-        ChangeServiceAsync(taskId, static endpoint => endpoint.IsEnabled = true, cancellationToken);
+    public async Task EnableServiceAsync(string taskId, CancellationToken cancellationToken)
+    {
+        // First: a task that was adopted must not be announced with less than before, or its connections would be forgotten.
+        await _gate.RunAsync(() => _ipv6Ports.Look(taskId), cancellationToken).ConfigureAwait(false);
+        await ChangeServiceAsync(taskId, static endpoint => endpoint.IsEnabled = true, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <inheritdoc/>
     public Task DisableServiceAsync(string taskId, CancellationToken cancellationToken) =>
@@ -180,6 +186,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _metrics.Dispose();
+        await _ipv6Ports.DisposeAsync().ConfigureAwait(false);
         await _repairs.DisposeAsync().ConfigureAwait(false);
         await _overlays.DisposeAsync().ConfigureAwait(false);
         await Resumption.DisposeAsync().ConfigureAwait(false);

@@ -312,6 +312,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         var endpoints = EndpointsOf(network).ToList();
         (network.Names, network.IsStale) = (NetworkNames.Of(endpoints), false);
         var peers = PeersOf(network).ToList();
+        network.HasStockPeers = peers.Exists(p => EndpointKey.IsStock(p.Key));
         _security.SetPeers(network.Parameters, peers);
         network.Overlay.SetPeers([.. peers.SelectMany(ToPeers)]);
         try

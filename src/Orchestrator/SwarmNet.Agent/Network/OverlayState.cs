@@ -46,4 +46,7 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
 
     /// <summary>The restart as a user: keeps the network until those who had it before have had time to ask for it.</summary>
     public const string ResumeUser = "resume";
+
+    /// <summary>Whether a stock engine has an endpoint in it.</summary>
+    public bool HasStockPeers { get; set; }
 }

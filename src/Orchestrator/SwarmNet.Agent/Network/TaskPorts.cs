@@ -15,7 +15,7 @@ namespace SwarmNet.Agent.Network;
 internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
 {
     /// <summary>Lets a task see its clients' own addresses: what it answers goes back through the node that was asked.</summary>
-    public void ShowSources(SandboxState sandbox, OverlayState ingress, LocalEndpoint endpoint)
+    public void ShowSources(SandboxState sandbox, SwarmTask task, OverlayState ingress, LocalEndpoint endpoint)
     {
         try
         {
@@ -26,6 +26,7 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
                 Address = endpoint.Address,
                 Subnet = ingress.Overlay.Options.Subnet,
                 Ports = [.. endpoint.Service?.Ports.Select(p => new ServedPort((ProtocolType)p.Protocol, p.Published, p.Target)) ?? []],
+                Memory = MemoryOf(task),
             });
             endpoint.ShowsSource = true;
         }
@@ -35,6 +36,12 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
             LogSourceHidden(sandbox.TaskId, e.Message);
         }
     }
+
+    /// <summary>Sockets' marks, unless the task may have a use of its own for marks.</summary>
+    public static ReturnMemory MemoryOf(SwarmTask task) => task.Spec?.Container is { } container
+        && (container.CapabilityAdd.Any(name => name.ToUpperInvariant() is "ALL" or "NET_ADMIN" or "CAP_NET_ADMIN") || container.Sysctls.Keys.Any(name => name.Contains("fwmark", StringComparison.Ordinal)))
+            ? ReturnMemory.ConnectionMarks
+            : ReturnMemory.Sockets;
 
     /// <summary>Publishes a task's host-mode ports on this node; null when it has none.</summary>
     public PortStatus? PublishHostPorts(SwarmTask task, string taskName, IPAddress backend)

@@ -196,7 +196,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
             sandbox.GatewayAddress = edge.Gateway.Attach(ns, $"eth{interfaces++}");
             if (IngressOf(sandbox) is { } ingress)
             {
-                ports.ShowSources(sandbox, overlays[ingress.NetworkId], ingress);
+                ports.ShowSources(sandbox, task, overlays[ingress.NetworkId], ingress);
             }
         }
 
@@ -274,7 +274,15 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
     {
         (sandbox.Balancer ?? sandbox.Shared?.Balancer)?.SetServices(
             [.. overlays.InLookupOrder(sandbox.NetworkIds).SelectMany(n => n.Names.VirtualServices).DistinctBy(service => service.Key).Select(service => service.Value)]);
-        sandbox.ReturnPath?.SetEntries(overlays.EntryNodes(overlays[IngressOf(sandbox)!.NetworkId]));
+        if (sandbox.ReturnPath is { } path)
+        {
+            var ingress = overlays[IngressOf(sandbox)!.NetworkId];
+            path.SetEntries(overlays.EntryNodes(ingress));
+            if (ingress.HasStockPeers)
+            {
+                path.RedirectPublishedPorts();
+            }
+        }
     }
 
     private LocalEndpoint? IngressOf(SandboxState sandbox) => sandbox.Endpoints.FirstOrDefault(e => overlays[e.NetworkId].Parameters.IsIngress);

@@ -18,28 +18,42 @@ internal static partial class ForwardFilter
     // Where a Docker engine drops what goes to any of its bridges, whatever their names, from the moment that it makes one.
     private const string DockerBridges = "DOCKER-ISOLATION-STAGE-2";
 
-    /// <summary>Adds the rules that are missing, if the host has such a filter at all.</summary>
+    private static readonly Filter[] _filters = [new("iptables", NfFamily.Ip, "/proc/net/ip_tables_names"), new("ip6tables", NfFamily.Ip6, "/proc/net/ip6_tables_names")];
+
+    /// <summary>Adds the rules that are missing, if the host has such filters at all.</summary>
     public static void Admit(HostEdgeOptions options, ILogger logger)
     {
-        if (!IsThere())
+        foreach (var filter in _filters.Where(IsThere))
         {
-            return;
+            Admit(filter, options, logger);
         }
+    }
 
+    /// <summary>Removes them.</summary>
+    public static void Withdraw(HostEdgeOptions options)
+    {
+        foreach (var filter in _filters.Where(IsThere))
+        {
+            Withdraw(filter, options);
+        }
+    }
+
+    private static void Admit(Filter filter, HostEdgeOptions options, ILogger logger)
+    {
         try
         {
-            var hasDocker = Run("-S", [], DockerBridges).ExitCode == 0;
-            var rules = Rules(options).Where(rule => hasDocker || rule[^1] != DockerBridges).ToList();
-            if (rules.All(rule => Run("-C", rule).ExitCode == 0))
+            var hasDocker = Run(filter, "-S", [], DockerBridges).ExitCode == 0;
+            var rules = Rules(filter, options).Where(rule => hasDocker || rule[^1] != DockerBridges).ToList();
+            if (rules.All(rule => Run(filter, "-C", rule).ExitCode == 0))
             {
                 return;
             }
 
             // All anew: their order counts.
-            Withdraw(options);
+            Withdraw(filter, options);
             foreach (var rule in rules)
             {
-                if (Run("-A", rule) is { ExitCode: not 0 } failed)
+                if (Run(filter, "-A", rule) is { ExitCode: not 0 } failed)
                 {
                     LogNotAdmitted(logger, failed.Error);
                     return;
@@ -52,14 +66,13 @@ internal static partial class ForwardFilter
         }
     }
 
-    /// <summary>Removes them.</summary>
-    public static void Withdraw(HostEdgeOptions options)
+    private static void Withdraw(Filter filter, HostEdgeOptions options)
     {
         try
         {
-            foreach (var rule in IsThere() ? Rules(options) : [])
+            foreach (var rule in Rules(filter, options))
             {
-                Run("-D", rule);
+                Run(filter, "-D", rule);
             }
         }
         catch (Win32Exception)
@@ -68,31 +81,32 @@ internal static partial class ForwardFilter
         }
     }
 
+    // Of IPv6 there is the mesh alone.
+    private static string[][] Rules(Filter filter, HostEdgeOptions options) =>
+        [.. filter.Family == NfFamily.Ip ? GatewayRules() : [], ["-i", options.IngressInterface, "-j", "ACCEPT"], ["-o", options.IngressInterface, "-j", "ACCEPT"]];
+
     // What goes to a container is an answer, or was sent to a published port. What tasks send to bridges of a Docker engine and its rules have not let pass is
     // dropped: ports that its containers have not published stay closed. The usual names are for an engine that starts later unnoticed, as it does with the legacy filter.
-    private static string[][] Rules(HostEdgeOptions options) =>
+    private static string[][] GatewayRules() =>
     [
         ["-i", HostGateway.PortPrefix + "+", "-j", DockerBridges],
         ["-i", HostGateway.PortPrefix + "+", "-o", "docker0", "-j", "RETURN"],
         ["-i", HostGateway.PortPrefix + "+", "-o", "br-+", "-j", "RETURN"],
         ["-i", HostGateway.PortPrefix + "+", "-j", "ACCEPT"],
         ["-o", HostGateway.PortPrefix + "+", "-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED,DNAT", "-j", "ACCEPT"],
-        ["-i", options.IngressInterface, "-j", "ACCEPT"],
-        ["-o", options.IngressInterface, "-j", "ACCEPT"],
     ];
 
     /// <summary>Asked of the kernel: iptables itself would make the filter by looking for it.</summary>
-    private static bool IsThere()
+    private static bool IsThere(Filter filter)
     {
-        const string Legacy = "/proc/net/ip_tables_names";
         using var socket = NfTablesSocket.Open();
-        return socket.FindTable(new NfTable(NfFamily.Ip, HostWatch.FilterTable)) is not null
-            || (File.Exists(Legacy) && File.ReadLines(Legacy).Contains(HostWatch.FilterTable));
+        return socket.FindTable(new NfTable(filter.Family, HostWatch.FilterTable)) is not null
+            || (File.Exists(filter.LegacyNames) && File.ReadLines(filter.LegacyNames).Contains(HostWatch.FilterTable));
     }
 
-    private static (int ExitCode, string Error) Run(string action, string[] rule, string chain = Chain)
+    private static (int ExitCode, string Error) Run(Filter filter, string action, string[] rule, string chain = Chain)
     {
-        using var process = Process.Start(new ProcessStartInfo("iptables", ["-w", action, chain, .. rule]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var process = Process.Start(new ProcessStartInfo(filter.Program, ["-w", action, chain, .. rule]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         process.BeginOutputReadLine();
         var error = process.StandardError.ReadToEnd();
         process.WaitForExit();
@@ -101,4 +115,6 @@ internal static partial class ForwardFilter
 
     [LoggerMessage(3044, LogLevel.Warning, "This host's iptables may keep tasks from the world outside, and clients from published ports: rules that let them pass could not be added to FORWARD: {Reason}")]
     private static partial void LogNotAdmitted(ILogger logger, string reason);
+
+    private sealed record Filter(string Program, NfFamily Family, string LegacyNames);
 }

@@ -5,6 +5,7 @@ using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
+using SwarmNet.Overlay.Counting;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Repairs;
@@ -23,13 +24,13 @@ public sealed partial class HostEdge : IAsyncDisposable
     private readonly HostEdgeOptions _options;
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
-    private readonly PortProxy _proxy = new();
     private readonly RefreshLoop _guards;
     private readonly Dictionary<string, IReadOnlyList<PublishedPort>> _ports = new(StringComparer.Ordinal);
     private IReadOnlyList<PublishedPort> _meshPorts = [];
     private IReadOnlyList<GuardedPort> _notAnswered = [];
     private HostGateway? _gateway;
     private RoutingMesh? _mesh;
+    private IPv6Mesh? _mesh6;
     private HostWatch? _watch;
 
     /// <summary>Prepares it, and takes up a resolver process that runs; the host is not touched.</summary>
@@ -59,12 +60,22 @@ public sealed partial class HostEdge : IAsyncDisposable
             lock (_lock)
             {
                 Watch();
-                return _gateway ??= HostGateway.Open(new HostGatewayOptions { Name = _options.GatewayBridge, Mtu = _options.Mtu ?? UplinkMtu(), Pools = _options.AddressPools, Taken = TakenSubnets() });
+                if (_gateway is null)
+                {
+                    _gateway = HostGateway.Open(new HostGatewayOptions { Name = _options.GatewayBridge, Mtu = _options.Mtu ?? UplinkMtu(), Pools = _options.AddressPools, Taken = TakenSubnets() });
+
+                    // The watch may be older, and have found nothing to let through.
+                    _guards.Request(HostWatch.FilterTable);
+                }
+
+                return _gateway;
             }
         }
     }
 
     private RoutingMesh Mesh => _mesh ??= RoutingMesh.Open(new RoutingMeshOptions { IngressInterface = _options.IngressInterface, LocalSources = [Gateway.Subnet] });
+
+    private IPv6Mesh Mesh6 => _mesh6 ??= new IPv6Mesh(new RoutingMeshOptions { IngressInterface = _options.IngressInterface });
 
     /// <summary>Listens for changes of the host's rules from now on, and again when that has ended.</summary>
     public void Watch()
@@ -188,9 +199,11 @@ public sealed partial class HostEdge : IAsyncDisposable
                 examine("gateway", () => gateway.Repair(inspectOnly: !repair));
             }
 
-            if (_mesh is { } mesh && (concerns(RoutingMesh.TableName) || concerns(RoutingMesh.UserTableName)))
+            // The counters decide whether packets may take the flow table.
+            if (_mesh is { } mesh && new[] { RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, PortCounters.TableName }.Any(concerns))
             {
                 examine("mesh", () => mesh.Repair(inspectOnly: !repair));
+                examine("mesh of IPv6", () => _mesh6?.Repair(inspectOnly: !repair) ?? []);
             }
         }
     }
@@ -205,7 +218,7 @@ public sealed partial class HostEdge : IAsyncDisposable
                 Mesh.Delete();
                 Mesh.Dispose();
                 _mesh = null;
-                _proxy.SetPorts([]);
+                Mesh6.Delete();
             }
 
             if (Gateway.GetAttached().Count == 0)
@@ -226,7 +239,11 @@ public sealed partial class HostEdge : IAsyncDisposable
         }
 
         await _guards.DisposeAsync().ConfigureAwait(false);
-        await _proxy.DisposeAsync().ConfigureAwait(false);
+        if (_mesh6 is { } mesh6)
+        {
+            await mesh6.DisposeAsync().ConfigureAwait(false);
+        }
+
         Resolver.Dispose();
         _mesh?.Dispose();
         _gateway?.Dispose();
@@ -313,16 +330,23 @@ public sealed partial class HostEdge : IAsyncDisposable
         }
     }
 
-    /// <summary>The mesh is IPv4: on the host's IPv6 addresses its TCP ports are carried to it.</summary>
+    /// <summary>What goes wrong on the host's IPv6 addresses takes no port from IPv4.</summary>
     private void AnswerIPv6(IReadOnlyList<PublishedPort> ports)
     {
-        var taken = _proxy.SetPorts(ports);
-        if (taken.Except(_notAnswered).Any())
+        try
         {
-            LogIPv6PortsTaken(string.Join(", ", taken));
-        }
+            var taken = Mesh6.SetPorts(ports);
+            if (taken.Except(_notAnswered).Any())
+            {
+                LogIPv6PortsTaken(string.Join(", ", taken));
+            }
 
-        _notAnswered = taken;
+            _notAnswered = taken;
+        }
+        catch (Exception e) when (e is NetlinkException or LinuxException)
+        {
+            LogIPv6Failed(e.Message);
+        }
     }
 
     private List<PublishedPort> AllPorts()
@@ -343,6 +367,9 @@ public sealed partial class HostEdge : IAsyncDisposable
 
     [LoggerMessage(3011, LogLevel.Warning, "Another process of this host listens with IPv6 on published ports, which answer over IPv4 only: {Ports}")]
     private partial void LogIPv6PortsTaken(string ports);
+
+    [LoggerMessage(3047, LogLevel.Error, "Published ports may not answer over IPv6 on this node: {Reason}")]
+    private partial void LogIPv6Failed(string reason);
 
     [LoggerMessage(3042, LogLevel.Warning, "Repaired in {Part}: {Repair}")]
     private partial void LogRepaired(string part, Repair repair);

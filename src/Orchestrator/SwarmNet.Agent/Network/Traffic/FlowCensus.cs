@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Conntrack;
+using SwarmNet.Overlay.Mesh;
 using Owners = System.Collections.Generic.Dictionary<System.UInt128, int>;
 
 namespace SwarmNet.Agent.Network.Traffic;
@@ -29,7 +30,7 @@ internal sealed class FlowCensus
             var owners = network.Parameters.IsIngress ? _ofHost : networks[network.Parameters.Id] = [];
             foreach (var endpoint in overlays.EndpointsOf(network))
             {
-                Add(owners, NumberOf(endpoint.ServiceId), endpoint.Address, endpoint.Address6);
+                Add(owners, NumberOf(endpoint.ServiceId), endpoint.Address, endpoint.Address6, network.Parameters.IsIngress ? MeshAddress.Of(endpoint.Address) : null);
             }
         }
 

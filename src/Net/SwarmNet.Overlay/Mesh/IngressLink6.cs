@@ -1,0 +1,83 @@
+using System.Net;
+using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Repairs;
+
+namespace SwarmNet.Overlay.Mesh;
+
+/// <summary>
+/// The way by which an entry host forwards IPv6 to backends: a route to <see cref="MeshAddress.Prefix"/> over its ingress interface, and a neighbour entry for each of them,
+/// whose Ethernet address follows from its own. The host has no IPv6 address there, and nobody is asked for one.
+/// </summary>
+internal sealed class IngressLink6(RoutingMeshOptions options) : IDisposable
+{
+    private readonly Rtnetlink _links = Rtnetlink.Open(options.Namespace);
+
+    /// <summary>Whether the interface is there and can have IPv6.</summary>
+    public bool IsOn => IPv6Settings.IsOn(options.Namespace, options.IngressInterface);
+
+    /// <summary>Puts there what the ports' backends need and is not, unless it shall only be named.</summary>
+    public List<Repair> Repair(IReadOnlyList<PublishedPort> ports, bool inspectOnly)
+    {
+        if (ports.Count == 0 || !IsOn || _links.FindLink(options.IngressInterface) is not { IsUp: true } link)
+        {
+            return [];
+        }
+
+        var repairs = new List<Repair>();
+        if (!IPv6Settings.Forwards(options.Namespace, link.Name))
+        {
+            repairs.Add(new Repair("forwarding of IPv6", "was off"));
+            if (!inspectOnly)
+            {
+                IPv6Settings.Forward(options.Namespace, _links.GetLinks().Select(static other => other.Name));
+            }
+        }
+
+        var batch = new RtnetlinkBatch();
+        if (!_links.GetRoutes().Any(route => route.Link == link.Index && route.Destination.Equals(MeshAddress.Prefix)))
+        {
+            repairs.Add(new Repair($"route {MeshAddress.Prefix} dev {link.Name}", "was missing"));
+            batch.ReplaceRoute(new RouteEntry { Destination = MeshAddress.Prefix, Link = link.Index });
+        }
+
+        var known = Neighbours(link.Index).Where(static entry => entry.State == NeighbourState.Permanent).Select(static entry => (entry.Address, entry.LinkLayerAddress)).ToHashSet();
+        foreach (IPAddress backend in Backends(ports).Where(backend => !known.Contains((MeshAddress.Of(backend), backend.ToMac()))))
+        {
+            repairs.Add(new Repair($"neighbour {MeshAddress.Of(backend)}", "was missing"));
+            batch.ReplaceNeighbour(new NeighbourEntry { Link = link.Index, Address = MeshAddress.Of(backend), LinkLayerAddress = backend.ToMac() });
+        }
+
+        if (batch.Count > 0 && !inspectOnly)
+        {
+            IPv6Settings.TurnOn(options.Namespace, link.Name);
+            _links.Execute(batch);
+        }
+
+        return repairs;
+    }
+
+    /// <summary>Removes the neighbours that are no backends of these ports.</summary>
+    public void DropOthers(IReadOnlyList<PublishedPort> ports)
+    {
+        if (_links.FindLink(options.IngressInterface) is { } link)
+        {
+            var wanted = Backends(ports).Select(MeshAddress.Of).ToHashSet();
+            var batch = new RtnetlinkBatch();
+            foreach (NeighbourEntry entry in Neighbours(link.Index).Where(entry => !wanted.Contains(entry.Address)))
+            {
+                batch.DeleteNeighbour(entry, ignoreMissing: true);
+            }
+
+            _links.Execute(batch);
+        }
+    }
+
+    /// <summary>Takes IPv6 from the interface, and route and neighbours with it.</summary>
+    public void Close() => IPv6Settings.TurnOff(options.Namespace, options.IngressInterface);
+
+    public void Dispose() => _links.Dispose();
+
+    private static IEnumerable<IPAddress> Backends(IReadOnlyList<PublishedPort> ports) => ports.SelectMany(static port => port.Backends).Select(static backend => backend.Ip).Distinct();
+
+    private IEnumerable<NeighbourEntry> Neighbours(int link) => _links.GetNeighbours(link).Where(static entry => MeshAddress.Prefix.Contains(entry.Address));
+}

@@ -1,0 +1,86 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Repairs;
+
+namespace SwarmNet.Overlay.Mesh;
+
+/// <summary>
+/// The address and the routes by which a server answers clients of IPv6. They are no way out: only what has an entry host's mark finds them, and UDP from a served port, which
+/// gets its mark after it has found a route. Whatever else the server sends to the IPv6 world fails at once, as it does without them.
+/// </summary>
+internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, int link)
+{
+    // Behind table main (32766): a socket that serves clients may have others to talk to on the namespace's own networks.
+    private const uint UdpPriority = 32_800;
+    private const uint NoDuplicateDetection = 0x02; // IFA_F_NODAD
+    private static readonly IPAddress _asked = IPAddress.Parse("fe80::fe");
+
+    private readonly IPAddress _address = MeshAddress.Of(options.Address);
+
+    /// <summary>Whether the interface has its address.</summary>
+    public bool HasAddress => links.GetAddresses(link).Any(entry => entry.Address.Equals(_address));
+
+    private AddressEntry Address => new() { Link = link, Address = _address, PrefixLength = 128, Flags = NoDuplicateDetection };
+
+    private NeighbourEntry Neighbour => new() { Link = link, Address = _asked, LinkLayerAddress = ReturnRoutes.AskedMac };
+
+    private RouteEntry Route => new() { Destination = new IPNetwork(IPAddress.IPv6Any, 0), Gateway = _asked, Link = link, Table = ReturnRoutes.Table };
+
+    /// <summary>Puts there what is not, unless it shall only be named. Nothing where IPv6 is turned off.</summary>
+    public List<Repair> Repair(bool inspectOnly)
+    {
+        if (!IPv6Settings.IsOn(options.Namespace, options.InterfaceName))
+        {
+            return [];
+        }
+
+        List<RuleEntry> rules = [.. Rules().Except(links.GetRules(ipv6: true))];
+        bool isWhole = rules.Count == 0 && HasAddress
+            && links.GetRoutes(ReturnRoutes.Table).Any(route => _asked.Equals(route.Gateway) && route.Link == link)
+            && links.GetNeighbours(link).Any(static neighbour => neighbour.Address.Equals(_asked) && neighbour.LinkLayerAddress == ReturnRoutes.AskedMac);
+        if (!isWhole && !inspectOnly)
+        {
+            IPv6Settings.TurnOn(options.Namespace, options.InterfaceName);
+            RtnetlinkBatch batch = new RtnetlinkBatch().EnsureAddress(Address).ReplaceNeighbour(Neighbour).ReplaceRoute(Route);
+            rules.ForEach(rule => batch.EnsureRule(rule));
+            links.Execute(batch);
+        }
+
+        return isWhole ? [] : [new Repair($"way back from {_address}", "was not whole")];
+    }
+
+    public void Delete()
+    {
+        if (IPv6Settings.IsOn(options.Namespace, options.InterfaceName))
+        {
+            RtnetlinkBatch batch = new RtnetlinkBatch().DeleteRoute(Route, ignoreMissing: true).DeleteNeighbour(Neighbour, ignoreMissing: true).DeleteAddress(Address, ignoreMissing: true);
+            Rules().ForEach(rule => batch.DeleteRule(rule, ignoreMissing: true));
+            links.Execute(batch);
+        }
+    }
+
+    private List<RuleEntry> Rules()
+    {
+        var rule = new RuleEntry { IsIPv6 = true, Table = ReturnRoutes.Table };
+        List<RuleEntry> rules =
+        [
+            rule with
+            {
+                Priority = ReturnRoutes.SourcePriority,
+                From = new IPNetwork(_address, 128),
+                Mark = AsMark(options.Subnet.NetworkValue),
+                MarkMask = AsMark(ReturnRoutes.MaskOf(options.Subnet)),
+            },
+        ];
+
+        // Rules are tried one after the other, so neighbouring ports share one.
+        int[] ports = [.. options.Ports.Where(static port => port.Protocol == ProtocolType.Udp).Select(static port => (int)port.Target).Distinct().Order()];
+        rules.AddRange(ports.Index().GroupBy(static port => port.Item - port.Index, static port => (ushort)port.Item)
+            .Select(run => rule with { Priority = UdpPriority, IpProtocol = (byte)ProtocolType.Udp, SourcePorts = (run.First(), run.Last()) }));
+        return rules;
+    }
+
+    private static uint AsMark(uint address) => BitConverter.IsLittleEndian ? BinaryPrimitives.ReverseEndianness(address) : address;
+}
