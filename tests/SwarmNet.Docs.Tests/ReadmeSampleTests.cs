@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace SwarmNet.Docs.Tests;
 
 /// <summary>Every C# block of a package's README is a program that compiles; those that say so run, and print what the README says.</summary>
@@ -25,6 +27,23 @@ public sealed class ReadmeSampleTests
     [TestCaseSource(nameof(Programs))]
     [Category("Kernel")]
     public void It_runs_and_prints_what_the_README_says(ReadmeSample sample) => SampleRunner.Run(sample);
+
+    /// <summary>"About ten": sixteen at most with the types that it declares, of a width that a page shows. Usings, comments and lone braces say nothing and do not count.</summary>
+    [TestCaseSource(typeof(Package), nameof(Package.All))]
+    public void A_package_starts_with_about_ten_lines_that_run(Package package)
+    {
+        ReadmeSample program = package.Program;
+        string[] code = [.. program.Code.Split('\n').Where(line => !Regex.IsMatch(line, @"^(using (static )?[\w.]+;|\s*//.*|[\s{}();]*)$"))];
+
+        Assert.Multiple(() =>
+        {
+            Assert.That(package.Readme.Split('\n').Take(12), Does.Contain("```csharp run"), "the program is on the first screen");
+            Assert.That(program.Number, Is.EqualTo(1), "no other code comes before it");
+            Assert.That(code, Has.Length.InRange(1, 16), "if it cannot be shorter, the package lacks something");
+            Assert.That(code, Has.All.Length.AtMost(180));
+            Assert.That(program.Output, Is.Not.Null, "a ```text block behind it says what it prints");
+        });
+    }
 
     [Test]
     public void Blocks_are_found_with_what_they_print()
