@@ -9,7 +9,7 @@ namespace SwarmNet.Perf.Growth.Subjects;
 internal static class Entries
 {
     public static Subject Subject { get; } = new("entries", "Entries of tables and logs", "reading all back",
-        [new Workload("nf_tables set", KernelSet), new Workload("gossip table", GossipTableAsync, Largest: 70_000)]);
+        [new Workload("nf_tables set", KernelSet), new Workload("gossip table", GossipTableAsync, Largest: 70_000), new Workload("Raft's log", RaftLog.RunAsync)]);
 
     private static Task KernelSet(Trial trial)
     {
