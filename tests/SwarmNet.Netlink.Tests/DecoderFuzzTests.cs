@@ -4,6 +4,7 @@ using SwarmNet.Linux;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Netlink.Route.TrafficControl;
+using SwarmNet.Netlink.WireGuard;
 using SwarmNet.Netlink.Xfrm;
 using static SwarmNet.Linux.LibCExtras;
 
@@ -29,6 +30,7 @@ public sealed class DecoderFuzzTests
         ("qdisc", static m => Qdisc.TryParse(m, out _)),
         ("class", static m => TcClass.TryParse(m, out _)),
         ("filter", static m => TcFilter.TryParse(m, out _)),
+        ("wireguard", static m => WireGuardCodec.ReadPart(m, out WireGuardDevice? part) && part is { Peers.Count: > 0 } && WireGuardCodec.Join([part]) is not null),
         ("neighbour", static m => NeighbourEntry.TryParse(m, out _)),
         ("fdb", static m => FdbEntry.TryParse(m, out _)),
         ("namespace id", static m => NamespaceIdEntry.TryParse(m, out _)),
@@ -45,9 +47,30 @@ public sealed class DecoderFuzzTests
     {
         Dictionary<string, int> decoded = Fuzz(EncodedMessages());
 
-        foreach (string name in new[] { "link", "address", "route", "rule", "next hop", "qdisc", "class", "filter", "neighbour", "fdb", "event", "state", "policy", "flow" })
+        foreach (string name in new[] { "link", "address", "route", "rule", "neighbour", "fdb", "event", "state", "policy", "flow" })
         {
             Assert.That(decoded.GetValueOrDefault(name), Is.GreaterThan(100), $"{name}: the mutations must leave some intact, or nothing was tested");
+        }
+    }
+
+    [Test]
+    public void Mutations_of_routes_kinds_of_links_traffic_control_and_peers()
+    {
+        var batch = new RtnetlinkBatch().AddLink(new NetkitSpec { Name = "n" });
+        Array.ForEach(RoutingFixture.Samples, sample => RoutingFixture.Add(batch, sample.Value));
+        Array.ForEach(LinkKindSamples.All, sample => batch.AddLink(sample.Spec));
+        Array.ForEach([.. TcSamples.Common, .. TcSamples.Modules], sample => TcSamples.Add(batch, sample.Value));
+        WireGuardBatch peers = WireGuardCodecTests.NewBatch();
+        foreach (string endpoint in new[] { "10.0.0.1:1", "10.0.0.1:65535", "[fd00::1]:2", "[fe80::1%3]:4" })
+        {
+            peers.SetPeer(1, new WireGuardPeer { PublicKey = default, Endpoint = IPEndPoint.Parse(endpoint), AllowedAddresses = [IPNetwork.Parse("10.0.0.0/8"), IPNetwork.Parse("fd00::/8")] });
+        }
+
+        Dictionary<string, int> decoded = Fuzz([.. Split(batch.Written), .. Split(peers.Written)]);
+
+        foreach (string name in new[] { "link", "route", "rule", "next hop", "qdisc", "class", "filter", "wireguard" })
+        {
+            Assert.That(decoded.GetValueOrDefault(name), Is.GreaterThan(100), name);
         }
     }
 
@@ -180,16 +203,6 @@ public sealed class DecoderFuzzTests
             .AddRoute(new RouteEntry { Destination = IPNetwork.Parse("10.0.0.0/8"), Gateway = IPAddress.Loopback, Source = IPAddress.Loopback, Table = 1000 })
             .AddRule(new RuleEntry { From = IPNetwork.Parse("10.0.0.0/8"), To = IPNetwork.Parse("10.0.0.0/8"), Mark = 1, InInterface = "a" })
             .DeleteNeighbour(new NeighbourEntry { Link = 3, Address = IPAddress.Loopback });
-        foreach ((_, object value) in RoutingFixture.Samples)
-        {
-            RoutingFixture.Add(route, value);
-        }
-
-        foreach ((_, TcObject value) in TcSamples.Common.Concat(TcSamples.Modules))
-        {
-            TcSamples.Add(route, value);
-        }
-
         var xfrm = new XfrmBatch();
         var selector = new XfrmSelector { Source = IPNetwork.Parse("10.0.0.0/8"), Destination = IPNetwork.Parse("10.0.0.1/32"), Protocol = 17, DestinationPort = 4789 };
         var template = new XfrmTemplate { Source = IPAddress.Loopback, Destination = IPAddress.Loopback };

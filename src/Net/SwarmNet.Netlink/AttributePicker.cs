@@ -50,6 +50,10 @@ internal ref struct AttributePicker
         return value;
     }
 
+    internal ushort? TakeBigEndian16(ushort type) => Take<short>(type) is { } value ? (ushort)IPAddress.NetworkToHostOrder(value) : null;
+
+    internal uint? TakeBigEndian32(ushort type) => Take<int>(type) is { } value ? (uint)IPAddress.NetworkToHostOrder(value) : null;
+
     /// <summary>A u8 that is 1 or 0.</summary>
     internal bool? TakeBool(ushort type) => Take<byte>(type) is { } value ? value != 0 : null;
 

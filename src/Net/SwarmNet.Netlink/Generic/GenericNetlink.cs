@@ -55,6 +55,25 @@ public sealed class GenericNetlink : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _socket.Dispose();
 
+    /// <summary>A socket for one family; null, and nothing is left open, when the kernel has none of that name.</summary>
+    internal static (GenericNetlink Socket, GenericFamily Family)? OpenFamily(string name, NetworkNamespace? ns)
+    {
+        GenericNetlink socket = Open(ns);
+        GenericFamily? family = null;
+        try
+        {
+            family = socket.FindFamily(name);
+            return family is null ? null : (socket, family);
+        }
+        finally
+        {
+            if (family is null)
+            {
+                socket.Dispose();
+            }
+        }
+    }
+
     private static NetlinkAttributeSet? Schema(ushort messageType) => messageType == GENL_ID_CTRL ? _attributes : null;
 
     private static NetlinkWriter Begin(NetlinkFlags flags)

@@ -31,21 +31,7 @@ public sealed class IpvsSocket : IDisposable
     /// <summary>As <see cref="Open"/>; false when the kernel has no IPVS. A kernel that has it as a module loads it now.</summary>
     public static bool TryOpen(NetworkNamespace? ns, [NotNullWhen(true)] out IpvsSocket? socket)
     {
-        GenericNetlink generic = GenericNetlink.Open(ns);
-        GenericFamily? family = null;
-        try
-        {
-            family = generic.FindFamily(IPVS_GENL_NAME);
-        }
-        finally
-        {
-            if (family is null)
-            {
-                generic.Dispose();
-            }
-        }
-
-        socket = family is null ? null : new IpvsSocket(generic, family);
+        socket = GenericNetlink.OpenFamily(IPVS_GENL_NAME, ns) is var (generic, family) ? new IpvsSocket(generic, family) : null;
         return socket is not null;
     }
 

@@ -3,9 +3,11 @@ using static SwarmNet.Netlink.Route.RouteConstants;
 
 namespace SwarmNet.Netlink.Route;
 
-/// <summary>A link as listed.</summary>
+/// <summary>A link as listed. Settings that are a <see cref="LinkSpec"/> have the name and all that is of the kind, and make such a link again.</summary>
 public sealed record LinkEntry
 {
+    private readonly Observed<LinkStatistics> _statistics;
+
     /// <summary>Interface index.</summary>
     public required int Index { get; init; }
 
@@ -24,7 +26,7 @@ public sealed record LinkEntry
     /// <summary>MTU in bytes.</summary>
     public int Mtu { get; init; }
 
-    /// <summary>Index of the bridge that it is a port of; 0 = none.</summary>
+    /// <summary>Index of the bridge, bond or VRF that it is a port of; 0 = none.</summary>
     public int Master { get; init; }
 
     /// <summary>IFLA_LINK: index of the veth peer or underlying link, in the namespace <see cref="LinkNamespaceId"/>; 0 = none.</summary>
@@ -54,11 +56,43 @@ public sealed record LinkEntry
     /// <summary>Mode of a macvlan link, or null.</summary>
     public MacvlanMode? Macvlan { get; init; }
 
+    /// <summary>Settings of a VLAN link, or null.</summary>
+    public VlanSpec? Vlan => Spec as VlanSpec;
+
+    /// <summary>Settings of an ipvlan link, or null.</summary>
+    public IpvlanSpec? Ipvlan => Spec as IpvlanSpec;
+
+    /// <summary>Settings of a bond, or null.</summary>
+    public BondSpec? Bond => Spec as BondSpec;
+
+    /// <summary>Settings of a VRF, or null.</summary>
+    public VrfSpec? Vrf => Spec as VrfSpec;
+
+    /// <summary>Settings of a GRE tunnel, or null.</summary>
+    public GreSpec? Gre => Spec as GreSpec;
+
+    /// <summary>Settings of a Geneve tunnel, or null.</summary>
+    public GeneveSpec? Geneve => Spec as GeneveSpec;
+
+    /// <summary>Settings of an end of a netkit pair, or null.</summary>
+    public NetkitSpec? Netkit => Spec as NetkitSpec;
+
+    /// <summary>Settings of a tun or tap link, or null.</summary>
+    public TunOptions? Tun { get; init; }
+
+    /// <summary>How it fares as a port of a bond, or null.</summary>
+    public BondPortInfo? BondPort { get; init; }
+
+    /// <summary>Its counters; not compared.</summary>
+    public LinkStatistics Statistics { get => _statistics.Value; init => _statistics = new(value); }
+
     /// <summary>Settings of a bridge port, or null.</summary>
     public BridgePortSpec? BridgePort { get; init; }
 
     /// <summary>Administratively up (IFF_UP).</summary>
     public bool IsUp => (Flags & IFF_UP) != 0;
+
+    private LinkSpec? Spec { get; init; }
 
     /// <summary>Reads an RTM_NEWLINK message; false when it is none or broken.</summary>
     public static bool TryParse(in NetlinkMessage message, [MaybeNullWhen(false)] out LinkEntry entry)
@@ -86,7 +120,8 @@ public sealed record LinkEntry
         int group = 0;
         int? namespaceId = null;
         byte operationalState = 0;
-        LinkKindInfo info = default;
+        LinkStatistics statistics = default;
+        NetlinkAttributeReader linkInfo = default;
         NetlinkAttributeReader attributes = message.Attributes<ifinfomsg>();
         while (attributes.TryRead(out NetlinkAttribute attribute))
         {
@@ -120,7 +155,10 @@ public sealed record LinkEntry
                     operationalState = attribute.Byte;
                     break;
                 case IFLA_LINKINFO:
-                    info = LinkKindInfo.Parse(attribute.Nested);
+                    linkInfo = attribute.Nested;
+                    break;
+                case IFLA_STATS64:
+                    attribute.TryRead(out statistics);
                     break;
             }
         }
@@ -130,6 +168,7 @@ public sealed record LinkEntry
             return false;
         }
 
+        LinkKindInfo info = LinkKindInfo.Parse(linkInfo, name, link);
         entry = new LinkEntry
         {
             Index = header.ifi_index,
@@ -148,6 +187,10 @@ public sealed record LinkEntry
             Vxlan = info.Vxlan,
             Bridge = info.Bridge,
             Macvlan = info.Macvlan,
+            Spec = info.Spec,
+            Tun = info.Tun,
+            Statistics = statistics,
+            BondPort = info.BondPort,
             BridgePort = info.BridgePort,
         };
         return true;

@@ -10,36 +10,17 @@ internal static class LinkMessages
         NetlinkWriter writer, string name, int? mtu, MacAddress? address, int? group, NetworkNamespace? ns, int? txQueueLength, int? queues)
     {
         writer.PutString(IFLA_IFNAME, name);
-        if (mtu is { } m)
-        {
-            writer.Put(IFLA_MTU, m);
-        }
-
+        writer.PutOptional(IFLA_MTU, mtu);
         if (address is { } a)
         {
             writer.PutAddress(IFLA_ADDRESS, a);
         }
 
-        if (group is { } g)
-        {
-            writer.Put(IFLA_GROUP, g);
-        }
-
-        if (ns is not null)
-        {
-            writer.Put(IFLA_NET_NS_FD, ns.Descriptor.Number);
-        }
-
-        if (txQueueLength is { } t)
-        {
-            writer.Put(IFLA_TXQLEN, t);
-        }
-
-        if (queues is { } q)
-        {
-            writer.Put(IFLA_NUM_TX_QUEUES, q);
-            writer.Put(IFLA_NUM_RX_QUEUES, q);
-        }
+        writer.PutOptional(IFLA_GROUP, group);
+        writer.PutOptional(IFLA_NET_NS_FD, ns?.Descriptor.Number);
+        writer.PutOptional(IFLA_TXQLEN, txQueueLength);
+        writer.PutOptional(IFLA_NUM_TX_QUEUES, queues);
+        writer.PutOptional(IFLA_NUM_RX_QUEUES, queues);
     }
 
     internal static void WriteSpec(NetlinkWriter writer, LinkSpec spec)
@@ -51,16 +32,8 @@ internal static class LinkMessages
             ifi_change = spec.Up ? IFF_UP : 0,
         });
         WriteCommon(writer, spec.Name, spec.Mtu, spec.Address, spec.Group, spec.Namespace, spec.TxQueueLength, spec.Queues);
-        if (spec.Master is { } master)
-        {
-            writer.Put(IFLA_MASTER, master);
-        }
-
-        if (spec.LowerLink != 0)
-        {
-            writer.Put(IFLA_LINK, spec.LowerLink);
-        }
-
+        writer.PutOptional(IFLA_MASTER, spec.Master);
+        writer.PutUnlessZero(IFLA_LINK, (uint)spec.LowerLink);
         WriteInfo(writer, spec, create: true);
     }
 
@@ -70,6 +43,7 @@ internal static class LinkMessages
         writer.PutString(IFLA_INFO_KIND, spec.Kind);
         int data = writer.BeginNested(IFLA_INFO_DATA);
         spec.WriteData(writer, create);
+        writer.PutRaw(spec.OtherData);
         writer.EndNested(data);
         writer.EndNested(info);
     }

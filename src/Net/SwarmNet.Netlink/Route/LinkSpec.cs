@@ -20,7 +20,7 @@ public abstract record LinkSpec
     /// <summary>Link group, by which <see cref="RtnetlinkBatch.DeleteGroup"/> removes many at once.</summary>
     public int? Group { get; init; }
 
-    /// <summary>Index of the bridge to join, in the namespace where the link is to live.</summary>
+    /// <summary>Index of the bridge, bond or VRF to join, in the namespace where the link is to live.</summary>
     public int? Master { get; init; }
 
     /// <summary>Namespace to make it in (a vxlan keeps its UDP socket in the namespace of the netlink socket). Owned by the caller.</summary>
@@ -37,6 +37,9 @@ public abstract record LinkSpec
     /// processor and then gives up the rest, which waits for an RCU grace period: with 1 a pair is made in about two thirds of the time.
     /// </summary>
     public int? Queues { get; init; }
+
+    /// <summary>Settings of its kind (inside IFLA_INFO_DATA) without a property.</summary>
+    public ValueList<RawAttribute> OtherData { get; init; }
 
     /// <summary>Kind as <c>ip link</c> names it.</summary>
     public abstract string Kind { get; }

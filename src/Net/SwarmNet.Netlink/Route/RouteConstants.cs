@@ -66,6 +66,7 @@ internal static class RouteConstants
     internal const ushort IFLA_OPERSTATE = 16;
     internal const ushort IFLA_LINKINFO = 18;
     internal const ushort IFLA_IFALIAS = 20;
+    internal const ushort IFLA_STATS64 = 23;
     internal const ushort IFLA_GROUP = 27;
     internal const ushort IFLA_NET_NS_FD = 28;
     internal const ushort IFLA_NUM_TX_QUEUES = 31;
@@ -80,8 +81,6 @@ internal static class RouteConstants
     internal const ushort VETH_INFO_PEER = 1;
 
     internal const ushort IFLA_MACVLAN_MODE = 1;
-
-    internal const ushort IFLA_IPVLAN_MODE = 1;
 
     internal const ushort NETNSA_NSID = 1;
     internal const ushort NETNSA_PID = 2;

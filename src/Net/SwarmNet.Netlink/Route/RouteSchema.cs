@@ -1,4 +1,5 @@
 using SwarmNet.Netlink.Route.TrafficControl;
+using static SwarmNet.Netlink.Route.LinkConstants;
 using static SwarmNet.Netlink.Route.RouteConstants;
 
 namespace SwarmNet.Netlink.Route;
@@ -60,9 +61,6 @@ internal static class RouteSchema
 
     private static readonly NetlinkAttributeSet _macvlan = new NetlinkAttributeSet()
         .With(IFLA_MACVLAN_MODE);
-
-    private static readonly NetlinkAttributeSet _ipvlan = new NetlinkAttributeSet()
-        .With(IFLA_IPVLAN_MODE);
 
     private static readonly NetlinkAttributeSet _linkInfo = new NetlinkAttributeSet()
         .With(IFLA_INFO_KIND)
@@ -161,7 +159,19 @@ internal static class RouteSchema
         "bridge" => _bridge,
         "veth" => _veth,
         "macvlan" => _macvlan,
-        "ipvlan" => _ipvlan,
+        "ipvlan" => new NetlinkAttributeSet().With(IFLA_IPVLAN_MODE).With(IFLA_IPVLAN_FLAGS),
+        "vrf" => new NetlinkAttributeSet().With(IFLA_VRF_TABLE),
+        "vlan" => new NetlinkAttributeSet()
+            .With(IFLA_VLAN_ID).With(IFLA_VLAN_FLAGS).With(IFLA_VLAN_EGRESS_QOS).With(IFLA_VLAN_INGRESS_QOS)
+            .With(IFLA_VLAN_PROTOCOL),
+        "bond" => new NetlinkAttributeSet()
+            .With(IFLA_BOND_MODE).With(IFLA_BOND_MIIMON).With(IFLA_BOND_UPDELAY).With(IFLA_BOND_DOWNDELAY)
+            .With(IFLA_BOND_ARP_INTERVAL).With(IFLA_BOND_ARP_IP_TARGET).With(IFLA_BOND_PRIMARY).With(IFLA_BOND_XMIT_HASH_POLICY)
+            .With(IFLA_BOND_MIN_LINKS).With(IFLA_BOND_AD_LACP_RATE),
+        "geneve" => new NetlinkAttributeSet()
+            .With(IFLA_GENEVE_ID).With(IFLA_GENEVE_REMOTE).With(IFLA_GENEVE_REMOTE6).With(IFLA_GENEVE_PORT)
+            .With(IFLA_GENEVE_LABEL).With(IFLA_GENEVE_DF).With(IFLA_GENEVE_COLLECT_METADATA).With(IFLA_GENEVE_UDP_CSUM)
+            .With(IFLA_GENEVE_UDP_ZERO_CSUM6_TX).With(IFLA_GENEVE_UDP_ZERO_CSUM6_RX),
         _ => null,
     };
 

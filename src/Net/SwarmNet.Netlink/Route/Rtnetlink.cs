@@ -7,7 +7,7 @@ using static SwarmNet.Netlink.Route.RouteConstants;
 namespace SwarmNet.Netlink.Route;
 
 /// <summary>
-/// Links, addresses, routes, rules, neighbours and forwarding entries of one namespace (rtnetlink(7)). Changes go through an
+/// Links, addresses, routes, rules, neighbours, forwarding entries and traffic control of one namespace (rtnetlink(7)). Changes go through an
 /// <see cref="RtnetlinkBatch"/>; listings are typed records. Thread-safe; calls take microseconds and block that long.
 /// </summary>
 public sealed class Rtnetlink : IDisposable

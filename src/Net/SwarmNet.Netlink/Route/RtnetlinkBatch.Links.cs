@@ -9,23 +9,22 @@ public sealed partial class RtnetlinkBatch
     /// <summary>Makes a link. EEXIST when the name is taken.</summary>
     public RtnetlinkBatch AddLink(LinkSpec spec)
     {
-        Begin(RTM_NEWLINK, NetlinkFlags.Create | NetlinkFlags.Exclusive, "add link", spec.Name);
-        LinkMessages.WriteSpec(this, spec);
-        EndMessage();
+        Request(RTM_NEWLINK, NetlinkFlags.Create | NetlinkFlags.Exclusive, "add link", spec.Name, spec, LinkMessages.WriteSpec);
         return this;
     }
 
     /// <summary>
-    /// Changes what <paramref name="spec"/> says about the kind of an existing link (settings of a bridge or of a vxlan device) and
+    /// Changes what <paramref name="spec"/> says about the kind of an existing link (settings of a bridge, a bond, a tunnel …) and
     /// nothing else. What is null stays. The kernel refuses what it cannot change while the link exists, for example another VNI; the
     /// UDP port of a vxlan device is not sent.
     /// </summary>
     public RtnetlinkBatch Reconfigure(int link, LinkSpec spec)
     {
-        Begin(RTM_NEWLINK, NetlinkFlags.None, "reconfigure link", spec.Name);
-        Append(new ifinfomsg { ifi_index = link });
-        LinkMessages.WriteInfo(this, spec, create: false);
-        EndMessage();
+        Request(RTM_NEWLINK, NetlinkFlags.None, "reconfigure link", spec.Name, (Link: link, Spec: spec), static (writer, change) =>
+        {
+            writer.Append(new ifinfomsg { ifi_index = change.Link });
+            LinkMessages.WriteInfo(writer, change.Spec, create: false);
+        });
         return this;
     }
 
@@ -64,7 +63,7 @@ public sealed partial class RtnetlinkBatch
         return this;
     }
 
-    /// <summary>Makes it a port of a bridge; 0 = releases it.</summary>
+    /// <summary>Makes it a port of a bridge, a bond or a VRF; 0 = releases it.</summary>
     public RtnetlinkBatch SetMaster(LinkRef link, int master)
     {
         BeginLink(RTM_SETLINK, "set master of link", link, 0, 0, Errno.None);

@@ -2,7 +2,7 @@ using SwarmNet.Linux;
 
 namespace SwarmNet.Netlink.Route;
 
-/// <summary>The other end of a veth pair, born down: bring it up from its own namespace. What is null is left to the kernel.</summary>
+/// <summary>The other end of a veth or netkit pair, born down: bring it up from its own namespace. What is null is left to the kernel.</summary>
 public sealed record VethPeer
 {
     /// <summary>Name, at most 15 bytes.</summary>
@@ -28,4 +28,12 @@ public sealed record VethPeer
 
     /// <summary>Transmit and receive queues to reserve; see <see cref="LinkSpec.Queues"/>.</summary>
     public int? Queues { get; init; }
+
+    internal void Write(NetlinkWriter writer, ushort type)
+    {
+        int peer = writer.BeginNested(type);
+        writer.Append(new ifinfomsg { ifi_index = Index });
+        LinkMessages.WriteCommon(writer, Name, Mtu, Address, Group, Namespace, TxQueueLength, Queues);
+        writer.EndNested(peer);
+    }
 }

@@ -11,11 +11,5 @@ public sealed record VethSpec : LinkSpec
     /// <inheritdoc/>
     public override string Kind => "veth";
 
-    internal override void WriteData(NetlinkWriter writer, bool create)
-    {
-        int peer = writer.BeginNested(VETH_INFO_PEER);
-        writer.Append(new ifinfomsg { ifi_index = Peer.Index });
-        LinkMessages.WriteCommon(writer, Peer.Name, Peer.Mtu, Peer.Address, Peer.Group, Peer.Namespace, Peer.TxQueueLength, Peer.Queues);
-        writer.EndNested(peer);
-    }
+    internal override void WriteData(NetlinkWriter writer, bool create) => Peer.Write(writer, VETH_INFO_PEER);
 }

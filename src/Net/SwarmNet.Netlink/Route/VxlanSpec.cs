@@ -82,34 +82,22 @@ public sealed record VxlanSpec : LinkSpec
         writer.Put(IFLA_VXLAN_ID, Vni);
         WriteAddress(writer, Remote, IFLA_VXLAN_GROUP, IFLA_VXLAN_GROUP6);
         WriteAddress(writer, Local, IFLA_VXLAN_LOCAL, IFLA_VXLAN_LOCAL6);
-        if (Link is { } link)
-        {
-            writer.Put(IFLA_VXLAN_LINK, link);
-        }
-
-        WriteByte(writer, IFLA_VXLAN_TTL, Ttl);
+        writer.PutOptional(IFLA_VXLAN_LINK, Link);
+        writer.PutOptional(IFLA_VXLAN_TTL, Ttl);
         if (TtlInherit)
         {
             writer.PutFlag(IFLA_VXLAN_TTL_INHERIT);
         }
 
-        WriteByte(writer, IFLA_VXLAN_TOS, Tos);
-        WriteByte(writer, IFLA_VXLAN_DF, (byte?)Df);
-        WriteBool(writer, IFLA_VXLAN_LEARNING, Learning);
-        WriteBool(writer, IFLA_VXLAN_PROXY, Proxy);
-        WriteBool(writer, IFLA_VXLAN_RSC, Rsc);
-        WriteBool(writer, IFLA_VXLAN_L2MISS, L2Miss);
-        WriteBool(writer, IFLA_VXLAN_L3MISS, L3Miss);
-        if (AgeingSeconds is { } ageing)
-        {
-            writer.Put(IFLA_VXLAN_AGEING, ageing);
-        }
-
-        if (Limit is { } limit)
-        {
-            writer.Put(IFLA_VXLAN_LIMIT, limit);
-        }
-
+        writer.PutOptional(IFLA_VXLAN_TOS, Tos);
+        writer.PutOptional(IFLA_VXLAN_DF, (byte?)Df);
+        writer.PutOptional(IFLA_VXLAN_LEARNING, Learning);
+        writer.PutOptional(IFLA_VXLAN_PROXY, Proxy);
+        writer.PutOptional(IFLA_VXLAN_RSC, Rsc);
+        writer.PutOptional(IFLA_VXLAN_L2MISS, L2Miss);
+        writer.PutOptional(IFLA_VXLAN_L3MISS, L3Miss);
+        writer.PutOptional(IFLA_VXLAN_AGEING, AgeingSeconds);
+        writer.PutOptional(IFLA_VXLAN_LIMIT, Limit);
         if (SourcePorts is { } ports)
         {
             // struct ifla_vxlan_port_range { __be16 low, high }
@@ -121,28 +109,12 @@ public sealed record VxlanSpec : LinkSpec
             writer.PutBigEndian(IFLA_VXLAN_PORT, Port); // refused in a change even when it is the same
         }
 
-        WriteBool(writer, IFLA_VXLAN_UDP_CSUM, UdpChecksum);
-        WriteBool(writer, IFLA_VXLAN_UDP_ZERO_CSUM6_TX, UdpZeroChecksum6Tx);
-        WriteBool(writer, IFLA_VXLAN_UDP_ZERO_CSUM6_RX, UdpZeroChecksum6Rx);
+        writer.PutOptional(IFLA_VXLAN_UDP_CSUM, UdpChecksum);
+        writer.PutOptional(IFLA_VXLAN_UDP_ZERO_CSUM6_TX, UdpZeroChecksum6Tx);
+        writer.PutOptional(IFLA_VXLAN_UDP_ZERO_CSUM6_RX, UdpZeroChecksum6Rx);
         if (GroupPolicy)
         {
             writer.PutFlag(IFLA_VXLAN_GBP);
-        }
-    }
-
-    private static void WriteBool(NetlinkWriter writer, ushort type, bool? value)
-    {
-        if (value is { } v)
-        {
-            writer.Put(type, v);
-        }
-    }
-
-    private static void WriteByte(NetlinkWriter writer, ushort type, byte? value)
-    {
-        if (value is { } v)
-        {
-            writer.Put(type, v);
         }
     }
 

@@ -28,7 +28,9 @@ public sealed class TcGuestTests : TcFixture
         Assert.That((filter.Hits, filter.Actions[0].Statistics.Drops, filter.Actions[1].Statistics.Packets), Is.EqualTo((5ul, 2u, 3ul)));
         Assert.That(Ours.Netlink.GetQdiscs(Ifb).Single().Statistics.Drops, Is.EqualTo(3));
 
-        Ours.Do(batch => batch.ReplaceQdisc(lossy with { Corrupt = NetemChance.Percent(1), BytesPerSecond = 5 }).ReplaceQdisc(lossy with { Loss = default }));
-        Assert.That(Ours.Netlink.GetQdiscs(Ifb).Single() with { OtherOptions = [] }, Is.EqualTo(lossy with { Loss = default }), "nothing stays of the settings before");
+        Ours.Do(batch => batch.ReplaceQdisc(lossy with { Corrupt = NetemChance.Percent(1), BytesPerSecond = 5 }).ReplaceQdisc(lossy with { Loss = default, Seed = 7 }));
+        var listed = (NetemQdisc)Ours.Netlink.GetQdiscs(Ifb).Single();
+        Assert.That(listed.Seed, Is.EqualTo(Environment.OSVersion.Version < new Version(6, 6) ? null : (ulong?)7));
+        Assert.That(listed, Is.EqualTo(lossy with { Loss = default }), "nothing stays of the settings before");
     }
 }

@@ -10,6 +10,11 @@ namespace SwarmNet.Netlink.Route.TrafficControl;
 /// </summary>
 public sealed record NetemQdisc : Qdisc
 {
+    // Linux 6.6, newer than the headers of most hosts.
+    private const ushort TCA_NETEM_PRNG_SEED = 14;
+
+    private readonly Observed<ulong?> _seed;
+
     /// <summary>How long each packet is held.</summary>
     public TimeSpan Delay { get; init; }
 
@@ -46,6 +51,9 @@ public sealed record NetemQdisc : Qdisc
     /// <summary>How many packets it holds, the delayed ones included.</summary>
     public uint LimitPackets { get; init; } = 1000;
 
+    /// <summary>Where its random numbers start (Linux 6.6; earlier kernels pass over it and list null). Null = the kernel draws one, so it is not compared.</summary>
+    public ulong? Seed { get => _seed.Value; init => _seed = new(value); }
+
     /// <inheritdoc/>
     public override string Kind => "netem";
 
@@ -78,6 +86,7 @@ public sealed record NetemQdisc : Qdisc
             BytesPerSecond = options.Take<ulong>(TCA_NETEM_RATE64) ?? rate.rate,
             Overhead = (rate.packet_overhead, rate.cell_size, rate.cell_overhead),
             LimitPackets = head.limit,
+            Seed = options.Take<ulong>(TCA_NETEM_PRNG_SEED),
             OtherOptions = options.Rest(),
         };
         return options.Malformed ? null : qdisc;
@@ -108,6 +117,7 @@ public sealed record NetemQdisc : Qdisc
             cell_overhead = Overhead.CellBytes,
         });
         writer.PutOptional(TCA_NETEM_RATE64, rate.Wide);
+        writer.PutOptional(TCA_NETEM_PRNG_SEED, Seed);
     }
 
     // With a gap of 0 the kernel reorders nothing.
