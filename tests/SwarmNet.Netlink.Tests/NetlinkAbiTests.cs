@@ -22,6 +22,7 @@ public sealed class NetlinkAbiTests
         abi.Equal("sizeof(struct nlattr)", NetlinkConstants.AttributeHeaderLength);
         abi.Struct(typeof(ifinfomsg), "struct ifinfomsg");
         abi.Struct(typeof(ifaddrmsg), "struct ifaddrmsg");
+        abi.Struct(typeof(ifa_cacheinfo), "struct ifa_cacheinfo");
         abi.Struct(typeof(rtmsg), "struct rtmsg");
         abi.Struct(typeof(ndmsg), "struct ndmsg");
         abi.Struct(typeof(fib_rule_hdr), "struct fib_rule_hdr");

@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace SwarmNet.Netlink.Route;
 
 [TestFixture]
@@ -24,6 +26,25 @@ public sealed class RoutingKernelTests : RoutingFixture
 
         Assert.That(Ours.Run("ip -6", "route show fd10::/32"), Does.Match(@"dev a .*expires (99\d\d\d|100000)sec.*\n.*dev b"));
         Assert.That(Listed(route).ExpiresSeconds, Is.InRange(99_000, 100_000));
+    }
+
+    [Test]
+    public void A_leased_address_is_set_again_with_its_end_its_label_and_its_metric()
+    {
+        Theirs.Run(
+            "ip",
+            "address add 10.5.0.1/24 broadcast 10.5.0.127 label a:1 metric 7 preferred_lft 50000 valid_lft 100000 dev a",
+            "address add fd05::1/64 nodad preferred_lft 0 dev a");
+        AddressEntry[] listed = [.. Theirs.Netlink.GetAddresses(A).Except(Ours.Netlink.GetAddresses(A))];
+        Ours.Do(batch => listed.Aggregate(batch, static (batch, address) => batch.AddAddress(address)));
+
+        Assert.That(listed.Select(static address => (address.Label, address.Broadcast)), Is.EqualTo(new (string?, IPAddress?)[] { ("a:1", Ip("10.5.0.127")), (null, null) }));
+        Assert.That(Ours.Run("ip -o", "address show dev a"), Does
+            .Match(@"10.5.0.1/24 metric 7 brd 10.5.0.127 .*dynamic a:1.* valid_lft (99\d\d\d|100000)sec preferred_lft (49\d\d\d|50000)sec")
+            .And.Match("fd05::1/64 .*valid_lft forever preferred_lft 0sec"));
+        Assert.That(() => new RtnetlinkBatch().AddAddress(listed[1] with { Label = "a:2" }), Throws.ArgumentException.With.Message.Contains("IPv4 alone"));
+        Theirs.Do(batch => listed.Aggregate(batch, static (batch, address) => batch.DeleteAddress(address)));
+        Assert.That(Theirs.Netlink.GetAddresses(A), Has.Count.EqualTo(1));
     }
 
     [Test]

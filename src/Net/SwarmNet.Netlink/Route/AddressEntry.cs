@@ -7,6 +7,8 @@ namespace SwarmNet.Netlink.Route;
 /// <summary>An address of a link, to be set or as listed.</summary>
 public sealed record AddressEntry
 {
+    private readonly Observed<string?> _label;
+
     /// <summary>Interface index.</summary>
     public required int Link { get; init; }
 
@@ -25,6 +27,18 @@ public sealed record AddressEntry
     /// <summary>IFA_F_*: NODAD 0x02, PERMANENT 0x80, NOPREFIXROUTE 0x200 …</summary>
     public uint Flags { get; init; }
 
+    /// <summary>IPv4: the broadcast address of its network, or null.</summary>
+    public IPAddress? Broadcast { get; init; }
+
+    /// <summary>IPv4: a name (<c>eth0:1</c>). Null = that of the link, which is then listed; so it is not compared.</summary>
+    public string? Label { get => _label.Value; init => _label = new(value); }
+
+    /// <summary>For how long new connections may choose it, and for how long it stays; <see cref="uint.MaxValue"/> = for ever. Null = both for ever.</summary>
+    public (uint Preferred, uint Valid)? LifetimeSeconds { get; init; }
+
+    /// <summary>IFA_* attributes without a property: the metric of its route, who made it, those of later kernels.</summary>
+    public ValueList<RawAttribute> Other { get; init; }
+
     /// <summary>Reads an RTM_NEWADDR message; false when it is none or broken.</summary>
     public static bool TryParse(in NetlinkMessage message, [MaybeNullWhen(false)] out AddressEntry entry)
     {
@@ -41,25 +55,9 @@ public sealed record AddressEntry
             return false;
         }
 
-        IPAddress? address = null;
-        IPAddress? local = null;
-        uint flags = header.ifa_flags;
-        NetlinkAttributeReader attributes = message.Attributes<ifaddrmsg>();
-        while (attributes.TryRead(out NetlinkAttribute attribute))
-        {
-            switch (attribute.Type)
-            {
-                case IFA_ADDRESS:
-                    address = AddressEncoding.ReadAddress(attribute.Value);
-                    break;
-                case IFA_LOCAL:
-                    local = AddressEncoding.ReadAddress(attribute.Value);
-                    break;
-                case IFA_FLAGS:
-                    flags = attribute.UInt32;
-                    break;
-            }
-        }
+        var attributes = new AttributePicker(message.Attributes<ifaddrmsg>());
+        IPAddress? address = attributes.TakeAddress(IFA_ADDRESS);
+        IPAddress? local = attributes.TakeAddress(IFA_LOCAL);
 
         // IPv6 without a peer has IFA_ADDRESS only.
         IPAddress? own = local ?? address;
@@ -75,7 +73,13 @@ public sealed record AddressEntry
             PrefixLength = header.ifa_prefixlen,
             Peer = address is null || address.Equals(own) ? null : address,
             Scope = header.ifa_scope,
-            Flags = flags,
+            Flags = attributes.Take<uint>(IFA_FLAGS) ?? header.ifa_flags,
+            Broadcast = attributes.TakeAddress(IFA_BROADCAST),
+            Label = attributes.TakeString(IFA_LABEL),
+            LifetimeSeconds = attributes.Take<ifa_cacheinfo>(IFA_CACHEINFO) is { } times and not { ifa_prefered: uint.MaxValue, ifa_valid: uint.MaxValue }
+                ? (times.ifa_prefered, times.ifa_valid)
+                : null,
+            Other = attributes.Rest(),
         };
         return true;
     }

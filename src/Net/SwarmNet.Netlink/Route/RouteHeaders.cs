@@ -27,6 +27,16 @@ internal struct ifaddrmsg
     internal uint ifa_index;
 }
 
+/// <summary><c>struct ifa_cacheinfo</c>, linux/if_addr.h.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct ifa_cacheinfo
+{
+    internal uint ifa_prefered;
+    internal uint ifa_valid;
+    internal uint cstamp;
+    internal uint tstamp;
+}
+
 /// <summary><c>struct rtmsg</c>, linux/rtnetlink.h.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal struct rtmsg

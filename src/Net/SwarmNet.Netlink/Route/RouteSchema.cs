@@ -77,6 +77,7 @@ internal static class RouteSchema
         .With(IFA_LOCAL)
         .With(IFA_LABEL)
         .With(IFA_BROADCAST)
+        .With(IFA_CACHEINFO)
         .With(IFA_FLAGS);
 
     private static readonly NetlinkAttributeSet _route = new NetlinkAttributeSet(headerBytes: 12)

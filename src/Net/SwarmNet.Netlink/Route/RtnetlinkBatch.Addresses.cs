@@ -30,6 +30,11 @@ public sealed partial class RtnetlinkBatch
 
     private void WriteAddress(ushort type, NetlinkFlags flags, string operation, AddressEntry address, Errno tolerated)
     {
+        if (FamilyOf(address.Address) == AF_INET6 ? address is not { Broadcast: null, Label: null } : !IsOf(AF_INET, address.Broadcast))
+        {
+            throw new ArgumentException($"Label and broadcast address are of IPv4 alone: those of {address.Address} cannot be set.", nameof(address));
+        }
+
         Begin(type, flags, operation, null, tolerated);
         Append(new ifaddrmsg
         {
@@ -46,6 +51,14 @@ public sealed partial class RtnetlinkBatch
             Put(IFA_FLAGS, address.Flags);
         }
 
+        this.PutOptional(IFA_BROADCAST, address.Broadcast);
+        this.PutOptional(IFA_LABEL, address.Label);
+        if (address.LifetimeSeconds is var (preferred, valid))
+        {
+            this.PutValue(IFA_CACHEINFO, new ifa_cacheinfo { ifa_prefered = preferred, ifa_valid = valid });
+        }
+
+        this.PutRaw(address.Other);
         EndMessage();
     }
 }
