@@ -24,8 +24,14 @@ public sealed class TcGuestTests : TcFixture
             }));
         Ours.Send(5);
 
-        var filter = (MatchAllFilter)Ours.Netlink.GetFilters(B, TcHandle.ClsactIngress).Single();
-        Assert.That((filter.Hits, filter.Actions[0].Statistics.Drops, filter.Actions[1].Statistics.Packets), Is.EqualTo((5ul, 2u, 3ul)));
+        // A busy kernel receives later than it sends.
+        (ulong, uint, ulong) Counted()
+        {
+            var filter = (MatchAllFilter)Ours.Netlink.GetFilters(B, TcHandle.ClsactIngress).Single();
+            return (filter.Hits, filter.Actions[0].Statistics.Drops, filter.Actions[1].Statistics.Packets);
+        }
+
+        Assert.That(() => Counted(), Is.EqualTo((5ul, 2u, 3ul)).After(60_000, 20));
         Assert.That(Ours.Netlink.GetQdiscs(Ifb).Single().Statistics.Drops, Is.EqualTo(3));
 
         Ours.Do(batch => batch.ReplaceQdisc(lossy with { Corrupt = NetemChance.Percent(1), BytesPerSecond = 5 }).ReplaceQdisc(lossy with { Loss = default, Seed = 7 }));
