@@ -64,6 +64,7 @@ public enum Errno
     EHOSTUNREACH = 113,
     EALREADY = 114,
     EINPROGRESS = 115,
+    ESTALE = 116,
     EDQUOT = 122,
 #pragma warning restore CS1591
 }
