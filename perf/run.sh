@@ -190,7 +190,7 @@ allocations() {
 
 # smoke [--no-build]: each measurement once with its smallest sizes. What needs a tool that is not installed says so and is left out.
 smoke() {
-    local project failed=0 words=(veth peers nftables allocations) peers=(portable)
+    local project failed=0 words=(veth peers bpf nftables allocations) peers=(portable)
     [ "${1:-}" != --no-build ] || built=1
     smoke=1 lab=smoke$$
     export SWARMNET_PERF_SMOKE=1 TMPDIR

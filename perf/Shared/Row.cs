@@ -16,12 +16,20 @@ internal sealed record Row(
 {
     public double? Ratio => Peer is null ? null : PairedRatio ?? (Ours / Peer);
 
+    /// <summary>The goal has its tolerance in it: it is met or missed.</summary>
+    public bool IsStrict { get; init; }
+
     /// <summary>Against the goal: within a tenth of it is no difference on a shared machine.</summary>
     public string Result
     {
         get
         {
             double figure = Ratio ?? Ours;
+            if (IsStrict)
+            {
+                return (LowerIsBetter ? figure <= Goal : figure >= Goal) ? "WINS" : "LOSES";
+            }
+
             if (figure == Goal)
             {
                 return Peer is null ? "WINS" : "EVEN";

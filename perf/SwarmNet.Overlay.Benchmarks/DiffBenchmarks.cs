@@ -17,7 +17,7 @@ public class DiffBenchmarks
     private BalancePlan _inForce = new();
     private Dictionary<ulong, FrontendState> _state = [];
     private BalancePlan _oneBackendMore = new();
-    private readonly ServiceList _list = new(new VipCodec());
+    private readonly ServiceList _list = new();
     private List<VirtualService> _listed = [];
     private readonly PeerClaims _claims = new(IPAddress.None);
     private readonly OverlayPeer _onePeer = new(IPAddress.Parse("10.3.0.1"), IPAddress.Parse("10.99.0.3"));

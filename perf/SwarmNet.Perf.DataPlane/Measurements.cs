@@ -10,6 +10,7 @@ internal static class Measurements
     [
         new VethPairs(),
         new Peers(),
+        new SocketVips(),
         new NfTablesVips(),
         new IpvsVips(),
         new Allocations(),

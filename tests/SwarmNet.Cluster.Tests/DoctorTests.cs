@@ -12,7 +12,7 @@ public sealed class DoctorTests
         await using var lab = await LabHarness.SwarmAsync(2, "doctor");
         (await lab.OnAsync("node1", "swarm", "network", "create", "-d", "overlay", "demo")).Ok();
         await lab.ServeAsync(
-            "node1", "web", "2/2", "--network", "demo", "--mode", "global", "-p", "8080:80",
+            "node1", "web", "2/2", "--network", "demo", "--mode", "global", "-p", "8080:80", "--cap-add", "NET_ADMIN", // so nf_tables balances it, and nft can do the damage
             "busybox", "sh", "-c", "hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www");
         await lab.AnswerersAsync("http://10.77.0.12:8080/", 2);
         await LabHarness.UntilAsync(

@@ -43,7 +43,9 @@ public sealed partial class MetricsTests
         await UntilAsync(lab, 1, 0, "swarmnet_port_connections_total", Web);
         (await lab.InServiceAsync("client", "sh", "-c", """
             until ping -c 1 -W 1 web; do sleep 0.2; done; nslookup -type=a example.org; wget -q -O - web:81
-            for url in web/hosts web/hosts tasks.web/hosts 10.77.0.11:8080/hosts 10.77.0.12:9323/metrics; do wget -q -O /dev/null $url || exit; done
+            # Read to the end: ends that close at the same moment would both count a connection.
+            for name in web web tasks.web; do nc $name 80 -e sh -c 'printf "GET /hosts HTTP/1.0\r\n\r\n"; cat >/dev/null' || exit; done
+            for url in 10.77.0.11:8080/hosts 10.77.0.12:9323/metrics; do wget -q -O /dev/null $url || exit; done
             """)).Ok();
         await lab.CurlAsync("http://10.77.0.11:8080/hosts", 2);
 

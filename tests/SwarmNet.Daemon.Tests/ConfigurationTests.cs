@@ -77,7 +77,7 @@ public sealed class ConfigurationTests
     [TestCase("""{"live-restore": false}""", "\"live-restore\" in *: containers always go on while the daemon is stopped")]
     [TestCase("""{"log-driver": "splunk"}""", "no log driver named \"splunk\"")]
     [TestCase("""{"log-opts": {"frob": "1"}}""", "unknown log opt 'frob' for json-file log driver")]
-    [TestCase("""{"balancer": "lvs"}""", "it is auto, nftables or ipvs, not \"lvs\"")]
+    [TestCase("""{"balancer": "lvs"}""", "it is auto, bpf, nftables or ipvs, not \"lvs\"")]
     [TestCase("""{"engine": "docker", "docker-network-setup": "cni"}""", "it is auto, runtime or pause, not \"cni\"")]
     [TestCase("""{"docker-network-setup": "pause"}""", "docker-network-setup is for tasks that a Docker engine runs")]
     [TestCase("""{"data-root": "var"}""", "it takes an absolute path, not \"var\"")]

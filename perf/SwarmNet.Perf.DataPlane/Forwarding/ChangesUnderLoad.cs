@@ -25,9 +25,9 @@ internal sealed class ChangesUnderLoad : IMeasurement
         {
             for (int i = 1; i <= Changes; i++)
             {
-                // In turn one that nobody asks, and the one that is asked: its weight changes, so that all its slots may.
+                // In turn one that nobody asks, and the one that is asked: its weight changes, and every other time it has affinity: entries that programs read are replaced.
                 services[1 + i] = ForwardingLab.Unasked(i, i);
-                services[0] = services[0] with { Backends = [new Backend(server.Ip, 1 + (i % 3))] };
+                services[0] = services[0] with { Backends = [new Backend(server.Ip, 1 + (i % 3))], Affinity = i % 2 == 0 ? new ClientAffinity() : null };
                 lab.ManyBalancer.SetServices(services);
                 Thread.Sleep(3);
             }
@@ -35,14 +35,19 @@ internal sealed class ChangesUnderLoad : IMeasurement
         string during = $"{meanwhile.Count:#,0} connects during {Changes} changes of 10,000 VIPs";
         yield return new Row(during + ": failed", meanwhile.Count(double.IsNaN), null, "connects", 0, LowerIsBetter: true);
         yield return new Row(during + ": slower than 0.5 s", meanwhile.Count(static t => t > SlowMicroseconds), null, "connects", 0, LowerIsBetter: true);
-        yield return new Row("the same: median", Percentile(meanwhile, 0.5), Percentile(alone, 0.5), "µs", 1, LowerIsBetter: true, "without changes");
-
-        static double Percentile(List<double> times, double share) => ConnectLoop.Percentile([.. times.Where(static t => !double.IsNaN(t)).Order()], share);
+        yield return new Row("the same: median", ConnectLoop.Percentile(meanwhile, 0.5), ConnectLoop.Percentile(alone, 0.5), "µs", 1, LowerIsBetter: true, "without changes");
 
         void Connect(List<double> times, Action during)
         {
             using var stop = new CancellationTokenSource();
-            var client = new Thread(() => ConnectLoop.Run(path.From, path.Address, path.HttpPort, times, () => !stop.IsCancellationRequested));
+            var client = new Thread(() =>
+            {
+                do
+                {
+                    times.Add(ConnectLoop.Time(path));
+                }
+                while (!stop.IsCancellationRequested);
+            });
             client.Start();
             try
             {

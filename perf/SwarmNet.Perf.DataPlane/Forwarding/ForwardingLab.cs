@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Balancing;
+using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Networks;
 
@@ -28,20 +29,22 @@ internal sealed class ForwardingLab : IDisposable
         try
         {
             Segment("host1 10.99.0.1", "host2 10.99.0.2", "client 10.99.0.50");
-            foreach (string task in (string[])["direct", "vip", "many", "server"])
+            foreach (string task in (string[])["direct", "vip", "many", "translated", "server"])
             {
                 _lab.Add(task);
             }
 
-            Network("demo", 4097, "10.64.0.0/16", "direct 1 10.64.1.1", "vip 1 10.64.1.2", "many 1 10.64.1.3", "server 2 10.64.2.1");
+            Network("demo", 4097, "10.64.0.0/16", "direct 1 10.64.1.1", "vip 1 10.64.1.2", "many 1 10.64.1.3", "translated 1 10.64.1.4", "server 2 10.64.2.1");
             Network("ingress", 4096, "10.65.0.0/24", "host1 1 10.65.0.101", "host2 2 10.65.0.102", "server 2 10.65.0.21");
             Routed(1, "10.66.0", 4098);
             Routed(2, "10.67.0", 4099);
 
             if (parts.HasFlag(Parts.Services))
             {
-                Balance("vip", 0);
-                Balance("many", ManyServices - 1);
+                SocketHooks hooks = _lab.Own(SocketHooks.Open());
+                Balance("vip", 0, hooks);
+                Balance("many", ManyServices - 1, hooks);
+                Balance("translated", 0, null);
             }
 
             if (parts.HasFlag(Parts.Mesh))
@@ -78,6 +81,9 @@ internal sealed class ForwardingLab : IDisposable
 
     /// <summary>As <see cref="OneService"/>, with 10,000 virtual addresses in the namespace.</summary>
     public TrafficPath ManyServicesPath => From("many", Vip.ToString());
+
+    /// <summary>As <see cref="OneService"/>, by nf_tables.</summary>
+    public TrafficPath Translated => From("translated", Vip.ToString());
 
     /// <summary>Outside client to a port published on the host where the task is not.</summary>
     public TrafficPath MeshOtherHost => From("client", "10.99.0.1", 8080, 8081);
@@ -217,9 +223,9 @@ internal sealed class ForwardingLab : IDisposable
         _lab.Exec("server", $"ip rule add from {subnet}.21 lookup {1000 + host}");
     }
 
-    private void Balance(string task, int others)
+    private void Balance(string task, int others, SocketHooks? hooks)
     {
-        IServiceBalancer balancer = ServiceBalancer.Open(_lab[task]);
+        IServiceBalancer balancer = ServiceBalancer.Open(_lab[task], hooks: hooks);
         _balancers.Add(task, balancer);
         balancer.SetServices(Services(others));
     }

@@ -25,7 +25,7 @@ internal sealed class Observers : IDisposable
         foreach (int pid in daemons)
         {
             NetworkNamespace host = Open($"/proc/{pid}/ns/net");
-            _nodes.Add((_lab.Own(Process.GetProcessById(pid)), host, Client(() => ConnectLoop.Open(host), new IPEndPoint(IPAddress.Loopback, 9323))));
+            _nodes.Add((_lab.Own(Process.GetProcessById(pid)), host, Client(() => host.CreateSocket(AddressFamily.InterNetwork, SocketType.Stream), new IPEndPoint(IPAddress.Loopback, 9323))));
         }
     }
 
@@ -37,7 +37,6 @@ internal sealed class Observers : IDisposable
 
         (string Name, TrafficPath Path)[] ways = [("virtual address", new(observers.Open(client), client, vip)), ("mesh", new(observers.Open(outside), outside, node, 8080))];
         var loads = Smoke.Or<bool[]>([true, false], [true]).SelectMany(keepAlive => ways.Select(way => (way.Name, way.Path, KeepAlive: keepAlive, WithBytes: false))).ToList();
-        servers.Pin(SteadyLoad.Processor);
 
         // The first scrape and map set things up, once in a daemon's life.
         observers.Observe(rounds: 1);
@@ -51,7 +50,7 @@ internal sealed class Observers : IDisposable
         Console.WriteLine("| measurement | requests | counters | daemons | together | goal | result |\n| --- | ---: | ---: | ---: | ---: | --- | --- |");
         foreach ((string name, TrafficPath path, bool keepAlive, bool withBytes) in loads.Append(("mesh with `metrics-port-bytes`", ways[1].Path, true, true)))
         {
-            using var load = new SteadyLoad(path, keepAlive);
+            using var load = SteadyLoad.Requests(path, keepAlive);
             (double rate, double loss, double doubt) = observers.CostOfCounters(load, withBytes);
             double cost = loss + share;
             Console.WriteLine($"| {name}, {(keepAlive ? "kept-alive" : "fresh")} connections | {rate:#,0} /s | {loss:0.00} % | {share:0.00} % | {cost:0.00} ± {doubt:0.00} % "
@@ -64,7 +63,7 @@ internal sealed class Observers : IDisposable
             (TimeSpan before, var clock) = (observers.DaemonTime(), Stopwatch.StartNew());
             foreach ((_, TrafficPath path, bool keepAlive, _) in loads)
             {
-                using var load = new SteadyLoad(path, keepAlive);
+                using var load = SteadyLoad.Requests(path, keepAlive);
                 meanwhile();
             }
 

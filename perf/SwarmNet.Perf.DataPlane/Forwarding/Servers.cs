@@ -5,13 +5,13 @@ using SwarmNet.Linux;
 
 namespace SwarmNet.Perf.DataPlane.Forwarding;
 
-/// <summary>What clients are measured against in one namespace: nginx, which tells the client its address, and an iperf3 server.</summary>
+/// <summary>What clients are measured against in one namespace: nginx, which tells the client its address, and two iperf3 servers; all on <see cref="SteadyLoad.Processor"/>.</summary>
 internal sealed class Servers : IDisposable
 {
     public const int HttpPort = 80;
     public const int BulkPort = 5201;
-    private readonly Process _web;
-    private readonly Process _bulk;
+    public const int OtherBulkPort = 5202;
+    private readonly Process[] _processes;
 
     /// <param name="ns">Namespace to serve in.</param>
     /// <param name="nsPath">The same, as a path for tools.</param>
@@ -31,22 +31,18 @@ internal sealed class Servers : IDisposable
                 server { listen {{HttpPort}} backlog=4096; location / { return 200 "$remote_addr\n"; } }
             }
             """);
-        _web = Lab.Start(nsPath, $"nginx -e /dev/null -c {configuration}");
-        _bulk = Lab.Start(nsPath, $"iperf3 -s -p {BulkPort}");
-        Drain(_web);
-        Drain(_bulk);
-        foreach (int port in new[] { HttpPort, BulkPort })
+        string[] commands = [$"nginx -e /dev/null -c {configuration}", $"iperf3 -s -i 0 -p {BulkPort}", $"iperf3 -s -i 0 -p {OtherBulkPort}"];
+        _processes = [.. commands.Select(command => Lab.Start(nsPath, $"taskset {SteadyLoad.Processor:x} {command}"))];
+        Array.ForEach(_processes, Drain);
+        foreach (int port in new[] { HttpPort, BulkPort, OtherBulkPort })
         {
             WaitFor(ns, port);
         }
     }
 
-    /// <summary>Keeps nginx on the processors of a mask.</summary>
-    public void Pin(nint mask) => _web.ProcessorAffinity = mask;
-
     public void Dispose()
     {
-        foreach (Process process in new[] { _web, _bulk })
+        foreach (Process process in _processes)
         {
             process.Kill();
             process.WaitForExit();
@@ -65,7 +61,7 @@ internal sealed class Servers : IDisposable
         long start = Stopwatch.GetTimestamp();
         while (true)
         {
-            using Socket socket = ConnectLoop.Open(ns);
+            using Socket socket = ns.CreateSocket(AddressFamily.InterNetwork, SocketType.Stream);
             try
             {
                 socket.Connect("127.0.0.1", port);

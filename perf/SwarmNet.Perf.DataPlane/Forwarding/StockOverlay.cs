@@ -3,8 +3,6 @@ namespace SwarmNet.Perf.DataPlane.Forwarding;
 /// <summary>Task to task on another host: our overlay beside a stock engine's.</summary>
 internal sealed class StockOverlay : IMeasurement
 {
-    private const int Rounds = 5;
-
     public string Words => "forwarding stock";
 
     public string Note =>
@@ -15,9 +13,6 @@ internal sealed class StockOverlay : IMeasurement
         string tool = Environment.GetEnvironmentVariable("STOCK_SWARM") ?? throw new InvalidOperationException("STOCK_SWARM names no script that makes stock engines");
         using var stock = new StockSwarm(tool, Environment.GetEnvironmentVariable("REFSWARM_DIR") ?? "/tmp/refswarm");
         using var lab = new ForwardingLab(ForwardingLab.Parts.Direct);
-        foreach (Row row in Traffic.Compare("overlay, task to task", lab.Direct, stock.TaskToTask, "stock engine", Rounds))
-        {
-            yield return row;
-        }
+        return new Traffic("overlay, task to task", lab.Direct, stock.TaskToTask, "stock engine").All();
     }
 }

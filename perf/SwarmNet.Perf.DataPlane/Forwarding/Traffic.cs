@@ -1,94 +1,65 @@
 using System.Diagnostics;
-using System.Globalization;
-using System.Text.Json;
-using System.Text.RegularExpressions;
 
 namespace SwarmNet.Perf.DataPlane.Forwarding;
 
-/// <summary>The measurements that every path gets, by well-known load generators.</summary>
-internal static partial class Traffic
+/// <summary>
+/// One path beside another, by well-known load generators. Whole seconds differ by a tenth on a shared machine, which hides what is asked here: so both loads run all along, on the
+/// servers' one processor, and take turns of 60 ms.
+/// </summary>
+/// <param name="what">Begins the rows' titles.</param>
+/// <param name="ours">Our path.</param>
+/// <param name="peer">The path it is compared with.</param>
+/// <param name="peerName">Its name.</param>
+/// <param name="goal">The share of the peer's speed that ours should have. Below 1 it has its tolerance in it.</param>
+internal sealed class Traffic(string what, TrafficPath ours, TrafficPath peer, string peerName, double goal = 1)
 {
-    private static readonly int Connects = Smoke.Or(1000, 10);
-    private const int Clients = 8;
-
-    /// <summary>Gbit/s that arrived, by iperf3, within a second.</summary>
-    public static double Throughput(TrafficPath path, int streams)
-    {
-        string json = Run(path.NsPath, $"iperf3 -c {path.Address} -p {path.BulkPort} {Smoke.Or("-t 1", "-n 1M")} -P {streams} -J");
-        using var document = JsonDocument.Parse(json);
-        return document.RootElement.GetProperty("end").TryGetProperty("sum_received", out JsonElement received)
-            ? received.GetProperty("bits_per_second").GetDouble() / 1e9
-            : throw new InvalidOperationException($"iperf3 to {path.Address}: {json}");
-    }
-
-    /// <summary>Requests per second of eight clients, by wrk, within a second.</summary>
-    public static double Requests(TrafficPath path, bool keepAlive)
-    {
-        string text = Run(path.NsPath, Wrk(path, keepAlive, 1));
-        return text.Contains("Non-2xx", StringComparison.Ordinal)
-            ? throw new InvalidOperationException($"wrk to {path.Address}: {text}")
-            : double.Parse(RequestsPerSecond().Match(text).Groups[1].Value, CultureInfo.InvariantCulture);
-    }
-
-    public static string Wrk(TrafficPath path, bool keepAlive, int seconds) =>
-        $"wrk -t 1 -c {Clients} -d {seconds}s{(keepAlive ? "" : " -H Connection:close")} http://{path.Address}:{path.HttpPort}/";
-
-    /// <summary>Microseconds to connect: median, and the value that one in a hundred exceeds.</summary>
-    public static double[] ConnectLatency(TrafficPath path)
-    {
-        double[] sorted = ConnectLoop.Run(path.From, path.Address, path.HttpPort, Connects);
-        return double.IsNaN(sorted[0])
-            ? throw new InvalidOperationException($"a connect to {path.Address}:{path.HttpPort} failed")
-            : [ConnectLoop.Percentile(sorted, 0.5), ConnectLoop.Percentile(sorted, 0.99)];
-    }
+    private const int Turns = 81;
+    private static readonly int Connects = Smoke.Or(10_000, 10);
 
     /// <summary>What is measured must be what is promised: the server sees the client's own address.</summary>
     public static void ExpectSource(TrafficPath path, string address)
     {
-        string answer = Run(path.NsPath, $"curl -s --max-time 10 http://{path.Address}:{path.HttpPort}/").Trim();
+        using Process curl = Lab.Start(path.NsPath, $"curl -s --max-time 10 http://{path.Address}:{path.HttpPort}/");
+        string answer = curl.StandardOutput.ReadToEnd().Trim();
         if (answer != address)
         {
-            throw new InvalidOperationException($"the server behind {path.Address}:{path.HttpPort} sees {answer} instead of {address}");
+            throw new InvalidOperationException($"the server behind {path.Address}:{path.HttpPort} sees \"{answer}\" instead of {address}");
         }
     }
 
-    /// <summary>All of it for one path beside another.</summary>
-    /// <param name="what">Begins the rows' titles.</param>
-    /// <param name="ours">Our path.</param>
-    /// <param name="peer">The path it is compared with.</param>
-    /// <param name="peerName">Its name.</param>
-    /// <param name="rounds">Counted rounds.</param>
-    public static IEnumerable<Row> Compare(string what, TrafficPath ours, TrafficPath peer, string peerName, int rounds)
+    public IEnumerable<Row> All() => [Throughput(1), Throughput(8), Requests(keepAlive: true), Requests(keepAlive: false), .. Connect()];
+
+    /// <summary>A server of iperf3 takes one client at a time: the peer has another.</summary>
+    public Row Throughput(int streams)
     {
-        foreach (int streams in new[] { 1, 8 })
-        {
-            yield return Paired.Run($"{what}: throughput, {streams} stream{(streams == 1 ? "" : "s")}", "Gbit/s", 1, lowerIsBetter: false, peerName, rounds,
-                () => Throughput(ours, streams), () => Throughput(peer, streams));
-        }
-
-        foreach (bool keepAlive in new[] { true, false })
-        {
-            yield return Paired.Run($"{what}: requests, {(keepAlive ? "kept-alive" : "fresh")} connections", "/s", 1, lowerIsBetter: false, peerName, rounds,
-                () => Requests(ours, keepAlive), () => Requests(peer, keepAlive));
-        }
-
-        foreach (Row row in Paired.RunMany([$"{what}: connect, median", $"{what}: connect, 99 of 100 within"], "µs", 1, lowerIsBetter: true, peerName, rounds,
-            () => ConnectLatency(ours), () => ConnectLatency(peer)))
-        {
-            yield return row;
-        }
+        double warm = Smoke.Or(2, 0.01);
+        using SteadyLoad one = SteadyLoad.Bulk(ours, streams, ours.BulkPort).WarmUp(warm), other = SteadyLoad.Bulk(peer, streams, Servers.OtherBulkPort).WarmUp(warm);
+        return InTurns($"throughput, {streams} stream{(streams == 1 ? "" : "s")}", "Gbit/s", one, other);
     }
 
-    private static string Run(string nsPath, string command)
+    public Row Requests(bool keepAlive)
     {
-        using Process process = Lab.Start(nsPath, command);
-        Task<string> error = process.StandardError.ReadToEndAsync();
-        string output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? output
-            : throw new InvalidOperationException($"{command}: exit code {process.ExitCode}: {error.GetAwaiter().GetResult()}{output}");
+        int warm = Smoke.Or(5000, 50);
+        using SteadyLoad one = SteadyLoad.Requests(ours, keepAlive).WarmUp(warm), other = SteadyLoad.Requests(peer, keepAlive).WarmUp(warm);
+        return InTurns($"requests, {(keepAlive ? "kept-alive" : "fresh")} connections", "/s", one, other);
     }
 
-    [GeneratedRegex(@"Requests/sec:\s+([\d.]+)")]
-    private static partial Regex RequestsPerSecond();
+    /// <summary>One of ours, one of the peer's, and so on.</summary>
+    public IEnumerable<Row> Connect()
+    {
+        List<double> mine = [], theirs = [];
+        for (int i = 0; i < 2 * Connects; i++)
+        {
+            (TrafficPath path, List<double> times) = i % 4 is 0 or 3 ? (ours, mine) : (peer, theirs);
+            times.Add(ConnectLoop.Time(path) is var time && double.IsNaN(time) ? throw new InvalidOperationException($"a connect to {path.Address}:{path.HttpPort} failed") : time);
+        }
+
+        return [RowOf("median", 0.5), RowOf("99 of 100 within", 0.99)];
+
+        Row RowOf(string title, double share) =>
+            new($"{what}: connect, {title}", ConnectLoop.Percentile(mine, share), ConnectLoop.Percentile(theirs, share), "µs", 1 / goal, LowerIsBetter: true, peerName) { IsStrict = goal < 1 };
+    }
+
+    private Row InTurns(string title, string unit, SteadyLoad one, SteadyLoad other) =>
+        Paired.Run($"{what}: {title}", unit, goal, lowerIsBetter: false, peerName, Turns, one.Turn, other.Turn) with { IsStrict = goal < 1 };
 }

@@ -3,7 +3,7 @@ namespace SwarmNet.Perf.DataPlane.Forwarding;
 /// <summary>What a virtual address costs against the backend's own, and 10,000 of them against one.</summary>
 internal sealed class VirtualAddresses : IMeasurement
 {
-    private const int Rounds = 5;
+    private const double Goal = 0.97;
 
     public string Words => "forwarding vip";
 
@@ -12,14 +12,13 @@ internal sealed class VirtualAddresses : IMeasurement
         using var lab = new ForwardingLab(ForwardingLab.Parts.Services);
         Traffic.ExpectSource(lab.OneService, "10.64.1.2");
         Traffic.ExpectSource(lab.ManyServicesPath, "10.64.1.3");
-        foreach (Row row in Traffic.Compare("VIP", lab.OneService, lab.Direct, "the task's address", Rounds))
-        {
-            yield return row;
-        }
-
-        yield return Paired.Run("10,000 VIPs: throughput, 1 stream", "Gbit/s", 1, lowerIsBetter: false, "1 VIP", Rounds,
-            () => Traffic.Throughput(lab.ManyServicesPath, 1), () => Traffic.Throughput(lab.OneService, 1));
-        yield return Paired.Run("10,000 VIPs: requests, fresh connections", "/s", 1, lowerIsBetter: false, "1 VIP", Rounds,
-            () => Traffic.Requests(lab.ManyServicesPath, false), () => Traffic.Requests(lab.OneService, false));
+        var many = new Traffic("10,000 VIPs", lab.ManyServicesPath, lab.OneService, "1 VIP", Goal);
+        var translated = new Traffic("VIP by nf_tables, the fallback", lab.Translated, lab.Direct, "the task's address", Goal);
+        return
+        [
+            .. new Traffic("VIP", lab.OneService, lab.Direct, "the task's address", Goal).All(),
+            many.Throughput(1), many.Requests(keepAlive: false), many.Connect().First(),
+            translated.Requests(keepAlive: true), translated.Connect().First(),
+        ];
     }
 }

@@ -4,6 +4,7 @@ using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Balancing;
+using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Overlay.Networks;
 using SwarmNet.Perf.DataPlane.Forwarding;
 
@@ -75,7 +76,8 @@ internal sealed class Allocations : IMeasurement
 
     private static Row Services(NetworkNamespace ns)
     {
-        using IServiceBalancer balancer = ServiceBalancer.Open(ns);
+        using var hooks = SocketHooks.Open();
+        using IServiceBalancer balancer = ServiceBalancer.Open(ns, hooks: hooks);
         List<VirtualService> services = [.. Enumerable.Range(0, Count).Select(static i => ForwardingLab.Unasked(i, 0))];
         balancer.SetServices(services);
         return Per("set the same 1,000 services again", "call", 1, () => Expect(balancer.SetServices(services), 0));

@@ -50,13 +50,13 @@ internal sealed class NfTablesVips : IMeasurement
             () => InFresh(plain, "plain, ours", name => LoadPlain(lab[name])), () => InFresh(plain, "plain, nft", name => lab.Exec(name, "nft -f " + plainFile)));
         yield return full;
         Row balancedFull = Paired.Run(
-            "10,000 services × 4 backends, the balancer's table", "ms", 1, lowerIsBetter: true, "`nft -f`", Rounds,
+            "10,000 services × 4 backends, by nf_tables", "ms", 1, lowerIsBetter: true, "`nft -f`", Rounds,
             () => InFresh(balanced, "balanced, ours", name => LoadBalanced(lab[name])),
             () => InFresh(balanced, "balanced, nft", name => lab.Exec(name, "nft -f " + balancerFile)));
         yield return balancedFull;
 
         yield return new Row("one backend replaced beside 10,000 VIPs, one nf_tables map", ChangePlain(lab["plain"]), full.Ours, "ms", 0.001, LowerIsBetter: true, "our full load");
-        yield return new Row("one service changed beside 10,000, the balancer", ChangeBalanced(lab["balancer"], services), balancedFull.Ours, "ms", 0.001, LowerIsBetter: true, "our full load");
+        yield return new Row("one service changed beside 10,000, by nf_tables", ChangeBalanced(lab["balancer"], services), balancedFull.Ours, "ms", 0.001, LowerIsBetter: true, "our full load");
 
         void LoadBalanced(NetworkNamespace ns)
         {

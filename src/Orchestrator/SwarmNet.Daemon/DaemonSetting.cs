@@ -24,7 +24,7 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         List("access-names", "list", "Names and addresses by which they reach this host, beside its own", (o, v) => o with { AccessNames = [.. o.AccessNames, HostName(v)] })
             with { Flag = "access-name" },
         Switch("allow-unauthenticated-tcp", "Let anybody who reaches a TCP address of --host control this host", (o, on) => o with { AllowsUnauthenticatedTcp = on }),
-        Text("balancer", "string", "Means of balancing service addresses: nftables, ipvs, or auto: nf_tables, and IPVS where the kernel's nf_tables lacks something (default auto)",
+        Text("balancer", "string", "Means of balancing service addresses: bpf, nftables, ipvs, or auto: the first of these that works (default auto)",
             (o, v) => o with { Balancer = Means(v) }),
         Text("cgroup-parent", "string", "Control group above all containers (default \"swarmnet\")", (o, v) => o with { CgroupParent = v.Trim('/') }),
         Text("data-root", "string", "Folder of what must survive a reboot (default \"/var/lib/swarmnet\")", (o, v) => o with { DataRoot = Folder(v) }),
@@ -83,9 +83,10 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
     private static BalancerKind? Means(string name) => name switch
     {
         "auto" => null,
+        "bpf" => BalancerKind.Bpf,
         "nftables" => BalancerKind.NfTables,
         "ipvs" => BalancerKind.Ipvs,
-        _ => throw new FormatException($"it is auto, nftables or ipvs, not \"{name}\""),
+        _ => throw new FormatException($"it is auto, bpf, nftables or ipvs, not \"{name}\""),
     };
 
     private static EngineKind Engine(string name) => name switch

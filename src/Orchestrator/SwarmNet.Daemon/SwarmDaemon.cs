@@ -88,7 +88,7 @@ public static class SwarmDaemon
         using var host = NetworkNamespace.OpenCurrent();
         if (ServiceBalancer.FindObstacle(host, wanted) is { } obstacle)
         {
-            throw new FormatException($"--balancer {(wanted == BalancerKind.Ipvs ? "ipvs" : "nftables")} does not work here: {obstacle}");
+            throw new FormatException($"--balancer {wanted.ToString().ToLowerInvariant()} does not work here: {obstacle}");
         }
     }
 }

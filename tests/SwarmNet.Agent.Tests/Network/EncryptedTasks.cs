@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Agent.Network;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Engine.Tests;
+using SwarmNet.Overlay.Balancing;
 using SwarmNet.Protocol;
 using NetworkMessage = SwarmNet.Protocol.Network;
 
@@ -12,7 +13,7 @@ namespace SwarmNet.Agent.Tests.Network;
 /// <summary>Tasks on a network of VNI 4097 that is, or is not, to be encrypted, and keys for it.</summary>
 internal static class EncryptedTasks
 {
-    public static NodeNetwork Open(TemporaryFolder folder) => new(
+    public static NodeNetwork Open(TemporaryFolder folder, BalancerKind? balancer = null) => new(
         new NodeNetworkOptions
         {
             NamespaceDirectory = folder["netns"],
@@ -20,6 +21,7 @@ internal static class EncryptedTasks
             ResolvConfPath = folder["resolv.conf"],
             TunnelAddress = IPAddress.Loopback,
             ReconcilePeriod = TimeSpan.FromHours(1),
+            Balancer = balancer,
         },
         new HostEdge(new HostEdgeOptions(), NullLogger<HostEdge>.Instance),
         NullLogger<NodeNetwork>.Instance);

@@ -6,6 +6,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Protocol;
 using NetworkMessage = SwarmNet.Protocol.Network;
 
@@ -52,6 +53,7 @@ public sealed class LanTasksTests
             NetworkNamespace.Delete(left);
         }
 
+        SocketHooks.Delete(Path.Combine(_folder["netns"], "bpf"));
         _host.Dispose();
         NetworkNamespace.Delete(_folder["host"]);
         _folder.Dispose();

@@ -111,7 +111,9 @@ public sealed class TaskNamesTests
         using var folder = new TemporaryFolder();
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var tables = new MemoryTables();
-        await using var network = EncryptedTasks.Open(folder);
+
+        // The means that something in the task can change.
+        await using var network = EncryptedTasks.Open(folder, BalancerKind.NfTables);
         await network.UseTablesAsync(tables, default);
         await network.CreateSandboxAsync(TaskOn("client", "10.55.1.5", Attachment("open", 1, isInternal: true)), "c1", default);
         tables.SetEndpoints("open", Endpoint("web", "10.55.1.9"), Endpoint("db", "10.55.1.10"));

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Overlay.Kernel;
 using static Tmds.Linux.LibC;
 
@@ -30,13 +31,16 @@ public abstract class ServiceBalancerTests(BalancerKind kind, bool ipv6 = false)
             _net.ServeUdp(_net[backend], 80, backend, Any);
         }
 
-        _balancer = ServiceBalancer.Open(_net["client"], kind);
+        Hooks = kind == BalancerKind.Bpf ? SocketHooks.Open(HooksFolder, capacity: 1 << 16) : null;
+        _balancer = ServiceBalancer.Open(_net["client"], kind, Hooks);
     }
 
     [TearDown]
     public void Remove()
     {
-        _balancer.Dispose();
+        _balancer?.Dispose();
+        Hooks?.Dispose();
+        SocketHooks.Delete(HooksFolder);
         _net.Dispose();
     }
 
@@ -120,9 +124,12 @@ public abstract class ServiceBalancerTests(BalancerKind kind, bool ipv6 = false)
         Assert.That((await TestNet.CountTcp(_net["client"], Vip, 80, 10)).Keys, Is.EqualTo(new[] { "b2" }), "new ones go elsewhere");
 
         _balancer.SetServices([Service(Vip, 12)]);
-        await client.SendAsync(new byte[] { 2 });
-        SocketException error = (await Assert.ThrowsAsync<SocketException>(async () => await client.ReceiveAsync(new byte[8])))!;
-        Assert.That(error.SocketErrorCode, Is.EqualTo(SocketError.ConnectionReset));
+        SocketException error = (await Assert.ThrowsAsync<SocketException>(async () =>
+        {
+            await client.SendAsync(new byte[] { 2 });
+            await client.ReceiveAsync(new byte[8]);
+        }))!;
+        Assert.That(error.SocketErrorCode, Is.EqualTo(kind == BalancerKind.Bpf ? SocketError.ConnectionAborted : SocketError.ConnectionReset));
     }
 
     /// <summary>Services of different sizes have slot tables of different sizes, too.</summary>
@@ -228,13 +235,104 @@ public abstract class ServiceBalancerTests(BalancerKind kind, bool ipv6 = false)
     {
         VirtualService[] services = [Service(Vip, 11, 12), new VirtualService(IPAddress.Parse(Other), [new Backend(Ip(13)), new Backend(Ip(11), 0)])];
         _balancer.SetServices(services);
-        _balancer.Dispose();
+        Stop();
         Assert.That(await TestNet.AskTcp(_net["client"], Other, 80), Does.StartWith("b3"));
 
-        using IServiceBalancer next = ServiceBalancer.Open(_net["client"], kind);
+        IServiceBalancer next = StartAgain();
         Assert.That(next.SetServices(services), Is.Zero);
         Assert.That(next.SetServices(services[..1]), Is.Positive);
         Assert.That(await TestNet.AskTcp(_net["client"], Vip, 80), Does.StartWith("b1").Or.StartsWith("b2"));
+    }
+
+    [Test]
+    public async Task No_connect_fails_while_the_balancer_is_restarted_and_backends_change()
+    {
+        _balancer.SetServices([Service(Vip, 11, 12)]);
+        Task changes = Task.Run(() =>
+        {
+            for (int round = 0; round < 3; round++)
+            {
+                Stop();
+                IServiceBalancer next = StartAgain();
+                for (int i = 0; i < 20; i++)
+                {
+                    next.SetServices([new VirtualService(IPAddress.Parse(Vip), [new Backend(Ip(11), i % 3), new Backend(Ip(12), 1 + (i % 2)), new Backend(Ip(13), i % 2)])]);
+                }
+            }
+        });
+        try
+        {
+            do
+            {
+                Assert.That(await TestNet.AskTcp(_net["client"], Vip, 80), Does.StartWith("b"));
+            }
+            while (!changes.IsCompleted);
+        }
+        finally
+        {
+            await changes;
+        }
+    }
+
+    [Test]
+    public async Task Sockets_see_the_virtual_address_as_their_peer()
+    {
+        var vip = new IPEndPoint(IPAddress.Parse(Vip), 80);
+        _balancer.SetServices([Service(Vip, 11)]);
+        using Socket datagrams = TestNet.OpenSocket(_net["client"], SocketType.Dgram, Family);
+        datagrams.SendTo([1], vip);
+        Assert.That((await datagrams.ReceiveFromAsync(new byte[64], vip).WaitAsync(TestNet.Patience)).RemoteEndPoint, Is.EqualTo(vip));
+
+        // A second object asks the kernel.
+        _net.ServeTcp(_net["b1"], 81, "held", Any, hold: true);
+        using Socket stream = TestNet.OpenSocket(_net["client"], SocketType.Stream, Family);
+        await stream.ConnectAsync(vip.Address, 81);
+        using var same = new Socket(new SafeSocketHandle(stream.Handle, ownsHandle: false));
+        Assert.That(same.RemoteEndPoint, Is.EqualTo(new IPEndPoint(vip.Address, 81)));
+    }
+
+    [Test]
+    public async Task A_connected_udp_socket_follows_its_service_to_another_backend_and_over_a_time_without_any()
+    {
+        _balancer.SetServices([Service(Vip, 11)]);
+        using Socket socket = TestNet.OpenSocket(_net["client"], SocketType.Dgram, Family);
+        socket.Connect(IPAddress.Parse(Vip), 80);
+        Assert.That(await TestNet.AskUdp(socket), Does.StartWith("b1"));
+        _balancer.SetServices([new VirtualService(IPAddress.Parse(Vip), [new Backend(Ip(11), 0), new Backend(Ip(12))])]);
+        Assert.That(await TestNet.AskUdp(socket), Does.StartWith("b2"));
+        _balancer.SetServices([]);
+        _balancer.SetServices([Service(Vip, 13)]);
+        Assert.That(await TestNet.AskUdp(socket), Does.StartWith("b3"));
+        _balancer.SetServices([Service(Vip)]);
+        _balancer.SetServices([Service(Vip, 11)]);
+        Assert.That(await TestNet.AskUdp(socket), Does.StartWith("b1"));
+    }
+
+    [Test]
+    public async Task Connections_that_did_not_come_by_the_service_stay_when_its_backend_goes()
+    {
+        _net.ServeTcp(_net["b1"], 81, "held", Any, hold: true);
+        _balancer.SetServices([Service(Vip, 11), Service(Other, 11)]);
+        Socket[] sockets = [.. new[] { Vip, Other, $"{Ip(11)}" }.Select(address =>
+        {
+            Socket socket = _net.Own(TestNet.OpenSocket(_net["client"], SocketType.Stream, Family));
+            socket.Connect(IPAddress.Parse(address), 81);
+            socket.Receive(new byte[64]);
+            return socket;
+        })];
+        _balancer.SetServices([Service(Vip, 12), Service(Other, 11)]);
+        foreach (Socket socket in sockets[1..])
+        {
+            Assert.That(await socket.SendAsync(new byte[1]), Is.EqualTo(1));
+            Assert.That(socket.Poll(TimeSpan.FromMilliseconds(20), SelectMode.SelectRead), Is.False, "neither ended nor reset");
+        }
+    }
+
+    [Test]
+    public void A_process_that_is_brought_into_the_namespace_is_served()
+    {
+        _balancer.SetServices([Service(Vip, 12)]);
+        Assert.That(_net.Exec("client", $"bash -c \"cat </dev/tcp/{Vip}/80\""), Does.StartWith("b2"));
     }
 
     [Test]
@@ -287,6 +385,24 @@ public abstract class ServiceBalancerTests(BalancerKind kind, bool ipv6 = false)
         Assert.That(await TestNet.AskTcp(_net["client"], Vip, 80), Does.StartWith("b1"));
     }
 
+    /// <summary>As the end of a process.</summary>
+    private protected void Stop()
+    {
+        _balancer.Dispose();
+        Hooks?.Dispose();
+    }
+
+    private protected IServiceBalancer StartAgain()
+    {
+        Hooks = Hooks is null ? null : SocketHooks.Open(HooksFolder);
+        return _balancer = ServiceBalancer.Open(_net["client"], kind, Hooks);
+    }
+
+    /// <summary>Null for the other kinds.</summary>
+    private protected SocketHooks? Hooks { get; private set; }
+
+    private protected string HooksFolder => Path.Combine(_net.Folder, "bpf");
+
     /// <summary>Of 30 clients, how many of other backends may move when one of three leaves.</summary>
     protected virtual int OthersThatMayMove => 0;
 
@@ -295,11 +411,11 @@ public abstract class ServiceBalancerTests(BalancerKind kind, bool ipv6 = false)
 
     private protected string Vip => $"{Ip(100)}";
 
-    private string Other => $"{Ip(101)}";
+    private protected string Other => $"{Ip(101)}";
 
-    private string Any => ipv6 ? "::" : "0.0.0.0";
+    private protected string Any => ipv6 ? "::" : "0.0.0.0";
 
-    private int Family => ipv6 ? AF_INET6 : AF_INET;
+    private protected int Family => ipv6 ? AF_INET6 : AF_INET;
 
     /// <summary>The client's namespace, servers and all.</summary>
     private protected TestNet Net => _net;

@@ -4,12 +4,10 @@ namespace SwarmNet.Overlay.Balancing;
 
 public sealed class ServiceListTests
 {
-    private readonly VipCodec _codec = new();
-
     [Test]
     public void What_is_new_other_or_gone_is_found()
     {
-        var list = new ServiceList(_codec);
+        var list = new ServiceList();
         Assert.That(list.Compare([Service(1, 11), Service(2, 11, 12), Service(3, 13)]), Is.True);
         Assert.That(list.Changed, Has.Count.EqualTo(3));
         list.Commit();
@@ -17,8 +15,8 @@ public sealed class ServiceListTests
         Assert.That(list.Compare([Service(3, 13), Service(1, 11), Service(2, 11, 12)]), Is.False, "equal, though other objects in another order");
 
         Assert.That(list.Compare([Service(2, 11, 13), Service(4), Service(1, 11)]), Is.True);
-        Assert.That(list.Changed.Keys, Is.EquivalentTo(new[] { Id(2), Id(4) }));
-        Assert.That(list.Removed, Is.EqualTo(new[] { Id(3) }));
+        Assert.That(list.Changed.Keys, Is.EquivalentTo(new[] { Ip(2), Ip(4) }));
+        Assert.That(list.Removed, Is.EqualTo(new[] { Ip(3) }));
         list.Commit();
         Assert.That(list.Compare([Service(4), Service(2, 11, 13), Service(1, 11)]), Is.False);
         Assert.That(list.Compare([]), Is.True);
@@ -28,7 +26,7 @@ public sealed class ServiceListTests
     [Test]
     public void A_list_of_backends_that_the_caller_changes_is_a_change()
     {
-        var list = new ServiceList(_codec);
+        var list = new ServiceList();
         List<Backend> backends = [new(Ip(11)), new(Ip(12))];
         VirtualService service = new(Ip(1), backends);
         list.Compare([service]);
@@ -45,7 +43,7 @@ public sealed class ServiceListTests
     [Test]
     public void An_address_twice_is_refused_whether_known_or_changed_or_new()
     {
-        var list = new ServiceList(_codec);
+        var list = new ServiceList();
         list.Compare([Service(1, 11)]);
         list.Commit();
         VirtualService[][] refused = [
@@ -61,6 +59,4 @@ public sealed class ServiceListTests
     private static VirtualService Service(int vip, params int[] backends) => new(Ip(vip), [.. backends.Select(host => new Backend(Ip(host)))]);
 
     private static IPAddress Ip(int host) => new([10, 0, 1, (byte)host]);
-
-    private ulong Id(int host) => _codec.IdOf(Ip(host));
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
+using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Overlay.Mesh;
 
 namespace SwarmNet.Overlay.Kernel;
@@ -32,9 +33,11 @@ public sealed class SctpTests
 
     [TestCase(BalancerKind.NfTables)]
     [TestCase(BalancerKind.Ipvs)]
+    [TestCase(BalancerKind.Bpf)]
     public async Task A_virtual_address_spreads_associations_and_shows_the_clients_address(BalancerKind kind)
     {
-        using IServiceBalancer balancer = ServiceBalancer.Open(_net["node"], kind);
+        using SocketHooks? hooks = kind == BalancerKind.Bpf ? SocketHooks.Open(capacity: 64) : null;
+        using IServiceBalancer balancer = ServiceBalancer.Open(_net["node"], kind, hooks);
         balancer.SetServices([new VirtualService(IPAddress.Parse("10.255.0.100"), [new Backend(Ip(11)), new Backend(Ip(12))])]);
         var answers = new List<string>();
         for (int i = 0; i < 6; i++)

@@ -14,7 +14,7 @@ namespace SwarmNet.Overlay.Kernel;
 /// </summary>
 internal sealed class TestNet : IDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static int _questions;
     private readonly string _folder = Directory.CreateTempSubdirectory($"swarmnet-overlay-{Environment.ProcessId}-").FullName;
     private readonly Dictionary<string, NetworkNamespace> _namespaces = [];
@@ -166,7 +166,7 @@ internal sealed class TestNet : IDisposable
             socket.Bind(new IPEndPoint(IPAddress.Parse(source), 0));
         }
 
-        using var timeout = new CancellationTokenSource(_patience);
+        using var timeout = new CancellationTokenSource(Patience);
         await socket.ConnectAsync(to, timeout.Token);
         byte[] buffer = new byte[256];
         int length = 0;
@@ -199,7 +199,7 @@ internal sealed class TestNet : IDisposable
         byte question = (byte)(Interlocked.Increment(ref _questions) & 0x7f);
         var to = new IPEndPoint(IPAddress.Parse(address), port);
         var watch = Stopwatch.StartNew();
-        while (watch.Elapsed < _patience)
+        while (watch.Elapsed < Patience)
         {
             await socket.SendToAsync(new[] { question }, to);
             using var timeout = new CancellationTokenSource(500);
@@ -220,6 +220,14 @@ internal sealed class TestNet : IDisposable
         }
 
         throw new TimeoutException($"No answer from {to}/udp.");
+    }
+
+    /// <summary>The same on a socket that is connected; asked once.</summary>
+    public static async Task<string> AskUdp(Socket socket)
+    {
+        byte[] buffer = new byte[256];
+        await socket.SendAsync(new byte[] { 1 });
+        return System.Text.Encoding.ASCII.GetString(buffer, 1, await socket.ReceiveAsync(buffer).WaitAsync(Patience) - 1);
     }
 
     public static async Task<string> AskUdp(NetworkNamespace from, string address, int port)

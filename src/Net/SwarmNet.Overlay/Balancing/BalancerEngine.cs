@@ -105,14 +105,14 @@ internal sealed class BalancerEngine : IDisposable
         Create(_batch);
         _sets.Append(_batch, BalancePlanner.Diff(new Dictionary<ulong, FrontendState>(), wanted));
         restore?.Invoke(_batch);
-        var repair = new TableRepair(_table, _sets.IsOfNoAccount);
-        List<NfDifference> differences = repair.Compare(Socket, _batch);
+        var table = new ManagedTable(Socket, _table, () => _batch) { Ignores = _sets.IsOfNoAccount };
+        List<NfDifference> differences = table.Compare();
         if (differences.Count > 0 && !inspectOnly)
         {
             PutRight(differences, wanted);
         }
 
-        return repair.Describe(differences);
+        return ManagedTable.Describe(table.Title, differences);
     }
 
     /// <summary>Removes the table. Absence is not an error.</summary>

@@ -3,6 +3,7 @@ using SwarmNet.Netlink;
 using SwarmNet.Netlink.Ipvs;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Balancing.Ipvs;
+using SwarmNet.Overlay.Balancing.Sockets;
 
 namespace SwarmNet.Overlay.Balancing;
 
@@ -15,8 +16,22 @@ internal static class BalancerProbe
     public static string? FindObstacle(NetworkNamespace ns, BalancerKind kind) => kind switch
     {
         BalancerKind.NfTables => TryTable(ns, NfTablesBalancer.DefineTrial),
+        BalancerKind.Bpf => TryHooks(),
         _ => TryServices(ns) ?? TryTable(ns, IpvsClassifier.DefineTrial),
     };
+
+    private static string? TryHooks()
+    {
+        try
+        {
+            SocketHooks.Open(capacity: 2).Dispose();
+            return null;
+        }
+        catch (OverlayException e)
+        {
+            return e.Message.TrimEnd('.');
+        }
+    }
 
     // Made and removed by one transaction: nothing ever passes it.
     private static string? TryTable(NetworkNamespace ns, Action<NfTablesBatch, NfTable> define)

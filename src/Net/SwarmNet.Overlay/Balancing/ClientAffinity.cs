@@ -3,6 +3,7 @@ namespace SwarmNet.Overlay.Balancing;
 /// <summary>
 /// A client, told by its source address, is served by the same backend each time. Which one is a pure function of the address
 /// and of the set of backends, alike in every namespace and on every host; when a backend comes or goes, only the clients that it gets or had are moved.
+/// Each <see cref="BalancerKind"/> has a function of its own.
 /// </summary>
 public sealed record ClientAffinity
 {

@@ -3,7 +3,7 @@ using SwarmNet.Overlay.Repairs;
 namespace SwarmNet.Overlay.Balancing;
 
 /// <summary>
-/// Virtual service addresses inside one network namespace, the client's own: flows to a virtual address are translated there,
+/// Virtual service addresses inside one network namespace, the client's own: flows to a virtual address are sent there,
 /// before routing, to one of its backends, which sees the client's real address. There is no hop in between, and nobody has to
 /// answer ARP for the virtual address. A client may be a backend of the service that it asks.
 /// </summary>

@@ -1,3 +1,4 @@
+using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
@@ -25,7 +26,7 @@ internal sealed class NfTablesBalancer : IServiceBalancer
     private readonly NfTable _table;
     private readonly AddressCodec _codec;
     private readonly BalancerEngine _engine;
-    private readonly ServiceList _services;
+    private readonly ServiceList _services = new();
 
     /// <param name="ns">The clients' namespace.</param>
     /// <param name="family">Family of the services.</param>
@@ -33,7 +34,6 @@ internal sealed class NfTablesBalancer : IServiceBalancer
     {
         _table = new NfTable(family, TableName);
         _codec = AddressCodec.Of(family);
-        _services = new ServiceList(_codec);
         // The name of the version, not of the family.
         _engine = new BalancerEngine(ns, _table, _codec, "v5", (batch, sets) => Define(batch, _table, sets));
     }
@@ -103,18 +103,18 @@ internal sealed class NfTablesBalancer : IServiceBalancer
     private Dictionary<ulong, WantedFrontend?> ToWanted()
     {
         var wanted = new Dictionary<ulong, WantedFrontend?>(_services.Changed.Count + _services.Removed.Count);
-        foreach ((ulong vip, VirtualService service) in _services.Changed)
+        foreach ((IPAddress vip, VirtualService service) in _services.Changed)
         {
             // An address that is listed twice (an endpoint that moves) counts once.
             WeightedTarget[] targets = [.. service.Backends
                 .Select(backend => new WeightedTarget(_codec.IdOf(backend.Ip), backend.Weight))
                 .DistinctBy(static target => target.Id)];
-            wanted.Add(vip, WantedFrontend.Of(targets, service.Affinity, service.Timeouts));
+            wanted.Add(_codec.IdOf(vip), WantedFrontend.Of(targets, service.Affinity, service.Timeouts));
         }
 
-        foreach (ulong vip in _services.Removed)
+        foreach (IPAddress vip in _services.Removed)
         {
-            wanted.Add(vip, null);
+            wanted.Add(_codec.IdOf(vip), null);
         }
 
         return wanted;

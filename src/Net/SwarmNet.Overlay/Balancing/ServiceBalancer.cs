@@ -1,5 +1,6 @@
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing.Ipvs;
+using SwarmNet.Overlay.Balancing.Sockets;
 
 namespace SwarmNet.Overlay.Balancing;
 
@@ -10,11 +11,13 @@ public static class ServiceBalancer
     private static BalancerKind? _chosen;
 
     /// <summary>Opens the balancer of a namespace. No service is changed until the first <see cref="IServiceBalancer.SetServices"/>.</summary>
-    /// <param name="ns">The clients' namespace; need not stay open.</param>
-    /// <param name="kind">For IPv4; null = nf_tables, or IPVS where nf_tables lacks something. IPv6 is always nf_tables' business.</param>
+    /// <param name="ns">The clients' namespace; need not stay open, except for BPF.</param>
+    /// <param name="kind">Null = BPF when there are <paramref name="hooks"/>, else nf_tables, or IPVS where nf_tables lacks something. Beside IPVS, IPv6 is nf_tables' business.</param>
+    /// <param name="hooks">The host's programs, which BPF needs. To let several namespaces share their services, open a <see cref="SocketBalancer"/> instead.</param>
     /// <exception cref="OverlayException">The kernel lacks the means.</exception>
-    public static IServiceBalancer Open(NetworkNamespace ns, BalancerKind? kind = null) => (kind ?? Choose(ns)) switch
+    public static IServiceBalancer Open(NetworkNamespace ns, BalancerKind? kind = null, SocketHooks? hooks = null) => (kind ?? (hooks is null ? Choose(ns) : BalancerKind.Bpf)) switch
     {
+        BalancerKind.Bpf => OpenAlone(ns, hooks ?? throw new ArgumentNullException(nameof(hooks), "Balancing by BPF needs the host's programs: pass what SocketHooks.Open returns.")),
         BalancerKind.Ipvs => new DualStackBalancer(new IpvsBalancer(ns), ns),
         _ => new DualStackBalancer(new NfTablesBalancer(ns), ns),
     };
@@ -35,6 +38,21 @@ public static class ServiceBalancer
         return findObstacle(BalancerKind.Ipvs) is { } second
             ? throw new OverlayException($"This kernel can balance virtual addresses by no means: {first}; {second}.")
             : BalancerKind.Ipvs;
+    }
+
+    private static SocketBalancer OpenAlone(NetworkNamespace ns, SocketHooks hooks)
+    {
+        var balancer = SocketBalancer.Open(hooks, $"namespace {ns.Cookie}");
+        try
+        {
+            balancer.AddClient(ns);
+            return balancer;
+        }
+        catch
+        {
+            balancer.Dispose();
+            throw;
+        }
     }
 
     private static BalancerKind Choose(NetworkNamespace ns) => _chosen ??= Choose(kind => FindObstacle(ns, kind));

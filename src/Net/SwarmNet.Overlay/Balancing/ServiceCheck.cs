@@ -6,9 +6,14 @@ internal static class ServiceCheck
     /// <exception cref="ArgumentException">The service makes no sense.</exception>
     public static void Check(VirtualService service)
     {
+        if (service.Vip.IsIPv4MappedToIPv6)
+        {
+            throw new ArgumentException($"The virtual address {service.Vip} must be given as {service.Vip.MapToIPv4()}.");
+        }
+
         foreach (Backend backend in service.Backends)
         {
-            if (backend.Ip.AddressFamily != service.Vip.AddressFamily)
+            if (backend.Ip.AddressFamily != service.Vip.AddressFamily || backend.Ip.IsIPv4MappedToIPv6)
             {
                 throw new ArgumentException($"The backend {backend.Ip} of {service.Vip} must be of the same address family.");
             }

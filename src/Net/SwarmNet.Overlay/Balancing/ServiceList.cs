@@ -4,20 +4,22 @@ using System.Runtime.InteropServices;
 
 namespace SwarmNet.Overlay.Balancing;
 
-/// <summary>The services last set, of one address family, to find what a new list changes. Not thread-safe.</summary>
-/// <param name="codec">Numbers of their addresses.</param>
-internal sealed class ServiceList(AddressCodec codec)
+/// <summary>The services last set, to find what a new list changes. Not thread-safe.</summary>
+internal sealed class ServiceList
 {
-    private readonly Dictionary<ulong, Known> _known = [];
-    private readonly Dictionary<ulong, VirtualService> _changed = [];
-    private readonly List<ulong> _removed = [];
+    private readonly Dictionary<IPAddress, Known> _known = [];
+    private readonly Dictionary<IPAddress, VirtualService> _changed = [];
+    private readonly List<IPAddress> _removed = [];
     private ulong _comparisons;
 
-    /// <summary>Services that the last <see cref="Compare"/> found new or changed.</summary>
-    public IReadOnlyDictionary<ulong, VirtualService> Changed => _changed;
+    /// <summary>Services that the last comparison found new or changed.</summary>
+    public IReadOnlyDictionary<IPAddress, VirtualService> Changed => _changed;
 
-    /// <summary>Virtual addresses that the last <see cref="Compare"/> found gone.</summary>
-    public IReadOnlyList<ulong> Removed => _removed;
+    /// <summary>Virtual addresses that the last comparison found gone.</summary>
+    public IReadOnlyList<IPAddress> Removed => _removed;
+
+    /// <summary>Those in force.</summary>
+    public IEnumerable<VirtualService> All => _known.Values.Select(static known => known.Service);
 
     /// <summary>
     /// Checks a list and finds its differences from the known one; false = there is none. Allocates nothing then.
@@ -32,7 +34,7 @@ internal sealed class ServiceList(AddressCodec codec)
         for (int i = 0; i < services.Count; i++)
         {
             VirtualService service = services[i];
-            ulong vip = codec.IdOf(service.Vip);
+            IPAddress vip = service.Vip;
             ref Known known = ref CollectionsMarshal.GetValueRefOrNullRef(_known, vip);
             bool isKnown = !Unsafe.IsNullRef(ref known);
             bool isTwice = isKnown && known.Comparison == _comparisons;
@@ -56,7 +58,7 @@ internal sealed class ServiceList(AddressCodec codec)
 
         if (found < _known.Count)
         {
-            foreach ((ulong vip, Known known) in _known)
+            foreach ((IPAddress vip, Known known) in _known)
             {
                 if (known.Comparison != _comparisons)
                 {
@@ -68,16 +70,37 @@ internal sealed class ServiceList(AddressCodec codec)
         return _changed.Count + _removed.Count > 0;
     }
 
-    /// <summary>What <see cref="Compare"/> found is in force now.</summary>
+    /// <summary>The same for one virtual address, whatever the others are.</summary>
+    /// <param name="vip">The address.</param>
+    /// <param name="service">What it should be; null = gone.</param>
+    public bool Compare(IPAddress vip, VirtualService? service)
+    {
+        _changed.Clear();
+        _removed.Clear();
+        bool isKnown = _known.TryGetValue(vip, out Known known);
+        if (service is null && isKnown)
+        {
+            _removed.Add(vip);
+        }
+        else if (service is not null && !(isKnown && AreSame(known.Service, service)))
+        {
+            ServiceCheck.Check(service);
+            _changed.Add(vip, service);
+        }
+
+        return _changed.Count + _removed.Count > 0;
+    }
+
+    /// <summary>What the last comparison found is in force now.</summary>
     public void Commit()
     {
-        foreach ((ulong vip, VirtualService service) in _changed)
+        foreach ((IPAddress vip, VirtualService service) in _changed)
         {
             // The caller may go on using its list of backends.
             _known[vip] = new Known { Service = service with { Backends = [.. service.Backends] } };
         }
 
-        foreach (ulong vip in _removed)
+        foreach (IPAddress vip in _removed)
         {
             _known.Remove(vip);
         }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
+using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Agent.Network;
@@ -11,6 +12,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
     private readonly NetworkGate _gate;
     private readonly OverlayNetworks _overlays;
     private readonly TaskSandboxes _sandboxes;
+    private readonly TaskBalancers _balancers;
     private readonly TunnelSecurity _security;
     private readonly HostEdge _edge;
     private readonly TimeProvider _time;
@@ -19,9 +21,10 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
 
     /// <summary>Starts the passes.</summary>
     public NetworkRepairs(
-        NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, TaskSandboxes sandboxes, TunnelSecurity security, HostEdge edge, TimeProvider time, ILogger logger)
+        NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, TaskSandboxes sandboxes, TaskBalancers balancers, TunnelSecurity security, HostEdge edge,
+        TimeProvider time, ILogger logger)
     {
-        (_gate, _overlays, _sandboxes, _security, _edge, _time, _logger) = (gate, overlays, sandboxes, security, edge, time, logger);
+        (_gate, _overlays, _sandboxes, _balancers, _security, _edge, _time, _logger) = (gate, overlays, sandboxes, balancers, security, edge, time, logger);
         _edge.TablesChanged += RepairHostAsync;
         _reconciler = new Reconciler(ReconcileAsync, options.ReconcilePeriod, options.ReconcileJitter, time, Random.Shared.Next());
         _reconciler.Failed += LogReconcileFailed;
@@ -40,6 +43,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
             networkIds = [.. _overlays.All.Select(n => n.Parameters.Id)];
             taskIds = [.. _sandboxes.All.Select(s => s.TaskId)];
             ExamineHost(repair, findings, static _ => true);
+            Examine(findings, "balancer", repair, () => _balancers.Repair(inspectOnly: !repair));
         }
 
         // Each under the gate by itself: a task that starts does not wait for all of them.
@@ -49,9 +53,10 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
         }
 
         var sandboxes = 0;
+        HashSet<IServiceBalancer> examined = [];
         foreach (var id in taskIds)
         {
-            await _gate.RunAsync(() => sandboxes += ExamineSandbox(id, repair, findings), cancellationToken).ConfigureAwait(false);
+            await _gate.RunAsync(() => sandboxes += ExamineSandbox(id, repair, findings, examined), cancellationToken).ConfigureAwait(false);
         }
 
         Report(findings);
@@ -120,7 +125,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
         }
     }
 
-    private int ExamineSandbox(string taskId, bool repair, List<NetworkFinding> findings)
+    private int ExamineSandbox(string taskId, bool repair, List<NetworkFinding> findings, HashSet<IServiceBalancer> examined)
     {
         if (!_sandboxes.TryGet(taskId, out var sandbox))
         {
@@ -142,7 +147,11 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
 
         // Nothing that can be put right from here.
         Examine(findings, scope, false, () => ChecksumErrors.Inspect(sandbox.Namespace));
-        Examine(findings, scope, repair, () => (sandbox.Balancer ?? sandbox.Shared?.Balancer)?.Repair(inspectOnly: !repair) ?? []);
+        if ((sandbox.Balancer ?? sandbox.Shared?.Balancer) is { } balancer && examined.Add(balancer))
+        {
+            Examine(findings, balancer.Kind == BalancerKind.Bpf ? $"tasks on the networks of {sandbox.Name}" : scope, repair, () => balancer.Repair(inspectOnly: !repair));
+        }
+
         Examine(findings, scope, repair, () => sandbox.Resolver?.Repair(inspectOnly: !repair) ?? []);
         Examine(findings, scope, repair, () => sandbox.ReturnPath?.Repair(inspectOnly: !repair) ?? []);
         Examine(findings, scope, repair, () => sandbox.Shared?.Lent.Repair(!repair) ?? []);

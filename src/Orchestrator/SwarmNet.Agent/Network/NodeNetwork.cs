@@ -22,6 +22,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     private readonly TunnelSecurity _security;
     private readonly OverlayNetworks _overlays;
     private readonly LanNetworks _lans;
+    private readonly TaskBalancers _balancers;
     private readonly TaskSandboxes _sandboxes;
     private readonly IPv6PortWatch _ipv6Ports;
     private readonly NetworkRepairs _repairs;
@@ -48,12 +49,13 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _lans = new LanNetworks(options);
         _metrics = new TrafficMetrics(options.CountsPortBytes, time, logger);
         _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);
-        _sandboxes = new TaskSandboxes(options, _overlays, _lans, new TaskPorts(edge, logger), edge, _metrics);
+        _balancers = new TaskBalancers(options, logger);
+        _sandboxes = new TaskSandboxes(options, _overlays, _lans, new TaskPorts(edge, logger), _balancers, edge, _metrics);
         _ipv6Ports = new IPv6PortWatch(_gate, _sandboxes, _overlays, time, logger);
         _overlays.Changed += _sandboxes.Update;
         _overlays.IngressChanged += _metrics.UseIngress;
         Resumption = new NetworkResumption(_memory, _gate, _overlays, _sandboxes, _security, logger);
-        _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _security, edge, time, logger);
+        _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _balancers, _security, edge, time, logger);
         _repairs.Repaired += finding => Repaired?.Invoke(finding);
     }
 
@@ -243,7 +245,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         FlowCensus census;
         using (await _gate.EnterAsync(CancellationToken.None).ConfigureAwait(false))
         {
-            census = new FlowCensus(_overlays, _sandboxes);
+            census = new FlowCensus(_overlays, _sandboxes, _balancers.Hooks?.GetDatagramFlows() ?? []);
         }
 
         return await TrafficSampler.MeasureAsync(census).ConfigureAwait(false);

@@ -35,7 +35,7 @@ public sealed record NodeNetworkOptions
     /// <summary>Addresses that running containers have: on a network with driver macvlan or ipvlan no other gets them. None by default.</summary>
     public Func<IEnumerable<IPAddress>> ContainerAddresses { get; init; } = static () => [];
 
-    /// <summary>By which means virtual addresses are balanced; null = nf_tables, or IPVS where nf_tables lacks something.</summary>
+    /// <summary>By which means virtual addresses are balanced; null = the first of BPF, nf_tables and IPVS that works. Beside BPF, sandboxes that it cannot serve get one of the others.</summary>
     public BalancerKind? Balancer { get; init; }
 
     /// <summary>Whether metrics have the bytes of each published port, for which every packet pays.</summary>

@@ -37,7 +37,7 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Of an attachment, what owns the namespace in this object's place; null for a task of a service.</summary>
     public SharedSandbox? Shared { get; init; }
 
-    /// <summary>Null for a sandbox without overlay networks: it has no services to reach by virtual address.</summary>
+    /// <summary>Null for a sandbox without overlay networks: it has no services to reach by virtual address. One by BPF is shared, and <see cref="TaskBalancers"/>'.</summary>
     public IServiceBalancer? Balancer { get; set; }
 
     /// <summary>Null for one without any networks: it asks the host's name servers.</summary>
@@ -53,7 +53,11 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     {
         Resolver?.Dispose();
         ReturnPath?.Dispose();
-        Balancer?.Dispose();
+        if (Balancer is { Kind: not BalancerKind.Bpf })
+        {
+            Balancer.Dispose();
+        }
+
         Namespace.Dispose();
     }
 }

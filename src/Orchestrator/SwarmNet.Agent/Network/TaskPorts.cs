@@ -37,9 +37,9 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
         }
     }
 
-    /// <summary>Sockets' marks, unless the task may have a use of its own for marks.</summary>
+    /// <summary>Sockets' marks, unless the task may have a use of its own for marks, or pass its clients on to others.</summary>
     public static ReturnMemory MemoryOf(SwarmTask task) => task.Spec?.Container is { } container
-        && (container.CapabilityAdd.Any(name => name.ToUpperInvariant() is "ALL" or "NET_ADMIN" or "CAP_NET_ADMIN") || container.Sysctls.Keys.Any(name => name.Contains("fwmark", StringComparison.Ordinal)))
+        && (!TaskBalancers.HasOnlySockets(container) || container.Sysctls.Keys.Any(name => name.Contains("fwmark", StringComparison.Ordinal)))
             ? ReturnMemory.ConnectionMarks
             : ReturnMemory.Sockets;
 

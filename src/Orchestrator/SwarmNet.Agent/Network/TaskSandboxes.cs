@@ -6,13 +6,15 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Balancing;
+using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Agent.Network;
 
 /// <summary>The sandboxes of a node's tasks: building, adopting, keeping their view of names and services up to date, tearing down. Callers hold the gate.</summary>
-internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks overlays, LanNetworks lans, TaskPorts ports, HostEdge edge, TrafficMetrics metrics) : IDisposable
+internal sealed class TaskSandboxes(
+    NodeNetworkOptions options, OverlayNetworks overlays, LanNetworks lans, TaskPorts ports, TaskBalancers balancers, HostEdge edge, TrafficMetrics metrics) : IDisposable
 {
     /// <summary>Of the files that keep their namespaces.</summary>
     public const string Prefix = "task-";
@@ -37,7 +39,13 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
             ServiceId = task.ServiceId,
             ServiceName = task.ServiceAnnotations?.Name ?? "",
         };
-        return Add(sandbox, task, isAdopted, () => Equip(sandbox, task));
+        var result = Add(sandbox, task, isAdopted, () => Equip(sandbox, task));
+        if (isAdopted && balancers.Hooks is not null && balancers.HooksFor(task) is null)
+        {
+            balancers.Forget(cookie => cookie == sandbox.Namespace.Cookie);
+        }
+
+        return result;
     }
 
     /// <summary>Gives a person's container the interface that is its attachment, or adopts it. Its way out, its resolver and its ports are the engine's.</summary>
@@ -61,7 +69,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
             }
             else
             {
-                shared.Balancer ??= ServiceBalancer.Open(shared.Namespace, options.Balancer);
+                shared.Balancer ??= balancers.OpenOwn(shared.Namespace);
             }
 
             return new TaskSandbox(lent.NamespacePath, [], "", null);
@@ -89,9 +97,10 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
     /// <summary>Shows those on a network what is there now.</summary>
     public void Update(string networkId)
     {
+        HashSet<IServiceBalancer> done = [];
         foreach (var sandbox in All.Where(s => s.NetworkIds.Contains(networkId)))
         {
-            Update(sandbox);
+            Update(sandbox, done);
         }
     }
 
@@ -107,6 +116,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         {
             edge.Resolver.Close(PathOf(taskId));
             EndpointNamespace.Delete(PathOf(taskId));
+            ForgetEnded();
             overlays.DropLost(taskId);
         }
     }
@@ -119,6 +129,8 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
             edge.Resolver.Close(path);
             EndpointNamespace.Delete(path);
         }
+
+        ForgetEnded();
     }
 
     public void RemoveAll()
@@ -133,11 +145,15 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
 
             Remove(sandbox.TaskId);
         }
+
+        balancers.Delete();
     }
 
     /// <summary>Lets go of everything and removes nothing.</summary>
     public void Dispose()
     {
+        // First: its thread uses the namespaces.
+        balancers.Dispose();
         foreach (var owner in All.Select(sandbox => (IDisposable?)sandbox.Shared ?? sandbox).Distinct())
         {
             owner.Dispose();
@@ -208,16 +224,17 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         var gateway = sandbox.GatewayAddress;
         var published = gateway is null ? null : ports.PublishHostPorts(task, sandbox.Name, gateway);
         var resolvConf = ContainerResolver.ReadHost(options.ResolvConfPath).With(task.Spec?.Container?.DnsConfig);
+        var hooks = hasNetworks ? balancers.HooksFor(task) : null;
         if (endpoints.Count > 0)
         {
-            sandbox.Balancer = ServiceBalancer.Open(ns, options.Balancer);
+            sandbox.Balancer = hooks is null ? balancers.OpenOwn(ns) : balancers.OpenShared(ns, overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Parameters.Id));
         }
 
         if (hasNetworks)
         {
             // The host's name servers are asked from the host: for a task without a way out that would be one (CVE-2024-29018).
             var isInternal = gateway is null && onLans.TrueForAll(a => a.Network.Spec.Internal);
-            sandbox.Resolver = new SandboxResolver(edge.Resolver, ns);
+            sandbox.Resolver = new SandboxResolver(edge.Resolver, ns, hooks);
             sandbox.Resolver.ShowSwarm(ViewsOf(sandbox));
             sandbox.Resolver.Open([], isInternal ? null : options.ResolvConfPath, task.Spec?.Container?.DnsConfig);
         }
@@ -238,6 +255,8 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
         if (sandbox.Shared is not { } shared)
         {
             edge.Unpublish(sandbox.TaskId);
+            balancers.Remove(sandbox);
+            sandbox.Resolver?.EndNamespace();
             sandbox.Dispose();
             edge.Resolver.Close(PathOf(sandbox.TaskId));
             // The links go with the namespace; nothing waits for them.
@@ -259,6 +278,7 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
     private void LetGo(SandboxState sandbox)
     {
         lans.Leave(sandbox, isKept: true);
+        (sandbox.Balancer as SocketBalancer)?.ReleaseClient(sandbox.Namespace);
         sandbox.Dispose();
         foreach (var endpoint in sandbox.Endpoints)
         {
@@ -270,10 +290,15 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
     }
 
     /// <summary>A sandbox's view: the services of all networks that it is on.</summary>
-    private void Update(SandboxState sandbox)
+    /// <param name="sandbox">The sandbox.</param>
+    /// <param name="done">Balancers that are up to date already: many share one.</param>
+    private void Update(SandboxState sandbox, HashSet<IServiceBalancer>? done = null)
     {
-        (sandbox.Balancer ?? sandbox.Shared?.Balancer)?.SetServices(
-            [.. overlays.InLookupOrder(sandbox.NetworkIds).SelectMany(n => n.Names.VirtualServices).DistinctBy(service => service.Key).Select(service => service.Value)]);
+        if ((sandbox.Balancer ?? sandbox.Shared?.Balancer) is { } balancer && done?.Add(balancer) != false)
+        {
+            balancer.SetServices([.. overlays.InLookupOrder(sandbox.NetworkIds).SelectMany(n => n.Names.VirtualServices).DistinctBy(service => service.Key).Select(service => service.Value)]);
+        }
+
         if (sandbox.ReturnPath is { } path)
         {
             var ingress = overlays[IngressOf(sandbox)!.NetworkId];
@@ -282,6 +307,20 @@ internal sealed class TaskSandboxes(NodeNetworkOptions options, OverlayNetworks 
             {
                 path.RedirectPublishedPorts();
             }
+        }
+    }
+
+    /// <summary>What the host's programs know of a namespace does not go with it.</summary>
+    private void ForgetEnded()
+    {
+        if (balancers.Hooks is not null)
+        {
+            var living = Directory.GetFiles(options.NamespaceDirectory, Prefix + "*").Select(path =>
+            {
+                using var ns = NetworkNamespace.Open(path);
+                return ns.Cookie;
+            }).ToHashSet();
+            balancers.Forget(cookie => !living.Contains(cookie));
         }
     }
 

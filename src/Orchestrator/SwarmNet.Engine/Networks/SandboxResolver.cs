@@ -2,13 +2,17 @@ using SwarmNet.Dns;
 using SwarmNet.Engine.Names;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
+using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Overlay.Repairs;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Networks;
 
 /// <summary>One namespace's use of the host's resolver: the names of this host's networks, then those of the swarm's, then other servers. Thread-safe.</summary>
-internal sealed class SandboxResolver(HostResolver host, NetworkNamespace ns) : IDisposable
+/// <param name="host">The resolver.</param>
+/// <param name="ns">The namespace.</param>
+/// <param name="hooks">Lead its port 53 there; null = nf_tables does.</param>
+internal sealed class SandboxResolver(HostResolver host, NetworkNamespace ns, SocketHooks? hooks = null) : IDisposable
 {
     // The giver of a lease may never come: its swarm is locked, or was left.
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
@@ -38,7 +42,7 @@ internal sealed class SandboxResolver(HostResolver host, NetworkNamespace ns) : 
             var sockets = host.Show(ns, View());
             if (_redirect is null)
             {
-                _redirect = DnsRedirect.Open(ns);
+                _redirect = DnsRedirect.Open(ns, hooks);
                 _redirect.Set(ContainerResolver.Address, (ushort)sockets.UdpEndPoint.Port, (ushort)sockets.TcpEndPoint.Port, keepFlows: wasServed);
             }
         }
@@ -69,6 +73,18 @@ internal sealed class SandboxResolver(HostResolver host, NetworkNamespace ns) : 
         lock (_lock)
         {
             return _redirect?.Repair(inspectOnly) ?? [];
+        }
+    }
+
+    /// <summary>Removes what would not go with the namespace.</summary>
+    public void EndNamespace()
+    {
+        lock (_lock)
+        {
+            if (hooks is not null)
+            {
+                _redirect?.Delete();
+            }
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Overlay.Repairs;
@@ -14,7 +15,7 @@ internal sealed class IpvsBalancer : IServiceBalancer
 {
     private readonly Lock _lock = new();
     private readonly IpvsKernel _kernel;
-    private readonly ServiceList _services = new(new VipCodec());
+    private readonly ServiceList _services = new();
     private Dictionary<uint, IpvsFrontend>? _current;
 
     /// <exception cref="OverlayException">The kernel has no IPVS.</exception>
@@ -82,9 +83,9 @@ internal sealed class IpvsBalancer : IServiceBalancer
     private Dictionary<uint, IpvsFrontend?> ToWanted(Dictionary<uint, IpvsFrontend> current, bool isComplete)
     {
         var wanted = new Dictionary<uint, IpvsFrontend?>(_services.Changed.Count + _services.Removed.Count);
-        foreach (ulong vip in _services.Removed)
+        foreach (IPAddress vip in _services.Removed)
         {
-            wanted[(uint)vip] = null;
+            wanted[vip.ToUInt32()] = null;
         }
 
         if (isComplete)
@@ -96,9 +97,9 @@ internal sealed class IpvsBalancer : IServiceBalancer
         }
 
         var marks = new MarkAllocator(current.Values);
-        foreach ((ulong id, VirtualService service) in _services.Changed)
+        foreach (VirtualService service in _services.Changed.Values)
         {
-            uint vip = (uint)id;
+            uint vip = service.Vip.ToUInt32();
             wanted[vip] = IpvsFrontend.For(current.TryGetValue(vip, out IpvsFrontend? known) ? known.Mark : marks.Next(), service);
         }
 

@@ -1,29 +1,34 @@
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Conntrack;
+using SwarmNet.Netlink.SockDiag;
+using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Mesh;
 using Owners = System.Collections.Generic.Dictionary<System.UInt128, int>;
 
 namespace SwarmNet.Agent.Network.Traffic;
 
 /// <summary>
-/// One count of a node's tracked flows by service. Several namespaces know the same flow, and one counts it: on an overlay the serving task's, which sees the client's
-/// address whatever balanced it; through the gateway or a published port the host's.
+/// One count of a node's flows by service. Several namespaces know the same flow, and one counts it. Through the gateway or a published port that is the host's, by connection tracking.
+/// On an overlay most tasks track nothing: TCP is counted by the server's socket and afterwards by the side that has it in TIME-WAIT, other protocols by the client.
 /// </summary>
 internal sealed class FlowCensus
 {
     private const uint SeenReply = 2; // IPS_SEEN_REPLY
     private const int Outside = 0;
+    private const byte Tcp = 6, Udp = 17;
 
     // Services by number, so that a flow costs no string.
     private readonly OrderedDictionary<string, int> _services = new() { [""] = Outside };
     private readonly Owners _ofHost = [];
-    private readonly List<(string Path, int Service, Dictionary<UInt128, Owners> NeighboursByAddress)> _tasks = [];
+    private readonly List<CountedTask> _tasks = [];
 
     /// <summary>Notes who has which address. The caller holds the gate.</summary>
-    public FlowCensus(OverlayNetworks overlays, TaskSandboxes sandboxes)
+    public FlowCensus(OverlayNetworks overlays, TaskSandboxes sandboxes, IEnumerable<(ulong NamespaceCookie, IPEndPoint Backend)> datagramFlows)
     {
+        var datagrams = datagramFlows.ToLookup(flow => flow.NamespaceCookie, flow => flow.Backend);
         var networks = new Dictionary<string, Owners>();
         foreach (var network in overlays.All)
         {
@@ -31,6 +36,9 @@ internal sealed class FlowCensus
             foreach (var endpoint in overlays.EndpointsOf(network))
             {
                 Add(owners, NumberOf(endpoint.ServiceId), endpoint.Address, endpoint.Address6, network.Parameters.IsIngress ? MeshAddress.Of(endpoint.Address) : null);
+
+                // Behind address translation a client's socket shows these.
+                Add(owners, NumberOf(endpoint.ServiceId), network.Parameters.IsIngress ? [] : [endpoint.VirtualIp, endpoint.VirtualIp6]);
             }
         }
 
@@ -45,21 +53,22 @@ internal sealed class FlowCensus
 
             if (own.Count > 0)
             {
-                _tasks.Add((sandbox.Namespace.Path, service, own));
+                _tasks.Add(new(sandbox.Namespace.Path, service, own, sandbox.Balancer?.Kind == BalancerKind.Bpf ? [.. datagrams[sandbox.Namespace.Cookie]] : null));
             }
         }
     }
 
-    /// <summary>Without the gate: for each namespace that has a flow the kernel walks the table of the whole machine.</summary>
+    /// <summary>Without the gate: for each namespace the kernel walks tables of the whole machine.</summary>
     public IReadOnlyList<TrafficEdge> Count()
     {
-        List<TrafficEdge> edges = _ofHost.Count == 0 ? [] : [.. Count(null, (client, server) => (_ofHost.GetValueOrDefault(client), _ofHost.GetValueOrDefault(server)))];
-        foreach (var (path, service, own) in _tasks)
+        List<TrafficEdge> edges = _ofHost.Count == 0 ? [] : [.. ToEdges(Tracked(null, (_, client, server) => (_ofHost.GetValueOrDefault(client), _ofHost.GetValueOrDefault(server))))];
+        foreach (var task in _tasks)
         {
             try
             {
-                using var ns = NetworkNamespace.Open(path);
-                edges.AddRange(Count(ns, (client, server) => own.TryGetValue(server, out var neighbours) && neighbours.TryGetValue(client, out var from) ? (from, service) : default));
+                using var ns = NetworkNamespace.Open(task.Path);
+                edges.AddRange(ToEdges([.. OfSockets(ns, task), .. Tracked(ns, (protocol, client, server) =>
+                    protocol != Tcp && (protocol != Udp || task.Datagrams is null) && task.NeighbourOf(client, server) is { } to ? (task.Service, to) : default)]));
             }
             catch (LinuxException e) when (e.Errno is Errno.ENOENT or Errno.EINVAL)
             {
@@ -74,29 +83,80 @@ internal sealed class FlowCensus
     {
         foreach (var address in addresses.OfType<IPAddress>())
         {
-            to[KeyOf(address.GetAddressBytes())] = value;
+            to[KeyOf(address)] = value;
         }
     }
 
     private static UInt128 KeyOf(ReadOnlySpan<byte> address) => address.Length == 4 ? BinaryPrimitives.ReadUInt32BigEndian(address) : BinaryPrimitives.ReadUInt128BigEndian(address);
 
-    private IReadOnlyList<TrafficEdge> Count(NetworkNamespace? ns, Func<UInt128, UInt128, (int From, int To)> ends)
+    private static UInt128 KeyOf(IPAddress address) => KeyOf((address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).GetAddressBytes());
+
+    private static List<Flow> OfSockets(NetworkNamespace ns, CountedTask task)
+    {
+        List<Flow> flows = [];
+        HashSet<int> listening = [];
+        using var sockets = SockDiagSocket.Open(ns);
+        sockets.GetSockets(ProtocolType.Tcp, SocketStates.All & ~(SocketStates.SynSent | SocketStates.SynReceived | SocketStates.Closed), where: Count);
+        if (task.Datagrams is { } datagrams)
+        {
+            sockets.GetSockets(ProtocolType.Udp, SocketStates.Established, where: Count);
+            flows.AddRange(datagrams.SelectMany(backend => task.NeighboursByAddress.Values.Where(owners => owners.ContainsKey(KeyOf(backend.Address))).Take(1)
+                .Select(owners => new Flow(task.Service, owners[KeyOf(backend.Address)], Udp, (ushort)backend.Port))));
+        }
+
+        return flows;
+
+        // The kernel lists those that listen first. None is kept: a task chooses how many it has.
+        bool Count(SocketEntry socket)
+        {
+            if (socket.State == SocketStates.Listen)
+            {
+                listening.Add(socket.Local.Port);
+            }
+            else if (task.NeighbourOf(KeyOf(socket.Local.Address), KeyOf(socket.Remote.Address)) is { } other && (other != Outside || task.Service != Outside))
+            {
+                if (socket.Protocol == ProtocolType.Tcp && listening.Contains(socket.Local.Port))
+                {
+                    flows.Add(new Flow(other, task.Service, Tcp, (ushort)socket.Local.Port));
+                }
+                else if (socket.Protocol == ProtocolType.Udp || socket.State == SocketStates.TimeWait)
+                {
+                    flows.Add(new Flow(task.Service, other, (byte)socket.Protocol, (ushort)socket.Remote.Port));
+                }
+            }
+
+            return false;
+        }
+    }
+
+    private static List<Flow> Tracked(NetworkNamespace? ns, Func<byte, UInt128, UInt128, (int From, int To)> ends)
     {
         using var socket = ConntrackSocket.Open(ns);
-        return TrafficEdge.Merge(socket.SelectFlows<Flow>(new ConntrackFilter { StatusSet = SeenReply }, Take).CountBy(flow => flow)
-            .Select(same => new TrafficEdge(IdOf(same.Key.From), IdOf(same.Key.To), TrafficEdge.NameOf(same.Key.Protocol)!, same.Key.Port, same.Value)));
+        return [.. socket.SelectFlows<Flow>(new ConntrackFilter { StatusSet = SeenReply }, Take)];
 
         bool Take(in ConntrackFlowView view, out Flow flow)
         {
-            var (from, to) = ends(KeyOf(view.Original.Source), KeyOf(view.Reply.Source));
+            var (from, to) = ends(view.Original.Protocol, KeyOf(view.Original.Source), KeyOf(view.Reply.Source));
             flow = new Flow(from, to, view.Original.Protocol, view.Original.DestinationPort);
             return (from != Outside || to != Outside) && TrafficEdge.NameOf(flow.Protocol) is not null;
         }
     }
+
+    private IReadOnlyList<TrafficEdge> ToEdges(List<Flow> flows) => TrafficEdge.Merge(
+        flows.CountBy(flow => flow).Select(same => new TrafficEdge(IdOf(same.Key.From), IdOf(same.Key.To), TrafficEdge.NameOf(same.Key.Protocol)!, same.Key.Port, same.Value)));
 
     private int NumberOf(string serviceId) => _services.TryGetValue(serviceId, out var number) ? number : _services[serviceId] = _services.Count;
 
     private string IdOf(int number) => number == Outside ? TrafficEdge.Outside : _services.GetAt(number).Key;
 
     private readonly record struct Flow(int From, int To, byte Protocol, ushort Port);
+
+    /// <param name="Path">Its namespace.</param>
+    /// <param name="Service">Its service's number.</param>
+    /// <param name="NeighboursByAddress">For each address of its own, whose the others on that network are.</param>
+    /// <param name="Datagrams">Where its unconnected sockets have sent to; null when nf_tables or IPVS balance it, and connection tracking knows that.</param>
+    private sealed record CountedTask(string Path, int Service, Dictionary<UInt128, Owners> NeighboursByAddress, IReadOnlyList<IPEndPoint>? Datagrams)
+    {
+        public int? NeighbourOf(UInt128 own, UInt128 other) => NeighboursByAddress.TryGetValue(own, out var neighbours) && neighbours.TryGetValue(other, out var service) ? service : null;
+    }
 }

@@ -1,0 +1,376 @@
+using System.Net;
+using System.Runtime.ExceptionServices;
+using System.Text;
+using SwarmNet.Bpf;
+using SwarmNet.Linux;
+using SwarmNet.Netlink;
+using SwarmNet.Overlay.Repairs;
+using Entry = System.Collections.Generic.KeyValuePair<SwarmNet.Overlay.Balancing.Sockets.ServiceKey, SwarmNet.Overlay.Balancing.Sockets.ServiceValue>;
+
+namespace SwarmNet.Overlay.Balancing.Sockets;
+
+/// <summary>
+/// The balancer by BPF: a TCP or UDP socket gets its backend in connect(2) or sendmsg(2), and getpeername(2) and recvmsg(2) go on showing the virtual address. Its services are written
+/// once, whatever the number of namespaces that see them.
+/// </summary>
+/// <remarks>
+/// <list type="bullet">
+/// <item>A TCP connection whose backend is no longer listed fails with ECONNABORTED; none has a timeout. A connected UDP socket is connected anew from outside and notices nothing;
+/// where its process cannot be found it is ended.</item>
+/// <item>With affinity a client is the address that its socket is bound to, and all other sockets of a namespace together are one.</item>
+/// <item>A virtual address with backends answers ping, from the namespace itself.</item>
+/// <item>A namespace in which another kind of socket is made (SCTP, raw) gets nf_tables' balancer beside this one, a moment later and while this object lives; the first packet may be lost.
+/// Packets that a namespace forwards are not balanced: give it <see cref="BalancerKind.NfTables"/>.</item>
+/// </list>
+/// </remarks>
+public sealed class SocketBalancer : IServiceBalancer
+{
+    private readonly Lock _lock = new();
+    private readonly SocketHooks _hooks;
+    private readonly BpfMap<ServiceKey, ServiceValue> _table;
+    private readonly ulong _scope;
+    private readonly ServiceList _services = new();
+    private readonly Dictionary<ulong, SocketClient> _clients = [];
+
+    /// <summary>What the kernel has of each service.</summary>
+    private readonly Dictionary<Address, Entry[]> _entries;
+
+    /// <summary>Whether services were set, by this object or an earlier one: until then nothing is made in the clients' namespaces.</summary>
+    private bool _isInForce;
+    private bool _isDisposed;
+
+    private SocketBalancer(SocketHooks hooks, string name)
+    {
+        (_hooks, _table) = (hooks, hooks.Maps.Services);
+        _scope = Encoding.UTF8.GetBytes(name).Aggregate(0ul, static (hash, next) => SlotAssigner.Mix(hash ^ next));
+        _entries = ByService(hooks.Claim(_scope, this, name));
+        _isInForce = _entries.Count > 0;
+    }
+
+    /// <inheritdoc/>
+    public BalancerKind Kind => BalancerKind.Bpf;
+
+    /// <summary>Number of namespaces that see its services.</summary>
+    public int ClientCount
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _clients.Count;
+            }
+        }
+    }
+
+    private IEnumerable<Address> Served => _entries.Where(static service => ServiceEntries.IsServed(service.Value)).Select(static service => service.Key);
+
+    /// <summary>Opens the balancer of this name, with the services that an earlier one left and as yet without clients.</summary>
+    /// <exception cref="InvalidOperationException">It is open already.</exception>
+    public static SocketBalancer Open(SocketHooks hooks, string name)
+    {
+        var balancer = new SocketBalancer(hooks, name);
+        try
+        {
+            // The earlier one may have ended in the middle of a change.
+            balancer._services.Compare([.. balancer._entries.Values.Select(ServiceEntries.ToService).OfType<VirtualService>()]);
+            balancer.Apply([.. balancer._entries.Keys]);
+            return balancer;
+        }
+        catch
+        {
+            balancer.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Lets a namespace see the services. It must be no other balancer's client.</summary>
+    /// <param name="ns">Must stay open until it is removed, or this is disposed.</param>
+    /// <exception cref="ArgumentException">It is a client already.</exception>
+    public void AddClient(NetworkNamespace ns)
+    {
+        lock (_lock)
+        {
+            if (_clients.ContainsKey(ns.Cookie))
+            {
+                throw new ArgumentException($"{ns.Path} is a client of this balancer already.", nameof(ns));
+            }
+
+            var client = new SocketClient(ns, _hooks.Maps, _scope, () => Served, () => [.. _services.All]);
+            try
+            {
+                if (_isInForce)
+                {
+                    client.Attach();
+                }
+            }
+            catch
+            {
+                client.Dispose();
+                throw;
+            }
+
+            _clients.Add(ns.Cookie, client);
+        }
+    }
+
+    /// <summary>Ends that; nothing when it is no client. Its connections go on.</summary>
+    /// <param name="ns">The namespace.</param>
+    /// <param name="isEnding">It is about to go, and its tables with it: that spares a transaction.</param>
+    public void RemoveClient(NetworkNamespace ns, bool isEnding = false)
+    {
+        lock (_lock)
+        {
+            if (_clients.Remove(ns.Cookie, out SocketClient? client))
+            {
+                using (client)
+                {
+                    client.Detach(isEnding);
+                }
+            }
+        }
+    }
+
+    /// <summary>Lets go of one namespace, as <see cref="Dispose"/> does of all: it goes on seeing the services.</summary>
+    public void ReleaseClient(NetworkNamespace ns)
+    {
+        lock (_lock)
+        {
+            _clients.Remove(ns.Cookie, out SocketClient? client);
+            client?.Dispose();
+        }
+    }
+
+    /// <inheritdoc/>
+    /// <exception cref="OverlayException">The host's table is full.</exception>
+    public int SetServices(IReadOnlyList<VirtualService> services)
+    {
+        lock (_lock)
+        {
+            return PutInForce(_services.Compare(services));
+        }
+    }
+
+    /// <summary>Adds or changes one service, at a cost that does not depend on the others. Result and errors are those of <see cref="SetServices"/>.</summary>
+    public int SetService(VirtualService service)
+    {
+        lock (_lock)
+        {
+            return PutInForce(_services.Compare(service.Vip, service));
+        }
+    }
+
+    /// <summary>Removes one likewise; nothing when there is none.</summary>
+    public int RemoveService(IPAddress vip)
+    {
+        lock (_lock)
+        {
+            return PutInForce(_services.Compare(vip, null));
+        }
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<Repair> Repair(bool inspectOnly = false)
+    {
+        lock (_lock)
+        {
+            if (!_isInForce)
+            {
+                return [];
+            }
+
+            Dictionary<Address, Entry[]> observed = ByService(_table.ToList().Where(entry => entry.Key.Scope == _scope));
+            var changes = new ServiceChanges();
+            foreach (Address vip in _entries.Keys.Union(observed.Keys))
+            {
+                changes.Add(vip, observed.GetValueOrDefault(vip, []), _entries.GetValueOrDefault(vip, []));
+            }
+
+            if (!inspectOnly)
+            {
+                Write(changes);
+            }
+
+            return
+            [
+                .. changes.Count == 0 ? [] : (Repair[])[new("map swarm_services of the balancer", $"differed in {changes.Count} {(changes.Count == 1 ? "entry" : "entries")}")],
+                .. _clients.Values.SelectMany(client => client.Repair(inspectOnly)),
+            ];
+        }
+    }
+
+    /// <summary>Removes the services, and what was made in the clients' namespaces. They stay its clients, should services be set again.</summary>
+    public void Delete()
+    {
+        lock (_lock)
+        {
+            _isInForce = false;
+            _services.Compare([]);
+            Apply([]);
+            ForEachClient(static client => client.Detach(isEnding: false));
+        }
+    }
+
+    /// <summary>Lets go of the namespaces; everything stays in force.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            ForEachClient(static client => client.Dispose());
+            _clients.Clear();
+            if (!_isDisposed)
+            {
+                _isDisposed = true;
+                _hooks.Release(_scope, [.. _entries.Values.SelectMany(static entries => entries)]);
+            }
+        }
+    }
+
+    /// <summary>A socket was made in this namespace that the programs do not balance.</summary>
+    internal void Cover(ulong cookie)
+    {
+        try
+        {
+            lock (_lock)
+            {
+                _clients.GetValueOrDefault(cookie)?.Cover();
+            }
+        }
+        catch (Exception e) when (IsKernels(e))
+        {
+            // The mark stays on the namespace: Repair tries again, and has somebody to tell.
+        }
+    }
+
+    private static bool IsKernels(Exception error) => error is IOException or NetlinkException or OverlayException;
+
+    private static Dictionary<Address, Entry[]> ByService(IEnumerable<Entry> entries) =>
+        entries.GroupBy(static entry => entry.Key.Vip).ToDictionary(static service => service.Key, static service => service.ToArray());
+
+    private int PutInForce(bool hasChanged)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        int count = hasChanged ? Apply([]) : 0;
+        if (!_isInForce)
+        {
+            ForEachClient(static client => client.Attach());
+            _isInForce = true;
+        }
+
+        return count;
+    }
+
+    /// <summary>Carries out the last comparison.</summary>
+    /// <param name="stale">Addresses that go unless it has found them changed.</param>
+    private int Apply(Address[] stale)
+    {
+        var wanted = new Dictionary<Address, Entry[]>(_services.Changed.Count);
+        foreach (Address vip in stale.Concat(_services.Removed.Select(Address.Of)))
+        {
+            wanted[vip] = [];
+        }
+
+        foreach ((IPAddress vip, VirtualService service) in _services.Changed)
+        {
+            wanted[Address.Of(vip)] = ServiceEntries.Of(_scope, service);
+        }
+
+        var changes = new ServiceChanges();
+        foreach ((Address vip, Entry[] entries) in wanted)
+        {
+            changes.Add(vip, _entries.GetValueOrDefault(vip, []), entries);
+        }
+
+        LostBackends lost = Write(changes);
+        _services.Commit();
+        foreach ((Address vip, Entry[] entries) in wanted)
+        {
+            if (entries.Length == 0)
+            {
+                _entries.Remove(vip);
+            }
+            else
+            {
+                _entries[vip] = entries;
+            }
+        }
+
+        if (_isInForce)
+        {
+            ForEachClient(client => client.Follow(changes, lost));
+        }
+
+        return changes.Count;
+    }
+
+    /// <summary>All of it or nothing.</summary>
+    private LostBackends Write(ServiceChanges changes)
+    {
+        var lost = new LostBackends([], []);
+        var keys = new ServiceKey[changes.Writes.Count];
+        var values = new ServiceValue[keys.Length];
+        for (int i = 0; i < keys.Length; i++)
+        {
+            (keys[i], ServiceValue value, ServiceValue? old) = changes.Writes[i];
+
+            // Hosts that begin together do not all ask the same backend first. Whether a member that is replaced was chosen is not known any more.
+            values[i] = value with { Scratch = keys[i].Slot == ServiceKey.Header ? (uint)Random.Shared.Next() : old is null ? 0 : ServiceValue.UsedByTcp | ServiceValue.UsedByUdp };
+            if (keys[i].Slot == ServiceKey.Member && value.Weight == 0 && old is not null)
+            {
+                lost.ForUdp.Add((keys[i].Vip, keys[i].Backend));
+            }
+        }
+
+        try
+        {
+            _table.SetMany(keys, values);
+        }
+        catch (BpfException e)
+        {
+            Undo(changes);
+            throw new OverlayException($"The services are as before: {e.Message}{(e.Errno == Errno.E2BIG ? " The balancer by nf_tables has no such bound." : "")}", e);
+        }
+
+        foreach ((ServiceKey key, _) in changes.Deletions)
+        {
+            uint used = key.Slot == ServiceKey.Member && _table.TryGetValue(key, out ServiceValue member) ? member.Scratch : 0;
+            _table.Remove(key);
+            lost.Add(key, byTcp: (used & ServiceValue.UsedByTcp) != 0, byUdp: (used & ServiceValue.UsedByUdp) != 0);
+        }
+
+        return lost;
+    }
+
+    private void Undo(ServiceChanges changes)
+    {
+        foreach ((ServiceKey key, _, ServiceValue? old) in Enumerable.Reverse(changes.Writes))
+        {
+            if (old is { } value)
+            {
+                _table[key] = value with { Scratch = ServiceValue.UsedByTcp | ServiceValue.UsedByUdp };
+            }
+            else
+            {
+                _table.Remove(key);
+            }
+        }
+    }
+
+    /// <summary>One namespace that fails keeps no other from it.</summary>
+    private void ForEachClient(Action<SocketClient> action)
+    {
+        ExceptionDispatchInfo? first = null;
+        foreach (SocketClient client in _clients.Values)
+        {
+            try
+            {
+                action(client);
+            }
+            catch (Exception e) when (IsKernels(e))
+            {
+                first ??= ExceptionDispatchInfo.Capture(e);
+            }
+        }
+
+        first?.Throw();
+    }
+}

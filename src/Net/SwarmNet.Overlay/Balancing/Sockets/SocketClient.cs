@@ -1,0 +1,115 @@
+using SwarmNet.Linux;
+using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Repairs;
+
+namespace SwarmNet.Overlay.Balancing.Sockets;
+
+/// <summary>One namespace that sees a <see cref="SocketBalancer"/>'s services: its entry, its answers to ping, its sockets, and nf_tables where it needs them. Its owner locks.</summary>
+internal sealed class SocketClient : IDisposable
+{
+    private readonly NetworkNamespace _ns;
+    private readonly SocketMaps _maps;
+    private readonly ulong _scope;
+    private readonly Func<List<VirtualService>> _services;
+    private readonly NfTablesSocket _tables;
+    private readonly EchoTable _echo;
+    private IServiceBalancer? _fallback;
+
+    public SocketClient(NetworkNamespace ns, SocketMaps maps, ulong scope, Func<IEnumerable<Address>> served, Func<List<VirtualService>> services)
+    {
+        (_ns, _maps, _scope, _services) = (ns, maps, scope, services);
+        _tables = NfTablesSocket.Open(ns);
+        _echo = new EchoTable(_tables, served);
+    }
+
+    private ClientValue Entry => _maps.Clients.TryGetValue(_ns.Cookie, out ClientValue entry) ? entry : default;
+
+    public void Attach()
+    {
+        if (Entry.Scope != _scope)
+        {
+            _maps.Clients[_ns.Cookie] = Entry with { Scope = _scope };
+        }
+
+        _echo.Table.Write();
+
+        // What nf_tables balanced before this came is still under way.
+        if (Entry.HasUncovered != 0 || _tables.FindTable(new NfTable(NfFamily.Ip, NfTablesBalancer.TableName)) is not null)
+        {
+            Cover();
+        }
+    }
+
+    /// <summary>Has nf_tables balance what the programs have left alone.</summary>
+    public void Cover() => (_fallback ??= ServiceBalancer.Open(_ns, BalancerKind.NfTables)).SetServices(_services());
+
+    /// <summary>The table has changed.</summary>
+    public void Follow(ServiceChanges changes, LostBackends lost)
+    {
+        if (lost.ForTcp.Count + lost.ForUdp.Count + changes.Served.Count > 0)
+        {
+            MoveSockets(changes.Served, lost);
+        }
+
+        _echo.Change(changes.Served, changes.Unserved);
+        _fallback?.SetServices(_services());
+    }
+
+    public List<Repair> Repair(bool inspectOnly)
+    {
+        ClientValue entry = Entry;
+        List<Repair> repairs = [];
+        if (entry.Scope != _scope || (entry.HasUncovered != 0 && _fallback is null))
+        {
+            repairs.Add(entry.Scope != _scope ? new("map swarm_clients of the balancer", "lacked the namespace") : new($"table {NfTablesBalancer.TableName}", "was missing"));
+            if (!inspectOnly)
+            {
+                Attach();
+            }
+        }
+
+        if (!inspectOnly)
+        {
+            // Nothing, unless a change has failed.
+            _fallback?.SetServices(_services());
+        }
+
+        return [.. repairs, .. _echo.Table.Repair(inspectOnly), .. _fallback?.Repair(inspectOnly) ?? []];
+    }
+
+    public void Detach(bool isEnding)
+    {
+        _maps.Clients.Remove(_ns.Cookie);
+        if (!isEnding)
+        {
+            _echo.Table.Delete();
+            _fallback?.Delete();
+        }
+
+        _fallback?.Dispose();
+        _fallback = null;
+    }
+
+    public void Dispose()
+    {
+        _fallback?.Dispose();
+        _tables.Dispose();
+    }
+
+    private void MoveSockets(HashSet<Address> served, LostBackends lost)
+    {
+        using var sockets = new ConnectedSockets(_ns, _maps);
+        if (lost.ForUdp.Count + served.Count > 0)
+        {
+            HashSet<Address> remotes = [.. served, .. lost.ForUdp.Select(static member => member.Backend)];
+            sockets.Reconnect(
+                remote => remotes.Contains(remote.Address),
+                choice => lost.ForUdp.Contains((choice.Asked.Address, choice.Chosen.Address)) || (choice.Asked == choice.Chosen && served.Contains(choice.Asked.Address)));
+        }
+
+        if (lost.ForTcp.Count > 0)
+        {
+            sockets.End(choice => lost.ForTcp.Contains((choice.Asked.Address, choice.Chosen.Address)));
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using System.Net;
+using System.Runtime.InteropServices;
+using SwarmNet.Overlay.Balancing.Sockets;
+
+namespace SwarmNet.Overlay.Balancing;
+
+public sealed class ServiceEntriesTests
+{
+    private static readonly IPAddress _vip = IPAddress.Parse("10.0.0.1");
+
+    [TestCase(new[] { 5, 5, 5 }, new[] { 1, 1, 1 })]
+    [TestCase(new[] { 2, 6, 0 }, new[] { 1, 3, 0 })]
+    [TestCase(new[] { 49, 98 }, new[] { 1, 2 })]
+    [TestCase(new[] { 1, int.MaxValue, int.MaxValue }, new[] { 1, 510, 510 })]
+    [TestCase(new[] { 0 }, new[] { 0 })]
+    public void Slots_are_the_weights_in_lowest_terms_and_bounded(int[] weights, int[] slots)
+    {
+        var entries = ServiceEntries.Of(1, Service(weights));
+        Assert.That(weights.Select((_, i) => entries.Count(entry => entry.Key.Slot >= 0 && entry.Value.Data == Address.Of(Ip(i)))), Is.EqualTo(slots));
+        Assert.That(entries[^1].Value.Slots, Is.EqualTo(slots.Sum()));
+    }
+
+    [Test]
+    public void No_change_has_a_moment_in_which_a_turn_finds_no_backend_or_a_stranger()
+    {
+        var random = new Random(TestSeed.Next());
+        KeyValuePair<ServiceKey, ServiceValue>[] present = [];
+        for (int round = 0; round < 300; round++)
+        {
+            VirtualService service = Service([.. Enumerable.Range(0, random.Next(7)).Select(_ => random.Next(4))]) with { Affinity = round % 50 == 7 ? new ClientAffinity() : null };
+            KeyValuePair<ServiceKey, ServiceValue>[] wanted = random.Next(10) == 0 ? [] : ServiceEntries.Of(1, service);
+            var changes = new ServiceChanges();
+            changes.Add(Address.Of(_vip), [.. present.OrderBy(_ => random.Next())], wanted);
+            Dictionary<ServiceKey, ServiceValue> kernel = present.ToDictionary();
+            changes.Writes.ForEach(write => Check(() => kernel[write.Key] = write.Value));
+            changes.Deletions.ForEach(deletion => Check(() => kernel.Remove(deletion.Key)));
+            Assert.That(kernel.Count == wanted.Length && !kernel.Except(wanted).Any(), Is.True);
+            Assert.That(ServiceEntries.ToService(wanted) is not { } read || ServiceEntries.Of(1, read).SequenceEqual(wanted), Is.True, "what is read back is the same service");
+            present = wanted;
+
+            void Check(Action step)
+            {
+                step();
+                var header = new ServiceKey(1, Address.Of(_vip), ServiceKey.Header);
+                Assert.That(
+                    Enumerable.Range(0, (int)kernel.GetValueOrDefault(header).Slots).All(slot =>
+                        kernel.TryGetValue(header with { Slot = slot }, out ServiceValue value) && kernel.ContainsKey(header with { Slot = ServiceKey.Member, Backend = value.Data })),
+                    Is.True);
+            }
+        }
+    }
+
+    [Test]
+    public void The_programs_offsets_are_those_of_the_structures()
+    {
+        Assert.That(new[] { Of<ServiceKey>("Vip"), Of<ServiceKey>("Slot"), Of<ServiceKey>("Backend"), Marshal.SizeOf<ServiceKey>() }, Is.EqualTo(new[] { ServiceKey.VipAt, ServiceKey.SlotAt, ServiceKey.BackendAt, 44 }));
+        Assert.That(new[] { Of<ServiceValue>("Data"), Of<ServiceValue>("Scratch"), Of<Choice>("Chosen") }, Is.EqualTo(new[] { ServiceValue.DataAt, ServiceValue.TurnAt, Choice.ChosenAt }));
+        Assert.That(new[] { Of<FlowKey>("Peer"), Of<FlowKey>("Way"), Of<FlowValue>("Namespace") }, Is.EqualTo(new[] { FlowKey.PeerAt, FlowKey.WayAt, FlowValue.NamespaceAt }));
+
+        static int Of<T>(string property) => (int)Marshal.OffsetOf<T>($"<{property}>k__BackingField");
+    }
+
+    private static VirtualService Service(int[] weights) => new(_vip, [.. weights.Select(static (weight, i) => new Backend(Ip(i), weight))]);
+
+    private static IPAddress Ip(int index) => new([10, 0, 1, (byte)index]);
+}
