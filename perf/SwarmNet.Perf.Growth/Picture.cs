@@ -83,11 +83,11 @@ internal sealed class Picture(Subject subject, int[] sizes, List<Curve> curves)
         ];
     }
 
-    /// <summary>A curve and its line of the legend. A workload's second way to the same end is dashed.</summary>
+    /// <summary>A curve and its line of the legend. A change by the whole list is dashed.</summary>
     private IEnumerable<XElement> Plot(Curve curve, int row)
     {
         string colour = Colours[_workloads.IndexOf(curve.Workload) % Colours.Length];
-        string dashes = curves.Find(other => (other.Workload, other.Cost) == (curve.Workload, curve.Cost)) == curve ? "none" : "5 4";
+        string dashes = curve.Way == Trial.WholeList ? "5 4" : "none";
         List<(double X, double Y)> points = curve.Points.ConvertAll(point => (X(point.Count), Y(Math.Log10(point.Seconds))));
         double legend = LegendTop + (row * LineHeight);
         return

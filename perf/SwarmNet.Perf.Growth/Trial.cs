@@ -7,6 +7,12 @@ namespace SwarmNet.Perf.Growth;
 /// <summary>One run of a workload at one size: times what it is given, into the subject's curves.</summary>
 internal sealed class Trial(string workload, int count, List<Curve> curves)
 {
+    /// <summary>A way to change: the callee finds out what differs.</summary>
+    public const string WholeList = "given the whole list";
+
+    /// <summary>A way to change: the caller says what differs.</summary>
+    public const string ChangeAlone = "given the change";
+
     private static readonly int MostChanges = Smoke.Or(51, 3);
     private static readonly TimeSpan EnoughChanging = TimeSpan.FromSeconds(1);
 

@@ -27,8 +27,8 @@ internal static class Peers
             OverlayPeer[] more = [.. Enumerable.Range(2, trial.Count + 1).Select(static number => new OverlayPeer(Trial.Address(number), new IPAddress([192, 0, 2, (byte)(2 + (number % 250))])))];
             OverlayPeer[] peers = more[..^1], one = [more[^1]];
             trial.Load(() => Trial.Check(network.SetPeers(peers) == EntriesPerPeer * trial.Count));
-            trial.Change(() => Trial.Check(network.ChangePeers([], one) == EntriesPerPeer), Undo, "given the change");
-            trial.Change(() => Trial.Check(network.SetPeers(more) == EntriesPerPeer), Undo, "given the whole list");
+            trial.Change(() => Trial.Check(network.ChangePeers([], one) == EntriesPerPeer), Undo, Trial.ChangeAlone);
+            trial.Change(() => Trial.Check(network.SetPeers(more) == EntriesPerPeer), Undo, Trial.WholeList);
             trial.Review(() => Trial.Check(network.Repair().Count == 0));
 
             void Undo() => network.ChangePeers(one, []);

@@ -1,5 +1,6 @@
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
+using SwarmNet.Overlay.Balancing.Sockets;
 
 namespace SwarmNet.Perf.Growth.Subjects;
 
@@ -28,7 +29,8 @@ internal static class Services
     private static Task Run(BalancerKind kind, Trial trial)
     {
         using NetworkNamespace ns = NetworkNamespace.CreateUnpinned();
-        using IServiceBalancer balancer = ServiceBalancer.Open(ns, kind);
+        using SocketHooks? hooks = kind == BalancerKind.Bpf ? SocketHooks.Open(capacity: Math.Max(SocketHooks.DefaultCapacity, 3 * Backends * trial.Count)) : null;
+        using IServiceBalancer balancer = ServiceBalancer.Open(ns, kind, hooks);
         try
         {
             VirtualService[] services = [.. Enumerable.Range(0, trial.Count).Select(static number => Service(number, 0))];
@@ -40,7 +42,12 @@ internal static class Services
                     services[middle] = Service(middle, ++version);
                     Trial.Check(balancer.SetServices(services) > 0);
                 },
-                way: "given the whole list");
+                way: Trial.WholeList);
+            if (balancer is SocketBalancer sockets)
+            {
+                trial.Change(() => Trial.Check(sockets.SetService(Service(middle, ++version)) > 0), way: Trial.ChangeAlone);
+            }
+
             trial.Review(() => Trial.Check(balancer.Repair().Count == 0));
         }
         finally
