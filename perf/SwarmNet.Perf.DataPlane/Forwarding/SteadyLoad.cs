@@ -26,8 +26,9 @@ internal sealed class SteadyLoad : IDisposable
     public static nint Processor { get; } = 1 << (int)nint.TrailingZeroCount(Process.GetCurrentProcess().ProcessorAffinity);
 
     /// <summary>Requests of eight clients; a request is one write(2).</summary>
+    /// <remarks>wrk leaves out a header without a blank behind its colon, and says nothing.</remarks>
     public static SteadyLoad Requests(TrafficPath path, bool keepAlive) =>
-        new(path, $"wrk -t 1 -c 8 -d 600s{(keepAlive ? "" : " -H Connection:close")} http://{path.Address}:{path.HttpPort}/", "syscw:", 1);
+        new(path, $"wrk -t 1 -c 8 -d 600s{(keepAlive ? "" : " -H \"Connection: close\"")} http://{path.Address}:{path.HttpPort}/", "syscw:", 1);
 
     /// <summary>Gigabits.</summary>
     public static SteadyLoad Bulk(TrafficPath path, int streams, int port) => new(path, $"iperf3 -c {path.Address} -p {port} -t 600 -i 0 -P {streams}", "wchar:", 8e-9);
