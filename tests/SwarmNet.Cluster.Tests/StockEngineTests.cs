@@ -83,6 +83,10 @@ public sealed class StockEngineTests
         var clients = (await _lab.CurlAsync("http://10.77.0.11:8080/cgi-bin/client", 6)).Distinct().Select(l => l.Split(' ')).ToDictionary(w => w[0], w => w[1]);
         Assert.That(clients[_ours], Is.EqualTo("10.77.0.1"), "our task sees its client");
         Assert.That(clients[_theirs], Does.StartWith("10.0.0."), "a stock engine's task answers to the node that was asked only if that is its client");
+
+        // As the engine's own entry does, which takes IPVS: to the task's address on the ingress network, at the published port.
+        var ingress = (await InOursAsync("ip", "-4", "-o", "addr")).Split(' ').Single(word => word.StartsWith("10.0.0.", StringComparison.Ordinal) && word.Contains('/', StringComparison.Ordinal)).Split('/')[0];
+        Assert.That((await _lab.OnAsync("node1", "curl", "-sS", "-m", "10", $"http://{ingress}:8080/")).Ok().Text.Trim(), Is.EqualTo(_ours));
     }
 
     private async Task A_container_of_no_service_joins_an_attachable_network()

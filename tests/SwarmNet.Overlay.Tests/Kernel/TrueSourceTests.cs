@@ -100,6 +100,20 @@ public sealed class TrueSourceTests(ReturnPathMode mode, ReturnMemory memory)
     {
         Publish(2, translated: false);
         _hosts[1].ReturnPaths[0].RedirectPublishedPorts();
+
+        // A later process, which would choose otherwise and has not heard of that engine yet, takes nothing away.
+        using ReturnPath later = ReturnPath.Open(new ReturnPathOptions
+        {
+            Namespace = _net["task2"],
+            InterfaceName = "eth1",
+            Address = IPAddress.Parse("10.0.0.12"),
+            Subnet = _hosts[1].Ingress.Options.Subnet,
+            Ports = [new ServedPort(ProtocolType.Tcp, 8080, 80), new ServedPort(ProtocolType.Udp, 5300, 53)],
+            Mode = mode,
+            Memory = memory == ReturnMemory.Sockets ? ReturnMemory.ConnectionMarks : ReturnMemory.Sockets,
+        });
+        Assert.That(later.Memory, Is.EqualTo(memory));
+        Assert.That(later.Repair(), Is.Empty);
         Assert.That(await TestNet.AskTcp(_net["host1"], "10.0.0.12", 8080), Is.EqualTo("task2 10.0.0.101"));
         Assert.That(await TestNet.AskUdp(_net["host1"], "10.0.0.12", 5300), Is.EqualTo("task2 10.0.0.101"));
     }
