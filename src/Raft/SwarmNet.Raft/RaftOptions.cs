@@ -21,9 +21,8 @@ public abstract record RaftOptions
     public int ElectionTicks { get; init; } = 6;
 
     /// <summary>
-    /// Whether this node, while it leads, tells the others of each commit at once: for programs that watch the state machine of a follower. That doubles
-    /// the messages of a write that is alone. Default false: followers apply an entry with the next one, or a tick later at most. Linearizable reads
-    /// never wait for that.
+    /// Whether followers apply each commit at once: for programs that watch the state machine of a follower; set it at all members. That doubles the
+    /// messages of a write that is alone. Default false: they apply it a tick later at most. Linearizable reads never wait for that.
     /// </summary>
     public bool EagerCommit { get; init; }
 

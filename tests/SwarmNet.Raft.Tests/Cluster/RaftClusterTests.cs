@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 
 namespace SwarmNet.Raft.Tests;
@@ -94,6 +95,72 @@ public class RaftClusterTests
         await members.StartAsync(0);
         Assert.That(members.Machines[0].Commands, Has.Length.EqualTo(1));
         Assert.That(members[0].Members.Select(member => member.NodeId == lost), Is.EqualTo(new[] { false, false, false }));
+    }
+
+    [Test]
+    public async Task While_members_come_and_go_no_result_is_wrong_and_no_command_is_applied_twice(CancellationToken cancellationToken)
+    {
+        Random random = new(TestSeed.Next());
+        await using TestMembers members = new(cancellationToken) { Change = static (_, options) => options with { SnapshotEntries = 50, SegmentBytes = 8192 } };
+        await members.StartAsync(0, 1, 2);
+        ConcurrentDictionary<int, int> acknowledged = [];
+        ConcurrentBag<int> refused = [];
+        int last = 0;
+        using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task writers = Task.WhenAll(Enumerable.Range(0, 6).Select(writer => Task.Run(() => WriteAsync(writer % 3), cancellationToken)));
+        for (int round = 0; round < 4; round++)
+        {
+            int member = round == 0 ? await members.LeaderAsync() : random.Next(3);
+            await members.StopAsync(member);
+            await MoreAsync();
+            if (round == 2)
+            {
+                Directory.Delete(members.FolderOf(member), recursive: true);
+            }
+
+            await members.StartAsync(member);
+            await MoreAsync();
+        }
+
+        await stop.CancelAsync();
+        await writers;
+        await members.LeaderAsync();
+        foreach ((int member, RaftCluster<int> cluster) in members.Running)
+        {
+            await cluster.ReadIndexAsync(cancellationToken);
+            int[] commands = [.. members.Machines[member].Commands.Select(static command => BitConverter.ToInt32(command))];
+            Assert.That(commands.Distinct().Count(), Is.EqualTo(commands.Length));
+            Assert.That(acknowledged.Where(write => commands.ElementAtOrDefault(write.Value - 1) != write.Key), Is.Empty);
+            Assert.That(commands.Intersect(refused), Is.Empty);
+        }
+
+        Task MoreAsync()
+        {
+            int goal = acknowledged.Count + 150;
+            return members.UntilAsync(() => acknowledged.Count >= goal);
+        }
+
+        async Task WriteAsync(int member)
+        {
+            while (!stop.IsCancellationRequested)
+            {
+                int command = Interlocked.Increment(ref last);
+                try
+                {
+                    RaftCluster<int> cluster = members.Running.GetValueOrDefault(member) ?? throw new RaftUnavailableException("stopped");
+                    acknowledged[command] = await cluster.ProposeAsync(BitConverter.GetBytes(command), cancellationToken);
+                }
+                catch (RaftException exception)
+                {
+                    if (exception is not RaftProposalLostException)
+                    {
+                        refused.Add(command);
+                    }
+
+                    await Task.Delay(5, cancellationToken);
+                }
+            }
+        }
     }
 
     [Test]

@@ -58,6 +58,22 @@ public class RaftNodeWaitingTests
     }
 
     [Test, CancelAfter(30_000)]
+    public async Task What_a_follower_has_gathered_is_applied_with_the_next_heartbeat_or_when_it_is_much([Values] bool isMuch, CancellationToken cancellationToken)
+    {
+        using TempFolder folder = new();
+        RecordingMachine machine = new();
+        await using RaftNode node = await RaftNode.OpenAsync(
+            new RaftNodeOptions { Directory = folder, NodeId = 2, Voters = s_two, Bootstrap = true, TimeProvider = _time }, machine, cancellationToken);
+        RaftMessage append = new() { Type = RaftMessageType.AppendEntries, From = 1, To = 2, Term = 1, Commit = 1 };
+        node.TryReceive(append with { Entries = new LogEntry[] { new(1, 1, EntryType.Command, new byte[isMuch ? 16 << 10 : 1]) } });
+        while (!machine.Applied.ContainsKey(1))
+        {
+            await Task.Delay(5, cancellationToken);
+            node.TryReceive(isMuch ? append with { LogIndex = 1, LogTerm = 1 } : append with { Type = RaftMessageType.Heartbeat });
+        }
+    }
+
+    [Test, CancelAfter(30_000)]
     public async Task Who_hears_of_the_status_may_take_long(CancellationToken cancellationToken)
     {
         using ManualResetEventSlim open = new(false);

@@ -8,6 +8,8 @@ namespace SwarmNet.Raft;
 /// </summary>
 internal sealed class ApplyThread
 {
+    private const int MaxGatheredBytes = 16 << 10;
+
     private readonly IStateMachine _machine;
     private readonly Action<RaftStatus> _statusChanged;
     private readonly Action _wake;
@@ -17,6 +19,7 @@ internal sealed class ApplyThread
 
     // In the node's turn: added, not handed over yet.
     private readonly List<ApplyJob> _added = [];
+    private bool _isAwaited;
 
     // Under the gate.
     private List<ApplyJob> _waiting = [];
@@ -75,13 +78,14 @@ internal sealed class ApplyThread
             HandedIndex = snapshot.Header.Index;
         }
 
+        _isAwaited |= job.Argument is not null;
         _added.Add(job);
     }
 
-    /// <summary>Hands over what was added.</summary>
-    public void Flush()
+    /// <summary>Hands over what was added. With <paramref name="mayGather"/> a few entries that nobody waits for stay, and share the thread's waking with later ones.</summary>
+    public void Flush(bool mayGather = false)
     {
-        if (_added.Count == 0)
+        if (_added.Count == 0 || (mayGather && !_isAwaited && !IsWatched && WaitingBytes < MaxGatheredBytes))
         {
             return;
         }
@@ -93,6 +97,7 @@ internal sealed class ApplyThread
 
         _bell.Ring();
         _added.Clear();
+        _isAwaited = false;
     }
 
     /// <summary>Ends the thread after the call that it is in; who waits for the rest is told why not.</summary>

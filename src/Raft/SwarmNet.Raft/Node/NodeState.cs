@@ -13,6 +13,7 @@ internal sealed class NodeState
     private readonly RaftCore _core;
     private readonly ILogger _logger;
     private readonly long _maxPendingBytes;
+    private readonly bool _isEager;
     private readonly ApplyThread _apply;
     private readonly SnapshotSender _sender;
     private readonly Outbox _outbox;
@@ -44,6 +45,7 @@ internal sealed class NodeState
         });
         _logger = options.Logger ?? NullLogger.Instance;
         _maxPendingBytes = options.MaxPendingBytes;
+        _isEager = options.EagerCommit;
         Disk = new DiskThread(recovered.Log, recovered.Snapshots, options.NodeId, wake, work);
         _apply = new ApplyThread(machine, recovered.Snapshot.Index, options.NodeId, statusChanged, wake);
         _sender = new SnapshotSender(recovered.Snapshots, options, _logger, wake);
@@ -90,8 +92,11 @@ internal sealed class NodeState
     /// <returns>The bytes of commands that wait for the disk and for the state machine.</returns>
     public long Turn(List<NodeInput> inputs, int ticks)
     {
+        // What a follower gathers for its state machine goes there with the next heartbeat or tick.
+        bool mayGather = !_isEager && ticks == 0;
         foreach (ref readonly NodeInput input in CollectionsMarshal.AsSpan(inputs))
         {
+            mayGather &= input.Message.Type != RaftMessageType.Heartbeat;
             Take(input);
         }
 
@@ -111,7 +116,7 @@ internal sealed class NodeState
         _isIdle = _log.IsIdle && _proposals.IsIdle && _reads.IsIdle;
         long heldBytes = Disk.WaitingBytes + _apply.WaitingBytes;
         _apply.IsWatched = !Recovered.IsCompleted || heldBytes >= _maxPendingBytes / 2;
-        _apply.Flush();
+        _apply.Flush(mayGather && _core.Role == RaftRole.Follower);
         if (_apply.AppliedIndex >= _recoveredIndex)
         {
             _recovered.TrySetResult();
