@@ -101,7 +101,7 @@ public sealed class TaskBalancersTests
             // The router has ended meanwhile.
             await StartAsync(kind, _tasks[..2]);
             Array.ForEach(Connect("plain"), socket => socket.Dispose());
-            Assert.That(SocketHooks.Exists(HooksFolder), Is.EqualTo(kind is null));
+            Assert.That((SocketHooks.Exists(HooksFolder), TablesOf("plain").Contains("swarmnet_echo")), Is.EqualTo((kind is null, kind is null)));
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using SwarmNet.Netlink.SockDiag;
 using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Overlay.Kernel;
 using static Tmds.Linux.LibC;
@@ -326,6 +327,19 @@ public abstract class ServiceBalancerTests(BalancerKind kind, bool ipv6 = false)
             Assert.That(await socket.SendAsync(new byte[1]), Is.EqualTo(1));
             Assert.That(socket.Poll(TimeSpan.FromMilliseconds(20), SelectMode.SelectRead), Is.False, "neither ended nor reset");
         }
+    }
+
+    [Test]
+    public async Task An_answer_that_has_arrived_whole_can_be_read_after_its_backend_is_gone()
+    {
+        _balancer.SetServices([Service(Vip, 11)]);
+        using Socket client = TestNet.OpenSocket(_net["client"], SocketType.Stream, Family);
+        await client.ConnectAsync(IPAddress.Parse(Vip), 80);
+        using var diag = SockDiagSocket.Open(_net["client"]);
+        await TestNet.Until(() => diag.GetSockets(ProtocolType.Tcp, SocketStates.CloseWait).Count > 0, TestNet.Patience, "the server has closed");
+        _balancer.SetServices([]);
+        Assert.That(client.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error), Is.Zero);
+        Assert.That((client.Receive(new byte[64]) > 0, client.Receive(new byte[64])), Is.EqualTo((true, 0)));
     }
 
     [Test]

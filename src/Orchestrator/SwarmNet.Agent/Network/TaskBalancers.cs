@@ -91,12 +91,15 @@ internal sealed partial class TaskBalancers : IDisposable
         }
     }
 
-    /// <summary>These namespaces, by cookie, have ended or go by other means now. After a change of the setting the programs go with the last of theirs.</summary>
-    public void Forget(Predicate<ulong> which)
+    /// <summary>These namespaces, by cookie, have ended.</summary>
+    public void Forget(Predicate<ulong> which) => DeleteUnwanted(Hooks?.Forget(which));
+
+    /// <summary>A task of an earlier start is served again: if that is by other means now, the programs let go of it.</summary>
+    public void Adopted(SwarmTask task, NetworkNamespace ns)
     {
-        if (Hooks?.Forget(which) == 0 && !IsWanted)
+        if (Hooks is { } hooks && HooksFor(task) is null)
         {
-            Delete();
+            DeleteUnwanted(hooks.Forget(ns));
         }
     }
 
@@ -121,6 +124,15 @@ internal sealed partial class TaskBalancers : IDisposable
         _shared.Clear();
         Hooks?.Dispose();
         (Hooks, _isTried) = (null, false);
+    }
+
+    /// <summary>After a change of the setting the programs go with the last namespace that they serve.</summary>
+    private void DeleteUnwanted(int? served)
+    {
+        if (served == 0 && !IsWanted)
+        {
+            Delete();
+        }
     }
 
     private void Try()

@@ -40,9 +40,9 @@ internal sealed class TaskSandboxes(
             ServiceName = task.ServiceAnnotations?.Name ?? "",
         };
         var result = Add(sandbox, task, isAdopted, () => Equip(sandbox, task));
-        if (isAdopted && balancers.Hooks is not null && balancers.HooksFor(task) is null)
+        if (isAdopted)
         {
-            balancers.Forget(cookie => cookie == sandbox.Namespace.Cookie);
+            balancers.Adopted(task, sandbox.Namespace);
         }
 
         return result;

@@ -15,13 +15,14 @@ internal sealed unsafe class ConnectedSockets(NetworkNamespace ns, SocketMaps ma
     /// <summary>A client chooses how many it has: so many are looked at in one search, and sockets that were not found then are ended.</summary>
     private const int MaxDescriptors = 65_536;
 
-    private const SocketStates Open = SocketStates.All & ~(SocketStates.Listen | SocketStates.TimeWait | SocketStates.Closed | SocketStates.SynReceived);
+    /// <summary>Those in which a client may wait for its peer. One that has its peer's FIN reads what is left, and then the end.</summary>
+    private const SocketStates Waiting = SocketStates.SynSent | SocketStates.Established | SocketStates.FinWait1 | SocketStates.FinWait2;
 
     private readonly SockDiagSocket _diag = SockDiagSocket.Open(ns);
 
     /// <summary>Ends these TCP connections, so that their clients do not wait for an answer.</summary>
     public void End(Predicate<Choice> which) => _diag.Destroy(_diag.GetSockets(
-        ProtocolType.Tcp, Open, maps.Choices.Descriptor, socket => MemoryMarshal.TryRead(socket.Storage.Span, out Choice choice) && choice.Chosen == Peer.Of(socket.Remote) && which(choice)));
+        ProtocolType.Tcp, Waiting, maps.Choices.Descriptor, socket => MemoryMarshal.TryRead(socket.Storage.Span, out Choice choice) && choice.Chosen == Peer.Of(socket.Remote) && which(choice)));
 
     /// <summary>
     /// Connects these UDP sockets again to what they asked for, through a copy of their process's descriptor. Ending them is the last resort: many a client never connects a second time.

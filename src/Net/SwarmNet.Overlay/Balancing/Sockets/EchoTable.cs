@@ -1,3 +1,4 @@
+using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
@@ -24,6 +25,13 @@ internal sealed class EchoTable
     public EchoTable(NfTablesSocket socket, Func<IEnumerable<Address>> served) => (_socket, Table) = (socket, new ManagedTable(socket, _table, () => Define(served())));
 
     public ManagedTable Table { get; }
+
+    /// <summary>Absence is not an error.</summary>
+    public static void Delete(NetworkNamespace ns)
+    {
+        using var socket = NfTablesSocket.Open(ns);
+        new EchoTable(socket, static () => []).Table.Delete();
+    }
 
     public void Change(IReadOnlyCollection<Address> added, IReadOnlyCollection<Address> removed)
     {

@@ -101,6 +101,13 @@ public sealed class SocketHooks : IDisposable
         }
     }
 
+    /// <summary>The same for one that lives on and is balanced by other means now: it also loses its answers to ping.</summary>
+    public int Forget(NetworkNamespace ns)
+    {
+        EchoTable.Delete(ns);
+        return Forget(cookie => cookie == ns.Cookie);
+    }
+
     /// <summary>Where sockets that are not connected have sent datagrams to through a virtual address in the last two minutes: an item for each socket, backend and port.</summary>
     public IReadOnlyList<(ulong NamespaceCookie, IPEndPoint Backend)> GetDatagramFlows()
     {
@@ -223,19 +230,30 @@ public sealed class SocketHooks : IDisposable
 
     private void Listen()
     {
-        while (Maps.Uncovered.Wait(_stop.Token))
+        while (!_stop.IsCancellationRequested)
         {
-            Maps.Uncovered.Read(record =>
+            try
             {
-                ulong cookie = MemoryMarshal.Read<ulong>(record);
-                SocketBalancer? balancer;
-                lock (_lock)
-                {
-                    balancer = Maps.Clients.TryGetValue(cookie, out ClientValue client) ? _balancers.GetValueOrDefault(client.Scope) : null;
-                }
-
-                balancer?.Cover(cookie);
-            });
+                Maps.Uncovered.Read(Cover);
+                Maps.Uncovered.Wait(_stop.Token);
+            }
+            catch (IOException)
+            {
+                // Out of descriptors, say. The record stays, and is read again.
+                _stop.Token.WaitHandle.WaitOne(TimeSpan.FromSeconds(1));
+            }
         }
+    }
+
+    private void Cover(ReadOnlySpan<byte> record)
+    {
+        ulong cookie = MemoryMarshal.Read<ulong>(record);
+        SocketBalancer? balancer;
+        lock (_lock)
+        {
+            balancer = Maps.Clients.TryGetValue(cookie, out ClientValue client) ? _balancers.GetValueOrDefault(client.Scope) : null;
+        }
+
+        balancer?.Cover(cookie);
     }
 }
