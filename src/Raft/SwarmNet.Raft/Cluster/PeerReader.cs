@@ -10,7 +10,7 @@ internal static class PeerReader
 {
     private const int BufferBytes = 64 << 10;
 
-    // When so much has come at once, more is likely to wait: the disk's thread writes, and this one reads on.
+    // After so many bytes, more may wait in the socket.
     private const int BusyBytes = 8 << 10;
 
     // Less than the sender waits for its bytes to be taken.
@@ -26,15 +26,16 @@ internal static class PeerReader
         while (stream.Read(buffer.AsSpan(kept)) is > 0 and int count)
         {
             ReadOnlySequence<byte> rest = new(buffer, 0, kept + count);
-            bool hasEntries = false;
+            int entries = 0;
             FrameStatus status;
             while ((status = frames.TryRead(ref rest, out RaftMessage message)) == FrameStatus.Message && message.From == peerId)
             {
-                hasEntries |= !message.Entries.IsEmpty;
+                entries += message.Entries.Length;
                 Queue(node, message);
             }
 
-            if (hasEntries && rest.IsEmpty && kept + count < BusyBytes)
+            // When more than one entry has come, more are on their way: the disk's thread writes, and this one reads on.
+            if (entries == 1 && rest.IsEmpty && kept + count < BusyBytes)
             {
                 node.WorkAndWrite();
             }
