@@ -269,6 +269,14 @@ public sealed class RaftNode : IAsyncDisposable
         {
             Work();
         }
+        else if (input.Kind == NodeInputKind.Proposal && _state.IsWriting && _inbox.TryAdd(input, wake: false))
+        {
+            // It could not be written before the write under way has ended, and that brings a turn; unless it has ended just now.
+            if (!_state.IsWriting)
+            {
+                _inbox.WakeUp();
+            }
+        }
         else if (!await _inbox.AddAsync(input, cancellationToken).ConfigureAwait(false))
         {
             throw new RaftProposalLostException($"Raft node {_options.NodeId:x} is stopped; nothing was done.");

@@ -27,6 +27,7 @@ internal sealed class NodeState
     private readonly ulong _recoveredIndex;
     private volatile RaftStatus _status;
     private volatile bool _isIdle;
+    private volatile bool _isWriting;
 
     /// <summary><paramref name="wake"/> asks for a turn, <paramref name="work"/> takes one.</summary>
     public NodeState(RaftNodeOptions options, IStateMachine machine, RecoveredState recovered, Action<RaftStatus> statusChanged, Action wake, Action work)
@@ -77,6 +78,9 @@ internal sealed class NodeState
     /// <summary>Whether the last turn left no write, proposal or read on its way.</summary>
     public bool IsIdle => _isIdle;
 
+    /// <summary>Whether the last turn left the disk at work: its end brings another turn.</summary>
+    public bool IsWriting => _isWriting;
+
     public string? DiskProblem => Disk.Full?.Message;
 
     /// <summary>Ends when what the folder held is applied, as far as it is known to be committed.</summary>
@@ -113,6 +117,7 @@ internal sealed class NodeState
         TakeWritten();
         DoWhatIsReady();
         PublishStatus();
+        _isWriting = !_log.IsIdle && Disk.Full is null;
         _isIdle = _log.IsIdle && _proposals.IsIdle && _reads.IsIdle;
         long heldBytes = Disk.WaitingBytes + _apply.WaitingBytes;
         _apply.IsWatched = !Recovered.IsCompleted || heldBytes >= _maxPendingBytes / 2;
