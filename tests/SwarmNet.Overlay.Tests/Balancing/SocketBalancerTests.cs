@@ -46,6 +46,35 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
     }
 
     [Test]
+    public void A_connection_whose_place_is_taken_is_shown_and_ended_all_the_same_and_a_place_is_free_after_a_close()
+    {
+        var vip = new IPEndPoint(IPAddress.Parse(Vip), 81);
+        Net.ServeTcp(Net["b1"], 81, "held", Any, hold: true);
+        Balancer.SetServices([Service(Vip, 11)]);
+        BpfMap<int, StreamChoice> places = Hooks!.Maps.Streams;
+        using (Connect())
+        {
+            Assert.That(places.ToList().Count(static place => place.Value.Owner != 0), Is.EqualTo(1));
+        }
+
+        // A child that another test starts just now has copies of all descriptors for a moment.
+        Assert.That(() => places.ToList().Count(static place => place.Value.Owner != 0), Is.Zero.After(10_000, 10));
+        places.SetMany([.. Enumerable.Range(0, StreamChoice.Places)], [.. Enumerable.Repeat(new StreamChoice(ulong.MaxValue, default), StreamChoice.Places)]);
+        using Socket late = Connect();
+        using var same = new Socket(new SafeSocketHandle(late.Handle, ownsHandle: false));
+        Assert.That(same.RemoteEndPoint, Is.EqualTo(vip));
+        Balancer.SetServices([]);
+        Assert.That(() => late.Send([1]), Throws.TypeOf<SocketException>().With.Property("SocketErrorCode").EqualTo(SocketError.ConnectionAborted));
+
+        Socket Connect()
+        {
+            Socket socket = TestNet.OpenSocket(Net["client"], SocketType.Stream, Family);
+            socket.Connect(vip);
+            return socket;
+        }
+    }
+
+    [Test]
     public void A_service_answers_ping_while_it_has_backends()
     {
         Balancer.SetServices([Service(Vip, 11), Service(Other, 12)]);

@@ -10,7 +10,7 @@ public sealed class BpfAssembler
 {
     // Classes, and the other bits of an opcode: linux/bpf_common.h and linux/bpf.h.
     internal const int BPF_LD = 0x00, BPF_LDX = 0x01, BPF_ST = 0x02, BPF_STX = 0x03, BPF_ALU = 0x04, BPF_JMP = 0x05, BPF_JMP32 = 0x06, BPF_ALU64 = 0x07;
-    internal const int BPF_X = 0x08, BPF_MEM = 0x60, BPF_ATOMIC = 0xc0, BPF_CALL = 0x80, BPF_EXIT = 0x90, BPF_END = 0xd0, BPF_TO_BE = 0x08, BPF_FETCH = 0x01, BPF_PSEUDO_MAP_FD = 1;
+    internal const int BPF_X = 0x08, BPF_MEM = 0x60, BPF_ATOMIC = 0xc0, BPF_CALL = 0x80, BPF_EXIT = 0x90, BPF_END = 0xd0, BPF_TO_BE = 0x08, BPF_FETCH = 0x01, BPF_CMPXCHG = 0xf1, BPF_PSEUDO_MAP_FD = 1;
 
     private readonly List<ulong> _code = [];
     private readonly Dictionary<string, int> _labels = [];
@@ -50,6 +50,9 @@ public sealed class BpfAssembler
     /// <summary><c>*(to + offset) += value</c> atomically, 32 or 64 bits. With <paramref name="fetch"/> (Linux 5.12) <paramref name="value"/> becomes what was there.</summary>
     public BpfAssembler AtomicAdd(BpfSize size, BpfRegister to, int offset, BpfRegister value, bool fetch = false) =>
         Emit(BPF_STX | BPF_ATOMIC | (int)size, to, value, offset, fetch ? BPF_FETCH : 0);
+
+    /// <summary>Atomically, 32 or 64 bits: <c>*(to + offset) = value</c> if it equals R0; R0 becomes what was there (Linux 5.12).</summary>
+    public BpfAssembler CompareExchange(BpfSize size, BpfRegister to, int offset, BpfRegister value) => Emit(BPF_STX | BPF_ATOMIC | (int)size, to, value, offset, BPF_CMPXCHG);
 
     /// <summary>Makes a register the map or ring buffer, for a helper; counts as two instructions.</summary>
     public BpfAssembler LoadMap(BpfRegister to, BpfObject map)

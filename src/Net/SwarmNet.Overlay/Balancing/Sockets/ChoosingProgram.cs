@@ -60,7 +60,7 @@ internal sealed class ChoosingProgram(SocketMaps maps, bool isIPv6, bool isDatag
 
     /// <summary>Copies the header to the stack; for TCP R7 = its turn. Other protocols take none: libc connects UDP sockets merely to sort addresses.</summary>
     private void FindService() => _code
-        .Label("service").Lookup(maps.Clients, Namespace).JumpIfZero(R0, isDatagram ? "done" : "direct")
+        .Label("service").Lookup(maps.Clients, Namespace).JumpIfZero(R0, isDatagram ? "done" : "stranger")
         .Load(DoubleWord, R2, R0, ClientValue.ScopeAt).Store(DoubleWord, Stack, Key, R2).Copy(Stack, Key + ServiceKey.VipAt, Stack, Asked)
         .Load(Word, R1, Stack, Asked + 12).Compute32(Xor, R2, R1).Store(Word, Stack, Header, R2).Move(R9, 0)
         .Clear(Client, 8) // the verifier cannot see that only who has made this key uses it
@@ -143,7 +143,16 @@ internal sealed class ChoosingProgram(SocketMaps maps, bool isIPv6, bool isDatag
 
     private void Rewrite()
     {
-        _code.Label("rewrite").GetChoice(maps, create: true);
+        _code.Label("rewrite");
+        if (!isDatagram)
+        {
+            // The kernel's own sockets, as below multipath TCP, are closed without a program. Their places stay taken, which costs later ones time and nothing else.
+            _code.JumpIf(R8, NotEqual, Tcp, "storage").GetPlace(maps, "storage").Move(R9, R0).JumpIf(R1, Equal, R7, "place")
+                .Move(R0, 0).CompareExchange(DoubleWord, R9, 0, R7).JumpIf(R0, NotEqual, 0, "storage")
+                .Label("place").Copy(R9, StreamChoice.ChoiceAt, Stack, Asked, 10).Jump("write").Label("storage");
+        }
+
+        _code.GetChoice(maps, create: true);
         if (!isDatagram)
         {
             _code.JumpIfZero(R0, "write").Copy(R0, 0, Stack, Asked, 10).Label("write");
@@ -167,7 +176,7 @@ internal sealed class ChoosingProgram(SocketMaps maps, bool isIPv6, bool isDatag
         }
         else
         {
-            _code.LoadMap(R1, maps.Choices).Load(DoubleWord, R2, Context, Sock).Call(BpfHelper.SkStorageDelete);
+            _code.FreePlace(maps, "stranger").LoadMap(R1, maps.Choices).Load(DoubleWord, R2, Context, Sock).Call(BpfHelper.SkStorageDelete);
         }
     }
 

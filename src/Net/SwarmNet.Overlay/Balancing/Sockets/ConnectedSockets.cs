@@ -21,8 +21,8 @@ internal sealed unsafe class ConnectedSockets(NetworkNamespace ns, SocketMaps ma
     private readonly SockDiagSocket _diag = SockDiagSocket.Open(ns);
 
     /// <summary>Ends these TCP connections, so that their clients do not wait for an answer.</summary>
-    public void End(Predicate<Choice> which) => _diag.Destroy(_diag.GetSockets(
-        ProtocolType.Tcp, Waiting, maps.Choices.Descriptor, socket => MemoryMarshal.TryRead(socket.Storage.Span, out Choice choice) && choice.Chosen == Peer.Of(socket.Remote) && which(choice)));
+    public void End(Predicate<Choice> which) =>
+        _diag.Destroy(_diag.GetSockets(ProtocolType.Tcp, Waiting, maps.Choices.Descriptor, socket => ChoiceOf(socket) is { } choice && choice.Chosen == Peer.Of(socket.Remote) && which(choice)));
 
     /// <summary>
     /// Connects these UDP sockets again to what they asked for, through a copy of their process's descriptor. Ending them is the last resort: many a client never connects a second time.
@@ -98,6 +98,9 @@ internal sealed unsafe class ConnectedSockets(NetworkNamespace ns, SocketMaps ma
             return [];
         }
     }
+
+    private Choice? ChoiceOf(SocketEntry stream) =>
+        maps.Streams[StreamChoice.PlaceOf(stream.Cookie)] is var place && place.Owner == stream.Cookie ? place.Choice : MemoryMarshal.TryRead(stream.Storage.Span, out Choice choice) ? choice : null;
 
     /// <summary>Those in the namespace, and this one, which may have made sockets there.</summary>
     private IEnumerable<int> Processes() => Directory.EnumerateDirectories("/proc")

@@ -180,6 +180,7 @@ public sealed class SocketHooks : IDisposable
     private void Attach()
     {
         // What leads back first: no socket gets a backend that it would then see.
+        Load(BpfAttachType.CgroupInetSockRelease, SocketProgram.Release(Maps), BpfProgramType.CgroupSock);
         Load(BpfAttachType.CgroupInet4Getpeername, SocketProgram.Back(Maps, isIPv6: false, isDatagram: false));
         Load(BpfAttachType.CgroupInet6Getpeername, SocketProgram.Back(Maps, isIPv6: true, isDatagram: false));
         Load(BpfAttachType.CgroupUdp4Recvmsg, SocketProgram.Back(Maps, isIPv6: false, isDatagram: true));

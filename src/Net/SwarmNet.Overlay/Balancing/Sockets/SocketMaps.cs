@@ -22,6 +22,7 @@ internal sealed class SocketMaps : IDisposable
             Resolvers = Open<ulong, ResolverValue>("swarm_resolvers", BpfMapType.Hash, MaxNamespaces);
             Services = Open<ServiceKey, ServiceValue>("swarm_services", BpfMapType.Hash, capacity);
             Choices = Open<int, Choice>("swarm_choices", BpfMapType.SkStorage, 0);
+            Streams = Open<int, StreamChoice>("swarm_streams", BpfMapType.Array, StreamChoice.Places);
             Flows = Open<FlowKey, FlowValue>("swarm_flows", BpfMapType.LruHash, MaxFlows);
             Remembered = Open<FlowKey, FlowValue>("swarm_affinity", BpfMapType.LruHash, MaxRemembered);
 
@@ -44,6 +45,8 @@ internal sealed class SocketMaps : IDisposable
     public BpfMap<ServiceKey, ServiceValue> Services { get; }
 
     public BpfMap<int, Choice> Choices { get; }
+
+    public BpfMap<int, StreamChoice> Streams { get; }
 
     /// <summary>Of sockets that send without connecting: two entries for each virtual address and port.</summary>
     public BpfMap<FlowKey, FlowValue> Flows { get; }

@@ -18,6 +18,9 @@ internal static class SocketProgram
     public const int Icmp = 1, Tcp = 6, Udp = 17, Icmp6 = 58, Mptcp = 262;
     public const int GoOn = 1;
 
+    /// <summary>On the stack, below all that the programs keep there.</summary>
+    private const int PlaceKey = -220;
+
     public static readonly int DnsPort = (int)Peer.PortOf(53);
 
     /// <summary>Copies an address, or so many words.</summary>
@@ -66,6 +69,15 @@ internal static class SocketProgram
     public static BpfAssembler GetChoice(this BpfAssembler code, SocketMaps maps, bool create) =>
         code.LoadMap(R1, maps.Choices).Load(DoubleWord, R2, Context, Sock).Move(R3, 0).Move(R4, create ? 1 : 0).Call(BpfHelper.SkStorageGet);
 
+    /// <summary>R0 = the socket's place among the <see cref="StreamChoice"/>s, R1 = its owner, R7 = the socket's cookie.</summary>
+    public static BpfAssembler GetPlace(this BpfAssembler code, SocketMaps maps, string otherwise) => code
+        .Move(R1, Context).Call(BpfHelper.GetSocketCookie).Move(R7, R0).Compute(BpfOperation.And, R0, StreamChoice.Places - 1).Store(Word, Stack, PlaceKey, R0)
+        .Lookup(maps.Streams, PlaceKey).JumpIfZero(R0, otherwise).Load(DoubleWord, R1, R0, 0);
+
+    /// <summary>Frees the place if it is the socket's; then comes <paramref name="label"/>.</summary>
+    public static BpfAssembler FreePlace(this BpfAssembler code, SocketMaps maps, string label) =>
+        code.GetPlace(maps, label).JumpIf(R1, NotEqual, R7, label).Store(DoubleWord, R0, 0, 0).Label(label);
+
     /// <summary>Puts the cookie of the socket or of its namespace on the stack.</summary>
     public static BpfAssembler ReadCookie(this BpfAssembler code, BpfHelper whose, int offset) => code.Move(R1, Context).Call(whose).Store(DoubleWord, Stack, offset, R0);
 
@@ -75,8 +87,14 @@ internal static class SocketProgram
     public static BpfAssembler Back(SocketMaps maps, bool isIPv6, bool isDatagram)
     {
         const int Flow = -32, Sender = Flow + FlowKey.PeerAt, Namespace = -40;
-        BpfAssembler code = new BpfAssembler().Move(Context, R1).GetChoice(maps, create: false).JumpIfZero(R0, "done")
-            .ReadPeer(isIPv6, Sender).JumpIfDiffers(R0, Choice.ChosenAt, Sender, "unconnected", words: 5)
+        BpfAssembler code = new BpfAssembler().Move(Context, R1);
+        if (!isDatagram)
+        {
+            code.GetPlace(maps, "storage").JumpIf(R1, NotEqual, R7, "storage").Add(R0, StreamChoice.ChoiceAt).Jump("choice").Label("storage");
+        }
+
+        code.GetChoice(maps, create: false).JumpIfZero(R0, "done")
+            .Label("choice").ReadPeer(isIPv6, Sender).JumpIfDiffers(R0, Choice.ChosenAt, Sender, "unconnected", words: 5)
             .WriteAddress(isIPv6, R0, Choice.AskedAt).Copy(Context, UserPort, R0, Choice.AskedAt + Peer.PortAt, 1).Jump("done")
             .Label("unconnected");
         if (isDatagram)
@@ -89,6 +107,10 @@ internal static class SocketProgram
 
         return code.Label("done").Return(GoOn);
     }
+
+    /// <summary>For the last close(2).</summary>
+    public static BpfAssembler Release(SocketMaps maps) =>
+        new BpfAssembler().Move(Context, R1).Load(Word, R1, Context, SockProtocol).JumpIf(R1, NotEqual, Tcp, "done").FreePlace(maps, "done").Return(GoOn);
 
     /// <summary>For socket(2): tells of the first socket of a namespace that is neither balanced by these programs nor for ping. SCTP, say, or a raw one.</summary>
     public static BpfAssembler Create(SocketMaps maps)
