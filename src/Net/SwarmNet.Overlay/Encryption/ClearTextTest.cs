@@ -16,6 +16,8 @@ internal static class ClearTextTest
     /// <summary>The mark of a packet that shall pass the rules for what leaves, over loopback, to test those for what arrives.</summary>
     public const uint Mark = TransformSet.Id + 1;
 
+    private const int PatienceMilliseconds = 2000;
+
     /// <exception cref="OverlayException">Clear text passed, or could not be sent.</exception>
     public static void Run(NetworkNamespace? ns, IPAddress local, ushort port, uint vni, ClearTextGuard guard)
     {
@@ -29,6 +31,14 @@ internal static class ClearTextTest
 
         sent = Send(ns, local, port, datagram, Mark);
         (ulong Out, ulong In, ulong Arrived) after = guard.Counts;
+
+        // A busy kernel leaves what arrives to a thread of its own (ksoftirqd), after the send has returned.
+        for (int waited = 0; sent == Errno.None && (after.In, after.Arrived) == (before.In, before.Arrived) && waited < PatienceMilliseconds; waited += 10)
+        {
+            Thread.Sleep(10);
+            after = guard.Counts;
+        }
+
         if (sent != Errno.None || after.In <= before.In || after.Arrived != before.Arrived)
         {
             throw Failed(vni, "is not dropped where it arrives", sent);
