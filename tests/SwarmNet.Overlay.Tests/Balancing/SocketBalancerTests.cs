@@ -223,7 +223,11 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
         Assert.That(Balancer.Repair(), Is.Empty);
 
         Stop();
-        Raw("b3").Dispose();
+        using (Socket early = Raw("b3"))
+        {
+            Assert.That(() => early.SendTo([1], new IPEndPoint(IPAddress.Parse(Vip), 0)), Throws.TypeOf<SocketException>(), "dropped, not left to ask the wire for that address");
+        }
+
         ((SocketBalancer)StartAgain()).AddClient(Net["b3"]);
         Assert.That(Net.Exec("b3", "nft list ruleset"), Does.Contain($"{Ip(12)}"));
 

@@ -6,7 +6,10 @@ using static SwarmNet.Netlink.NfTables.NfRegister;
 
 namespace SwarmNet.Overlay.Balancing.Sockets;
 
-/// <summary>Answers ping for virtual addresses without tracking anything: a request is turned into its reply (RFC 792, RFC 4443 §4.2) before it leaves.</summary>
+/// <summary>
+/// Answers ping for virtual addresses without tracking anything: a request is turned into its reply (RFC 792, RFC 4443 §4.2) before it leaves. It comes behind address translation, and drops what
+/// else still has such an address: a first packet of SCTP that is faster than nf_tables' balancer is sent again, where an unanswered ARP would end its association.
+/// </summary>
 internal sealed class EchoTable
 {
     public const string TableName = "swarmnet_echo";
@@ -53,7 +56,9 @@ internal sealed class EchoTable
 
     private static NfTablesBatch Define(IEnumerable<Address> served)
     {
-        NfTablesBatch batch = new NfTablesBatch().ReplaceTable(_table).AddBaseChain(_table, "output", NfChainType.Route, NfHook.Output, NfPriority.Raw);
+        NfTablesBatch batch = new NfTablesBatch().ReplaceTable(_table).AddBaseChain(_table, "output", NfChainType.Route, NfHook.Output, NfPriority.Filter);
+        batch.AddRule(_table, "output").Tcp.Accept();
+        batch.AddRule(_table, "output").Udp.Accept();
         foreach (Family family in _families)
         {
             // Addresses that change places change no checksum.
@@ -64,6 +69,8 @@ internal sealed class EchoTable
                 .Payload(NfPayloadBase.Network, destinationAt, family.Length, R0).InSet(family.Set, R0).Payload(NfPayloadBase.Network, family.SourceAt, family.Length, R4)
                 .SetPayload(R0, NfPayloadBase.Network, family.SourceAt, family.Length).SetPayload(R4, NfPayloadBase.Network, destinationAt, family.Length)
                 .Immediate(R0, [family.Reply, 0]).SetPayload(R0, NfPayloadBase.Transport, 0, 2, new NfChecksum(NfChecksumType.Internet, 2)).End();
+            batch.AddRule(_table, "output").Meta(NfMetaKey.NfProtocol, R0).Equal(R0, [(byte)family.Number])
+                .Payload(NfPayloadBase.Network, destinationAt, family.Length, R0).InSet(family.Set, R0).Drop();
         }
 
         return Append(batch, [.. served], add: true);
