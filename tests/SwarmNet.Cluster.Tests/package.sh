@@ -3,7 +3,7 @@
 # of a registry that stands for Docker Hub. Every step says what must hold.
 set -eu
 readme=$(realpath "$1") package=$(realpath "$2") newer=$(realpath "$3") hub=$4
-trap 'echo "FAILED at: $BASH_COMMAND"; journalctl -u swarm --no-pager | tail -n 40; swarm service ps --no-trunc web || true' ERR
+trap 'echo "FAILED at: $BASH_COMMAND"; ip -br link; journalctl -u swarm --no-pager | tail -n 40; swarm service ps --no-trunc web || true' ERR
 until_ok() { local end=$((SECONDS + 60)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 0.2; done; }
 serves() { [ "$(swarm service ls --format '{{.Name}} {{.Replicas}}' 2>/dev/null)" = "web 2/2" ]; }
 containers() { swarm ps -q --no-trunc | sort | while read -r id; do swarm inspect --format '{{.Id}} {{.State.Pid}}' "$id"; done; }
@@ -65,11 +65,15 @@ until_ok serves
 [ "$(swarm info --format '{{.Labels}}')" = "[kept=yes]" ]
 
 echo "# remove: nothing runs, nothing is lost"
+# As a socket that still closes does, this keeps the kernel from ending a task's namespace.
+exec 9<"/proc/$(head -n 1 <<<"$before" | cut -d' ' -f2)/ns/net"
+swarm run -d --name own --stop-timeout 1 nginx >/dev/null
 dpkg -r swarmnet
 for pid in $(cut -d' ' -f2 <<<"$before"); do [ ! -e "/proc/$pid" ]; done
 [ "$(ip -br link | grep -cvE '^(lo|eth0|other|tunl0|gre0|gretap0|erspan0|sit0|ip6tnl0|ip6gre0|ip_vti0|ip6_vti0)[@ ]')" = 0 ]
 [ -z "$(nft list tables 2>/dev/null)" ]
 [ -z "$(mount | sed -n '\:/run/swarmnet/:p')" ]
+exec 9<&-
 dpkg -i "$package"
 until_ok serves
 

@@ -71,6 +71,8 @@ public static class SwarmDaemon
         {
             await engine.Containers.StopAsync(container.Id, null, cancellationToken);
         }
+
+        engine.Edge.RemoveUnused();
     }
 
     private static DaemonOptions Load(DaemonConfiguration configuration) => string.Equals(Environment.UserName, "root", StringComparison.Ordinal)

@@ -5,6 +5,7 @@ using SwarmNet.Agent.Storage;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Protocol;
@@ -105,6 +106,34 @@ public sealed class TaskBalancersTests
         }
     }
 
+    [Test]
+    public async Task Where_the_programs_cannot_be_put_in_place_tasks_get_nf_tables()
+    {
+        await _network.DisposeAsync();
+        SocketHooks.Delete(HooksFolder);
+        _network = EncryptedTasks.Open(_folder);
+        await File.WriteAllTextAsync(HooksFolder, "no folder");
+        await TakeUpAsync(_tasks);
+        Array.ForEach(Connect("plain"), socket => socket.Dispose());
+        Assert.That(TablesOf("plain"), Does.Contain("swarmnet_balancer").And.Contain("swarmnet_dns"));
+    }
+
+    [Test]
+    public async Task The_way_out_goes_with_the_swarm_though_the_kernel_still_has_the_namespace_of_an_ended_task()
+    {
+        var task = TaskOf("outgoing", 8);
+        task.Networks.Clear();
+        await _network.CreateSandboxAsync(task, task.Id, default);
+        using var lingering = SocketOf(task.Id, SocketType.Stream);
+        await _network.RemoveSandboxAsync(task.Id, default);
+        using var links = Rtnetlink.Open();
+        Assert.That(Ours(), Has.Count.EqualTo(2));
+        await _network.ResetAsync(default);
+        Assert.That(Ours(), Is.Empty);
+
+        List<string> Ours() => [.. links.GetLinks().Select(link => link.Name).Where(name => name.StartsWith("sw", StringComparison.Ordinal))];
+    }
+
     private static SwarmTask TaskOf(string name, int host, params string[] capabilities)
     {
         var task = EncryptedTasks.Task(name, "net", isEncrypted: false);
@@ -117,6 +146,11 @@ public sealed class TaskBalancersTests
     private async Task StartAsync(BalancerKind? kind, SwarmTask[] tasks)
     {
         _network = EncryptedTasks.Open(_folder, kind);
+        await TakeUpAsync(tasks);
+    }
+
+    private async Task TakeUpAsync(SwarmTask[] tasks)
+    {
         await _network.RemoveLeftoversAsync([.. tasks.Select(task => new StoredTask(task.Id, task, null, IsAssigned: true))], default);
         foreach (var task in tasks)
         {

@@ -177,7 +177,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _security.Delete();
         foreach (var path in Directory.GetFiles(_options.NamespaceDirectory))
         {
-            NetworkNamespace.Delete(path);
+            Overlay.EndpointNamespace.Delete(path);
         }
 
         _edge.Resolver.Check();

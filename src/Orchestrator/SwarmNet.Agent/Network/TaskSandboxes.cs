@@ -137,12 +137,6 @@ internal sealed class TaskSandboxes(
     {
         foreach (var sandbox in All.ToList())
         {
-            if (sandbox.GatewayAddress is { } address)
-            {
-                // Now, not with the namespace: whether anybody else uses the gateway shows by its links.
-                edge.Gateway.Detach(address);
-            }
-
             Remove(sandbox.TaskId);
         }
 

@@ -51,6 +51,9 @@ public sealed partial class HostEdge : IAsyncDisposable
     /// <summary>Subnets that the way out must not have: those of networks that only containers see.</summary>
     internal Func<IReadOnlyList<IPv4Prefix>> TakenSubnets { get; set; } = static () => [];
 
+    /// <summary>Whether a container that people run has a namespace.</summary>
+    internal Func<bool> HasOwnContainers { get; set; } = static () => false;
+
     /// <summary>The way out, made when it is first asked for.</summary>
     /// <exception cref="OverlayException">It cannot be made.</exception>
     public HostGateway Gateway
@@ -208,7 +211,7 @@ public sealed partial class HostEdge : IAsyncDisposable
         }
     }
 
-    /// <summary>Removes from the host what nobody uses, also what an earlier process made and this one has not used.</summary>
+    /// <summary>No task is left: removes from the host what people's containers do not use, also what an earlier process made and this one has not used.</summary>
     public void RemoveUnused()
     {
         lock (_lock)
@@ -221,7 +224,8 @@ public sealed partial class HostEdge : IAsyncDisposable
                 Mesh6.Delete();
             }
 
-            if (Gateway.GetAttached().Count == 0)
+            // The links alone do not tell: those of an ended task stay until the kernel gets round to its namespace, which a socket that still closes puts off for minutes.
+            if (!HasOwnContainers() || Gateway.GetAttached().Count == 0)
             {
                 Gateway.Delete();
                 _gateway = null;

@@ -33,6 +33,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     {
         (_options, _edge, _time, _store) = (options, edge, time, new LocalNetworkStore(options, time, logger));
         edge.TakenSubnets = _store.Subnets;
+        edge.HasOwnContainers = () => Directory.EnumerateFiles(options.NamespaceFolder).Any();
         Directory.CreateDirectory(options.NamespaceFolder);
     }
 
