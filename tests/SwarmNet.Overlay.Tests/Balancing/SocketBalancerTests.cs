@@ -209,6 +209,32 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
         }
     }
 
+    [TestCase(4, "moved")]
+    [TestCase(3, "ended")]
+    public async Task A_socket_is_looked_for_among_a_bounded_number_of_descriptors(int bound, string fate)
+    {
+        Balancer.SetServices([Service(Vip, 11)]);
+        string script = $"exec 3<>/dev/udp/{Vip}/80; echo ready; read -r; printf x >&3 && echo moved || echo ended";
+        using Process client = Process.Start(new ProcessStartInfo("nsenter", [$"--net={Net["client"].Path}", "bash", "-c", script])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        try
+        {
+            Assert.That(await client.StandardOutput.ReadLineAsync(), Is.EqualTo("ready"));
+            using var sockets = new ConnectedSockets(Net["client"], Hooks!.Maps, bound);
+            sockets.Reconnect(static _ => true, static _ => true);
+            await client.StandardInput.WriteLineAsync();
+            Assert.That(await client.StandardOutput.ReadLineAsync(), Is.EqualTo(fate));
+        }
+        finally
+        {
+            client.Kill();
+        }
+    }
+
     [Test]
     public async Task A_socket_that_no_program_balances_brings_nf_tables_also_when_nobody_listened_then()
     {
@@ -291,15 +317,46 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
     }
 
     [Test]
-    public async Task Services_that_do_not_fit_change_nothing()
+    public async Task Services_that_do_not_fit_go_by_nf_tables_with_their_connections_and_over_a_restart_and_come_back()
     {
         using var small = SocketHooks.Open(capacity: 8);
-        using IServiceBalancer balancer = ServiceBalancer.Open(Net["b3"], hooks: small);
+        using var hog = SocketBalancer.Open(small, "hog");
+        using var balancer = SocketBalancer.Open(small, "victim");
+        List<int> told = [];
+        balancer.Overflowed += told.Add;
+        balancer.AddClient(Net["b3"]);
+        Net.ServeTcp(Net["b1"], 81, "held", Any, hold: true);
+        hog.SetServices([Service(Other, 11, 12)]);
         balancer.SetServices([Service(Vip, 11)]);
-        Assert.That(() => balancer.SetServices([Service(Vip, 12), Service(Other, 11, 12)]), Throws.TypeOf<OverlayException>().With.Message.Contains("has room for 8 entries"));
+        using Socket before = Connect(), datagrams = TestNet.OpenSocket(Net["b3"], SocketType.Dgram, Family);
+        datagrams.Connect(IPAddress.Parse(Vip), 80);
+
+        balancer.SetServices([Service(Vip, 11, 12)]);
+        Assert.That((told, small.Maps.Services.ToList().Count), Is.EqualTo((new[] { 1 }, 5)));
+        Assert.That((await TestNet.CountTcp(Net["b3"], Vip, 80, 4)).Values, Is.EqualTo(new[] { 2, 2 }));
+        Assert.That((before.Send([1]), await TestNet.AskUdp(datagrams)), Is.EqualTo((1, $"b1 {Ip(13)}")).Or.EqualTo((1, $"b2 {Ip(13)}")));
+
+        // The small one fits, though it comes with one that does not.
+        balancer.SetServices([Service(Vip, 11, 12) with { Affinity = new ClientAffinity() }, Service(Other, 12)]);
+        balancer.AddClient(Net["b2"]);
+        Assert.That((RemoteOf("b2", Vip), RemoteOf("b2", Other)), Is.EqualTo((Vip, $"{Ip(12)}")));
+        Assert.That(Net.Exec("b2", "nft list ruleset"), Does.Contain($"{Ip(11)}"));
         Assert.That(balancer.Repair(inspectOnly: true), Is.Empty);
-        Assert.That(await TestNet.AskTcp(Net["b3"], Vip, 80), Does.StartWith("b1"));
-        Assert.That(balancer.SetServices([Service(Vip, 12)]), Is.EqualTo(3));
+
+        balancer.Dispose();
+        using var next = SocketBalancer.Open(small, "victim");
+        next.AddClient(Net["b3"]);
+        Assert.That(await TestNet.AskTcp(Net["b3"], Vip, 80), Does.StartWith("b"));
+        hog.Delete();
+        next.SetServices([Service(Vip, 11), Service(Other, 12)]);
+        Assert.That((RemoteOf("b3", Vip), before.Send([1])), Is.EqualTo(($"{Ip(11)}", 1)));
+
+        Socket Connect()
+        {
+            Socket socket = TestNet.OpenSocket(Net["b3"], SocketType.Stream, Family);
+            socket.Connect(IPAddress.Parse(Vip), 81);
+            return socket;
+        }
     }
 
     protected override string State() => $"{Net.Exec("client", "nft list ruleset")}{Hooks!.Maps.Services.ToList().Count} {Hooks.Maps.Clients.ToList().Count}";

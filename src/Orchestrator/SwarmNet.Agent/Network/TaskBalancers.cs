@@ -70,7 +70,12 @@ internal sealed partial class TaskBalancers : IDisposable
     public IServiceBalancer OpenShared(NetworkNamespace ns, IEnumerable<string> networkIds)
     {
         var name = string.Join(' ', networkIds);
-        var balancer = _shared.TryGetValue(name, out var open) ? open : _shared[name] = SocketBalancer.Open(Hooks!, name);
+        if (!_shared.TryGetValue(name, out var balancer))
+        {
+            _shared[name] = balancer = SocketBalancer.Open(Hooks!, name);
+            balancer.Overflowed += count => LogOverflow(count, name);
+        }
+
         balancer.AddClient(ns);
         return balancer;
     }
@@ -152,4 +157,7 @@ internal sealed partial class TaskBalancers : IDisposable
 
     [LoggerMessage(3050, LogLevel.Warning, "Virtual addresses are translated packet by packet, which costs more. {Reason}")]
     private partial void LogNoHooks(string reason);
+
+    [LoggerMessage(3051, LogLevel.Warning, "This host's table of services is full: {Count} of the networks {Networks} are translated packet by packet, which costs more")]
+    private partial void LogOverflow(int count, string networks);
 }

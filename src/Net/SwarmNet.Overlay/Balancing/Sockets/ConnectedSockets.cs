@@ -10,11 +10,11 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.Overlay.Balancing.Sockets;
 
 /// <summary>A namespace's connected sockets, which no program sees again. One that asked for no virtual address counts as having got what it asked for.</summary>
-internal sealed unsafe class ConnectedSockets(NetworkNamespace ns, SocketMaps maps) : IDisposable
+/// <param name="ns">The namespace.</param>
+/// <param name="maps">What the programs have noted.</param>
+/// <param name="maxDescriptors">A client chooses how many it has: so many are looked at in one search, and sockets that were not found then are ended.</param>
+internal sealed unsafe class ConnectedSockets(NetworkNamespace ns, SocketMaps maps, int maxDescriptors = 65_536) : IDisposable
 {
-    /// <summary>A client chooses how many it has: so many are looked at in one search, and sockets that were not found then are ended.</summary>
-    private const int MaxDescriptors = 65_536;
-
     /// <summary>Those in which a client may wait for its peer. One that has its peer's FIN reads what is left, and then the end.</summary>
     private const SocketStates Waiting = SocketStates.SynSent | SocketStates.Established | SocketStates.FinWait1 | SocketStates.FinWait2;
 
@@ -38,7 +38,7 @@ internal sealed unsafe class ConnectedSockets(NetworkNamespace ns, SocketMaps ma
             return;
         }
 
-        foreach ((int pid, FileSystemInfo descriptor) in Processes().SelectMany(static pid => Descriptors(pid).Select(descriptor => (pid, descriptor))).Take(MaxDescriptors))
+        foreach ((int pid, FileSystemInfo descriptor) in Processes().SelectMany(pid => Descriptors(pid).Select(descriptor => (pid, descriptor))).Take(maxDescriptors))
         {
             if (TargetOf(descriptor) is { } target && waiting.TryGetValue(target, out SocketEntry? socket)
                 && TryReconnect(pid, int.Parse(descriptor.Name, CultureInfo.InvariantCulture), socket, which) && waiting.Remove(target) && waiting.Count == 0)
@@ -87,11 +87,11 @@ internal sealed unsafe class ConnectedSockets(NetworkNamespace ns, SocketMaps ma
         }
     }
 
-    private static FileSystemInfo[] Descriptors(int pid)
+    private FileSystemInfo[] Descriptors(int pid)
     {
         try
         {
-            return [.. Directory.EnumerateFileSystemEntries($"/proc/{pid}/fd").Take(MaxDescriptors).Select(static path => new FileInfo(path))];
+            return [.. Directory.EnumerateFileSystemEntries($"/proc/{pid}/fd").Take(maxDescriptors).Select(static path => new FileInfo(path))];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

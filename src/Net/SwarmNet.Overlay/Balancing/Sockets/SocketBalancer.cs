@@ -21,6 +21,7 @@ namespace SwarmNet.Overlay.Balancing.Sockets;
 /// <item>A virtual address with backends answers ping, from the namespace itself.</item>
 /// <item>A namespace in which another kind of socket is made (SCTP, raw) gets nf_tables' balancer beside this one, a moment later and while this object lives; the first packet may be lost.
 /// Packets that a namespace forwards are not balanced: give it <see cref="BalancerKind.NfTables"/>.</item>
+/// <item>So do all of its namespaces when a service does not fit into the host's table; that service is tried again at its next change.</item>
 /// </list>
 /// </remarks>
 public sealed class SocketBalancer : IServiceBalancer
@@ -35,6 +36,12 @@ public sealed class SocketBalancer : IServiceBalancer
     /// <summary>What the kernel has of each service.</summary>
     private readonly Dictionary<Address, Entry[]> _entries;
 
+    /// <summary>Services for which the table had no room.</summary>
+    private readonly HashSet<Address> _overflow = [];
+
+    /// <summary>Whether services were set by this object.</summary>
+    private bool _knowsAll;
+
     /// <summary>Whether services were set, by this object or an earlier one: until then nothing is made in the clients' namespaces.</summary>
     private bool _isInForce;
     private bool _isDisposed;
@@ -46,6 +53,9 @@ public sealed class SocketBalancer : IServiceBalancer
         _entries = ByService(hooks.Claim(_scope, this, name));
         _isInForce = _entries.Count > 0;
     }
+
+    /// <summary>Raised within a change that leaves services to nf_tables because the host's table is full, with the number of all such services.</summary>
+    public event Action<int>? Overflowed;
 
     /// <inheritdoc/>
     public BalancerKind Kind => BalancerKind.Bpf;
@@ -95,12 +105,12 @@ public sealed class SocketBalancer : IServiceBalancer
                 throw new ArgumentException($"{ns.Path} is a client of this balancer already.", nameof(ns));
             }
 
-            var client = new SocketClient(ns, _hooks.Maps, _scope, () => Served, () => [.. _services.All]);
+            var client = new SocketClient(ns, _hooks.Maps, _scope, () => Served, () => [.. _services.All], () => _overflow.Count > 0);
             try
             {
                 if (_isInForce)
                 {
-                    client.Attach();
+                    client.Attach(_knowsAll);
                 }
             }
             catch
@@ -141,7 +151,6 @@ public sealed class SocketBalancer : IServiceBalancer
     }
 
     /// <inheritdoc/>
-    /// <exception cref="OverlayException">The host's table is full.</exception>
     public int SetServices(IReadOnlyList<VirtualService> services)
     {
         lock (_lock)
@@ -187,7 +196,7 @@ public sealed class SocketBalancer : IServiceBalancer
 
             if (!inspectOnly)
             {
-                Write(changes);
+                _ = TryWrite(changes) ? Finish(changes) : throw new OverlayException("The map swarm_services cannot be repaired: somebody has filled it.");
             }
 
             return
@@ -203,7 +212,7 @@ public sealed class SocketBalancer : IServiceBalancer
     {
         lock (_lock)
         {
-            _isInForce = false;
+            _isInForce = _knowsAll = false;
             _services.Compare([]);
             Apply([]);
             ForEachClient(static client => client.Detach(isEnding: false));
@@ -250,10 +259,10 @@ public sealed class SocketBalancer : IServiceBalancer
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         int count = hasChanged ? Apply([]) : 0;
-        if (!_isInForce)
+        if (!_knowsAll)
         {
-            ForEachClient(static client => client.Attach());
-            _isInForce = true;
+            ForEachClient(static client => client.Attach(knowsAll: true));
+            _isInForce = _knowsAll = true;
         }
 
         return count;
@@ -274,14 +283,53 @@ public sealed class SocketBalancer : IServiceBalancer
             wanted[Address.Of(vip)] = ServiceEntries.Of(_scope, service);
         }
 
-        var changes = new ServiceChanges();
-        foreach ((Address vip, Entry[] entries) in wanted)
+        ServiceChanges changes = ChangesTo(wanted);
+        List<Address> overflow = [];
+        if (!TryWrite(changes))
         {
-            changes.Add(vip, _entries.GetValueOrDefault(vip, []), entries);
+            // Each for itself, the smallest first.
+            overflow = [.. wanted.OrderBy(static service => service.Value.Length).Where(service => !TryWrite(ChangesTo([service]))).Select(static service => service.Key)];
+            overflow.ForEach(vip => wanted[vip] = []);
+            changes = ChangesTo(wanted);
         }
 
-        LostBackends lost = Write(changes);
         _services.Commit();
+        foreach (Address vip in wanted.Keys)
+        {
+            _overflow.Remove(vip);
+        }
+
+        try
+        {
+            if (overflow.Count > 0)
+            {
+                _overflow.UnionWith(overflow);
+                Overflowed?.Invoke(_overflow.Count);
+                if (_isInForce)
+                {
+                    // Before they leave the table, so that no connect fails.
+                    ForEachClient(static client => client.Cover());
+                }
+            }
+        }
+        finally
+        {
+            Conclude(changes, wanted, overflow);
+        }
+
+        return changes.Count;
+    }
+
+    /// <summary>What follows the writes.</summary>
+    private void Conclude(ServiceChanges changes, Dictionary<Address, Entry[]> wanted, List<Address> overflow)
+    {
+        LostBackends lost = Finish(changes);
+        foreach (Address vip in overflow)
+        {
+            // They have only left the table: their connections go on.
+            lost.ForTcp.ExceptWith(_services.Changed[vip.ToIPAddress()].Backends.Select(backend => (vip, Address.Of(backend.Ip))));
+        }
+
         foreach ((Address vip, Entry[] entries) in wanted)
         {
             if (entries.Length == 0)
@@ -298,14 +346,22 @@ public sealed class SocketBalancer : IServiceBalancer
         {
             ForEachClient(client => client.Follow(changes, lost));
         }
-
-        return changes.Count;
     }
 
-    /// <summary>All of it or nothing.</summary>
-    private LostBackends Write(ServiceChanges changes)
+    private ServiceChanges ChangesTo(IEnumerable<KeyValuePair<Address, Entry[]>> wanted)
     {
-        var lost = new LostBackends([], []);
+        var changes = new ServiceChanges();
+        foreach ((Address vip, Entry[] entries) in wanted)
+        {
+            changes.Add(vip, _entries.GetValueOrDefault(vip, []), entries);
+        }
+
+        return changes;
+    }
+
+    /// <summary>The writes, all or none; false when the table has no room for them.</summary>
+    private bool TryWrite(ServiceChanges changes)
+    {
         var keys = new ServiceKey[changes.Writes.Count];
         var values = new ServiceValue[keys.Length];
         for (int i = 0; i < keys.Length; i++)
@@ -314,20 +370,27 @@ public sealed class SocketBalancer : IServiceBalancer
 
             // Hosts that begin together do not all ask the same backend first. Whether a member that is replaced was chosen is not known any more.
             values[i] = value with { Scratch = keys[i].Slot == ServiceKey.Header ? (uint)Random.Shared.Next() : old is null ? 0 : ServiceValue.UsedByTcp | ServiceValue.UsedByUdp };
-            if (keys[i].Slot == ServiceKey.Member && value.Weight == 0 && old is not null)
-            {
-                lost.ForUdp.Add((keys[i].Vip, keys[i].Backend));
-            }
         }
 
         try
         {
             _table.SetMany(keys, values);
+            return true;
         }
         catch (BpfException e)
         {
             Undo(changes);
-            throw new OverlayException($"The services are as before: {e.Message}{(e.Errno == Errno.E2BIG ? " The balancer by nf_tables has no such bound." : "")}", e);
+            return e.Errno == Errno.E2BIG ? false : throw new OverlayException($"The services cannot be written: {e.Message}", e);
+        }
+    }
+
+    /// <summary>The deletions, after the writes; returns whom sockets must leave.</summary>
+    private LostBackends Finish(ServiceChanges changes)
+    {
+        var lost = new LostBackends([], []);
+        foreach ((ServiceKey key, ServiceValue value, ServiceValue? old) in changes.Writes)
+        {
+            lost.Add(key, byTcp: false, byUdp: key.Slot == ServiceKey.Member && value.Weight == 0 && old is not null);
         }
 
         foreach ((ServiceKey key, _) in changes.Deletions)

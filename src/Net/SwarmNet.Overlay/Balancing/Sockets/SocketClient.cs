@@ -11,20 +11,24 @@ internal sealed class SocketClient : IDisposable
     private readonly SocketMaps _maps;
     private readonly ulong _scope;
     private readonly Func<List<VirtualService>> _services;
+    private readonly Func<bool> _hasOverflow;
     private readonly NfTablesSocket _tables;
     private readonly EchoTable _echo;
     private IServiceBalancer? _fallback;
 
-    public SocketClient(NetworkNamespace ns, SocketMaps maps, ulong scope, Func<IEnumerable<Address>> served, Func<List<VirtualService>> services)
+    public SocketClient(NetworkNamespace ns, SocketMaps maps, ulong scope, Func<IEnumerable<Address>> served, Func<List<VirtualService>> services, Func<bool> hasOverflow)
     {
-        (_ns, _maps, _scope, _services) = (ns, maps, scope, services);
+        (_ns, _maps, _scope, _services, _hasOverflow) = (ns, maps, scope, services, hasOverflow);
         _tables = NfTablesSocket.Open(ns);
         _echo = new EchoTable(_tables, served);
     }
 
     private ClientValue Entry => _maps.Clients.TryGetValue(_ns.Cookie, out ClientValue entry) ? entry : default;
 
-    public void Attach()
+    private bool NeedsCover => Entry.HasUncovered != 0 || _hasOverflow();
+
+    /// <param name="knowsAll">False while the services are only those that the table has from an earlier process: its overflow stays in nf_tables as it is.</param>
+    public void Attach(bool knowsAll)
     {
         if (Entry.Scope != _scope)
         {
@@ -34,7 +38,7 @@ internal sealed class SocketClient : IDisposable
         _echo.Table.Write();
 
         // What nf_tables balanced before this came is still under way.
-        if (Entry.HasUncovered != 0 || _tables.FindTable(new NfTable(NfFamily.Ip, NfTablesBalancer.TableName)) is not null)
+        if (NeedsCover || (knowsAll && _tables.FindTable(new NfTable(NfFamily.Ip, NfTablesBalancer.TableName)) is not null))
         {
             Cover();
         }
@@ -59,12 +63,12 @@ internal sealed class SocketClient : IDisposable
     {
         ClientValue entry = Entry;
         List<Repair> repairs = [];
-        if (entry.Scope != _scope || (entry.HasUncovered != 0 && _fallback is null))
+        if (entry.Scope != _scope || (NeedsCover && _fallback is null))
         {
             repairs.Add(entry.Scope != _scope ? new("map swarm_clients of the balancer", "lacked the namespace") : new($"table {NfTablesBalancer.TableName}", "was missing"));
             if (!inspectOnly)
             {
-                Attach();
+                Attach(knowsAll: false);
             }
         }
 
