@@ -15,6 +15,7 @@ namespace SwarmNet.Overlay.Balancing;
 internal sealed class BalancerEngine : IDisposable
 {
     private readonly NfTable _table;
+    private readonly FrontendCodec _codec;
     private readonly BalanceSets _sets;
     private readonly BalanceReader _reader;
     private readonly string _versionChain;
@@ -27,6 +28,7 @@ internal sealed class BalancerEngine : IDisposable
         NetworkNamespace? ns, NfTable table, FrontendCodec codec, string versionChain, Action<NfTablesBatch, BalanceSets> define)
     {
         _table = table;
+        _codec = codec;
         _sets = new BalanceSets(table, codec);
         _versionChain = versionChain;
         _define = define;
@@ -35,6 +37,12 @@ internal sealed class BalancerEngine : IDisposable
     }
 
     public NfTablesSocket Socket { get; }
+
+    /// <summary>
+    /// For an owner whose rules ask only the maps that are in use: encodes the change of those rules, from what was in use (null in a new table) to what is, into the
+    /// transaction that changes the maps. With it every <see cref="Apply"/> goes through all frontends.
+    /// </summary>
+    public Action<NfTablesBatch, BalanceSets, MapsInUse?, MapsInUse>? Ask { get; init; }
 
     /// <summary>What was last known to be in force.</summary>
     public IReadOnlyDictionary<ulong, FrontendState> Current => _current ?? [];
@@ -68,6 +76,7 @@ internal sealed class BalancerEngine : IDisposable
         Execute(batch =>
         {
             _sets.Append(batch, plan);
+            Ask?.Invoke(batch, _sets, MapsInUse.Of(_codec, current), MapsInUse.Of(_codec, current, plan));
             more?.Invoke(batch);
         });
         foreach ((ulong frontend, FrontendState? state) in plan.Result)
@@ -102,7 +111,7 @@ internal sealed class BalancerEngine : IDisposable
         }
 
         _batch.Clear();
-        Create(_batch);
+        Create(_batch, wanted);
         _sets.Append(_batch, BalancePlanner.Diff(new Dictionary<ulong, FrontendState>(), wanted));
         restore?.Invoke(_batch);
         var table = new ManagedTable(Socket, _table, () => _batch) { Ignores = _sets.IsOfNoAccount };
@@ -156,15 +165,16 @@ internal sealed class BalancerEngine : IDisposable
             return loaded;
         }
 
-        Execute(Create);
+        Execute(batch => Create(batch, []));
         return [];
     }
 
-    private void Create(NfTablesBatch batch)
+    private void Create(NfTablesBatch batch, Dictionary<ulong, FrontendState> frontends)
     {
         batch.ReplaceTable(_table).AddChain(_table, _versionChain);
         _sets.Define(batch);
         _define(batch, _sets);
+        Ask?.Invoke(batch, _sets, null, MapsInUse.Of(_codec, frontends));
     }
 
     private void Execute(Action<NfTablesBatch> encode)

@@ -5,7 +5,7 @@ using SwarmNet.Overlay.Balancing;
 
 namespace SwarmNet.Overlay.Mesh;
 
-/// <summary>The mesh's chains and rules, constant in number.</summary>
+/// <summary>The mesh's chains and rules. Their number does not grow with that of the ports.</summary>
 internal static class MeshRules
 {
     /// <summary>Backends that shall not see the client's address.</summary>
@@ -35,7 +35,7 @@ internal static class MeshRules
         batch.AddRule(table, "refuse").Reject();
 
         // route_localnet lets neighbours on the interface address 127.0.0.1; replies are still translated back later.
-        batch.AddRule(table, "raw_prerouting").InInterface(options.IngressInterface).DestinationIn(_loopback).Drop();
+        batch.AddRule(table, "raw_prerouting").DestinationIn(_loopback).InInterface(options.IngressInterface).Drop();
         CloseIngress(batch, table, options);
     }
 
@@ -44,46 +44,80 @@ internal static class MeshRules
     {
         DefineDestinations(batch, table, sets, codec);
         CloseIngress(batch, table, options);
+    }
 
-        // Nobody on the ingress overlay is a client; ::1 and fe80::/10 are not forwarded (RFC 4291 §2.5.3, §2.5.6), nor could answers come from there.
-        First().InInterface(options.IngressInterface).Return();
-        foreach (IPNetwork local in (ReadOnlySpan<IPNetwork>)[IPNetwork.Parse("::1/128"), IPNetwork.Parse("fe80::/10")])
+    /// <summary>The rules that lead new flows to the maps in use, and to no others; see <see cref="BalancerEngine.Ask"/>.</summary>
+    public static void Ask(NfTablesBatch batch, NfTable table, BalanceSets sets, PortCodec codec, RoutingMeshOptions options, MapsInUse? before, MapsInUse now)
+    {
+        if (before is not { } old || old.Timeouts != now.Timeouts || !Ways(old).SequenceEqual(Ways(now)))
         {
-            First().SourceIn(local).Return();
-            First().DestinationIn(local).Return();
+            batch.AddChain(table, "published").FlushChain(table, "published");
+            if (now.Timeouts)
+            {
+                batch.AddRule(table, "published").Jump("timed");
+            }
+
+            if (table.Family == NfFamily.Ip6)
+            {
+                LeaveToProxy(batch, table, options);
+            }
+
+            foreach (int way in Ways(now))
+            {
+                sets.AddDispatch(batch, "published", BalanceSets.Tiers, way);
+            }
         }
 
-        // A connection of the proxy that is older than the table is first seen in its middle.
-        First().Tcp.Not.TcpFlags(NfTcpFlags.Syn, NfTcpFlags.Syn).Return();
+        // Every packet that leaves the host passes this chain while it is there.
+        if ((before?.Remember ?? false) != now.Remember)
+        {
+            batch.AddBaseChain(table, "translated", NfChainType.Filter, NfHook.Postrouting, NfPriority.SourceNat - 1).FlushChain(table, "translated");
+            if (now.Remember)
+            {
+                batch.AddRule(table, "translated").ConntrackState(NfCtState.New).ConntrackStatus(ConntrackStatus.DestinationNat).Jump("remember");
+            }
+            else
+            {
+                batch.DeleteChain(table, "translated");
+            }
+        }
 
-        NfRule First() => batch.InsertRule(table, "published");
+        // Ordinary ports come and go without a change of rules.
+        IEnumerable<int> Ways(MapsInUse used) => codec.WaysInOrder.Where(way => way == PortCodec.AnyWay || used.Has(way));
+    }
+
+    private static void LeaveToProxy(NfTablesBatch batch, NfTable table, RoutingMeshOptions options)
+    {
+        // A connection of the proxy that is older than the table is first seen in its middle.
+        Rule().Tcp.Not.TcpFlags(NfTcpFlags.Syn, NfTcpFlags.Syn).Return();
+
+        // Nobody on the ingress overlay is a client; ::1 and fe80::/10 are not forwarded (RFC 4291 §2.5.3, §2.5.6), nor could answers come from there.
+        Rule().InInterface(options.IngressInterface).Return();
+        foreach (IPNetwork local in (ReadOnlySpan<IPNetwork>)[IPNetwork.Parse("::1/128"), IPNetwork.Parse("fe80::/10")])
+        {
+            Rule().SourceIn(local).Return();
+            Rule().DestinationIn(local).Return();
+        }
+
+        NfRule Rule() => batch.AddRule(table, "published");
     }
 
     private static void DefineDestinations(NfTablesBatch batch, NfTable table, BalanceSets sets, PortCodec codec)
     {
         batch.AddChain(table, "published")
-            .AddChain(table, "new")
+            .AddChain(table, "timed")
             .AddChain(table, "remember")
-            .AddBaseChain(table, "mangle_prerouting", NfChainType.Filter, NfHook.Prerouting, NfPriority.Mangle)
-            .AddBaseChain(table, "mangle_output", NfChainType.Filter, NfHook.Output, NfPriority.Mangle)
             .AddBaseChain(table, "prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
             .AddBaseChain(table, "output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat)
-            .AddBaseChain(table, "translated", NfChainType.Filter, NfHook.Postrouting, NfPriority.SourceNat - 1)
             .AddBaseChain(table, "forward", NfChainType.Filter, NfHook.Forward, NfPriority.Filter)
             .AddBaseChain(table, "input", NfChainType.Filter, NfHook.Input, NfPriority.Filter);
-        foreach (string hook in (ReadOnlySpan<string>)["prerouting", "output"])
-        {
-            batch.AddRule(table, hook).DestinationIsLocal().Jump("published");
 
-            // Not "state new": a tunnel's packets are never answered, and each of them would pay for a route and three maps.
-            batch.AddRule(table, $"mangle_{hook}").Not.ConntrackStatus(ConntrackStatus.Confirmed).DestinationIsLocal().Jump("new");
-        }
-
-        batch.AddRule(table, "translated").ConntrackState(NfCtState.New).ConntrackStatus(ConntrackStatus.DestinationNat).Jump("remember");
+        // Chains of this type see a flow's first packet only, before the flow is confirmed: that is also when it can be given timeouts.
+        batch.AddRule(table, "prerouting").DestinationIsLocal().Jump("published");
+        batch.AddRule(table, "output").DestinationIsLocal().Jump("published");
         foreach (int way in codec.WaysInOrder)
         {
-            sets.AddDispatch(batch, "published", BalanceSets.Tiers, way);
-            sets.AddDispatch(batch, "new", BalanceSets.Timeouts, way);
+            sets.AddDispatch(batch, "timed", BalanceSets.Timeouts, way);
             sets.AddRemember(batch, "remember", way);
         }
     }
@@ -100,22 +134,24 @@ internal static class MeshRules
         batch.AddRule(table, "forward").InInterface(options.IngressInterface).Drop();
     }
 
-    /// <summary>Where the true source cannot be shown.</summary>
+    /// <summary>Where the true source cannot be shown. A rule begins with what few flows have, so that the others leave it at once.</summary>
     private static void DefineSources(NfTablesBatch batch, NfTable table, RoutingMeshOptions options)
     {
         // Backends whose answers would not come back through this host.
-        ToIngress().DestinationIn(Translated).Masquerade();
+        Masquerade(Rule().OutInterface(options.IngressInterface).DestinationIn(Translated));
         // An SCTP server answers from whichever of its addresses its routes prefer (RFC 9260, 6.4), so that a flow cannot tell which host asked.
-        ToIngress().Sctp.Masquerade();
+        Masquerade(Rule().Sctp.OutInterface(options.IngressInterface));
         // Neighbours on the ingress overlay itself, to whom the backend would answer directly.
-        ToIngress().InInterface(options.IngressInterface).Masquerade();
+        Masquerade(Rule().InInterface(options.IngressInterface).OutInterface(options.IngressInterface));
         foreach (IPv4Prefix source in options.LocalSources)
         {
-            ToIngress().SourceIn(new IPNetwork(source.Network, source.Length)).Masquerade();
+            Masquerade(Rule().SourceIn(new IPNetwork(source.Network, source.Length)).OutInterface(options.IngressInterface));
         }
 
-        batch.AddRule(table, "postrouting").Not.OutInterface("lo").ConntrackStatus(ConntrackStatus.DestinationNat).SourceIn(_loopback).Masquerade();
+        Masquerade(Rule().SourceIn(_loopback).Not.OutInterface("lo"));
 
-        NfRule ToIngress() => batch.AddRule(table, "postrouting").OutInterface(options.IngressInterface).ConntrackStatus(ConntrackStatus.DestinationNat);
+        NfRule Rule() => batch.AddRule(table, "postrouting");
+
+        static void Masquerade(NfRule rule) => rule.ConntrackStatus(ConntrackStatus.DestinationNat).Masquerade();
     }
 }

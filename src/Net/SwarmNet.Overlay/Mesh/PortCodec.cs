@@ -10,7 +10,9 @@ namespace SwarmNet.Overlay.Mesh;
 /// </summary>
 internal sealed class PortCodec(NfFamily family = NfFamily.Ip) : FrontendCodec
 {
-    private const int AnyWay = 0;
+    /// <summary>A single port on every address of the host.</summary>
+    public const int AnyWay = 0;
+
     private const int RangeWay = 1;
     private const int AddressWay = 2;
 

@@ -14,7 +14,7 @@ namespace SwarmNet.Overlay.Mesh;
 /// <para>Backends see the client's own address; a <see cref="ReturnPath"/> in their namespace sends the answers back through the host that was asked. They see this
 /// host's address on the ingress overlay instead when the client is 127.0.0.1, a neighbour on the ingress overlay, one of
 /// <see cref="RoutingMeshOptions.LocalSources"/>, or when they ask for it (<see cref="PortBackend.TranslatesSource"/>).</para>
-/// <para>One nf_tables table with a constant number of rules; ports are elements of its maps, updates are transactions of what
+/// <para>One nf_tables table whose rules do not grow in number; ports are elements of its maps, updates are transactions of what
 /// differs. Every published port is also held by a socket, so that a port in use is noticed before anything is applied.
 /// Turns on IPv4 forwarding. The state is the kernel's: a new object over a namespace that has the table goes on from it.
 /// Thread-safe.</para>
@@ -51,9 +51,12 @@ public sealed class RoutingMesh : IDisposable
     {
         _options = options;
         _guard = new PortGuard(options.Namespace);
-        string version = string.Join('_', ["v7", options.IngressInterface, .. options.LocalSources.Select(static source => $"{source.NetworkValue:x8}{source.Length}")]);
+        string version = string.Join('_', ["v8", options.IngressInterface, .. options.LocalSources.Select(static source => $"{source.NetworkValue:x8}{source.Length}")]);
         var codec = new PortCodec();
-        _engine = new BalancerEngine(options.Namespace, _table, codec, version, (batch, sets) => MeshRules.Define(batch, _table, sets, codec, options));
+        _engine = new BalancerEngine(options.Namespace, _table, codec, version, (batch, sets) => MeshRules.Define(batch, _table, sets, codec, options))
+        {
+            Ask = (batch, sets, before, now) => MeshRules.Ask(batch, _table, sets, codec, options, before, now),
+        };
         _offload = new FlowOffload(options, NfFamily.Ip, _engine.Socket);
     }
 
