@@ -3,6 +3,7 @@ using BenchmarkDotNet.Attributes;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Networks;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Benchmarks;
 
@@ -21,8 +22,8 @@ public class DiffBenchmarks
     private List<VirtualService> _listed = [];
     private readonly PeerClaims _claims = new(IPAddress.None);
     private readonly OverlayPeer _onePeer = new(IPAddress.Parse("10.3.0.1"), IPAddress.Parse("10.99.0.3"));
-    private ForwardingState _peersInForce = new();
-    private ForwardingState _samePeers = new();
+    private Entries<ForwardingEntry> _peersInForce = [];
+    private Entries<ForwardingEntry> _samePeers = [];
 
     [Params(10, 1000)]
     public int Count { get; set; }
@@ -74,7 +75,7 @@ public class DiffBenchmarks
     }
 
     [Benchmark]
-    public int PeersUnchanged() => ForwardingDiff.Compute(_peersInForce, _samePeers).Count;
+    public int PeersUnchanged() => _peersInForce.DifferencesFrom(_samePeers).Count;
 
     [Benchmark]
     public int OnePeerComesAndGoes()

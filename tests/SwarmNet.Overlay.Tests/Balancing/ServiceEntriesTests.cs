@@ -1,6 +1,7 @@
 using System.Net;
 using System.Runtime.InteropServices;
 using SwarmNet.Overlay.Balancing.Sockets;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Balancing;
 
@@ -24,17 +25,19 @@ public sealed class ServiceEntriesTests
     public void No_change_has_a_moment_in_which_a_turn_finds_no_backend_or_a_stranger()
     {
         var random = new Random(TestSeed.Next());
-        KeyValuePair<ServiceKey, ServiceValue>[] present = [];
+        ServiceEntry[] present = [];
         for (int round = 0; round < 300; round++)
         {
             VirtualService service = Service([.. Enumerable.Range(0, random.Next(7)).Select(_ => random.Next(4))]) with { Affinity = round % 50 == 7 ? new ClientAffinity() : null };
-            KeyValuePair<ServiceKey, ServiceValue>[] wanted = random.Next(10) == 0 ? [] : ServiceEntries.Of(1, service);
-            var changes = new ServiceChanges();
-            changes.Add(Address.Of(_vip), [.. present.OrderBy(_ => random.Next())], wanted);
-            Dictionary<ServiceKey, ServiceValue> kernel = present.ToDictionary();
+            ServiceEntry[] wanted = random.Next(10) == 0 ? [] : ServiceEntries.Of(1, service);
+            Entries<ServiceEntry> observed = [.. present.OrderBy(_ => random.Next())];
+            var changes = ServiceChanges.Of(observed.DifferencesFrom([.. wanted.OrderBy(_ => random.Next())]));
+            Assert.That(changes.Served, Has.Count.EqualTo(ServiceEntries.IsServed(wanted) && !ServiceEntries.IsServed(present) ? 1 : 0));
+            Assert.That(changes.Unserved, Has.Count.EqualTo(!ServiceEntries.IsServed(wanted) && ServiceEntries.IsServed(present) ? 1 : 0));
+            Dictionary<ServiceKey, ServiceValue> kernel = present.ToDictionary(static entry => entry.Key, static entry => entry.Value);
             changes.Writes.ForEach(write => Check(() => kernel[write.Key] = write.Value));
-            changes.Deletions.ForEach(deletion => Check(() => kernel.Remove(deletion.Key)));
-            Assert.That(kernel.Count == wanted.Length && !kernel.Except(wanted).Any(), Is.True);
+            changes.Deletions.ForEach(key => Check(() => kernel.Remove(key)));
+            Assert.That(kernel.Count == wanted.Length && !kernel.Select(ServiceEntry.Of).Except(wanted).Any(), Is.True);
             Assert.That(ServiceEntries.ToService(wanted) is not { } read || ServiceEntries.Of(1, read).SequenceEqual(wanted), Is.True, "what is read back is the same service");
             present = wanted;
 

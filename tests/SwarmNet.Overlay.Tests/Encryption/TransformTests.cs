@@ -1,5 +1,6 @@
 using System.Net;
 using SwarmNet.Netlink.Xfrm;
+using SwarmNet.Overlay.Repairs;
 using SwarmNet.Testing;
 
 namespace SwarmNet.Overlay.Encryption;
@@ -12,9 +13,9 @@ public sealed class TransformTests
     [Test]
     public void A_peer_needs_a_state_per_key_to_receive_one_to_send_and_a_policy()
     {
-        TransformSet wanted = Wanted([Key(105), Key(40201), Key(7)], _peer);
-        Assert.That(wanted.States.Values.Count(state => state.Destination.Equals(_local)), Is.EqualTo(3));
-        XfrmStateSpec send = wanted.States.Values.Single(state => state.Destination.Equals(_peer));
+        Entries<Transform> wanted = Wanted([Key(105), Key(40201), Key(7)], _peer);
+        Assert.That(States(wanted).Count(state => state.Destination.Equals(_local)), Is.EqualTo(3));
+        XfrmStateSpec send = States(wanted).Single(state => state.Destination.Equals(_peer));
         Assert.Multiple(() =>
         {
             Assert.That(send.Spi, Is.EqualTo(0xc5d10bcf));
@@ -28,7 +29,7 @@ public sealed class TransformTests
             // The key, then the SPI as salt.
             Assert.That(Convert.ToHexString(send.Aead.Key.Span), Is.EqualTo(string.Concat(Enumerable.Repeat("69", 16)) + "C5D10BCF"));
         });
-        XfrmPolicySpec policy = wanted.Policies.Values.Single();
+        XfrmPolicySpec policy = Policy(wanted);
         Assert.Multiple(() =>
         {
             Assert.That(policy.Direction, Is.EqualTo(XfrmDirection.Out));
@@ -46,69 +47,45 @@ public sealed class TransformTests
     }
 
     [Test]
-    public void Without_keys_nothing_is_wanted() => Assert.That(Wanted([], _peer).States.Count + Wanted([], _peer).Policies.Count, Is.Zero);
+    public void Without_keys_nothing_is_wanted() => Assert.That(Wanted([], _peer), Is.Empty);
 
     [Test]
     public void What_is_as_wanted_needs_no_change()
     {
-        TransformSet set = Wanted([Key(1), Key(2), Key(3)], _peer);
-        Assert.That(Diff(set, set), Is.Empty);
+        Entries<Transform> set = Wanted([Key(1), Key(2), Key(3)], _peer);
+        Assert.That(set.DifferencesFrom(Wanted([Key(1), Key(2), Key(3)], _peer)), Is.Empty);
     }
 
     [Test]
     public void States_come_before_the_policy_that_names_them_and_go_after_it()
     {
-        TransformSet one = Wanted([Key(1), Key(2), Key(3)], _peer);
-        Assert.That(
-            Diff(new TransformSet(), one).Select(change => change.Kind),
-            Is.EqualTo(Enumerable.Repeat(TransformChangeKind.AddState, 4).Append(TransformChangeKind.SetPolicy)));
-        Assert.That(
-            Diff(one, new TransformSet()).Select(change => change.Kind),
-            Is.EqualTo(Enumerable.Repeat(TransformChangeKind.DeleteState, 4).Prepend(TransformChangeKind.DeletePolicy)));
+        Entries<Transform> one = Wanted([Key(1), Key(2), Key(3)], _peer);
+        Assert.That(Wanted([]).DifferencesFrom(one).Select(change => change.Entry.Policy is not null), Is.EqualTo(new[] { false, false, false, false, true }));
+        Assert.That(one.DifferencesFrom([]).Select(change => change.Entry.Policy is not null), Is.EqualTo(new[] { true, false, false, false, false }));
     }
 
     [Test]
     public void An_altered_state_and_a_worn_one_are_made_anew()
     {
-        TransformSet wanted = Wanted([Key(1)], _peer);
-        TransformSet found = Wanted([Key(1)], _peer);
-        XfrmStateSpec send = found.States.Values.Single(state => state.Destination.Equals(_peer));
-        found.States[send.Id] = send with { ReplayWindow = 32 };
-        Assert.That(Diff(found, wanted), Is.EqualTo(new[] { new TransformChange(TransformChangeKind.RenewState, send, null) }));
-
-        found.States[send.Id] = send;
-        TransformKernel.Add(found, new XfrmStateEntry { Spec = send, Packets = 1L << 31 });
-        Assert.That(Diff(found, wanted), Is.Empty, "half of the sequence numbers are left");
-        TransformKernel.Add(found, new XfrmStateEntry { Spec = send, Packets = uint.MaxValue - 100 });
-        Assert.That(Diff(found, wanted), Is.EqualTo(new[] { new TransformChange(TransformChangeKind.RenewState, send, null) }));
+        XfrmStateSpec state = States(Wanted([Key(1)], _peer)).First();
+        Assert.That(IsAltered(new() { Spec = state with { ReplayWindow = 32 } }, state), Is.True);
+        Assert.That(IsAltered(new() { Spec = state, Packets = 1L << 31 }, state), Is.False, "half of the sequence numbers are left");
+        Assert.That(IsAltered(new() { Spec = state, Packets = uint.MaxValue - 100 }, state), Is.True);
     }
 
     [Test]
     public void A_key_that_the_kernel_does_not_show_counts_as_the_same()
     {
-        TransformSet wanted = Wanted([Key(1)], _peer);
-        TransformSet found = Wanted([Key(1)], _peer);
-        foreach ((XfrmStateId id, XfrmStateSpec state) in found.States)
-        {
-            found.States[id] = state with { Aead = new XfrmAead(XfrmAead.AesGcm, new byte[20], 64) };
-        }
-
-        Assert.That(Diff(found, wanted), Is.Empty);
-        foreach ((XfrmStateId id, XfrmStateSpec state) in found.States)
-        {
-            found.States[id] = state with { Aead = new XfrmAead(XfrmAead.AesGcm, new byte[20], 96) };
-        }
-
-        Assert.That(Diff(found, wanted), Has.Count.EqualTo(2), "its other properties are compared");
+        XfrmStateSpec state = States(Wanted([Key(1)], _peer)).First();
+        Assert.That(IsAltered(new() { Spec = state with { Aead = new XfrmAead(XfrmAead.AesGcm, new byte[20], 64) } }, state), Is.False);
+        Assert.That(IsAltered(new() { Spec = state with { Aead = new XfrmAead(XfrmAead.AesGcm, new byte[20], 96) } }, state), Is.True, "its other properties are compared");
     }
 
     [Test]
-    public void States_of_others_are_not_ours()
+    public void States_and_policies_of_others_are_not_ours()
     {
-        XfrmStateSpec state = Wanted([Key(1)], _peer).States.Values.First();
-        var set = new TransformSet();
-        TransformKernel.Add(set, new XfrmStateEntry { Spec = state with { RequestId = 1 } });
-        Assert.That(set.States, Is.Empty);
+        Entries<Transform> ours = Wanted([Key(1)], _peer);
+        Assert.That(TransformKernel.Ours([new() { Spec = States(ours).First() with { RequestId = 1 } }], [Policy(ours) with { Mark = null }]), Is.Empty);
     }
 
     /// <summary>
@@ -124,45 +101,53 @@ public sealed class TransformTests
             List<TunnelKey> keys = [.. Enumerable.Range(1, 12).Select(tag => Key((uint)tag))];
             (IPAddress Self, IPAddress Other)[] ends = [(_local, _peer), (_peer, _local)];
             int[] generations = [0, 0];
-            TransformSet[] kernels = [new(), new()];
-            Queue<TransformChange>[] pending = [new(), new()];
-            for (int host = 0; host < 2; host++)
+            Entries<Transform>[] kernels = [[], []];
+            Queue<Difference<Transform>>[] pending = [new(), new()];
+            var hosts = new TunnelTransforms[2];
+            foreach (int host in new[] { 0, 1 })
             {
-                TransformDiff.Apply(kernels[host], Diff(kernels[host], Of(keys, 0, ends[host].Self, ends[host].Other)));
+                hosts[host] = new TunnelTransforms(ends[host].Self, 4789, () => [.. kernels[host]], changes => pending[host] = new(changes));
+                hosts[host].Add(1);
+                hosts[host].SetKeys(Of(keys, 0));
+                hosts[host].SetPeers(1, [ends[host].Other]);
+                kernels[host].Apply(pending[host]);
+                pending[host].Clear();
             }
 
             for (int step = 0; step < 100; step++)
             {
                 int host = random.Next(2);
-                if (pending[host].TryDequeue(out TransformChange change))
+                if (pending[host].TryDequeue(out Difference<Transform> change))
                 {
-                    TransformDiff.Apply(kernels[host], [change]);
+                    kernels[host].Apply([change]);
                 }
                 else if (generations[host] <= generations[1 - host] && generations[host] + 3 < keys.Count && random.Next(4) == 0 && pending[1 - host].Count == 0)
                 {
                     generations[host]++;
-                    pending[host] = new(Diff(kernels[host], Of(keys, generations[host], ends[host].Self, ends[host].Other)));
+                    hosts[host].SetKeys(Of(keys, generations[host]));
                 }
 
                 for (int sender = 0; sender < 2; sender++)
                 {
-                    XfrmPolicySpec policy = kernels[sender].Policies.Values.Single();
+                    XfrmPolicySpec policy = Policy(kernels[sender]);
                     var id = new XfrmStateId(ends[sender].Other, policy.Templates[0].Spi);
-                    Assert.That(kernels[sender].States, Does.ContainKey(id), "what the policy names is there to send with");
-                    Assert.That(kernels[1 - sender].States, Does.ContainKey(id), "and there to receive with");
-                    Assert.That(kernels[1 - sender].States[id], Is.EqualTo(kernels[sender].States[id]));
+                    XfrmStateSpec? sending = States(kernels[sender]).SingleOrDefault(state => state.Id == id);
+                    Assert.That(sending, Is.Not.Null, "what the policy names is there to send with");
+                    Assert.That(States(kernels[1 - sender]), Does.Contain(sending), "and there to receive with");
                 }
             }
         }
     }
 
-    private static TransformSet Of(List<TunnelKey> keys, int generation, IPAddress self, IPAddress other) =>
-        TransformSet.Wanted(self, 4789, [keys[generation + 1], keys[generation], keys[generation + 2]], [other]);
+    private static TunnelKey[] Of(List<TunnelKey> keys, int generation) => [keys[generation + 1], keys[generation], keys[generation + 2]];
 
-    private static TransformSet Wanted(IReadOnlyList<TunnelKey> keys, params IPAddress[] peers) => TransformSet.Wanted(_local, 4789, keys, peers);
+    private static Entries<Transform> Wanted(IReadOnlyList<TunnelKey> keys, params IPAddress[] peers) => Transforms.Wanted(_local, 4789, keys, peers);
 
-    private static List<TransformChange> Diff(TransformSet current, TransformSet wanted) =>
-        TransformDiff.Compute(current, wanted, static _ => true, static _ => true);
+    private static IEnumerable<XfrmStateSpec> States(Entries<Transform> entries) => entries.Select(static entry => entry.State).OfType<XfrmStateSpec>();
+
+    private static XfrmPolicySpec Policy(Entries<Transform> entries) => entries.Single(static entry => entry.Policy is not null).Policy!;
+
+    private static bool IsAltered(XfrmStateEntry listed, XfrmStateSpec wanted) => TransformKernel.Ours([listed], []).DifferencesFrom([new(wanted)]) is [{ Observed: not null, Wanted: not null }];
 
     private static TunnelKey Key(uint tag) => new(tag, Enumerable.Repeat((byte)tag, TunnelKey.SecretLength).ToArray());
 }

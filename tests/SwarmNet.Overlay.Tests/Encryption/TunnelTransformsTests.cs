@@ -1,5 +1,5 @@
 using System.Net;
-using SwarmNet.Netlink.Xfrm;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Encryption;
 
@@ -11,7 +11,7 @@ public sealed class TunnelTransformsTests
     private static readonly IPAddress _local = IPAddress.Parse("10.99.0.2");
     private static readonly IPAddress _peer = IPAddress.Parse("10.99.0.1");
 
-    private TransformSet _kernel = null!;
+    private Entries<Transform> _kernel = null!;
     private int _patience; // changes that the kernel still takes
     private int _calls;
     private TunnelTransforms _transforms = null!;
@@ -19,7 +19,7 @@ public sealed class TunnelTransformsTests
     [SetUp]
     public void SetUp()
     {
-        (_kernel, _patience, _calls) = (new TransformSet(), int.MaxValue, 0);
+        (_kernel, _patience, _calls) = (new Entries<Transform>(), int.MaxValue, 0);
         _transforms = new TunnelTransforms(_local, Port, Load, Execute);
         _transforms.Add(Vni);
     }
@@ -74,10 +74,37 @@ public sealed class TunnelTransformsTests
         Assert.That(_calls, Is.Zero);
     }
 
+    [Test]
+    public void The_state_that_sent_until_a_rotation_stays_as_long_as_its_key()
+    {
+        _transforms.SetKeys(Keys(2, 1, 3));
+        _transforms.SetPeers(Vni, [_peer]);
+        _transforms.SetKeys(Keys(3, 2, 4));
+        Assert.That(_transforms.Repair(isComplete: true, inspectOnly: false), Is.Empty);
+        Assert.That(Sending(), Is.EquivalentTo(new[] { 2, 3 }));
+        _transforms.SetKeys(Keys(4, 3, 5));
+        Assert.That(Sending(), Is.EquivalentTo(new[] { 3, 4 }));
+        _transforms.SetPeers(Vni, []);
+        Assert.That(_kernel, Is.Empty);
+
+        IEnumerable<int> Sending() => _kernel.Where(static entry => _peer.Equals(entry.State?.Destination)).Select(static entry => (int)entry.State!.Aead.Key.Span[0]);
+    }
+
+    [Test]
+    public void What_an_earlier_process_made_for_other_peers_stays_until_all_networks_are_taken_up()
+    {
+        _kernel = Transforms.Wanted(_local, Port, Keys(1, 2), [_peer]);
+        _transforms.SetKeys(Keys(1, 3));
+        Assert.That(_kernel, Has.Count.EqualTo(3), "but for the state of a key that is gone");
+        Assert.That(_transforms.Repair(isComplete: false, inspectOnly: false), Is.Empty);
+        Assert.That(_transforms.Repair(isComplete: true, inspectOnly: false).Select(static repair => repair.Difference), Is.EqualTo(Enumerable.Repeat("was not wanted", 3)));
+        Assert.That(_kernel, Is.Empty);
+    }
+
     private static TunnelKey[] Keys(params uint[] tags) => [.. tags.Select(tag => new TunnelKey(tag, Enumerable.Repeat((byte)tag, TunnelKey.SecretLength).ToArray()))];
 
     private void AssertHas(TunnelKey[] keys, params IPAddress[] peers) =>
-        Assert.That(TransformDiff.Compute(_kernel, TransformSet.Wanted(_local, Port, keys, peers), static _ => true, static _ => true), Is.Empty);
+        Assert.That(_kernel.DifferencesFrom(Transforms.Wanted(_local, Port, keys, peers)), Is.Empty);
 
     private void Refuse(int taken, Action change)
     {
@@ -86,27 +113,16 @@ public sealed class TunnelTransformsTests
         _patience = int.MaxValue;
     }
 
-    private TransformSet Load()
+    private Entries<Transform> Load()
     {
         _calls++;
-        var copy = new TransformSet();
-        foreach ((XfrmStateId id, XfrmStateSpec state) in _kernel.States)
-        {
-            copy.States.Add(id, state);
-        }
-
-        foreach ((XfrmSelector selector, XfrmPolicySpec policy) in _kernel.Policies)
-        {
-            copy.Policies.Add(selector, policy);
-        }
-
-        return copy;
+        return [.. _kernel];
     }
 
-    private void Execute(IReadOnlyList<TransformChange> changes)
+    private void Execute(IReadOnlyList<Difference<Transform>> changes)
     {
         _calls++;
-        TransformDiff.Apply(_kernel, changes.Take(_patience));
+        _kernel.Apply(changes.Take(_patience));
         if (changes.Count > _patience)
         {
             throw new IOException("The kernel refuses.");

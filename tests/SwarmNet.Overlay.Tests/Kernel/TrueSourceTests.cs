@@ -170,7 +170,17 @@ public sealed class TrueSourceTests(ReturnPathMode mode, ReturnMemory memory)
             Assert.That(string.Join('|', path.Repair()), Is.EqualTo("rules of chain egress of table swarmnet_return was altered"));
         }
 
+        _net.Exec("task2", "ip route replace default dev eth1 table 21335");
+        Assert.That(string.Join('|', path.Repair()), Is.EqualTo("route 0.0.0.0/0 of table 21335 was altered"));
+        if (mode == ReturnPathMode.RoutingRules)
+        {
+            uint table = IPAddress.Parse("10.0.0.101").ToUInt32();
+            _net.Exec("task2", $"ip route flush table {table}");
+            Assert.That(string.Join('|', path.Repair()), Is.EqualTo($"route 0.0.0.0/0 of table {table} was missing"));
+        }
+
         Assert.That(path.Repair(), Is.Empty);
+        Assert.That(_net.Exec("task2", "ip rule"), Does.Contain("ipproto"), "the stranger's stays");
         Assert.That(await TestNet.AskTcp(_net["stranger"], "10.99.0.1", 8080), Is.EqualTo("task2 10.99.0.50"));
         Assert.That(await TestNet.AskUdp(_net["stranger"], "10.99.0.1", 5300), Is.EqualTo("task2 10.99.0.50"));
     }

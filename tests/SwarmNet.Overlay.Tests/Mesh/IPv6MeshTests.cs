@@ -190,7 +190,7 @@ public sealed class IPv6MeshTests
         Assert.That(_lab.Meshes6[0].Repair(inspectOnly: true).Select(static repair => repair.ToString()), Is.SupersetOf(new[]
         {
             "table swarmnet_mesh was missing", "table swarmnet_user was missing", "forwarding of IPv6 was off",
-            "route fd9c:51e3:7a06::/96 dev swarm_ingress was missing", "neighbour fd9c:51e3:7a06::a00:c was missing",
+            "route fd9c:51e3:7a06::/96 was missing", "neighbour fd9c:51e3:7a06::a00:c was missing",
         }));
         Assert.That(_lab.Meshes6[0].Repair(), Has.Count.GreaterThanOrEqualTo(5), "looking changed nothing");
         Assert.That(_lab.Path.Repair(), Has.Count.EqualTo(1));

@@ -114,14 +114,14 @@ internal sealed class BalancerEngine : IDisposable
         Create(_batch, wanted);
         _sets.Append(_batch, BalancePlanner.Diff(new Dictionary<ulong, FrontendState>(), wanted));
         restore?.Invoke(_batch);
-        var table = new ManagedTable(Socket, _table, () => _batch) { Ignores = _sets.IsOfNoAccount };
+        var table = new ManagedNfTable(Socket, _table, () => _batch) { Ignores = _sets.IsOfNoAccount };
         List<NfDifference> differences = table.Compare();
         if (differences.Count > 0 && !inspectOnly)
         {
             PutRight(differences, wanted);
         }
 
-        return ManagedTable.Describe(table.Title, differences);
+        return table.Describe(differences);
     }
 
     /// <summary>Removes the table. Absence is not an error.</summary>

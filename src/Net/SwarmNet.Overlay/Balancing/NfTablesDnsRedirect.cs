@@ -13,12 +13,12 @@ internal sealed class NfTablesDnsRedirect : DnsRedirect
     private readonly Lock _lock = new();
     private readonly NfTablesSocket _socket;
     private readonly NfTablesBatch _wanted = new();
-    private readonly ManagedTable _table;
+    private readonly ManagedNfTable _table;
 
     public NfTablesDnsRedirect(NetworkNamespace ns)
     {
         _socket = NfTablesSocket.Open(ns);
-        _table = new ManagedTable(_socket, _name, () => _wanted);
+        _table = new ManagedNfTable(_socket, _name, () => _wanted);
     }
 
     public override void Set(IPAddress server, ushort udpPort, ushort tcpPort, bool keepFlows = false)

@@ -73,10 +73,10 @@ public static class PortCounters
     }
 
     /// <summary>Earlier versions counted in the family ip.</summary>
-    private static void DeleteFormer(NfTablesSocket socket) => new ManagedTable(socket, new NfTable(NfFamily.Ip, TableName), static () => new()).Delete();
+    private static void DeleteFormer(NfTablesSocket socket) => new ManagedNfTable(socket, new NfTable(NfFamily.Ip, TableName), static () => new()).Delete();
 
     /// <summary>The elements have the counts: they come and go one by one.</summary>
-    private static ManagedTable Table(NfTablesSocket socket, bool withBytes) =>
+    private static ManagedNfTable Table(NfTablesSocket socket, bool withBytes) =>
         new(socket, _table, () => Define(withBytes)) { Ignores = static difference => difference.Object == NfObjectKind.Element };
 
     /// <summary>Whether every packet of published ports is wanted here.</summary>

@@ -33,10 +33,10 @@ internal sealed class ClearTextGuard(NetworkNamespace? ns, ushort port, AddressF
     /// <summary>Removes a VNI; false when it is not there.</summary>
     public bool Remove(uint vni) => _guard.Remove(ClearTextRules.Key(vni));
 
-    /// <inheritdoc cref="ManagedTable.Repair"/>
+    /// <inheritdoc cref="ManagedTable{TDifference}.Repair"/>
     public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => _guard.Repair(inspectOnly);
 
-    /// <inheritdoc cref="ManagedTable.Delete"/>
+    /// <inheritdoc cref="ManagedNfTable.Delete"/>
     public void Delete() => _guard.Delete();
 
     public void Dispose() => _guard.Dispose();

@@ -51,8 +51,8 @@ internal static class ClearTextRules
         Tunnel(Rule("arrived").Mark(ClearTextTest.Mark)).Counter(TestArrived).End();
 
         // Our own transformation, not any: that a packet came through another IPsec tunnel of the host proves nothing.
-        Tunnel(Rule("output")).SetMark(TransformSet.Id).End();
-        Tunnel(Rule("postrouting")).IpsecRequestId(TransformSet.Id, outgoing: true).Accept();
+        Tunnel(Rule("output")).SetMark(Transforms.Id).End();
+        Tunnel(Rule("postrouting")).IpsecRequestId(Transforms.Id, outgoing: true).Accept();
         Tunnel(Rule("postrouting")).Counter(DroppedOut).Drop();
         if (family == AddressFamily.InterNetworkV6)
         {
@@ -61,7 +61,7 @@ internal static class ClearTextRules
             Rule("input").Conntrack(NfCtKey.State, NfRegister.R0).End();
         }
 
-        Tunnel(Rule("input")).IpsecRequestId(TransformSet.Id, outgoing: false).Accept();
+        Tunnel(Rule("input")).IpsecRequestId(Transforms.Id, outgoing: false).Accept();
         Tunnel(Rule("input")).Counter(DroppedIn).Drop();
 
         NfRule Rule(string chain) => batch.AddRule(Table, chain);

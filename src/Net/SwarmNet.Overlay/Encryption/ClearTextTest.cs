@@ -14,7 +14,7 @@ namespace SwarmNet.Overlay.Encryption;
 internal static class ClearTextTest
 {
     /// <summary>The mark of a packet that shall pass the rules for what leaves, over loopback, to test those for what arrives.</summary>
-    public const uint Mark = TransformSet.Id + 1;
+    public const uint Mark = Transforms.Id + 1;
 
     private const int PatienceMilliseconds = 2000;
 

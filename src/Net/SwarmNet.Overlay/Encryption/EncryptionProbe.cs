@@ -4,6 +4,7 @@ using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Xfrm;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Encryption;
 
@@ -43,8 +44,7 @@ public static class EncryptionProbe
     private static string? TryTransforms(NetworkNamespace scratch, bool isIpv6)
     {
         (IPAddress local, IPAddress peer) = isIpv6 ? (IPAddress.Parse("2001:db8::1"), IPAddress.Parse("2001:db8::2")) : (IPAddress.Parse("192.0.2.1"), IPAddress.Parse("192.0.2.2"));
-        TransformSet wanted = TransformSet.Wanted(local, 4789, [_key], [peer]);
-        List<TransformChange> changes = TransformDiff.Compute(new TransformSet(), wanted, static _ => true, static _ => true);
+        IReadOnlyList<Difference<Transform>> changes = new Entries<Transform>().DifferencesFrom(Transforms.Wanted(local, 4789, [_key], [peer]));
         try
         {
             using XfrmSocket socket = XfrmSocket.Open(scratch);

@@ -3,7 +3,7 @@ using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Encryption;
 
-/// <summary>Reads a <see cref="TransformSet"/> from the kernel, and sends changes to it.</summary>
+/// <summary>Reads and writes <see cref="Transform"/>s in the kernel.</summary>
 internal static class TransformKernel
 {
     /// <summary>
@@ -12,73 +12,29 @@ internal static class TransformKernel
     /// </summary>
     private const ulong WornPackets = 3ul << 30;
 
-    /// <summary>All that is ours.</summary>
-    public static TransformSet Load(XfrmSocket socket)
-    {
-        var set = new TransformSet();
-        foreach (XfrmStateEntry entry in socket.GetStates())
-        {
-            Add(set, entry);
-        }
+    /// <summary>Of what the kernel lists, all that is ours.</summary>
+    public static Entries<Transform> Ours(IEnumerable<XfrmStateEntry> states, IEnumerable<XfrmPolicySpec> policies) =>
+    [
+        .. states.Where(static entry => entry.Spec.RequestId == Transforms.Id).Select(static entry => new Transform(entry.Spec) { IsWorn = entry.Packets > WornPackets }),
+        .. policies.Where(static policy => policy.Mark == Transforms.Mark && policy.Direction == XfrmDirection.Out).Select(static policy => new Transform(null, policy)),
+    ];
 
-        foreach (XfrmPolicySpec policy in socket.GetPolicies())
-        {
-            if (policy.Mark == TransformSet.Mark && policy.Direction == XfrmDirection.Out)
-            {
-                set.Policies[policy.Selector] = policy;
-            }
-        }
-
-        return set;
-    }
-
-    /// <summary>Takes a listed state in, when it is ours.</summary>
-    public static void Add(TransformSet set, XfrmStateEntry entry)
-    {
-        if (entry.Spec.RequestId != TransformSet.Id)
-        {
-            return;
-        }
-
-        set.States[entry.Spec.Id] = entry.Spec;
-        if (entry.Packets > WornPackets)
-        {
-            set.Worn.Add(entry.Spec.Id);
-        }
-    }
-
-    /// <summary>Encodes changes, in order.</summary>
-    public static XfrmBatch Encode(IEnumerable<TransformChange> changes)
+    /// <summary>Encodes differences in their order. A policy is replaced in one step; an altered state goes out and in again.</summary>
+    public static XfrmBatch Encode(IEnumerable<Difference<Transform>> differences)
     {
         var batch = new XfrmBatch();
-        foreach (TransformChange change in changes)
+        foreach (Difference<Transform> difference in differences)
         {
-            _ = change.Kind switch
+            _ = difference switch
             {
-                TransformChangeKind.AddState => batch.AddState(change.State!),
-                TransformChangeKind.RenewState => batch.DeleteState(change.State!.Id, ignoreMissing: true).AddState(change.State),
-                TransformChangeKind.SetPolicy => batch.ReplacePolicy(change.Policy!),
-                TransformChangeKind.DeletePolicy => batch.DeletePolicy(change.Policy!, ignoreMissing: true),
-                _ => batch.DeleteState(change.State!.Id, ignoreMissing: true),
+                { Wanted.Policy: { } policy } => batch.ReplacePolicy(policy),
+                { Observed.Policy: { } policy } => batch.DeletePolicy(policy, ignoreMissing: true),
+                { Wanted.State: { } state, Observed: null } => batch.AddState(state),
+                { Wanted.State: { } state } => batch.DeleteState(state.Id, ignoreMissing: true).AddState(state),
+                _ => batch.DeleteState(difference.Entry.State!.Id, ignoreMissing: true),
             };
         }
 
         return batch;
     }
-
-    /// <summary>A change to what was found, as a repair.</summary>
-    public static Repair Describe(TransformChange change, TransformSet found) => change.Kind switch
-    {
-        TransformChangeKind.AddState => new Repair(Name(change.State!), "was missing"),
-        TransformChangeKind.RenewState => new Repair(
-            Name(change.State!), found.Worn.Contains(change.State!.Id) ? "was close to its last sequence number" : "was altered"),
-        TransformChangeKind.SetPolicy => new Repair(
-            Name(change.Policy!), found.Policies.ContainsKey(change.Policy!.Selector) ? "was altered" : "was missing"),
-        TransformChangeKind.DeletePolicy => new Repair(Name(change.Policy!), "was not wanted"),
-        _ => new Repair(Name(change.State!), "was not wanted"),
-    };
-
-    private static string Name(XfrmStateSpec state) => $"IPsec state 0x{state.Spi:x8} from {state.Source} to {state.Destination}";
-
-    private static string Name(XfrmPolicySpec policy) => $"IPsec policy to {policy.Selector.Destination.BaseAddress}";
 }

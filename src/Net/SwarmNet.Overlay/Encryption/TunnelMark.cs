@@ -13,8 +13,8 @@ internal sealed class TunnelMark(NetworkNamespace network) : IDisposable
     private static readonly NfTable _table = new(NfFamily.Bridge, ClearTextRules.Table.Name);
     private readonly NfTablesSocket _socket = NfTablesSocket.Open(network);
 
-    /// <inheritdoc cref="ManagedTable.Repair"/>
-    public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => new ManagedTable(_socket, _table, Define) { Title = $"table bridge {_table.Name}" }.Repair(inspectOnly);
+    /// <inheritdoc cref="ManagedTable{TDifference}.Repair"/>
+    public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => new ManagedNfTable(_socket, _table, Define) { Title = $"table bridge {_table.Name}" }.Repair(inspectOnly);
 
     public void Dispose() => _socket.Dispose();
 
@@ -23,6 +23,6 @@ internal sealed class TunnelMark(NetworkNamespace network) : IDisposable
         var batch = new NfTablesBatch();
         batch.ReplaceTable(_table).AddBaseChain(_table, new NfBaseChain { Name = "postrouting", Hook = NfHook.Postrouting, Priority = NfPriority.Filter });
         // All frames: what leaves by an endpoint's port loses the mark where it enters the endpoint's namespace.
-        return batch.AddRule(_table, "postrouting").SetMark(TransformSet.Id).End();
+        return batch.AddRule(_table, "postrouting").SetMark(Transforms.Id).End();
     }
 }

@@ -12,14 +12,14 @@ namespace SwarmNet.Overlay.Encryption;
 /// <param name="port">UDP port of the tunnels.</param>
 /// <param name="load">Reads what the kernel has of ours.</param>
 /// <param name="execute">Makes changes in order, and throws at the first that the kernel refuses.</param>
-internal sealed class TunnelTransforms(IPAddress localVtep, ushort port, Func<TransformSet> load, Action<IReadOnlyList<TransformChange>> execute)
+internal sealed class TunnelTransforms(IPAddress localVtep, ushort port, Func<Entries<Transform>> load, Action<IReadOnlyList<Difference<Transform>>> execute)
 {
     private readonly Dictionary<uint, HashSet<IPAddress>> _networks = [];
     private readonly HashSet<IPAddress> _formerPeers = [];
     private IReadOnlyList<TunnelKey> _keys = [];
 
     // What the kernel has; null until all that was wanted of it is in force.
-    private TransformSet? _current;
+    private Entries<Transform>? _current;
 
     /// <summary>Whether there is any protected network.</summary>
     public bool HasNetworks => _networks.Count > 0;
@@ -90,7 +90,7 @@ internal sealed class TunnelTransforms(IPAddress localVtep, ushort port, Func<Tr
         _networks.Clear();
         _formerPeers.Clear();
         _current = null;
-        execute(TransformDiff.Compute(load(), new TransformSet(), static _ => true, static _ => true));
+        execute(load().DifferencesFrom([]));
     }
 
     private int Apply(bool isComplete = false, List<Repair>? repairs = null, bool inspectOnly = false)
@@ -101,30 +101,30 @@ internal sealed class TunnelTransforms(IPAddress localVtep, ushort port, Func<Tr
         }
 
         HashSet<IPAddress> peers = [.. _networks.Values.SelectMany(static vteps => vteps)];
-        TransformSet wanted = TransformSet.Wanted(localVtep, port, _keys, peers);
-        TransformSet current = _current ?? load();
-        List<TransformChange> changes = TransformDiff.Compute(
-            current,
-            wanted,
-            state => isComplete || IsOver(state.Source) || IsOver(state.Destination) || !IsKeyed(state),
-            policy => isComplete || IsOver(policy.Selector.Destination.BaseAddress));
-        repairs?.AddRange(changes.Select(change => TransformKernel.Describe(change, current)));
-        if (inspectOnly)
+        Entries<Transform> current = _current ?? load();
+        var table = new ManagedEntries<Transform>(() => Transforms.Wanted(localVtep, port, _keys, peers), () => current, execute)
         {
-            return changes.Count;
+            Ignores = difference => difference.IsUnexpected && Stays(difference.Entry),
+            Words = static difference => difference is { Observed.IsWorn: true, IsUnexpected: false }
+                ? new Repair($"{difference.Entry}", "was close to its last sequence number")
+                : difference.ToRepair(),
+        };
+        _current = null; // unknown until the kernel has taken all of it
+        IReadOnlyList<Difference<Transform>> changes = table.Reconcile(inspectOnly);
+        repairs?.AddRange(table.Describe(changes));
+        if (!inspectOnly)
+        {
+            current.Apply(changes);
+            _current = current;
+            _formerPeers.Clear();
         }
 
-        if (changes.Count > 0)
-        {
-            _current = null; // unknown until the kernel has taken all of it
-            execute(changes);
-            TransformDiff.Apply(current, changes);
-        }
-
-        _current = current;
-        _formerPeers.Clear();
         return changes.Count;
 
+        // What is not needed may be spare, or of a network of an earlier process that is still to be taken up.
+        bool Stays(Transform transform) => transform.State is { } state
+            ? (peers.Contains(state.Destination) && Transforms.IsSpare(state, localVtep, _keys)) || (!isComplete && !IsOver(state.Source) && !IsOver(state.Destination) && IsKeyed(state))
+            : !isComplete && !IsOver(transform.Policy!.Selector.Destination.BaseAddress);
         bool IsOver(IPAddress address) => peers.Contains(address) || _formerPeers.Contains(address);
         bool IsKeyed(XfrmStateSpec state) => _keys.Any(key => state.Aead.Key.Span.StartsWith(key.Secret));
     }

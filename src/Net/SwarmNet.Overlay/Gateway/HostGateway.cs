@@ -32,7 +32,7 @@ public sealed class HostGateway : IDisposable
     private readonly Rtnetlink _links;
     private readonly NfTablesSocket _netfilter;
     private readonly GatewayLink _link;
-    private readonly ManagedTable _table;
+    private readonly ManagedNfTable _table;
     private uint _lastAddress; // freed addresses rest: the next one is searched behind it
 
     private HostGateway(HostGatewayOptions options, Rtnetlink links, NfTablesSocket netfilter)
@@ -41,7 +41,7 @@ public sealed class HostGateway : IDisposable
         _links = links;
         _netfilter = netfilter;
         _link = new GatewayLink(options, links);
-        _table = new ManagedTable(netfilter, GatewayRules.Table, () => GatewayRules.Define(Subnet));
+        _table = new ManagedNfTable(netfilter, GatewayRules.Table, () => GatewayRules.Define(Subnet));
         _link.Repair();
         _table.Write();
     }

@@ -56,7 +56,7 @@ internal sealed class FlowOffload(RoutingMeshOptions options, NfFamily family, N
         }
 
         NfTablesBatch batch = Define();
-        var table = new ManagedTable(socket, _table, () => batch);
+        var table = new ManagedNfTable(socket, _table, () => batch);
         NfTableSnapshot wanted = table.Wanted();
         bool isAsBefore = _made?.DifferencesFrom(wanted).Count == 0;
         try
@@ -93,7 +93,7 @@ internal sealed class FlowOffload(RoutingMeshOptions options, NfFamily family, N
     private void Delete()
     {
         _made = null;
-        new ManagedTable(socket, _table, Define).Delete();
+        new ManagedNfTable(socket, _table, Define).Delete();
     }
 
     private bool TryForget(IReadOnlyList<ConntrackFlow> flows)

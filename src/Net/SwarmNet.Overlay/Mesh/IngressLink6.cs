@@ -33,27 +33,21 @@ internal sealed class IngressLink6(RoutingMeshOptions options) : IDisposable
             }
         }
 
-        var batch = new RtnetlinkBatch();
-        if (!_links.GetRoutes().Any(route => route.Link == link.Index && route.Destination.Equals(MeshAddress.Prefix)))
-        {
-            repairs.Add(new Repair($"route {MeshAddress.Prefix} dev {link.Name}", "was missing"));
-            batch.ReplaceRoute(new RouteEntry { Destination = MeshAddress.Prefix, Link = link.Index });
-        }
+        return [.. repairs, .. RoutingEntry.Table(Wanted, Observe, Execute).Repair(inspectOnly)];
 
-        var known = Neighbours(link.Index).Where(static entry => entry.State == NeighbourState.Permanent).Select(static entry => (entry.Address, entry.LinkLayerAddress)).ToHashSet();
-        foreach (IPAddress backend in Backends(ports).Where(backend => !known.Contains((MeshAddress.Of(backend), backend.ToMac()))))
-        {
-            repairs.Add(new Repair($"neighbour {MeshAddress.Of(backend)}", "was missing"));
-            batch.ReplaceNeighbour(new NeighbourEntry { Link = link.Index, Address = MeshAddress.Of(backend), LinkLayerAddress = backend.ToMac() });
-        }
+        Entries<RoutingEntry> Wanted() =>
+        [
+            new RouteEntry { Destination = MeshAddress.Prefix, Link = link.Index },
+            .. Backends(ports).Select(backend => new NeighbourEntry { Link = link.Index, Address = MeshAddress.Of(backend), LinkLayerAddress = backend.ToMac() }),
+        ];
 
-        if (batch.Count > 0 && !inspectOnly)
+        Entries<RoutingEntry> Observe() => [.. _links.GetRoutes().Where(route => route.Link == link.Index), .. Neighbours(link.Index)];
+
+        void Execute(RtnetlinkBatch batch)
         {
             IPv6Settings.TurnOn(options.Namespace, link.Name);
             _links.Execute(batch);
         }
-
-        return repairs;
     }
 
     /// <summary>Removes the neighbours that are no backends of these ports.</summary>

@@ -21,7 +21,7 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links)
     private static readonly IPAddress _asked = IPAddress.Parse("169.254.255.254");
     private static readonly IPNetwork _everywhere = new(IPAddress.Any, 0);
 
-    private readonly HashSet<IPAddress> _entries = [];
+    private HashSet<IPAddress> _entries = [];
     private int _link;
 
     /// <summary>Whether the interface is still the one that this was built for.</summary>
@@ -42,77 +42,32 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links)
             _entries.Add(Address(rule.Mark!.Value));
         }
 
-        links.Execute(Append(new RtnetlinkBatch()));
+        Change([], Wanted(_entries));
     }
 
     public void SetEntries(IReadOnlyCollection<IPAddress> entries)
     {
-        var wanted = entries.ToHashSet();
-        var batch = new RtnetlinkBatch();
-        foreach (IPAddress entry in _entries.Where(entry => !wanted.Contains(entry)))
+        if (!_entries.SetEquals(entries))
         {
-            batch.DeleteRule(MarkRule(entry), ignoreMissing: true).DeleteRoute(EntryRoute(entry), ignoreMissing: true);
+            Change(Wanted(_entries), Wanted(entries));
+            _entries = [.. entries];
         }
-
-        foreach (IPAddress entry in wanted.Where(entry => !_entries.Contains(entry)))
-        {
-            batch.ReplaceRoute(EntryRoute(entry)).EnsureRule(MarkRule(entry));
-        }
-
-        links.Execute(batch);
-        _entries.Clear();
-        _entries.UnionWith(wanted);
     }
 
     /// <summary>Puts back what is not there, unless it shall only be named.</summary>
-    public List<Repair> Repair(bool inspectOnly)
-    {
-        var repairs = new List<Repair>();
-        IReadOnlyList<RuleEntry> rules = links.GetRules();
-        Check(rules.Contains(SourceRule()), "rule of the ingress address");
-        IReadOnlyList<RouteEntry> routes = links.GetRoutes(Table);
-        Check(routes.Any(route => route.Destination.PrefixLength == 0 && Equals(route.Gateway, _asked) && route.Link == _link), "route to entry hosts");
-        Check(routes.Any(route => route.Destination.PrefixLength == options.Subnet.Length && route.Link == _link), "route to the ingress overlay");
-        Check(
-            links.GetNeighbours(_link).Any(static neighbour => neighbour.Address.Equals(_asked) && neighbour.LinkLayerAddress == AskedMac && neighbour.State == NeighbourState.Permanent),
-            "neighbour that stands for entry hosts");
-        Check(_entries.All(entry => rules.Contains(MarkRule(entry))), "rules of entry hosts");
-        if (repairs.Count > 0 && !inspectOnly)
-        {
-            links.Execute(Append(new RtnetlinkBatch()));
-        }
-
-        return repairs;
-
-        void Check(bool isThere, string what)
-        {
-            if (!isThere)
-            {
-                repairs.Add(new Repair(what, "was missing"));
-            }
-        }
-    }
+    public List<Repair> Repair(bool inspectOnly) =>
+        RoutingEntry.Table(() => Wanted(_entries), () => [.. links.GetNeighbours(_link), .. links.GetRoutes(_entries.Count == 0 ? Table : 0), .. links.GetRules()], batch => links.Execute(batch)).Repair(inspectOnly);
 
     public void Delete()
     {
-        SetEntries([]);
-        links.Execute(new RtnetlinkBatch()
-            .DeleteRule(SourceRule(), ignoreMissing: true)
-            .DeleteRoute(AskedRoute(), ignoreMissing: true)
-            .DeleteRoute(SubnetRoute(), ignoreMissing: true)
-            .DeleteNeighbour(AskedNeighbour(), ignoreMissing: true));
+        Change(Wanted(_entries), []);
+        _entries = [];
     }
 
-    private RtnetlinkBatch Append(RtnetlinkBatch batch)
-    {
-        batch.ReplaceNeighbour(AskedNeighbour()).ReplaceRoute(SubnetRoute()).ReplaceRoute(AskedRoute()).EnsureRule(SourceRule());
-        foreach (IPAddress entry in _entries)
-        {
-            batch.ReplaceRoute(EntryRoute(entry)).EnsureRule(MarkRule(entry));
-        }
+    private void Change(Entries<RoutingEntry> before, Entries<RoutingEntry> after) => links.Execute(RoutingEntry.Encode(before.DifferencesFrom(after)));
 
-        return batch;
-    }
+    private Entries<RoutingEntry> Wanted(IReadOnlyCollection<IPAddress> entries) =>
+        [AskedNeighbour(), SubnetRoute(), AskedRoute(), SourceRule(), .. entries.Select(EntryRoute), .. entries.Select(MarkRule)];
 
     private NeighbourEntry AskedNeighbour() => new() { Link = _link, Address = _asked, LinkLayerAddress = AskedMac };
 

@@ -29,36 +29,24 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
     private RouteEntry Route => new() { Destination = new IPNetwork(IPAddress.IPv6Any, 0), Gateway = _asked, Link = link, Table = ReturnRoutes.Table };
 
     /// <summary>Puts there what is not, unless it shall only be named. Nothing where IPv6 is turned off.</summary>
-    public List<Repair> Repair(bool inspectOnly)
-    {
-        if (!IPv6Settings.IsOn(options.Namespace, options.InterfaceName))
-        {
-            return [];
-        }
-
-        List<RuleEntry> rules = [.. Rules().Except(links.GetRules(ipv6: true))];
-        bool isWhole = rules.Count == 0 && HasAddress
-            && links.GetRoutes(ReturnRoutes.Table).Any(route => _asked.Equals(route.Gateway) && route.Link == link)
-            && links.GetNeighbours(link).Any(static neighbour => neighbour.Address.Equals(_asked) && neighbour.LinkLayerAddress == ReturnRoutes.AskedMac);
-        if (!isWhole && !inspectOnly)
-        {
-            IPv6Settings.TurnOn(options.Namespace, options.InterfaceName);
-            RtnetlinkBatch batch = new RtnetlinkBatch().EnsureAddress(Address).ReplaceNeighbour(Neighbour).ReplaceRoute(Route);
-            rules.ForEach(rule => batch.EnsureRule(rule));
-            links.Execute(batch);
-        }
-
-        return isWhole ? [] : [new Repair($"way back from {_address}", "was not whole")];
-    }
+    public List<Repair> Repair(bool inspectOnly) => IPv6Settings.IsOn(options.Namespace, options.InterfaceName) ? RoutingEntry.Table(Wanted, Observe, Execute).Repair(inspectOnly) : [];
 
     public void Delete()
     {
         if (IPv6Settings.IsOn(options.Namespace, options.InterfaceName))
         {
-            RtnetlinkBatch batch = new RtnetlinkBatch().DeleteRoute(Route, ignoreMissing: true).DeleteNeighbour(Neighbour, ignoreMissing: true).DeleteAddress(Address, ignoreMissing: true);
-            Rules().ForEach(rule => batch.DeleteRule(rule, ignoreMissing: true));
-            links.Execute(batch);
+            links.Execute(RoutingEntry.Encode(Wanted().DifferencesFrom([])));
         }
+    }
+
+    private Entries<RoutingEntry> Wanted() => [Address, Neighbour, Route, .. Rules()];
+
+    private Entries<RoutingEntry> Observe() => [.. links.GetAddresses(link), .. links.GetNeighbours(link), .. links.GetRoutes(ReturnRoutes.Table), .. links.GetRules(ipv6: true)];
+
+    private void Execute(RtnetlinkBatch batch)
+    {
+        IPv6Settings.TurnOn(options.Namespace, options.InterfaceName);
+        links.Execute(batch);
     }
 
     private List<RuleEntry> Rules()

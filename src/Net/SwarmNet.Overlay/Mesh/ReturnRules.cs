@@ -58,7 +58,7 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
 
     public void Delete() => Array.ForEach([_table, _table6, _device], table => Managed(table).Delete());
 
-    private ManagedTable Managed(NfTable table) => new(socket, table, () => Define(table))
+    private ManagedNfTable Managed(NfTable table) => new(socket, table, () => Define(table))
     {
         Ignores = static difference => difference.Object == NfObjectKind.Element && SocketMarkRules.IsFilledByRules(difference.Name),
     };

@@ -40,7 +40,7 @@ internal static class UserRules
     public static void DeleteUnused(NfTablesSocket socket, NfFamily family)
     {
         var table = new NfTable(family, TableName);
-        var managed = new ManagedTable(socket, table, () => Define(table));
+        var managed = new ManagedNfTable(socket, table, () => Define(table));
         if (managed.Compare().Count == 0)
         {
             managed.Delete();

@@ -1,71 +1,63 @@
-using System.Net;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Networks;
 
-/// <summary>Reads and writes <see cref="ForwardingState"/> in the kernel.</summary>
+/// <summary>Reads and writes <see cref="ForwardingEntry"/>s in the kernel.</summary>
 internal static class ForwardingKernel
 {
     /// <summary>What is in force for a tunnel device that is a bridge port. Learned and local entries are not ours.</summary>
-    public static ForwardingState Load(Rtnetlink links, int tunnel)
+    public static Entries<ForwardingEntry> Load(Rtnetlink links, int tunnel)
     {
-        var state = new ForwardingState();
+        Entries<ForwardingEntry> entries = [];
         foreach (NeighbourEntry neighbour in links.GetNeighbours(tunnel))
         {
             // Groups (ff02::1) are permanent by themselves, and mapped by a rule (33:33 and the last four bytes).
             if (neighbour.State == NeighbourState.Permanent && neighbour.LinkLayerAddress is { } mac && !mac.IsMulticast)
             {
-                state.Neighbours[neighbour.Address] = mac;
+                entries.Add(new(ForwardingKind.Neighbour, mac, neighbour.Address));
             }
         }
 
         foreach (FdbEntry entry in links.GetFdb(tunnel))
         {
-            if (entry.Master is not null)
+            // Of the bridge's entries for this port, PERMANENT is the port's own address and NOARP is a static one.
+            if (entry is { Master: not null, State: NeighbourState.NoArp })
             {
-                // Of the bridge's entries for this port, PERMANENT is the port's own address and NOARP is a static one.
-                if (entry.State == NeighbourState.NoArp)
-                {
-                    state.Ports.Add(entry.Address);
-                }
+                entries.Add(new(ForwardingKind.Port, entry.Address));
             }
-            else if (entry.Remote is { } vtep)
+            else if (entry is { Master: null, Remote: { } vtep })
             {
                 // One with a port or an identifier of its own leads elsewhere than ours, whatever its address.
-                state.Tunnels[entry.Address] = entry.Port is null && entry.Vni is null ? vtep : IPAddress.None;
+                entries.Add(new(ForwardingKind.Tunnel, entry.Address, entry.Port is null && entry.Vni is null ? vtep : null));
             }
         }
 
-        return state;
+        return entries;
     }
 
-    /// <summary>Encodes changes in their order. What is gone already is no error.</summary>
-    public static void Append(RtnetlinkBatch batch, int tunnel, IReadOnlyList<ForwardingChange> changes)
+    /// <summary>Encodes differences in their order. An altered entry is replaced in place, so that there always is one; what is gone already is no error.</summary>
+    public static RtnetlinkBatch Encode(int tunnel, IReadOnlyList<Difference<ForwardingEntry>> differences)
     {
-        foreach (ForwardingChange change in changes)
+        var batch = new RtnetlinkBatch(64 * differences.Count);
+        foreach (Difference<ForwardingEntry> difference in differences)
         {
-            switch (change.Table, change.Add)
+            ForwardingEntry entry = difference.Entry;
+            _ = (entry.Kind, difference.IsUnexpected) switch
             {
-                case (ForwardingTable.Neighbour, true):
-                    batch.ReplaceNeighbour(Neighbour(tunnel, change));
-                    break;
-                case (ForwardingTable.Neighbour, false):
-                    batch.DeleteNeighbour(Neighbour(tunnel, change), ignoreMissing: true);
-                    break;
-                case (_, true):
-                    batch.ReplaceFdb(Fdb(tunnel, change));
-                    break;
-                case (_, false):
-                    batch.DeleteFdb(Fdb(tunnel, change), ignoreMissing: true);
-                    break;
-            }
+                (ForwardingKind.Neighbour, false) => batch.ReplaceNeighbour(Neighbour(tunnel, entry)),
+                (ForwardingKind.Neighbour, true) => batch.DeleteNeighbour(Neighbour(tunnel, entry), ignoreMissing: true),
+                (_, false) => batch.ReplaceFdb(Fdb(tunnel, entry)),
+                (_, true) => batch.DeleteFdb(Fdb(tunnel, entry), ignoreMissing: true),
+            };
         }
+
+        return batch;
     }
 
-    private static NeighbourEntry Neighbour(int tunnel, in ForwardingChange change) =>
-        new() { Link = tunnel, Address = change.Address!, LinkLayerAddress = change.Mac };
+    private static NeighbourEntry Neighbour(int tunnel, in ForwardingEntry entry) => new() { Link = tunnel, Address = entry.Address!, LinkLayerAddress = entry.Mac };
 
-    private static FdbEntry Fdb(int tunnel, in ForwardingChange change) => change.Table == ForwardingTable.Tunnel
-        ? new FdbEntry { Link = tunnel, Address = change.Mac, Remote = Equals(change.Vtep, IPAddress.None) ? null : change.Vtep }
-        : new FdbEntry { Link = tunnel, Address = change.Mac, State = NeighbourState.NoArp, Flags = NeighbourFlags.Master };
+    private static FdbEntry Fdb(int tunnel, in ForwardingEntry entry) => entry.Kind == ForwardingKind.Tunnel
+        ? new FdbEntry { Link = tunnel, Address = entry.Mac, Remote = entry.Address }
+        : new FdbEntry { Link = tunnel, Address = entry.Mac, State = NeighbourState.NoArp, Flags = NeighbourFlags.Master };
 }

@@ -97,22 +97,24 @@ internal sealed class NetworkPeers(OverlayNetworkOptions options, Rtnetlink link
         _isInForce = false; // until the kernel has taken all of it
         foreach ((OverlaySubnet subnet, PeerClaims claims) in _subnets)
         {
-            IReadOnlyList<ForwardingChange> changes = claims.Settle();
+            IReadOnlyList<Difference<ForwardingEntry>> changes = claims.Settle();
             if ((isTrusted && changes.Count == 0) || TunnelOf(subnet, isRepair: repairs is not null) is not { } tunnel)
             {
                 continue;
             }
 
-            if (!isTrusted)
+            if (isTrusted)
             {
-                changes = Compare(subnet, tunnel, claims.Wanted(), repairs);
+                Send(tunnel, changes, isRepair: false);
+            }
+            else
+            {
+                ManagedEntries<ForwardingEntry> table = TableOf(subnet, claims, tunnel, isRepair: repairs is not null);
+                changes = table.Reconcile(inspectOnly);
+                repairs?.AddRange(table.Describe(changes));
             }
 
             count += changes.Count;
-            if (changes.Count > 0 && !inspectOnly)
-            {
-                Send(tunnel, changes, isRepair: repairs is not null);
-            }
         }
 
         // A repair may have met a tunnel that is gone or going: the next change looks for itself, unless this one has seen all in order.
@@ -120,33 +122,19 @@ internal sealed class NetworkPeers(OverlayNetworkOptions options, Rtnetlink link
         return count;
     }
 
-    private static Repair Describe(in ForwardingChange change, ForwardingState actual, OverlaySubnet subnet)
-    {
-        (string subject, bool had) = change.Table switch
+    private ManagedEntries<ForwardingEntry> TableOf(OverlaySubnet subnet, PeerClaims claims, int tunnel, bool isRepair) =>
+        new(claims.Wanted, () => ForwardingKernel.Load(links, tunnel), changes => Send(tunnel, changes, isRepair))
         {
-            ForwardingTable.Neighbour => ($"neighbour {change.Address} of {subnet.Tunnel}", actual.Neighbours.ContainsKey(change.Address!)),
-            ForwardingTable.Tunnel => ($"forwarding entry {change.Mac} of {subnet.Tunnel}", actual.Tunnels.ContainsKey(change.Mac)),
-            _ => ($"forwarding entry {change.Mac} of {subnet.Bridge}", actual.Ports.Contains(change.Mac)),
+            Words = difference => difference.ToRepair($"{difference.Entry} of {(difference.Entry.Kind == ForwardingKind.Port ? subnet.Bridge : subnet.Tunnel)}"),
         };
-        return new Repair(subject, !change.Add ? "was not wanted" : had ? "was another" : "was missing");
-    }
-
-    private IReadOnlyList<ForwardingChange> Compare(OverlaySubnet subnet, int tunnel, ForwardingState wanted, List<Repair>? repairs)
-    {
-        ForwardingState actual = ForwardingKernel.Load(links, tunnel);
-        IReadOnlyList<ForwardingChange> changes = ForwardingDiff.Compute(actual, wanted);
-        repairs?.AddRange(changes.Select(change => Describe(change, actual, subnet)));
-        return changes;
-    }
 
     /// <summary>Its index. One that is missing or off its bridge is a repair of its own, and an error else.</summary>
     private int? TunnelOf(OverlaySubnet subnet, bool isRepair) =>
         !isRepair ? links.GetLink(subnet.Tunnel).Index : links.FindLink(subnet.Tunnel) is { Kind: "vxlan", PortKind: "bridge" } tunnel ? tunnel.Index : null;
 
-    private void Send(int tunnel, IReadOnlyList<ForwardingChange> changes, bool isRepair)
+    private void Send(int tunnel, IReadOnlyList<Difference<ForwardingEntry>> changes, bool isRepair)
     {
-        var batch = new RtnetlinkBatch(64 * changes.Count);
-        ForwardingKernel.Append(batch, tunnel, changes);
+        RtnetlinkBatch batch = ForwardingKernel.Encode(tunnel, changes);
         if (isRepair)
         {
             NetworkKernel.ExecuteWhereLinksRemain(links, batch);

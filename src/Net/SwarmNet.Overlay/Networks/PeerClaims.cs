@@ -1,5 +1,6 @@
 using System.Net;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Networks;
 
@@ -41,7 +42,7 @@ internal sealed class PeerClaims(IPAddress localVtep)
 
     /// <summary>Takes in what was said since the last call. Allocates nothing when that is nothing.</summary>
     /// <returns>What turns the entries of before into those of now.</returns>
-    public IReadOnlyList<ForwardingChange> Settle()
+    public IReadOnlyList<Difference<ForwardingEntry>> Settle()
     {
         if (_touched.Count == 0)
         {
@@ -51,7 +52,7 @@ internal sealed class PeerClaims(IPAddress localVtep)
         HashSet<IPAddress> addresses = _touched;
         _touched = [];
         HashSet<MacAddress> macs = [.. addresses.Select(_entered.GetValueOrDefault).Concat(addresses.Select(Choose)).OfType<OverlayPeer>().Select(static peer => peer.Mac)];
-        ForwardingState before = StateOf(addresses, macs);
+        Entries<ForwardingEntry> before = EntriesOf(addresses, macs);
         foreach (IPAddress address in addresses)
         {
             if (_entered.Remove(address, out OverlayPeer? former))
@@ -66,11 +67,11 @@ internal sealed class PeerClaims(IPAddress localVtep)
             }
         }
 
-        return ForwardingDiff.Compute(before, StateOf(addresses, macs));
+        return before.DifferencesFrom(EntriesOf(addresses, macs));
     }
 
     /// <summary>All entries, as of the last <see cref="Settle"/>.</summary>
-    public ForwardingState Wanted() => StateOf(_entered.Keys, _byMac.Keys);
+    public Entries<ForwardingEntry> Wanted() => EntriesOf(_entered.Keys, _byMac.Keys);
 
     /// <summary>What an address resolves to, as of the last <see cref="Settle"/>; null = it is no peer's.</summary>
     public MacAddress? Resolve(IPAddress address) => _entered.GetValueOrDefault(address)?.Mac;
@@ -91,14 +92,14 @@ internal sealed class PeerClaims(IPAddress localVtep)
     private OverlayPeer? Choose(IPAddress address) =>
         !_local.Contains(address) && _byAddress.GetValueOrDefault(address)?.Min is { } newest && !newest.Vtep.Equals(localVtep) ? newest : null;
 
-    private ForwardingState StateOf(IEnumerable<IPAddress> addresses, IEnumerable<MacAddress> macs)
+    private Entries<ForwardingEntry> EntriesOf(IEnumerable<IPAddress> addresses, IEnumerable<MacAddress> macs)
     {
-        var state = new ForwardingState();
+        var entries = new Entries<ForwardingEntry>();
         foreach (IPAddress address in addresses)
         {
             if (Resolve(address) is { } mac)
             {
-                state.Neighbours.Add(address, mac);
+                entries.Add(new(ForwardingKind.Neighbour, mac, address));
             }
         }
 
@@ -106,11 +107,11 @@ internal sealed class PeerClaims(IPAddress localVtep)
         {
             if (_byMac.TryGetValue(mac, out SortedSet<OverlayPeer>? rivals))
             {
-                state.Tunnels.Add(mac, rivals.Min!.Vtep);
-                state.Ports.Add(mac);
+                entries.Add(new(ForwardingKind.Tunnel, mac, rivals.Min!.Vtep));
+                entries.Add(new(ForwardingKind.Port, mac));
             }
         }
 
-        return state;
+        return entries;
     }
 }

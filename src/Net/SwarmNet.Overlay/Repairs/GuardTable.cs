@@ -5,14 +5,14 @@ using Element = (string Set, SwarmNet.Netlink.NfTables.NfBytes Key);
 namespace SwarmNet.Overlay.Repairs;
 
 /// <summary>
-/// A <see cref="ManagedTable"/> of fixed rules that drop packets by what its sets name. Elements belong to owners, whose key is the first part of theirs. The kernel keeps them:
+/// A <see cref="ManagedNfTable"/> of fixed rules that drop packets by what its sets name. Elements belong to owners, whose key is the first part of theirs. The kernel keeps them:
 /// a new object over a table of before goes on with its elements. Not thread-safe; its owner locks.
 /// </summary>
 internal sealed class GuardTable : IDisposable
 {
     private readonly NfTable _name;
     private readonly int _ownerLength;
-    private readonly ManagedTable _table;
+    private readonly ManagedNfTable _table;
     private readonly Dictionary<NfBytes, HashSet<Element>> _elements = [];
     private bool _isKnown;
 
@@ -25,7 +25,7 @@ internal sealed class GuardTable : IDisposable
     {
         (_name, _ownerLength) = (table, ownerLength);
         Socket = NfTablesSocket.Open(ns);
-        _table = new ManagedTable(Socket, table, Define) { Title = title ?? $"table {table.Name}" };
+        _table = new ManagedNfTable(Socket, table, Define) { Title = title ?? $"table {table.Name}" };
 
         NfTablesBatch Define()
         {
@@ -77,10 +77,10 @@ internal sealed class GuardTable : IDisposable
         return _elements.Remove(new NfBytes(owner));
     }
 
-    /// <inheritdoc cref="ManagedTable.Repair"/>
+    /// <inheritdoc cref="ManagedTable{TDifference}.Repair"/>
     public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => _isKnown ? _table.Repair(inspectOnly) : [];
 
-    /// <inheritdoc cref="ManagedTable.Delete"/>
+    /// <inheritdoc cref="ManagedNfTable.Delete"/>
     public void Delete()
     {
         _table.Delete();

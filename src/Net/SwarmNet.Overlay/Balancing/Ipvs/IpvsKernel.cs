@@ -71,7 +71,7 @@ internal sealed class IpvsKernel : IDisposable
         _marks.Clear();
         IpvsClassifier.Create(_marks);
         IpvsClassifier.Append(_marks, [], [.. wanted.Select(static pair => (pair.Key, pair.Value.Mark))]);
-        List<Repair> repairs = new ManagedTable(Netfilter, IpvsClassifier.Table, () => _marks).Repair(inspectOnly);
+        List<Repair> repairs = new ManagedNfTable(Netfilter, IpvsClassifier.Table, () => _marks).Repair(inspectOnly);
 
         // Services are compared by the marks that are wanted, whatever the table says.
         Dictionary<uint, IpvsFrontend> found = Frontends(wanted.ToDictionary(static pair => pair.Key, static pair => pair.Value.Mark));

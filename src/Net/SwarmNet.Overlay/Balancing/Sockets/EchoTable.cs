@@ -25,9 +25,9 @@ internal sealed class EchoTable
 
     /// <param name="socket">Of the clients' namespace.</param>
     /// <param name="served">The addresses that answer now.</param>
-    public EchoTable(NfTablesSocket socket, Func<IEnumerable<Address>> served) => (_socket, Table) = (socket, new ManagedTable(socket, _table, () => Define(served())));
+    public EchoTable(NfTablesSocket socket, Func<IEnumerable<Address>> served) => (_socket, Table) = (socket, new ManagedNfTable(socket, _table, () => Define(served())));
 
-    public ManagedTable Table { get; }
+    public ManagedNfTable Table { get; }
 
     /// <summary>Absence is not an error.</summary>
     public static void Delete(NetworkNamespace ns)

@@ -1,5 +1,3 @@
-using Entry = System.Collections.Generic.KeyValuePair<SwarmNet.Overlay.Balancing.Sockets.ServiceKey, SwarmNet.Overlay.Balancing.Sockets.ServiceValue>;
-
 namespace SwarmNet.Overlay.Balancing.Sockets;
 
 /// <summary>A service as entries of the table, and back. Pure.</summary>
@@ -12,7 +10,7 @@ internal static class ServiceEntries
     private const int WideSlots = 1021;
 
     /// <summary>The same for the same backends in any order.</summary>
-    public static Entry[] Of(ulong scope, VirtualService service)
+    public static ServiceEntry[] Of(ulong scope, VirtualService service)
     {
         var header = new ServiceKey(scope, Address.Of(service.Vip), ServiceKey.Header);
         var members = new SortedList<ulong, (Address Address, int Weight)>(service.Backends.Count);
@@ -28,14 +26,14 @@ internal static class ServiceEntries
         uint udpSeconds = (uint?)service.Timeouts?.Udp?.TotalSeconds ?? DefaultUdpSeconds;
         return
         [
-            .. members.Values.Select(member => new Entry(header with { Slot = ServiceKey.Member, Backend = member.Address }, new(header.Check, new((uint)member.Weight, 0, 0, 0)))),
-            .. slots.Select((id, slot) => new Entry(header with { Slot = slot }, new(header.Check, members[id].Address))),
-            new Entry(header, new(header.Check, new((uint)slots.Length, affinity, udpSeconds, 0))),
+            .. members.Values.Select(member => new ServiceEntry(header with { Slot = ServiceKey.Member, Backend = member.Address }, new(header.Check, new((uint)member.Weight, 0, 0, 0)))),
+            .. slots.Select((id, slot) => new ServiceEntry(header with { Slot = slot }, new(header.Check, members[id].Address))),
+            new ServiceEntry(header, new(header.Check, new((uint)slots.Length, affinity, udpSeconds, 0))),
         ];
     }
 
     /// <summary>The service that an earlier process wrote, perhaps in part; null when its header is not among them.</summary>
-    public static VirtualService? ToService(Entry[] entries)
+    public static VirtualService? ToService(ServiceEntry[] entries)
     {
         int at = Array.FindIndex(entries, static entry => entry.Key.Slot == ServiceKey.Header);
         if (at < 0)
@@ -53,7 +51,7 @@ internal static class ServiceEntries
     }
 
     /// <summary>Whether the service takes new flows.</summary>
-    public static bool IsServed(Entry[] entries) => Array.Exists(entries, static entry => entry.Key.Slot == ServiceKey.Header && entry.Value.Slots > 0);
+    public static bool IsServed(ServiceEntry[] entries) => Array.Exists(entries, static entry => entry.Serves);
 
     private static ulong IdOf(Address address) => SlotAssigner.Mix((((ulong)address.Word0 << 32) | address.Word1) ^ SlotAssigner.Mix(((ulong)address.Word2 << 32) | address.Word3));
 

@@ -23,7 +23,4 @@ internal readonly record struct ServiceValue(uint Check, Address Data, uint Scra
 
     /// <summary>Of a member.</summary>
     public uint Weight => Data.Word0;
-
-    /// <summary>Whether they differ in nothing but what programs write.</summary>
-    public bool Means(ServiceValue other) => Check == other.Check && Data == other.Data;
 }

@@ -5,7 +5,6 @@ using SwarmNet.Bpf;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Overlay.Repairs;
-using Entry = System.Collections.Generic.KeyValuePair<SwarmNet.Overlay.Balancing.Sockets.ServiceKey, SwarmNet.Overlay.Balancing.Sockets.ServiceValue>;
 
 namespace SwarmNet.Overlay.Balancing.Sockets;
 
@@ -34,7 +33,7 @@ public sealed class SocketBalancer : IServiceBalancer
     private readonly Dictionary<ulong, SocketClient> _clients = [];
 
     /// <summary>What the kernel has of each service.</summary>
-    private readonly Dictionary<Address, Entry[]> _entries;
+    private readonly Dictionary<Address, ServiceEntry[]> _entries;
 
     /// <summary>Services for which the table had no room.</summary>
     private readonly HashSet<Address> _overflow = [];
@@ -50,7 +49,7 @@ public sealed class SocketBalancer : IServiceBalancer
     {
         (_hooks, _table) = (hooks, hooks.Maps.Services);
         _scope = Encoding.UTF8.GetBytes(name).Aggregate(0ul, static (hash, next) => SlotAssigner.Mix(hash ^ next));
-        _entries = ByService(hooks.Claim(_scope, this, name));
+        _entries = hooks.Claim(_scope, this, name).GroupBy(static entry => entry.Key.Vip).ToDictionary(static service => service.Key, static service => service.ToArray());
         _isInForce = _entries.Count > 0;
     }
 
@@ -187,24 +186,18 @@ public sealed class SocketBalancer : IServiceBalancer
                 return [];
             }
 
-            Dictionary<Address, Entry[]> observed = ByService(_table.ToList().Where(entry => entry.Key.Scope == _scope));
-            var changes = new ServiceChanges();
-            foreach (Address vip in _entries.Keys.Union(observed.Keys))
-            {
-                changes.Add(vip, observed.GetValueOrDefault(vip, []), _entries.GetValueOrDefault(vip, []));
-            }
-
-            if (!inspectOnly)
-            {
-                _ = TryWrite(changes) ? Finish(changes) : throw new OverlayException("The map swarm_services cannot be repaired: somebody has filled it.");
-            }
-
+            int count = new ManagedEntries<ServiceEntry>(
+                () => [.. _entries.Values.SelectMany(static entries => entries)],
+                () => [.. _table.ToList().Where(entry => entry.Key.Scope == _scope).Select(ServiceEntry.Of)],
+                differences => PutRight(ServiceChanges.Of(differences))).Reconcile(inspectOnly).Count;
             return
             [
-                .. changes.Count == 0 ? [] : (Repair[])[new("map swarm_services of the balancer", $"differed in {changes.Count} {(changes.Count == 1 ? "entry" : "entries")}")],
+                .. count == 0 ? [] : (Repair[])[new("map swarm_services of the balancer", $"differed in {count} {(count == 1 ? "entry" : "entries")}")],
                 .. _clients.Values.SelectMany(client => client.Repair(inspectOnly)),
             ];
         }
+
+        void PutRight(ServiceChanges changes) => _ = TryWrite(changes) ? Finish(changes) : throw new OverlayException("The map swarm_services cannot be repaired: somebody has filled it.");
     }
 
     /// <summary>Removes the services, and what was made in the clients' namespaces. They stay its clients, should services be set again.</summary>
@@ -252,9 +245,6 @@ public sealed class SocketBalancer : IServiceBalancer
 
     private static bool IsKernels(Exception error) => error is IOException or NetlinkException or OverlayException;
 
-    private static Dictionary<Address, Entry[]> ByService(IEnumerable<Entry> entries) =>
-        entries.GroupBy(static entry => entry.Key.Vip).ToDictionary(static service => service.Key, static service => service.ToArray());
-
     private int PutInForce(bool hasChanged)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -272,7 +262,7 @@ public sealed class SocketBalancer : IServiceBalancer
     /// <param name="stale">Addresses that go unless it has found them changed.</param>
     private int Apply(Address[] stale)
     {
-        var wanted = new Dictionary<Address, Entry[]>(_services.Changed.Count);
+        var wanted = new Dictionary<Address, ServiceEntry[]>(_services.Changed.Count);
         foreach (Address vip in stale.Concat(_services.Removed.Select(Address.Of)))
         {
             wanted[vip] = [];
@@ -321,7 +311,7 @@ public sealed class SocketBalancer : IServiceBalancer
     }
 
     /// <summary>What follows the writes.</summary>
-    private void Conclude(ServiceChanges changes, Dictionary<Address, Entry[]> wanted, List<Address> overflow)
+    private void Conclude(ServiceChanges changes, Dictionary<Address, ServiceEntry[]> wanted, List<Address> overflow)
     {
         LostBackends lost = Finish(changes);
         foreach (Address vip in overflow)
@@ -330,7 +320,7 @@ public sealed class SocketBalancer : IServiceBalancer
             lost.ForTcp.ExceptWith(_services.Changed[vip.ToIPAddress()].Backends.Select(backend => (vip, Address.Of(backend.Ip))));
         }
 
-        foreach ((Address vip, Entry[] entries) in wanted)
+        foreach ((Address vip, ServiceEntry[] entries) in wanted)
         {
             if (entries.Length == 0)
             {
@@ -348,16 +338,8 @@ public sealed class SocketBalancer : IServiceBalancer
         }
     }
 
-    private ServiceChanges ChangesTo(IEnumerable<KeyValuePair<Address, Entry[]>> wanted)
-    {
-        var changes = new ServiceChanges();
-        foreach ((Address vip, Entry[] entries) in wanted)
-        {
-            changes.Add(vip, _entries.GetValueOrDefault(vip, []), entries);
-        }
-
-        return changes;
-    }
+    private ServiceChanges ChangesTo(IEnumerable<KeyValuePair<Address, ServiceEntry[]>> wanted) =>
+        ServiceChanges.Of(wanted.SelectMany(service => ((Entries<ServiceEntry>)[.. _entries.GetValueOrDefault(service.Key, [])]).DifferencesFrom([.. service.Value])));
 
     /// <summary>The writes, all or none; false when the table has no room for them.</summary>
     private bool TryWrite(ServiceChanges changes)
@@ -393,7 +375,7 @@ public sealed class SocketBalancer : IServiceBalancer
             lost.Add(key, byTcp: false, byUdp: key.Slot == ServiceKey.Member && value.Weight == 0 && old is not null);
         }
 
-        foreach ((ServiceKey key, _) in changes.Deletions)
+        foreach (ServiceKey key in changes.Deletions)
         {
             uint used = key.Slot == ServiceKey.Member && _table.TryGetValue(key, out ServiceValue member) ? member.Scratch : 0;
             _table.Remove(key);

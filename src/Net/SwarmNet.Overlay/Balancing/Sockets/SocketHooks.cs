@@ -25,12 +25,12 @@ public sealed class SocketHooks : IDisposable
     private readonly Dictionary<ulong, SocketBalancer> _balancers = [];
 
     /// <summary>What an earlier process left, by scope, until a balancer takes it.</summary>
-    private readonly Dictionary<ulong, List<KeyValuePair<ServiceKey, ServiceValue>>> _left;
+    private readonly Dictionary<ulong, List<ServiceEntry>> _left;
 
     private SocketHooks(string? folder, SocketMaps maps)
     {
         (_folder, Maps) = (folder, maps);
-        _left = maps.Services.ToList().GroupBy(static entry => entry.Key.Scope).ToDictionary(static scope => scope.Key, static scope => scope.ToList());
+        _left = maps.Services.ToList().Select(ServiceEntry.Of).GroupBy(static entry => entry.Key.Scope).ToDictionary(static scope => scope.Key, static scope => scope.ToList());
         _listener = new Thread(Listen, maxStackSize: 256 * 1024) { IsBackground = true, Name = "socket hooks" };
         _listener.Start();
     }
@@ -154,18 +154,18 @@ public sealed class SocketHooks : IDisposable
     }
 
     /// <summary>Gives a balancer its scope; returns the entries that are there.</summary>
-    internal List<KeyValuePair<ServiceKey, ServiceValue>> Claim(ulong scope, SocketBalancer balancer, string name)
+    internal List<ServiceEntry> Claim(ulong scope, SocketBalancer balancer, string name)
     {
         lock (_lock)
         {
             return _balancers.TryAdd(scope, balancer)
-                ? _left.Remove(scope, out List<KeyValuePair<ServiceKey, ServiceValue>>? entries) ? entries : []
+                ? _left.Remove(scope, out List<ServiceEntry>? entries) ? entries : []
                 : throw new InvalidOperationException($"The balancer \"{name}\" is open already: add the namespace to that one.");
         }
     }
 
     /// <summary>Takes a scope back, with the entries that stay.</summary>
-    internal void Release(ulong scope, List<KeyValuePair<ServiceKey, ServiceValue>> entries)
+    internal void Release(ulong scope, List<ServiceEntry> entries)
     {
         lock (_lock)
         {

@@ -4,19 +4,19 @@ using SwarmNet.Overlay.Kernel;
 namespace SwarmNet.Overlay.Repairs;
 
 [Category("Kernel")]
-public sealed class ManagedTableTests
+public sealed class ManagedNfTableTests
 {
     private static readonly NfTable _name = new(NfFamily.Ip, "t");
     private TestNet _net = null!;
     private NfTablesSocket _socket = null!;
-    private ManagedTable _table = null!;
+    private ManagedNfTable _table = null!;
 
     [SetUp]
     public void Build()
     {
         _net = new TestNet();
         _socket = NfTablesSocket.Open(_net.Add("host"));
-        _table = new ManagedTable(_socket, _name, Define) { Ignores = static difference => difference is { Object: NfObjectKind.Element, Name: "seen" } };
+        _table = new ManagedNfTable(_socket, _name, Define) { Ignores = static difference => difference is { Object: NfObjectKind.Element, Name: "seen" } };
     }
 
     [TearDown]

@@ -1,44 +1,35 @@
 using System.Net;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Repairs;
 using SwarmNet.Testing;
 
 namespace SwarmNet.Overlay.Networks;
 
-public sealed class ForwardingDiffTests
+public sealed class PeerClaimsTests
 {
     private static readonly IPAddress _localVtep = IPAddress.Parse("10.99.0.1");
     private static readonly MacAddress _mac = MacAddress.Parse("02:42:0a:14:01:05");
+    private static readonly ForwardingEntry _port = new(ForwardingKind.Port, _mac);
+    private static readonly ForwardingEntry _tunnel = new(ForwardingKind.Tunnel, _mac, Vtep(2));
+    private static readonly ForwardingEntry _neighbour = new(ForwardingKind.Neighbour, _mac, IPAddress.Parse("10.20.1.5"));
 
     [Test]
     public void A_new_peer_gets_its_path_before_its_address_is_answered()
-        => Assert.That(ForwardingDiff.Compute(new(), State(Peer(5, 2))), Is.EqualTo(new[]
-        {
-            new ForwardingChange(ForwardingTable.Port, true, null, _mac, null),
-            new ForwardingChange(ForwardingTable.Tunnel, true, null, _mac, Vtep(2)),
-            new ForwardingChange(ForwardingTable.Neighbour, true, IPAddress.Parse("10.20.1.5"), _mac, null),
-        }));
+        => Assert.That(State().DifferencesFrom(State(Peer(5, 2))), Is.EqualTo(new Difference<ForwardingEntry>[] { new(null, _port), new(null, _tunnel), new(null, _neighbour) }));
 
     [Test]
     public void A_peer_that_goes_stops_being_answered_before_its_path_goes()
-        => Assert.That(ForwardingDiff.Compute(State(Peer(5, 2)), new()), Is.EqualTo(new[]
-        {
-            new ForwardingChange(ForwardingTable.Neighbour, false, IPAddress.Parse("10.20.1.5"), _mac, null),
-            new ForwardingChange(ForwardingTable.Tunnel, false, null, _mac, Vtep(2)),
-            new ForwardingChange(ForwardingTable.Port, false, null, _mac, null),
-        }));
+        => Assert.That(State(Peer(5, 2)).DifferencesFrom([]), Is.EqualTo(new Difference<ForwardingEntry>[] { new(_neighbour, null), new(_tunnel, null), new(_port, null) }));
 
     [Test]
     public void A_peer_that_moved_replaces_its_tunnel_entry_and_nothing_else()
-        => Assert.That(ForwardingDiff.Compute(State(Peer(5, 2)), State(Peer(5, 3))), Is.EqualTo(new[]
-        {
-            new ForwardingChange(ForwardingTable.Tunnel, true, null, _mac, Vtep(3)),
-        }));
+        => Assert.That(State(Peer(5, 2)).DifferencesFrom(State(Peer(5, 3))), Is.EqualTo(new Difference<ForwardingEntry>[] { new(_tunnel, _tunnel with { Address = Vtep(3) }) }));
 
     [Test]
     public void The_same_peers_change_nothing_and_the_comparison_allocates_nothing()
     {
-        ForwardingState current = State([.. Enumerable.Range(1, 250).Select(i => Peer((byte)i, 2))]);
-        ForwardingState wanted = State([.. Enumerable.Range(1, 250).Reverse().Select(i => Peer((byte)i, 2))]);
+        Entries<ForwardingEntry> current = State([.. Enumerable.Range(1, 250).Select(i => Peer((byte)i, 2))]);
+        Entries<ForwardingEntry> wanted = State([.. Enumerable.Range(1, 250).Reverse().Select(i => Peer((byte)i, 2))]);
         long least = long.MaxValue;
         for (int round = 0; round < 20; round++)
         {
@@ -46,7 +37,7 @@ public sealed class ForwardingDiffTests
             int changes = 0;
             for (int i = 0; i < 20; i++)
             {
-                changes += ForwardingDiff.Compute(current, wanted).Count;
+                changes += current.DifferencesFrom(wanted).Count;
             }
 
             least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
@@ -62,7 +53,7 @@ public sealed class ForwardingDiffTests
         PeerClaims claims = Claims(Peer(5, 1), Peer(6, 2), Peer(7, 2));
         claims.SetLocal(IPAddress.Parse("10.20.1.6"), isLocal: true);
         claims.Settle();
-        Assert.That(claims.Wanted().Neighbours.Keys, Is.EqualTo(new[] { IPAddress.Parse("10.20.1.7") }));
+        Assert.That(Neighbours(claims.Wanted()).Keys, Is.EqualTo(new[] { IPAddress.Parse("10.20.1.7") }));
     }
 
     [Test]
@@ -72,42 +63,19 @@ public sealed class ForwardingDiffTests
         for (int i = 0; i < 30; i++)
         {
             TestContext.CurrentContext.Random.Shuffle(peers);
-            Assert.That(State(peers).Tunnels.Values, Is.EqualTo(new[] { Vtep(3) }));
+            Assert.That(Tunnels(State(peers)).Values, Is.EqualTo(new[] { Vtep(3) }));
         }
     }
 
     [Test]
     public void An_endpoint_that_came_home_hides_its_older_announcement_elsewhere()
-        => Assert.That(State(Peer(5, 2, 3), Peer(5, 1, 4)).Neighbours, Is.Empty, "the newest is this host's own");
+        => Assert.That(Neighbours(State(Peer(5, 2, 3), Peer(5, 1, 4))), Is.Empty, "the newest is this host's own");
 
     [Test]
     public void An_IPv6_peer_shares_the_path_of_its_IPv4_address()
     {
         var v6 = new OverlayPeer(IPAddress.Parse("fd00:1::5"), _mac, Vtep(2));
-        Assert.That(ForwardingDiff.Compute(State(Peer(5, 2)), State(Peer(5, 2), v6)), Is.EqualTo(new[]
-        {
-            new ForwardingChange(ForwardingTable.Neighbour, true, v6.EndpointIp, _mac, null),
-        }));
-    }
-
-    [Test]
-    public void Applying_the_difference_of_any_two_states_gives_the_second()
-    {
-        var random = new Random(TestSeed.Next());
-        for (int i = 0; i < 500; i++)
-        {
-            ForwardingState from = State(RandomPeers(random)), to = State(RandomPeers(random));
-            IReadOnlyList<ForwardingChange> changes = ForwardingDiff.Compute(from, to);
-            Apply(from, changes);
-            Assert.Multiple(() =>
-            {
-                Assert.That(from.Neighbours, Is.EquivalentTo(to.Neighbours));
-                Assert.That(from.Tunnels, Is.EquivalentTo(to.Tunnels));
-                Assert.That(from.Ports, Is.EquivalentTo(to.Ports));
-                Assert.That(ForwardingDiff.Compute(from, to), Is.Empty);
-                Assert.That(changes, Is.Unique, "nothing is changed twice");
-            });
-        }
+        Assert.That(State(Peer(5, 2)).DifferencesFrom(State(Peer(5, 2), v6)), Is.EqualTo(new Difference<ForwardingEntry>[] { new(null, _neighbour with { Address = v6.EndpointIp }) }));
     }
 
     /// <summary>Few addresses, MAC addresses and hosts, so that claims collide in every way.</summary>
@@ -116,7 +84,7 @@ public sealed class ForwardingDiffTests
     {
         var random = new Random(TestSeed.Next());
         var claims = new PeerClaims(_localVtep);
-        var kernel = new ForwardingState();
+        var kernel = new Entries<ForwardingEntry>();
         List<OverlayPeer> peers = [];
         HashSet<IPAddress> local = [];
         for (int step = 0; step < 3000; step++)
@@ -140,12 +108,19 @@ public sealed class ForwardingDiffTests
 
             if (random.Next(3) == 0)
             {
-                Apply(kernel, claims.Settle());
+                foreach (Difference<ForwardingEntry> change in claims.Settle())
+                {
+                    Assert.That(kernel.TryGetValue(change.Entry, out ForwardingEntry had) ? had : (ForwardingEntry?)null, Is.EqualTo(change.Observed));
+                    kernel.Apply([change]);
+                    Assert.That(
+                        Neighbours(kernel).Values.All(mac => kernel.Contains(new(ForwardingKind.Tunnel, mac)) && kernel.Contains(new(ForwardingKind.Port, mac))), Is.True, "what is answered has its path");
+                }
+
                 List<OverlayPeer> counting = [.. Newest(peers, static p => p.EndpointIp).Where(p => !p.Vtep.Equals(_localVtep) && !local.Contains(p.EndpointIp))];
-                Assert.That(kernel.Neighbours, Is.EquivalentTo(counting.ToDictionary(static p => p.EndpointIp, static p => p.Mac)));
-                Assert.That(kernel.Tunnels, Is.EquivalentTo(Newest(counting, static p => p.Mac).ToDictionary(static p => p.Mac, static p => p.Vtep)));
-                Assert.That(kernel.Ports, Is.EquivalentTo(kernel.Tunnels.Keys));
-                Assert.That(ForwardingDiff.Compute(kernel, claims.Wanted()), Is.Empty);
+                Assert.That(Neighbours(kernel), Is.EquivalentTo(counting.ToDictionary(static p => p.EndpointIp, static p => p.Mac)));
+                Assert.That(Tunnels(kernel), Is.EquivalentTo(Newest(counting, static p => p.Mac).ToDictionary(static p => p.Mac, static p => p.Vtep)));
+                Assert.That(kernel.Where(static entry => entry.Kind == ForwardingKind.Port).Select(static entry => entry.Mac), Is.EquivalentTo(Tunnels(kernel).Keys));
+                Assert.That(kernel.DifferencesFrom(claims.Wanted()), Is.Empty);
             }
         }
 
@@ -188,50 +163,25 @@ public sealed class ForwardingDiffTests
                 (isWithdrawn ? withdrawn : announced).Add(peer);
                 OverlayPeer[] known = [.. announced.Except(withdrawn)];
                 random.Shuffle(known);
-                ForwardingState state = State(known);
+                Entries<ForwardingEntry> state = State(known);
                 foreach (IGrouping<IPAddress, OverlayPeer> endpoint in known.GroupBy(p => p.EndpointIp))
                 {
                     OverlayPeer expected = endpoint.MaxBy(p => p.Generation)!;
-                    Assert.That(state.Tunnels[expected.Mac], Is.EqualTo(expected.Vtep));
+                    Assert.That(Tunnels(state)[expected.Mac], Is.EqualTo(expected.Vtep));
                 }
             }
 
-            Assert.That(State([.. announced.Except(withdrawn)]).Tunnels, Is.EquivalentTo(truth.Values.ToDictionary(p => p.Mac, p => p.Vtep)));
+            Assert.That(Tunnels(State([.. announced.Except(withdrawn)])), Is.EquivalentTo(truth.Values.ToDictionary(p => p.Mac, p => p.Vtep)));
         }
     }
 
-    private static void Apply(ForwardingState state, IReadOnlyList<ForwardingChange> changes)
-    {
-        foreach (ForwardingChange change in changes)
-        {
-            switch (change.Table, change.Add)
-            {
-                case (ForwardingTable.Neighbour, true):
-                    state.Neighbours[change.Address!] = change.Mac;
-                    break;
-                case (ForwardingTable.Neighbour, false):
-                    Assert.That(state.Neighbours.Remove(change.Address!), Is.True);
-                    break;
-                case (ForwardingTable.Tunnel, true):
-                    state.Tunnels[change.Mac] = change.Vtep!;
-                    break;
-                case (ForwardingTable.Tunnel, false):
-                    Assert.That(state.Tunnels.Remove(change.Mac), Is.True);
-                    break;
-                case (_, true):
-                    Assert.That(state.Ports.Add(change.Mac), Is.True);
-                    break;
-                default:
-                    Assert.That(state.Ports.Remove(change.Mac), Is.True);
-                    break;
-            }
-        }
-    }
+    private static Dictionary<IPAddress, MacAddress> Neighbours(Entries<ForwardingEntry> entries) =>
+        entries.Where(static entry => entry.Kind == ForwardingKind.Neighbour).ToDictionary(static entry => entry.Address!, static entry => entry.Mac);
 
-    private static OverlayPeer[] RandomPeers(Random random) =>
-        [.. Enumerable.Range(0, random.Next(12)).Select(_ => Peer((byte)random.Next(1, 9), (byte)random.Next(1, 5), (ulong)random.Next(4)))];
+    private static Dictionary<MacAddress, IPAddress> Tunnels(Entries<ForwardingEntry> entries) =>
+        entries.Where(static entry => entry.Kind == ForwardingKind.Tunnel).ToDictionary(static entry => entry.Mac, static entry => entry.Address!);
 
-    private static ForwardingState State(params OverlayPeer[] peers) => Claims(peers).Wanted();
+    private static Entries<ForwardingEntry> State(params OverlayPeer[] peers) => Claims(peers).Wanted();
 
     private static PeerClaims Claims(params OverlayPeer[] peers)
     {

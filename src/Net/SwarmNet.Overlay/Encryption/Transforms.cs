@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
 using System.Net;
 using SwarmNet.Netlink.Xfrm;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Encryption;
 
-/// <summary>The IPsec states and policies of the tunnels of a host, as wanted or as found. Pure data.</summary>
-internal sealed class TransformSet
+/// <summary>The IPsec states and policies that the tunnels of a host need. Pure.</summary>
+internal static class Transforms
 {
     /// <summary>Request id and mark of all that is ours: Docker's number.</summary>
     public const uint Id = 0xD0C4E3;
@@ -17,47 +18,26 @@ internal sealed class TransformSet
 
     public static readonly XfrmMark Mark = new(Id);
 
-    /// <summary>States by what names them.</summary>
-    public Dictionary<XfrmStateId, XfrmStateSpec> States { get; } = [];
-
-    /// <summary>Outgoing policies with our mark, by the packets that they select.</summary>
-    public Dictionary<XfrmSelector, XfrmPolicySpec> Policies { get; } = [];
-
-    /// <summary>As wanted: states that are not needed but may stay, such as those that sent until the last rotation.</summary>
-    public Dictionary<XfrmStateId, XfrmStateSpec> Spare { get; } = [];
-
-    /// <summary>As found: states that are to be replaced before their sequence numbers run out (<see cref="TransformKernel"/>).</summary>
-    public HashSet<XfrmStateId> Worn { get; } = [];
-
     /// <summary>What a host needs to speak with peers: a state per key to receive with, one to send with, and a policy that names it.</summary>
     /// <param name="local">This host's tunnel end.</param>
     /// <param name="port">UDP port of the tunnels.</param>
     /// <param name="keys">All are accepted, the first one is sent with; none = nothing is wanted.</param>
     /// <param name="peers">Tunnel ends of the other hosts.</param>
-    public static TransformSet Wanted(IPAddress local, ushort port, IReadOnlyList<TunnelKey> keys, IEnumerable<IPAddress> peers)
+    public static Entries<Transform> Wanted(IPAddress local, ushort port, IReadOnlyList<TunnelKey> keys, IEnumerable<IPAddress> peers)
     {
-        var wanted = new TransformSet();
-        if (keys.Count == 0)
+        Entries<Transform> wanted = [];
+        foreach (IPAddress peer in keys.Count == 0 ? [] : peers)
         {
-            return wanted;
-        }
-
-        foreach (IPAddress peer in peers)
-        {
-            for (int i = 0; i < keys.Count; i++)
-            {
-                XfrmStateSpec receive = State(peer, local, keys[i]);
-                wanted.States[receive.Id] = receive;
-                XfrmStateSpec send = State(local, peer, keys[i]);
-                (i == 0 ? wanted.States : wanted.Spare)[send.Id] = send;
-            }
-
-            XfrmPolicySpec policy = Policy(local, peer, port, TunnelSpi.Of(local, peer, keys[0].Tag));
-            wanted.Policies[policy.Selector] = policy;
+            wanted.UnionWith(keys.Select(key => new Transform(State(peer, local, key))));
+            wanted.Add(new(State(local, peer, keys[0])));
+            wanted.Add(new(null, Policy(local, peer, port, TunnelSpi.Of(local, peer, keys[0].Tag))));
         }
 
         return wanted;
     }
+
+    /// <summary>Whether this host could send with a state under one of the keys. To a peer it may stay though it is not needed, like the one that sent until the last rotation.</summary>
+    public static bool IsSpare(XfrmStateSpec state, IPAddress local, IReadOnlyList<TunnelKey> keys) => keys.Any(key => Transform.IsSame(state, State(local, state.Destination, key)));
 
     private static XfrmStateSpec State(IPAddress source, IPAddress destination, TunnelKey key)
     {

@@ -1,0 +1,78 @@
+using SwarmNet.Netlink.NfTables;
+
+namespace SwarmNet.Overlay.Repairs;
+
+/// <summary>
+/// An nf_tables table that we keep as it is wanted. One transaction says what that is; the same one makes the table, is compared with what the kernel has, and repairs it, so
+/// packets see the old table or the new one and never a part. As thread-safe as its socket.
+/// </summary>
+/// <param name="socket">Of the table's namespace; stays the caller's.</param>
+/// <param name="table">The table.</param>
+/// <param name="define">The transaction that makes the whole table as it is wanted now, whatever is there: it begins with <see cref="NfTablesBatch.ReplaceTable"/>.</param>
+internal sealed class ManagedNfTable(NfTablesSocket socket, NfTable table, Func<NfTablesBatch> define) : ManagedTable<NfDifference>
+{
+    /// <summary>What reports call it.</summary>
+    public string Title { get; init; } = $"table {table.Name}";
+
+    /// <summary>Whether the kernel has a table of this name, whatever is in it.</summary>
+    public bool Exists => socket.FindTable(table) is not null;
+
+    /// <summary>Differences as a report: one line per object, elements counted by set.</summary>
+    public override List<Repair> Describe(IReadOnlyList<NfDifference> differences)
+    {
+        if (differences.Any(static difference => difference is { Object: NfObjectKind.Table, Kind: NfDifferenceKind.Missing }))
+        {
+            return [new Repair(Title, "was missing")];
+        }
+
+        return
+        [
+            .. differences.Where(static difference => difference.Object != NfObjectKind.Element).Select(difference => new Repair(Subject(difference), Wrong(difference))),
+            .. differences.Where(static difference => difference.Object == NfObjectKind.Element).CountBy(static difference => difference.Name)
+                .Select(set => new Repair($"set {set.Key} of {Title}", $"differed in {set.Value} {(set.Value == 1 ? "element" : "elements")}")),
+        ];
+
+        string Subject(NfDifference difference) => difference.Object switch
+        {
+            NfObjectKind.Table => Title,
+            NfObjectKind.Rules => $"rules of chain {difference.Name} of {Title}",
+            var kind => $"{kind.ToString().ToLowerInvariant()} {difference.Name} of {Title}",
+        };
+
+        static string Wrong(NfDifference difference) => difference.Kind switch
+        {
+            NfDifferenceKind.Missing => "was missing",
+            NfDifferenceKind.Unexpected => "was not ours",
+            _ => "was altered",
+        };
+    }
+
+    /// <summary>What the table should hold.</summary>
+    public NfTableSnapshot Wanted() => NfTableSnapshot.Of(define(), table);
+
+    /// <summary>What the kernel has differently: table, chains, rules, sets, elements, objects. Empty when all is well.</summary>
+    public override List<NfDifference> Compare()
+    {
+        NfTableSnapshot wanted = Wanted();
+        return SteadyReading.Of(() =>
+        {
+            List<NfDifference> differences = socket.GetSnapshot(table).DifferencesFrom(wanted);
+            differences.RemoveAll(Ignores);
+            return differences;
+        });
+    }
+
+    /// <summary>Makes the table anew without looking. What counters have counted and what rules have put into sets is lost.</summary>
+    public void Write() => socket.Execute(define());
+
+    /// <summary>Removes the table. Absence is not an error, nor a transaction that others would hear of.</summary>
+    public void Delete()
+    {
+        if (Exists)
+        {
+            socket.Execute(new NfTablesBatch().AddTable(table).DeleteTable(table)); // added, for somebody may have been faster
+        }
+    }
+
+    protected override void Apply(IReadOnlyList<NfDifference> differences) => Write();
+}
