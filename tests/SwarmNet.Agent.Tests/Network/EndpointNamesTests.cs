@@ -61,6 +61,7 @@ public sealed class EndpointNamesTests
         Update(Enumerable.Range(0, LapsedNames.Capacity).Select(n => Web(n) with { ServiceId = "" }), minute: 10);
         Update([], minute: 10);
         Assert.That((_names.Lapsed.Names.Count(), Ask("web")), Is.EqualTo((LapsedNames.Capacity, Unknown)), "the oldest make room");
+        Assert.That(_resolver.Tables().Single().Added, Has.Count.EqualTo(LapsedNames.Capacity), "and those for which there was none are not entered");
     }
 
     [Test]

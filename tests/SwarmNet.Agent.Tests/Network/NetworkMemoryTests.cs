@@ -29,7 +29,7 @@ public class NetworkMemoryTests
             Assert.That(again.Node.Generation, Is.EqualTo(7));
             Assert.That(again.Node.Members, Is.EqualTo(new[] { "10.77.0.12:7946" }));
             Assert.That(again.Networks, Has.Count.EqualTo(1));
-            Assert.That(new Remembrance(again.Networks[0]).With(Array.Empty<PeerEntry>()).Single(), Is.EqualTo(_peer));
+            Assert.That(new Remembrance(again.Networks[0]).Peers.Single(), Is.EqualTo(_peer));
         });
         again.Clear();
         Assert.That(Directory.GetFiles(folder["memory"]), Is.Empty);
@@ -39,13 +39,16 @@ public class NetworkMemoryTests
     public void Remembered_records_count_until_newer_ones_of_their_address_or_all_of_their_kind_are_known()
     {
         var remembrance = new Remembrance(Remembered());
-        var heard = Endpoint("new", "10.0.1.7", disabled: true);
-        Assert.That(remembrance.With([heard]).Select(e => (e.Id, e.IsDisabled)), Is.EqualTo(new[] { ("new", true), ("own", false), ("own2", false) }));
+        var parameters = OverlayParameters.Of(EncryptedTasks.Task("t", "n", isEncrypted: false).Networks[0].Network, 1500);
+        var records = new NetworkRecords(parameters, IPAddress.Loopback, remembrance);
+        var local = new LocalEndpoint("new", "n", "eth0", IPAddress.Parse("10.0.1.7"), 24) { Service = Endpoint("new", "10.0.1.7"), IsEnabled = true, IsDisabled = true };
+        records.Update(new(IsWhole: true), [local]);
+        Assert.That(records.Endpoints.Select(e => (e.Id, e.IsDisabled)), Is.EquivalentTo(new[] { ("new", true), ("own", false), ("own2", false) }));
         remembrance.Forget("task");
-        Assert.That(remembrance.With(Array.Empty<NetworkEndpoint>()).Select(e => e.Id), Is.EqualTo(new[] { "foreign", "own2" }));
+        Assert.That(remembrance.Endpoints.Select(e => e.Id), Is.EqualTo(new[] { "foreign", "own2" }));
         remembrance.ForgetForeign();
-        Assert.That(remembrance.With(Array.Empty<NetworkEndpoint>()).Select(e => e.Id), Is.EqualTo(new[] { "own2" }));
-        Assert.That(remembrance.With(Array.Empty<PeerEntry>()), Is.Empty);
+        Assert.That(remembrance.Endpoints.Select(e => e.Id), Is.EqualTo(new[] { "own2" }));
+        Assert.That(remembrance.Peers, Is.Empty);
     }
 
     private static RememberedNetwork Remembered() => new()

@@ -55,14 +55,14 @@ public sealed class NodeGossipTests
         before.Join("net");
         before.AnnouncePeer("net", EndpointKey.Of(5, "net", "ours"), Peer("192.0.2.2"));
         await failed.Node.JoinAsync(["127.77.2.1"], cancellationToken);
-        await UntilAsync(() => before.Peers("net").Count == 1 && others.Peers("net").Count == 1, cancellationToken);
+        await UntilAsync(() => PeersAt(before).Count == 1 && PeersAt(others).Count == 1, cancellationToken);
         await failed.DisposeAsync();
 
         await using var again = Start("127.77.2.2", isResuming: true);
         await using var after = new GossipTables(again, NullLogger.Instance, before);
         after.Join("net");
         after.AnnouncePeer("net", EndpointKey.Of(5, "net", "ours"), Peer("192.0.2.2"));
-        Assert.That(after.Peers("net").Single().TunnelEnd, Is.EqualTo(IPAddress.Parse("192.0.2.1")), "before it has heard anybody");
+        Assert.That(PeersAt(after).Single().TunnelEnd, Is.EqualTo(IPAddress.Parse("192.0.2.1")), "before it has heard anybody");
         await again.Node.JoinAsync(["127.77.2.1"], cancellationToken);
         await UntilAsync(() => Only().Key == EndpointKey.Of(6, "net", "ours"), cancellationToken);
         Assert.That(other.Find("net", "overlay_peer_table", EndpointKey.Of(5, "net", "ours")), Is.Not.Null, "held while it resumes");
@@ -71,12 +71,14 @@ public sealed class NodeGossipTests
         await UntilAsync(() => other.Entries("net", "overlay_peer_table").All(e => e.OwnerNode != failed.Node.Self.Name), cancellationToken);
         Assert.That(Only().Key, Is.EqualTo(EndpointKey.Of(6, "net", "ours")));
         after.Withdraw("net", EndpointKey.Of(5, "net", "ours"));
-        await UntilAsync(() => others.Peers("net").Count == 0, cancellationToken);
+        await UntilAsync(() => PeersAt(others).Count == 0, cancellationToken);
         others.Withdraw("net", EndpointKey.Of(5, "net", "theirs"));
-        await UntilAsync(() => after.Peers("net").Count == 0, cancellationToken);
+        await UntilAsync(() => PeersAt(after).Count == 0, cancellationToken);
 
-        PeerEntry Only() => others.Peers("net").Single();
+        PeerEntry Only() => PeersAt(others).Single();
     }
+
+    private static List<PeerEntry> PeersAt(GossipTables tables) => [.. tables.Read("net", whole: true).Peers.Values.OfType<PeerEntry>()];
 
     private static PeerEntry Peer(string vtep) => new(IPAddress.Parse("10.0.1.5"), 24, MacAddress.Parse("02:42:0a:00:01:05"), IPAddress.Parse(vtep));
 

@@ -6,6 +6,7 @@ using SwarmNet.Engine.Tests;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Netlink.SockDiag;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Balancing.Sockets;
 using SwarmNet.Protocol;
@@ -103,6 +104,42 @@ public sealed class TaskBalancersTests
             await StartAsync(kind, _tasks[..2]);
             Array.ForEach(Connect("plain"), socket => socket.Dispose());
             Assert.That((SocketHooks.Exists(HooksFolder), TablesOf("plain").Contains("swarmnet_echo")), Is.EqualTo((kind is null, kind is null)));
+        }
+    }
+
+    [Test]
+    public async Task Changes_keep_the_order_of_a_tasks_networks_and_a_repair_finds_one_that_was_missed()
+    {
+        var tables = new MemoryTables();
+        await _network.UseTablesAsync(tables, default);
+        var (both, second) = (TaskOf("both", 8), EncryptedTasks.Task("both", "second", isEncrypted: false).Networks[0]);
+        (second.Network.DriverState.Options["com.docker.network.driver.overlay.vxlanid_list"], second.Addresses[0]) = ("4098", "10.55.1.18/24");
+        both.Networks.Add(second);
+        await _network.CreateSandboxAsync(both, both.Id, default);
+        var other = new NetworkEndpoint("e1", "other.1", "other", "other", _vip.Address, IPAddress.Parse("10.55.1.9"), [], [], [], IsDisabled: false);
+        Assert.That(await BackendAsync(), Is.EqualTo("10.55.1.5"));
+
+        tables.SetEndpoints("second", other);
+        Assert.That(await BackendAsync(), Is.EqualTo("10.55.1.5"), "the first network's still");
+        await _network.RemoveSandboxAsync("server", default);
+        Assert.That(await BackendAsync(), Is.EqualTo("10.55.1.9"));
+        tables.SetEndpoints("second");
+        Assert.That(await BackendAsync(), Is.EqualTo("10.55.1.100"), "no service");
+
+        tables.SetEndpoints("second", other);
+        tables.Read("second", whole: false);
+        await _network.ExamineAsync(repair: true, default);
+        Assert.That(await BackendAsync(), Is.EqualTo("10.55.1.9"));
+
+        async Task<string> BackendAsync()
+        {
+            // Takes up what has changed.
+            await _network.ListInUseAsync(default);
+            using var ns = NamespaceOf("both");
+            using var socket = SocketOf("both", SocketType.Dgram);
+            using var sockets = SockDiagSocket.Open(ns);
+            socket.Connect(_vip);
+            return $"{sockets.GetSockets(ProtocolType.Udp, where: entry => entry.Remote.Port == _vip.Port).Single().Remote.Address}";
         }
     }
 

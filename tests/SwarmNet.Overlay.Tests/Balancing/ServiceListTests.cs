@@ -24,6 +24,20 @@ public sealed class ServiceListTests
     }
 
     [Test]
+    public void A_change_of_some_leaves_the_others_alone()
+    {
+        var list = new ServiceList();
+        list.Compare([Service(1, 11), Service(2, 11), Service(3, 11), Service(4, 11)]);
+        list.Commit();
+
+        Assert.That(list.Compare([Ip(2), Ip(3), Ip(9)], [Service(3, 12), Service(4, 12), Service(4, 11), Service(5)]), Is.True);
+        Assert.That(list.Changed.Keys, Is.EquivalentTo(new[] { Ip(3), Ip(5) }));
+        Assert.That(list.Removed, Is.EqualTo(new[] { Ip(2) }));
+        list.Commit();
+        Assert.That(list.Compare([Service(1, 11), Service(3, 12), Service(4, 11), Service(5)]), Is.False);
+    }
+
+    [Test]
     public void A_list_of_backends_that_the_caller_changes_is_a_change()
     {
         var list = new ServiceList();

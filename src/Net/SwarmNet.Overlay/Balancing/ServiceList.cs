@@ -70,22 +70,37 @@ internal sealed class ServiceList
         return _changed.Count + _removed.Count > 0;
     }
 
-    /// <summary>The same for one virtual address, whatever the others are.</summary>
-    /// <param name="vip">The address.</param>
-    /// <param name="service">What it should be; null = gone.</param>
-    public bool Compare(IPAddress vip, VirtualService? service)
+    /// <summary>The same for some virtual addresses, whatever the others are.</summary>
+    /// <param name="removed">Those that go, unless they are in <paramref name="set"/>.</param>
+    /// <param name="set">New or changed services; of two with one address the last counts.</param>
+    public bool Compare(ReadOnlySpan<IPAddress> removed, ReadOnlySpan<VirtualService> set)
     {
         _changed.Clear();
         _removed.Clear();
-        bool isKnown = _known.TryGetValue(vip, out Known known);
-        if (service is null && isKnown)
+        _comparisons++;
+        foreach (VirtualService service in set)
         {
-            _removed.Add(vip);
-        }
-        else if (service is not null && !(isKnown && AreSame(known.Service, service)))
-        {
+            ref Known known = ref CollectionsMarshal.GetValueRefOrNullRef(_known, service.Vip);
+            if (!Unsafe.IsNullRef(ref known))
+            {
+                known.Comparison = _comparisons;
+                if (AreSame(known.Service, service))
+                {
+                    _changed.Remove(service.Vip);
+                    continue;
+                }
+            }
+
             ServiceCheck.Check(service);
-            _changed.Add(vip, service);
+            _changed[service.Vip] = service;
+        }
+
+        foreach (IPAddress vip in removed)
+        {
+            if (_known.TryGetValue(vip, out Known known) && known.Comparison != _comparisons)
+            {
+                _removed.Add(vip);
+            }
         }
 
         return _changed.Count + _removed.Count > 0;

@@ -10,8 +10,8 @@ internal sealed class EndpointNames(string networkId, List<ByteString> inherited
 {
     /// <summary>The table, and how many want each entry: all tasks of a service bring that of its virtual address.</summary>
     private readonly Dictionary<ByteString, int> _wanted = inherited.ToDictionary(entry => entry, _ => 1);
-    private HashSet<NetworkEndpoint> _endpoints = [];
-    private HashSet<string> _taken = [];
+    private readonly HashSet<NetworkEndpoint> _endpoints = [];
+    private string[] _serviceNames = [];
 
     public LapsedNames Lapsed { get; } = new();
 
@@ -19,32 +19,30 @@ internal sealed class EndpointNames(string networkId, List<ByteString> inherited
     /// <param name="endpoints">All; those that do not serve yet as disabled.</param>
     /// <param name="serviceNames">Taken even without an endpoint. Null before a manager has told: until then inherited names stay taken.</param>
     /// <param name="now">For names that linger.</param>
-    public TableChange Update(HashSet<NetworkEndpoint> endpoints, IEnumerable<string>? serviceNames, DateTimeOffset now)
+    public TableChange Update(HashSet<NetworkEndpoint> endpoints, string[]? serviceNames, DateTimeOffset now) =>
+        Change(Without(endpoints, _endpoints), Without(_endpoints, endpoints), serviceNames, now);
+
+    /// <summary>The same for one who knows which endpoints have come and gone. The same array of names again costs nothing.</summary>
+    public TableChange Change(List<NetworkEndpoint> come, List<NetworkEndpoint> gone, string[]? serviceNames, DateTimeOffset now)
     {
-        var (come, gone) = (Without(endpoints, _endpoints), Without(_endpoints, endpoints));
-        Lapsed.Update(gone.SelectMany(NamesOf).Except(come.SelectMany(NamesOf)).ToHashSet(), now);
-        HashSet<string> taken = [.. Lapsed.Names, .. serviceNames ?? []];
-        var change = new TableChange { NetworkId = networkId };
-        foreach (var entry in come.SelectMany(EntriesOf).Concat(Without(taken, _taken).Select(Taken)))
+        _endpoints.ExceptWith(gone);
+        _endpoints.UnionWith(come);
+        var lapsed = gone.SelectMany(NamesOf).Except(come.SelectMany(NamesOf)).ToHashSet();
+        List<string> taken = [.. lapsed], freed = Lapsed.Update(lapsed, now);
+        if (serviceNames is not null && serviceNames != _serviceNames)
         {
-            if ((_wanted[entry] = _wanted.GetValueOrDefault(entry) + 1) == 1)
-            {
-                change.Added.Add(entry);
-            }
+            taken.AddRange(serviceNames.Except(_serviceNames));
+            freed.AddRange(_serviceNames.Except(serviceNames));
+            _serviceNames = serviceNames;
         }
 
-        foreach (var entry in gone.SelectMany(EntriesOf).Concat(Without(_taken, taken).Select(Taken)).Concat(inherited.Where(IsSuperseded)))
-        {
-            if (--_wanted[entry] == 0)
-            {
-                _wanted.Remove(entry);
-                change.Removed.Add(entry);
-            }
-        }
-
+        List<ByteString> added = [.. come.SelectMany(EntriesOf).Concat(taken.Select(Taken)).Where(entry => (_wanted[entry] = _wanted.GetValueOrDefault(entry) + 1) == 1)];
+        List<ByteString> removed =
+            [.. gone.SelectMany(EntriesOf).Concat(freed.Select(Taken)).Concat(inherited.Where(IsSuperseded)).Where(entry => --_wanted[entry] == 0 && _wanted.Remove(entry))];
         inherited.RemoveAll(IsSuperseded);
-        (_endpoints, _taken) = (endpoints, taken);
-        return change;
+
+        // Of more lapsed names than there is room for, some come and go at once.
+        return new TableChange { NetworkId = networkId, Added = { added.Except(removed) }, Removed = { removed.Except(added) } };
 
         bool IsSuperseded(ByteString entry) => serviceNames is not null || !NameEntry.First(entry.Span, NameEntry.Address).IsEmpty;
     }

@@ -11,10 +11,16 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
     private const string EndpointTable = "endpoint_table";
     private const string PeerTable = "overlay_peer_table";
 
+    /// <summary>Tables that change faster than their changes are read this often are read whole.</summary>
+    private const int MaxRounds = 8;
+
     private readonly NetworkDb _db;
     private readonly ILogger _logger;
     private readonly TableSubscription _subscription;
     private readonly Lock _announcing = new();
+
+    /// <summary>By network; one that is not here is read whole. Its lock is also that of reading events.</summary>
+    private readonly Dictionary<string, ChangedKeys> _changed = new(StringComparer.Ordinal);
 
     /// <summary>A record that has not changed stays the same endpoint, which <see cref="EndpointNames"/> passes over.</summary>
     private readonly ConditionalWeakTable<TableEntry, NetworkEndpoint?> _parsed = [];
@@ -40,7 +46,14 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
 
     public void Join(string networkId) => Announce(() => _db.JoinNetwork(networkId));
 
-    public void Leave(string networkId) => Announce(() => _db.LeaveNetwork(networkId));
+    public void Leave(string networkId)
+    {
+        Announce(() => _db.LeaveNetwork(networkId));
+        lock (_changed)
+        {
+            _changed.Remove(networkId);
+        }
+    }
 
     public void AnnouncePeer(string networkId, string endpointId, PeerEntry peer) => Put(networkId, PeerTable, endpointId, EndpointRecords.ToBytes(peer));
 
@@ -52,18 +65,20 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
         Delete(networkId, PeerTable, endpointId);
     }
 
-    public IReadOnlyCollection<PeerEntry> Peers(string networkId) =>
-        [.. Foreign(networkId, PeerTable).Select(e => EndpointRecords.ParsePeer(e.Key, e.Value, e.LamportTime)).OfType<PeerEntry>()];
-
-    public IReadOnlyCollection<NetworkEndpoint> Endpoints(string networkId) =>
-        [.. Parse(Foreign(networkId, EndpointTable))];
+    public HeardRecords Read(string networkId, bool whole)
+    {
+        lock (_changed)
+        {
+            return (whole ? null : ReadChanged(networkId)) ?? ReadWhole(networkId);
+        }
+    }
 
     /// <summary>The <see cref="AddressDigest"/> of the services' tasks that serve, this node's included; and of those among them that the table of peers has too.</summary>
     public (ulong Endpoints, ulong Peers) Digests(string networkId)
     {
-        var serving = Parse(EndpointKey.Newest(_db.Entries(networkId, EndpointTable), static e => e.Key))
+        var serving = EndpointKey.Newest(_db.Entries(networkId, EndpointTable), static e => e.Key).Select(ParseEndpoint).OfType<NetworkEndpoint>()
             .Where(e => e is { ServiceId.Length: > 0, IsDisabled: false }).Select(e => e.Address).ToList();
-        var peers = _db.Entries(networkId, PeerTable).Select(e => EndpointRecords.ParsePeer(e.Key, e.Value, e.LamportTime)).OfType<PeerEntry>();
+        var peers = _db.Entries(networkId, PeerTable).Select(ParsePeer).OfType<PeerEntry>();
         return (AddressDigest.Of(serving), AddressDigest.Of(serving.Intersect(peers.Select(peer => peer.Address))));
     }
 
@@ -86,13 +101,73 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
         await _listening.ConfigureAwait(false);
     }
 
-    private IEnumerable<NetworkEndpoint> Parse(IEnumerable<TableEntry> entries) =>
-        entries.Select(entry => _parsed.GetValue(entry, static e => EndpointRecords.ParseEndpoint(e.Key, e.Value))).OfType<NetworkEndpoint>();
+    private static PeerEntry? ParsePeer(TableEntry entry) => EndpointRecords.ParsePeer(entry.Key, entry.Value, entry.LamportTime);
 
-    private IEnumerable<TableEntry> Foreign(string networkId, string table) =>
-        EndpointKey.Newest([.. Heard(networkId, table), .. _before?.Heard(networkId, table) ?? []], static e => e.Key);
+    private NetworkEndpoint? ParseEndpoint(TableEntry entry) => _parsed.GetValue(entry, static e => EndpointRecords.ParseEndpoint(e.Key, e.Value));
 
-    private IEnumerable<TableEntry> Heard(string networkId, string table) => _db.Entries(networkId, table).Where(e => e.OwnerNode != _db.Node.Self.Name);
+    private HeardRecords ReadWhole(string networkId)
+    {
+        // Events first: what changes from here on is read again.
+        TakeEvents();
+        _changed.Remove(networkId);
+        var before = _before;
+        List<TableEntry> endpoints = [.. Heard(networkId, EndpointTable), .. before?.Heard(networkId, EndpointTable) ?? []];
+        List<TableEntry> peers = [.. Heard(networkId, PeerTable), .. before?.Heard(networkId, PeerTable) ?? []];
+        if (before is null)
+        {
+            var keys = _changed[networkId] = new();
+            endpoints.ForEach(e => keys.Note(e.Key, isPresent: true));
+            peers.ForEach(e => keys.Note(e.Key, isPresent: true));
+        }
+
+        return new HeardRecords(IsWhole: true)
+        {
+            Endpoints = EndpointKey.Newest(endpoints, static e => e.Key).ToDictionary(e => e.Key, ParseEndpoint),
+            Peers = EndpointKey.Newest(peers, static e => e.Key).ToDictionary(e => e.Key, ParsePeer),
+        };
+    }
+
+    /// <summary>
+    /// Goes on until no event has come meanwhile, so that the result is the tables at one moment: a record that replaces another in one message is never missed while the other
+    /// is seen gone. Null when the keys do not tell all.
+    /// </summary>
+    private HeardRecords? ReadChanged(string networkId)
+    {
+        var heard = new HeardRecords(IsWhole: false);
+        for (var round = 0; round < MaxRounds; round++)
+        {
+            TakeEvents();
+            if (!_changed.TryGetValue(networkId, out var changed) || changed.Take() is not { } keys)
+            {
+                return null;
+            }
+
+            if (keys.Count == 0)
+            {
+                return heard;
+            }
+
+            foreach (var key in keys)
+            {
+                var (endpoint, peer) = (Heard(networkId, EndpointTable, key), Heard(networkId, PeerTable, key));
+                if (!changed.Note(key, isPresent: (endpoint ?? peer) is not null))
+                {
+                    return null;
+                }
+
+                heard.Endpoints[key] = endpoint is null ? null : ParseEndpoint(endpoint);
+                heard.Peers[key] = peer is null ? null : ParsePeer(peer);
+            }
+        }
+
+        return null;
+    }
+
+    private IEnumerable<TableEntry> Heard(string networkId, string table) => _db.Entries(networkId, table).Where(IsForeign);
+
+    private TableEntry? Heard(string networkId, string table, string key) => _db.Find(networkId, table, key) is { } entry && IsForeign(entry) ? entry : null;
+
+    private bool IsForeign(TableEntry entry) => entry.OwnerNode != _db.Node.Self.Name;
 
     private void Put(string networkId, string table, string endpointId, byte[] bytes) => Announce(() =>
     {
@@ -143,8 +218,26 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
 
     private async Task ListenAsync()
     {
-        await foreach (var change in _subscription.Reader.ReadAllAsync().ConfigureAwait(false))
+        while (await _subscription.Reader.WaitToReadAsync().ConfigureAwait(false))
         {
+            lock (_changed)
+            {
+                TakeEvents();
+            }
+        }
+    }
+
+    private void TakeEvents()
+    {
+        // Only those that are here: the lock is not held for as long as others talk.
+        for (var left = _subscription.Reader.Count; left > 0 && _subscription.Reader.TryRead(out var change); left--)
+        {
+            if (change.Kind == TableEventKind.Resync)
+            {
+                _changed.Clear();
+            }
+
+            _changed.GetValueOrDefault(change.NetworkId)?.Add(change.Key);
             try
             {
                 Changed?.Invoke(change.NetworkId);

@@ -27,11 +27,12 @@ internal interface IEndpointTables
     /// <summary>Takes back both announcements of an endpoint.</summary>
     void Withdraw(string networkId, string endpointId);
 
-    /// <summary>Endpoints of other nodes in a network.</summary>
-    IReadOnlyCollection<PeerEntry> Peers(string networkId);
-
-    /// <summary>What endpoints of other nodes serve.</summary>
-    IReadOnlyCollection<NetworkEndpoint> Endpoints(string networkId);
+    /// <summary>
+    /// What other nodes announce in a network: what has changed since the last call, or all where the tables cannot tell that, as after <see cref="Join"/>. One caller at a time.
+    /// </summary>
+    /// <param name="networkId">The network.</param>
+    /// <param name="whole">All in any case.</param>
+    HeardRecords Read(string networkId, bool whole);
 }
 
 /// <summary>Where an endpoint is: a PeerRecord of networkdb, parsed.</summary>

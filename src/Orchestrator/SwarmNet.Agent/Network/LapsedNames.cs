@@ -21,10 +21,22 @@ internal sealed class LapsedNames
     public bool AreDue(DateTimeOffset now) => _lapsed.Count > 0 && _lapsed[0].Until <= now;
 
     /// <summary>Endpoints with these names are gone. That others may still have them does no harm.</summary>
-    public void Update(IReadOnlySet<string> gone, DateTimeOffset now)
+    /// <returns>The names that have left <see cref="Names"/>, once for each time; all of <paramref name="gone"/> have joined it.</returns>
+    public List<string> Update(IReadOnlySet<string> gone, DateTimeOffset now)
     {
-        _lapsed.RemoveAll(lapsed => lapsed.Until <= now || gone.Contains(lapsed.Name));
+        if (gone.Count == 0 && !AreDue(now))
+        {
+            return [];
+        }
+
+        List<string> left = [.. _lapsed.Where(Leaves).Select(lapsed => lapsed.Name)];
+        _lapsed.RemoveAll(Leaves);
         _lapsed.AddRange(gone.Select(name => (name, now + Lifetime)));
-        _lapsed.RemoveRange(0, Math.Max(0, _lapsed.Count - Capacity));
+        var excess = Math.Max(0, _lapsed.Count - Capacity);
+        left.AddRange(Names.Take(excess));
+        _lapsed.RemoveRange(0, excess);
+        return left;
+
+        bool Leaves((string Name, DateTimeOffset Until) lapsed) => lapsed.Until <= now || gone.Contains(lapsed.Name);
     }
 }

@@ -77,7 +77,7 @@ internal sealed class NameExamination(NetworkGate gate, OverlayNetworks overlays
             return services;
         }
 
-        var networks = overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Names.Names).ToList();
+        var networks = overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Records.Names.Names).ToList();
         foreach (var (name, _) in networks.SelectMany(names => names.Where(n => names.ContainsKey("tasks." + n.Key))))
         {
             var found = networks.Select(names => names.GetValueOrDefault(name)).FirstOrDefault(addresses => addresses?.Count > 0);

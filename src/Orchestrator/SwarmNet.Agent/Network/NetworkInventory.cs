@@ -14,7 +14,7 @@ internal sealed class NetworkInventory(IPAddress tunnelAddress, OverlayNetworks 
     {
         var id = network.Parameters.Id;
         var nodes = new Dictionary<IPAddress, IPAddress>();
-        foreach (var peer in overlays.PeersOf(network))
+        foreach (var peer in network.Records.Peers)
         {
             nodes[peer.Address] = peer.TunnelEnd;
         }
@@ -23,7 +23,7 @@ internal sealed class NetworkInventory(IPAddress tunnelAddress, OverlayNetworks 
             NetworkMessage.Parser.ParseFrom(network.Message),
             [.. sandboxes.All.SelectMany(s => s.Endpoints.Where(e => e.NetworkId == id).Select(e => Describe(s, e)))],
             [tunnelAddress, .. nodes.Values.Distinct().Where(n => !n.Equals(tunnelAddress))],
-            [.. overlays.EndpointsOf(network).Where(e => !e.IsDisabled).Select(e => (e, nodes.GetValueOrDefault(e.Address, tunnelAddress)))]);
+            [.. network.Records.Endpoints.Where(e => !e.IsDisabled).Select(e => (e, nodes.GetValueOrDefault(e.Address, tunnelAddress)))]);
     }
 
     private static ContainerInNetwork Describe(SandboxState sandbox, LocalEndpoint endpoint) => new(

@@ -8,65 +8,108 @@ namespace SwarmNet.Agent.Network;
 
 /// <summary>
 /// What the endpoints of one network mean: names and their addresses, virtual addresses and who answers them, published ports and who serves
-/// them. A pure function of the endpoint records; every node that has the same records computes the same.
+/// them. A pure function of the endpoint records; every node that has the same records computes the same, in whatever order they came. Not thread-safe.
 /// </summary>
 public sealed class NetworkNames
 {
-    private readonly Dictionary<string, List<IPAddress>> _names = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<NetworkEndpoint> _endpoints = [];
+    private readonly Groups<IPAddress, NetworkEndpoint> _behind = new();
     private readonly Dictionary<IPAddress, VirtualService> _virtual = [];
-    private readonly Dictionary<PublishedPortKey, MeshPort> _published = [];
-    private readonly Lazy<IReadOnlyDictionary<string, List<IPAddress>>> _computed;
 
-    private NetworkNames(List<NetworkEndpoint> endpoints) => _computed = new(() =>
+    // Null until they are asked for.
+    private Dictionary<string, List<IPAddress>>? _names;
+    private Dictionary<PublishedPortKey, MeshPort>? _published;
+
+    private NetworkNames()
     {
-        endpoints.ForEach(AddNames);
-        return _names;
-    });
+    }
 
     /// <summary>
     /// Names (without regard to case) and their addresses: services, <c>tasks.</c>services, aliases, tasks. One of which nothing serves has none.
     /// Computed when it is asked for: this is what the doctor checks the resolver against.
     /// </summary>
-    public IReadOnlyDictionary<string, List<IPAddress>> Names => _computed.Value;
+    public IReadOnlyDictionary<string, List<IPAddress>> Names => _names ??= NamesOf(InOrder(_endpoints));
 
     /// <summary>Virtual addresses and the endpoints that answer them; those that are stopping are drained.</summary>
     public IReadOnlyDictionary<IPAddress, VirtualService> VirtualServices => _virtual;
 
     /// <summary>Published ports and the endpoints (with target port) that serve them; those that are stopping are drained.</summary>
-    public IReadOnlyDictionary<PublishedPortKey, MeshPort> PublishedPorts => _published;
+    public IReadOnlyDictionary<PublishedPortKey, MeshPort> PublishedPorts => _published ??= PortsOf(ServingFirst(_endpoints.Where(e => e.Ports.Count > 0)));
 
     /// <summary>Computes the meaning of <paramref name="endpoints"/>. Two records of one address (an owner that restarted) count once.</summary>
     public static NetworkNames Of(IEnumerable<NetworkEndpoint> endpoints)
     {
-        var ordered = endpoints.OrderBy(e => e.Address, AddressComparer.Instance).ThenBy(e => e.Id, StringComparer.Ordinal).ToList();
-        var result = new NetworkNames(ordered);
-
-        // Those that serve before those that only finish what they have: of two records of one address the first counts.
-        result.AddBackends([.. ordered.Where(e => e.ServiceId.Length > 0).OrderBy(e => e.IsDisabled)]);
+        var result = new NetworkNames();
+        result.Change(endpoints, []);
         return result;
     }
 
-    private void AddNames(NetworkEndpoint endpoint)
+    /// <summary>Computes anew the services that these endpoints belong to, and returns their virtual addresses.</summary>
+    internal HashSet<IPAddress> Change(IEnumerable<NetworkEndpoint> come, IEnumerable<NetworkEndpoint> gone)
     {
-        if (endpoint.IsDisabled)
+        HashSet<IPAddress> touched = [];
+        foreach (var (endpoint, hasCome) in gone.Select(e => (e, false)).Concat(come.Select(e => (e, true))))
         {
-            AddNames(endpoint, own: null, service: null);
-            return;
+            _ = hasCome ? _endpoints.Add(endpoint) : _endpoints.Remove(endpoint);
+            (_names, _published) = (null, endpoint.Ports.Count > 0 ? null : _published);
+            foreach (var vip in new[] { endpoint.VirtualIp, endpoint.VirtualIp6 }.OfType<IPAddress>())
+            {
+                _ = hasCome ? _behind.Add(vip, endpoint) : _behind.Remove(vip, endpoint);
+                touched.Add(vip);
+            }
         }
 
-        AddNames(endpoint, endpoint.Address, endpoint.VirtualIp ?? endpoint.Address);
-        if (endpoint.Address6 is { } address6)
+        foreach (var vip in touched)
         {
-            AddNames(endpoint, address6, endpoint.VirtualIp6 ?? address6);
+            // Records come from elsewhere: an address that is virtual in both families would be nonsense, and no reason to fail.
+            var endpoints = ServingFirst(_behind[vip]).ToList();
+            if ((ServiceOf(vip, endpoints.FindAll(e => vip.Equals(e.VirtualIp)), static e => e.Address)
+                ?? ServiceOf(vip, endpoints.FindAll(e => vip.Equals(e.VirtualIp6) && e.Address6 is not null), static e => e.Address6!)) is { } service)
+            {
+                _virtual[vip] = service;
+            }
+            else
+            {
+                _virtual.Remove(vip);
+            }
         }
+
+        return touched;
     }
 
-    private void AddNames(NetworkEndpoint endpoint, IPAddress? own, IPAddress? service)
+    private static IEnumerable<NetworkEndpoint> InOrder(IEnumerable<NetworkEndpoint> endpoints) =>
+        endpoints.OrderBy(e => e.Address, AddressComparer.Instance).ThenBy(e => e.Id, StringComparer.Ordinal);
+
+    /// <summary>Of services, those that serve before those that only finish what they have: of two records of one address the first counts.</summary>
+    private static IEnumerable<NetworkEndpoint> ServingFirst(IEnumerable<NetworkEndpoint> endpoints) => InOrder(endpoints.Where(e => e.ServiceId.Length > 0)).OrderBy(e => e.IsDisabled);
+
+    private static Dictionary<string, List<IPAddress>> NamesOf(IEnumerable<NetworkEndpoint> endpoints)
     {
-        AddName(endpoint.Name, own);
+        var names = new Dictionary<string, List<IPAddress>>(StringComparer.OrdinalIgnoreCase);
+        foreach (var endpoint in endpoints)
+        {
+            if (endpoint.IsDisabled)
+            {
+                AddNames(names, endpoint, own: null, service: null);
+                continue;
+            }
+
+            AddNames(names, endpoint, endpoint.Address, endpoint.VirtualIp ?? endpoint.Address);
+            if (endpoint.Address6 is { } address6)
+            {
+                AddNames(names, endpoint, address6, endpoint.VirtualIp6 ?? address6);
+            }
+        }
+
+        return names;
+    }
+
+    private static void AddNames(Dictionary<string, List<IPAddress>> names, NetworkEndpoint endpoint, IPAddress? own, IPAddress? service)
+    {
+        AddName(names, endpoint.Name, own);
         foreach (var alias in endpoint.TaskAliases)
         {
-            AddName(alias, own);
+            AddName(names, alias, own);
         }
 
         if (endpoint.ServiceId.Length == 0)
@@ -76,40 +119,34 @@ public sealed class NetworkNames
 
         foreach (var name in endpoint.Aliases.Prepend(endpoint.ServiceName))
         {
-            AddName(name, service);
-            AddName("tasks." + name, own);
+            AddName(names, name, service);
+            AddName(names, "tasks." + name, own);
         }
     }
 
-    private void AddBackends(IReadOnlyList<NetworkEndpoint> endpoints)
+    private static Dictionary<PublishedPortKey, MeshPort> PortsOf(IEnumerable<NetworkEndpoint> endpoints)
     {
-        AddVirtual(endpoints, static e => e.VirtualIp, static e => e.Address);
-        AddVirtual(endpoints, static e => e.VirtualIp6, static e => e.Address6);
-
+        Dictionary<PublishedPortKey, MeshPort> published = [];
         foreach (var port in endpoints.SelectMany(e => e.Ports.Select(p => (Port: p, Endpoint: e))).GroupBy(p => new PublishedPortKey(p.Port.Protocol, p.Port.Published)))
         {
             var backends = port.DistinctBy(p => (p.Endpoint.Address, p.Port.Target))
                 .Select(p => new PortBackend(p.Endpoint.Address, p.Port.Target, WeightOf(p.Endpoint)) { TranslatesSource = !p.Endpoint.Policy.ShowsSource, AcceptsIPv6 = p.Port.AcceptsIPv6 });
-            _published.Add(port.Key, new MeshPort((ProtocolType)port.Key.Protocol, port.Key.Port, [.. backends])
+            published.Add(port.Key, new MeshPort((ProtocolType)port.Key.Protocol, port.Key.Port, [.. backends])
             {
                 Affinity = AffinityOf(port.Select(p => p.Endpoint)),
                 Timeouts = TimeoutsOf(port.Select(p => p.Endpoint)),
             });
         }
+
+        return published;
     }
 
-    private void AddVirtual(IReadOnlyList<NetworkEndpoint> endpoints, Func<NetworkEndpoint, IPAddress?> vipOf, Func<NetworkEndpoint, IPAddress?> addressOf)
-    {
-        foreach (var service in endpoints.Where(e => vipOf(e) is not null && addressOf(e) is not null).GroupBy(e => vipOf(e)!))
+    private static VirtualService? ServiceOf(IPAddress vip, List<NetworkEndpoint> endpoints, Func<NetworkEndpoint, IPAddress> addressOf) => endpoints.Count == 0 ? null
+        : new VirtualService(vip, [.. endpoints.DistinctBy(addressOf).Select(e => new Backend(addressOf(e), WeightOf(e)))])
         {
-            // Records come from elsewhere: an address that is virtual in both families would be nonsense, and no reason to fail.
-            _virtual.TryAdd(service.Key, new VirtualService(service.Key, [.. service.DistinctBy(addressOf).Select(e => new Backend(addressOf(e)!, WeightOf(e)))])
-            {
-                Affinity = AffinityOf(service),
-                Timeouts = TimeoutsOf(service),
-            });
-        }
-    }
+            Affinity = AffinityOf(endpoints),
+            Timeouts = TimeoutsOf(endpoints),
+        };
 
     /// <summary>While a task is left, even one that is stopping, its service keeps its place: connections are refused, not lost.</summary>
     private static int WeightOf(NetworkEndpoint endpoint) => endpoint.IsDisabled ? 0 : endpoint.Policy.Weight;
@@ -119,16 +156,16 @@ public sealed class NetworkNames
 
     private static FlowTimeouts? TimeoutsOf(IEnumerable<NetworkEndpoint> endpoints) => endpoints.Select(e => e.Policy.Timeouts).FirstOrDefault(t => t is not null);
 
-    private void AddName(string name, IPAddress? address)
+    private static void AddName(Dictionary<string, List<IPAddress>> names, string name, IPAddress? address)
     {
         if (name.Length == 0)
         {
             return;
         }
 
-        if (!_names.TryGetValue(name, out var addresses))
+        if (!names.TryGetValue(name, out var addresses))
         {
-            _names.Add(name, addresses = []);
+            names.Add(name, addresses = []);
         }
 
         if (address is not null && !addresses.Contains(address))

@@ -59,6 +59,12 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
             await _gate.RunAsync(() => sandboxes += ExamineSandbox(id, repair, findings, examined), cancellationToken).ConfigureAwait(false);
         }
 
+        // What is wanted has followed changes since the last pass: whatever that has missed ends here, and so do names that have had their time.
+        foreach (var id in repair ? networkIds : [])
+        {
+            await _gate.RunAsync(() => _overlays.Rebuild(id), cancellationToken).ConfigureAwait(false);
+        }
+
         Report(findings);
         return new NetworkReport(networks, sandboxes, findings);
     }
@@ -107,13 +113,8 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
             return;
         }
 
-        if (network.Told.Lapsed.AreDue(_time.GetUtcNow()))
-        {
-            _overlays.RefreshSoon(id);
-        }
-
         var name = network.Parameters.Name;
-        networks.Add((name, network.Local.Count, _overlays.PeersOf(network).Count()));
+        networks.Add((name, network.Local.Count, network.Records.Peers.Count()));
         Examine(findings, $"network {name}", repair, repair ? network.Overlay.Repair : network.Overlay.Inspect);
         if (network.Local.Values.FirstOrDefault(e => e.InterfaceName == OverlayNetworks.IngressInterface) is { } own)
         {

@@ -28,7 +28,7 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
         (_memory, _gate, _overlays, _sandboxes, _security, _logger) = (memory, gate, overlays, sandboxes, security, logger);
         RememberedMembers = [.. memory.Node.Members.Select(m => IPEndPoint.TryParse(m, out var member) ? member : null).OfType<IPEndPoint>()];
         _saving = new RefreshLoop(SaveAsync, TimeSpan.FromMilliseconds(200), logger);
-        overlays.Changed += _saving.Request;
+        overlays.Changed += (networkId, _) => _saving.Request(networkId);
     }
 
     /// <summary>Whether this start goes on with networks of an earlier one. Settled by <see cref="RestoreNetworks"/>.</summary>
@@ -51,7 +51,7 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
         foreach (var network in _overlays.All.Where(n => n.Remembered is not null))
         {
             network.Remembered!.ForgetForeign();
-            _overlays.RefreshSoon(network.Parameters.Id);
+            _overlays.RebuildSoon(network.Parameters.Id);
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
             network.Remembered = null;
             network.Users.Remove(OverlayState.ResumeUser);
             _overlays.Release(network);
-            _overlays.RefreshSoon(network.Parameters.Id);
+            _overlays.RebuildSoon(network.Parameters.Id);
         }
     }
 
@@ -101,11 +101,13 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
         if (_isResuming)
         {
             _notTakenUp.UnionWith(taskIds);
-            foreach (var remembered in _overlays.All.Select(n => n.Remembered).OfType<Remembrance>())
+            foreach (var network in _overlays.All.Where(n => n.Remembered is not null))
             {
+                var remembered = network.Remembered!;
                 foreach (var task in remembered.Tasks.Values.Where(t => !_notTakenUp.Contains(t)).ToList())
                 {
                     remembered.Forget(task);
+                    network.IsInDoubt = true;
                 }
             }
         }
@@ -118,7 +120,7 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
             foreach (var network in _overlays.All.Where(n => n.Remembered is not null))
             {
                 network.Remembered!.Forget(taskId);
-                _overlays.RefreshSoon(network.Parameters.Id);
+                _overlays.RebuildSoon(network.Parameters.Id);
             }
         }
     }
@@ -134,12 +136,12 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
 
     private async Task SaveAsync(string networkId, CancellationToken cancellationToken)
     {
-        RememberedNetwork? remembered = null;
+        Func<RememberedNetwork>? encode = null;
         using (await _gate.EnterAsync(cancellationToken).ConfigureAwait(false))
         {
             if (_overlays.TryGet(networkId, out var network))
             {
-                remembered = Remember(network);
+                encode = Remember(network);
             }
             else
             {
@@ -147,13 +149,14 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
             }
         }
 
-        if (remembered is not null)
+        if (encode is not null)
         {
-            _memory.Save(networkId, remembered);
+            _memory.Save(networkId, encode());
         }
     }
 
-    private RememberedNetwork Remember(OverlayState network)
+    /// <summary>The result needs no gate: encoding all records takes far longer than a pass.</summary>
+    private Func<RememberedNetwork> Remember(OverlayState network)
     {
         var tasks = _sandboxes.All.SelectMany(s => s.Endpoints.Where(e => e.NetworkId == network.Parameters.Id).Select(e => (e.Id, s.TaskId))).ToDictionary();
         foreach (var (key, task) in network.Remembered?.Tasks ?? [])
@@ -161,11 +164,12 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
             tasks.TryAdd(key, task);
         }
 
-        return new RememberedNetwork
+        var (peers, endpoints) = (network.Records.Peers.ToList(), network.Records.Endpoints.ToList());
+        return () => new RememberedNetwork
         {
             Network = network.Message,
-            Peers = _overlays.PeersOf(network).DistinctBy(p => p.Key).ToDictionary(p => p.Key, EndpointRecords.ToBytes),
-            Endpoints = _overlays.EndpointsOf(network).DistinctBy(e => e.Id).ToDictionary(e => e.Id, EndpointRecords.ToBytes),
+            Peers = peers.DistinctBy(p => p.Key).ToDictionary(p => p.Key, EndpointRecords.ToBytes),
+            Endpoints = endpoints.DistinctBy(e => e.Id).ToDictionary(e => e.Id, EndpointRecords.ToBytes),
             Tasks = tasks,
         };
     }

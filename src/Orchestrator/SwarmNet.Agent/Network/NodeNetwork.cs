@@ -10,7 +10,7 @@ namespace SwarmNet.Agent.Network;
 
 /// <summary>
 /// The network of one node: overlay networks that its tasks need, a sandbox per task, the routing mesh, and the announcements that let other
-/// nodes do the same. One operation at a time; changes in the shared tables are applied in the background, whole networks at a time, by level.
+/// nodes do the same. One operation at a time; changes in the shared tables are applied in the background.
 /// </summary>
 public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
 {
@@ -139,7 +139,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or ArgumentException)
         {
             LogKeysRefused(e.Message);
-            _overlays.RefreshSoon(""); // what the kernel refused is tried again with the networks' peers
+            _overlays.RebuildSoon(""); // what the kernel refused is tried again with the networks' peers
         }
     }
 
@@ -150,6 +150,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     public async Task<IReadOnlyList<NetworkInUse>> ListInUseAsync(CancellationToken cancellationToken)
     {
         using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        _overlays.RefreshAll();
         return new NetworkInventory(_options.TunnelAddress, _overlays, _lans, _sandboxes).List();
     }
 

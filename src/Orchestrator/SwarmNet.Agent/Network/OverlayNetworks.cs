@@ -12,7 +12,8 @@ using MeshPort = SwarmNet.Overlay.Mesh.PublishedPort;
 namespace SwarmNet.Agent.Network;
 
 /// <summary>
-/// The overlay networks that a node takes part in. What the shared tables say becomes what the kernel does, by level: each pass looks at a whole network. Callers hold the gate.
+/// The overlay networks that a node takes part in. What the shared tables say becomes what the kernel does: a pass takes up the records that have changed, and one that has reason to doubt
+/// begins from nothing and gives whole lists. Callers hold the gate.
 /// </summary>
 internal sealed class OverlayNetworks : IAsyncDisposable
 {
@@ -42,8 +43,8 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         _refresh = new RefreshLoop(RefreshAsync, TimeSpan.FromMilliseconds(10), logger);
     }
 
-    /// <summary>The network with this id has other endpoints now, or is gone. Raised under the gate.</summary>
-    public event Action<string>? Changed;
+    /// <summary>The network with this id has other endpoints now, or is gone; with the virtual addresses that this concerns, null = any. Raised under the gate.</summary>
+    public event Action<string, IReadOnlyCollection<IPAddress>?>? Changed;
 
     /// <summary>The ingress network has these endpoints now. Raised under the gate.</summary>
     public event Action<IReadOnlyList<NetworkEndpoint>>? IngressChanged;
@@ -62,25 +63,31 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
     public string PathOf(string networkId) => Path.Combine(_options.NamespaceDirectory, NetworkPrefix + networkId);
 
-    /// <summary>Brings a network up to date a moment later; all of them for an empty id.</summary>
+    /// <summary>Takes up what has changed in a network a moment later.</summary>
     public void RefreshSoon(string networkId) => _refresh.Request(networkId);
 
-    /// <summary>Brings those up to date now in which an endpoint of this node has changed.</summary>
-    public void RefreshStale()
+    /// <summary>The same from nothing; in all of them for an empty id.</summary>
+    public void RebuildSoon(string networkId)
     {
-        foreach (var network in _networks.Values.Where(n => n.IsStale).ToList())
+        Named(networkId).ForEach(network => network.IsInDoubt = true);
+        _refresh.Request(networkId);
+    }
+
+    /// <summary>The same now, in a network that is still in use.</summary>
+    public void Rebuild(string networkId)
+    {
+        if (_networks.TryGetValue(networkId, out var network))
         {
-            try
-            {
-                Refresh(network);
-            }
-            catch (Exception)
-            {
-                // No fault of the task's: the loop says what is wrong, and keeps trying.
-                RefreshSoon(network.Parameters.Id);
-            }
+            network.IsInDoubt = true;
+            TryRefresh(network);
         }
     }
+
+    /// <summary>Brings those up to date now in which an endpoint of this node has changed.</summary>
+    public void RefreshStale() => _networks.Values.Where(n => n.IsStale).ToList().ForEach(TryRefresh);
+
+    /// <summary>Brings all up to date now.</summary>
+    public void RefreshAll() => _networks.Values.ToList().ForEach(TryRefresh);
 
     /// <summary>Needs no gate.</summary>
     public void UseServiceNames(AssignmentsMessage message) => _serviceNames.Apply(message).ForEach(_refresh.Request);
@@ -107,7 +114,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 Announce(network, endpoint);
             }
 
-            _refresh.Request(network.Parameters.Id);
+            RebuildSoon(networkId);
         }
     }
 
@@ -186,7 +193,11 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 NamespacePath = PathOf(parameters.Id),
             });
             _security.Mark(parameters, overlay);
-            state = new OverlayState(parameters, message.ToByteArray(), overlay) { Remembered = remembered, Told = new(parameters.Id, _edge.Resolver.Claim(parameters.Id)) };
+            state = new OverlayState(parameters, message.ToByteArray(), overlay, _options.TunnelAddress)
+            {
+                Remembered = remembered,
+                Told = new(parameters.Id, _edge.Resolver.Claim(parameters.Id)),
+            };
             _networks.Add(parameters.Id, state);
             _tables?.Join(parameters.Id);
             Refresh(state);
@@ -207,7 +218,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         _edge.Resolver.Clear(network.Parameters.Id);
         network.Overlay.Delete();
         _security.Release(network.Parameters);
-        Changed?.Invoke(network.Parameters.Id);
+        Changed?.Invoke(network.Parameters.Id, null);
     }
 
     /// <summary>Networks of an earlier start of the daemon whose last task is gone: a network made later may need their VNI.</summary>
@@ -267,112 +278,109 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// What endpoints of all nodes serve. What another one says counts only for addresses that an endpoint can have: a published port is translated to them, and
-    /// would else lead to whatever listens on this host.
-    /// </summary>
-    public IEnumerable<NetworkEndpoint> EndpointsOf(OverlayState network)
-    {
-        // An address that is ours now may still be announced by the node that had it before.
-        var own = network.Local.Values.Select(e => e.Address).ToHashSet();
-        var foreign = (_tables?.Endpoints(network.Parameters.Id) ?? []).Where(e => network.Parameters.CanHave(e) && !own.Contains(e.Address));
-        List<NetworkEndpoint> known = [.. network.Local.Values.Select(e => e.Announced).OfType<NetworkEndpoint>(), .. foreign];
-        return network.Remembered?.With(known) ?? known;
-    }
+    /// <summary>All for an empty id.</summary>
+    private List<OverlayState> Named(string networkId) => [.. _networks.Values.Where(n => networkId.Length == 0 || n.Parameters.Id == networkId)];
 
-    /// <summary>Endpoints that are behind other nodes' tunnel ends.</summary>
-    public IEnumerable<PeerEntry> PeersOf(OverlayState network)
-    {
-        var announced = _tables?.Peers(network.Parameters.Id) ?? [];
-        var own = network.Local.Values.Select(e => e.Address).ToHashSet();
-        var macs = own.Select(OverlayNetwork.MacOf).ToHashSet();
-        return (network.Remembered?.With(announced) ?? announced)
-            .Where(p => network.Parameters.CanHave(p, _options.TunnelAddress) && !own.Contains(p.Address) && !macs.Contains(p.Mac));
-    }
+    private Task RefreshAsync(string networkId, CancellationToken cancellationToken) => _gate.RunAsync(() => Named(networkId).ForEach(Refresh), cancellationToken);
 
-    /// <summary>Addresses that belong to nodes rather than tasks: those that are announced as peers and serve nothing.</summary>
-    public List<IPAddress> EntryNodes(OverlayState ingress)
+    private void TryRefresh(OverlayState network)
     {
-        var serving = EndpointsOf(ingress).Select(e => e.Address).ToHashSet();
-        return [.. PeersOf(ingress).Select(p => p.Address).Where(a => !serving.Contains(a)), .. ingress.Local.Values.Where(e => e.Service is null).Select(e => e.Address)];
-    }
-
-    private async Task RefreshAsync(string networkId, CancellationToken cancellationToken)
-    {
-        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
-        // Empty: events were lost, look at everything.
-        foreach (var network in _networks.Values.Where(n => networkId.Length == 0 || n.Parameters.Id == networkId).ToList())
+        try
         {
             Refresh(network);
+        }
+        catch (Exception)
+        {
+            // No fault of the caller's: the loop says what is wrong, and keeps trying.
+            RefreshSoon(network.Parameters.Id);
         }
     }
 
     private void Refresh(OverlayState network)
     {
-        var endpoints = EndpointsOf(network).ToList();
-        (network.Names, network.IsStale) = (NetworkNames.Of(endpoints), false);
-        var peers = PeersOf(network).ToList();
-        network.HasStockPeers = peers.Exists(p => EndpointKey.IsStock(p.Key));
-        _security.SetPeers(network.Parameters, peers);
-        network.Overlay.SetPeers([.. peers.SelectMany(ToPeers)]);
+        var whole = network.IsInDoubt;
+        (network.IsInDoubt, network.IsStale) = (false, false);
         try
         {
-            Changed?.Invoke(network.Parameters.Id);
+            var heard = _tables?.Read(network.Parameters.Id, whole) ?? new HeardRecords(whole);
+            var records = heard.IsWhole ? new NetworkRecords(network.Parameters, _options.TunnelAddress, network.Remembered) : network.Records;
+            var change = records.Update(heard, network.Local.Values);
+            network.Records = records;
+            PutInForce(network, change);
+        }
+        catch
+        {
+            // A change is told once, and somebody has missed this one.
+            network.IsInDoubt = true;
+            throw;
+        }
+    }
+
+    private void PutInForce(OverlayState network, RecordsChange change)
+    {
+        if (change.IsEmpty)
+        {
+            RefreshNames(network, change);
+            return;
+        }
+
+        var records = network.Records;
+        if (change.IsWhole || change.HasOtherTunnelEnds)
+        {
+            _security.SetPeers(network.Parameters, records.TunnelEnds);
+        }
+
+        _ = change.IsWhole ? network.Overlay.SetPeers(records.OverlayPeers) : network.Overlay.ChangePeers(change.RemovedPeers, change.AddedPeers);
+        try
+        {
+            Changed?.Invoke(network.Parameters.Id, change.IsWhole ? null : change.VirtualAddresses);
         }
         finally
         {
             // After the balancers, so that a virtual address works when its name does.
-            RefreshNames(network, endpoints);
+            RefreshNames(network, change);
         }
 
         if (network.Parameters.IsIngress)
         {
             RefreshMesh();
-            IngressChanged?.Invoke(endpoints);
+            IngressChanged?.Invoke([.. records.Endpoints]);
         }
     }
 
-    private void RefreshNames(OverlayState network, List<NetworkEndpoint> endpoints)
+    private void RefreshNames(OverlayState network, RecordsChange change)
     {
-        if (network.Parameters.IsIngress)
+        var whole = change.IsWhole;
+        if (network.Parameters.IsIngress && (whole || change.Come.Concat(change.Gone).Any(IsStock)))
         {
-            var before = _stockPorts;
-            _stockPorts = endpoints.Where(e => e.Policy == EndpointPolicy.Stock).DistinctBy(e => e.ServiceId).ToDictionary(e => e.ServiceId, e => e.Ports);
-            if (before.Count != _stockPorts.Count || before.Any(service => !service.Value.SequenceEqual(_stockPorts.GetValueOrDefault(service.Key, []))))
+            var ports = network.Records.Endpoints.Where(IsStock).GroupBy(e => e.ServiceId).ToDictionary(tasks => tasks.Key, tasks => tasks.MinBy(e => e.Id, StringComparer.Ordinal)!.Ports);
+            if (ports.Count != _stockPorts.Count || _stockPorts.Any(service => !ports.TryGetValue(service.Key, out var told) || !told.SequenceEqual(service.Value)))
             {
-                RefreshSoon("");
+                // An endpoint that goes must be the one that came: no network is told a mere change across this.
+                (_stockPorts, whole) = (ports, true);
+                RebuildSoon("");
             }
         }
 
-        HashSet<NetworkEndpoint> named =
-        [
-            .. endpoints.Select(e => e is { Ports: [], ServicePorts: [] } && _stockPorts.TryGetValue(e.ServiceId, out var ports) ? e with { ServicePorts = ports } : e),
-            .. network.Local.Values.Where(e => e is { IsEnabled: false, Service: not null }).Select(e => e.Service! with { IsDisabled = true }),
-        ];
-        _edge.Resolver.Change(network.Told.Update(named, _serviceNames.On(network.Parameters.Id), _time.GetUtcNow()));
+        var (serviceNames, now) = (_serviceNames.On(network.Parameters.Id), _time.GetUtcNow());
+        _edge.Resolver.Change(whole
+            ? network.Told.Update([.. network.Records.Named.Select(WithStockPorts)], serviceNames, now)
+            : network.Told.Change(change.Come.ConvertAll(WithStockPorts), change.Gone.ConvertAll(WithStockPorts), serviceNames, now));
+
+        static bool IsStock(NetworkEndpoint e) => e.Policy == EndpointPolicy.Stock;
     }
+
+    private NetworkEndpoint WithStockPorts(NetworkEndpoint e) => e is { Ports: [], ServicePorts: [] } && _stockPorts.TryGetValue(e.ServiceId, out var ports) ? e with { ServicePorts = ports } : e;
 
     private void RefreshMesh()
     {
         var ports = new Dictionary<(byte, ushort), MeshPort>();
-        foreach (var (key, port) in _networks.Values.Where(n => n.Parameters.IsIngress).SelectMany(n => n.Names.PublishedPorts))
+        foreach (var (key, port) in _networks.Values.Where(n => n.Parameters.IsIngress).SelectMany(n => n.Records.Names.PublishedPorts))
         {
             ports.TryAdd((key.Protocol, key.Port), port);
         }
 
         _edge.SetMeshPorts([.. ports.Values]);
-    }
-
-    /// <summary>One peer per address.</summary>
-    private static IEnumerable<OverlayPeer> ToPeers(PeerEntry entry)
-    {
-        yield return new OverlayPeer(entry.Address, entry.Mac, entry.TunnelEnd) { Generation = entry.Version };
-
-        // One outside the network's IPv6 subnet is ignored there.
-        if (entry.Address6 is { } address6)
-        {
-            yield return new OverlayPeer(address6.Address, entry.Mac, entry.TunnelEnd) { Generation = entry.Version };
-        }
     }
 
     /// <summary>The MTU of the link that has the tunnel's address; Ethernet's where no link has it.</summary>

@@ -1,10 +1,11 @@
+using System.Net;
 using SwarmNet.Engine.Names;
 using SwarmNet.Overlay.Networks;
 
 namespace SwarmNet.Agent.Network;
 
 /// <summary>One overlay network as it is on this node.</summary>
-internal sealed class OverlayState(OverlayParameters parameters, byte[] message, OverlayNetwork overlay)
+internal sealed class OverlayState(OverlayParameters parameters, byte[] message, OverlayNetwork overlay, IPAddress tunnelAddress)
 {
     /// <summary>What it is.</summary>
     public OverlayParameters Parameters { get; } = parameters;
@@ -21,8 +22,11 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
     /// <summary>This node's endpoints in it, by id.</summary>
     public Dictionary<string, LocalEndpoint> Local { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>What all endpoints, of this node and the others, mean.</summary>
-    public NetworkNames Names { get; set; } = NetworkNames.Of([]);
+    /// <summary>The endpoints of this node and the others, and what they mean, as of the last pass.</summary>
+    public NetworkRecords Records { get; set; } = new(parameters, tunnelAddress, remembered: null);
+
+    /// <summary>Whether the next pass begins from nothing: the first does, and the one after a failure or after a change of <see cref="Remembered"/>.</summary>
+    public bool IsInDoubt { get; set; } = true;
 
     /// <summary>What the resolver has been told of them.</summary>
     public required EndpointNames Told { get; init; }
@@ -46,7 +50,4 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
 
     /// <summary>The restart as a user: keeps the network until those who had it before have had time to ask for it.</summary>
     public const string ResumeUser = "resume";
-
-    /// <summary>Whether a stock engine has an endpoint in it.</summary>
-    public bool HasStockPeers { get; set; }
 }

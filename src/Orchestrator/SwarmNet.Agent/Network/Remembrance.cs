@@ -1,6 +1,6 @@
 namespace SwarmNet.Agent.Network;
 
-/// <summary>A <see cref="RememberedNetwork"/> in use: records of before a restart that count until newer ones take their place.</summary>
+/// <summary>A <see cref="RememberedNetwork"/> in use: records of before a restart that count until newer ones take their place (<see cref="NetworkRecords"/>).</summary>
 internal sealed class Remembrance(RememberedNetwork network)
 {
     private readonly List<PeerEntry> _peers = [.. network.Peers.Select(p => EndpointRecords.ParsePeer(p.Key, p.Value)).OfType<PeerEntry>()];
@@ -9,19 +9,11 @@ internal sealed class Remembrance(RememberedNetwork network)
     /// <summary>This node's tasks by the keys of their endpoints.</summary>
     public Dictionary<string, string> Tasks { get; } = new(network.Tasks, StringComparer.Ordinal);
 
-    /// <summary>Endpoints of other nodes: those announced now, and the remembered ones of which nothing is heard yet.</summary>
-    public IEnumerable<PeerEntry> With(IReadOnlyCollection<PeerEntry> peers)
-    {
-        var known = peers.Select(p => p.Address).ToHashSet();
-        return peers.Concat(_peers.Where(p => !known.Contains(p.Address)));
-    }
+    /// <summary>Endpoints of other nodes.</summary>
+    public IReadOnlyList<PeerEntry> Peers => _peers;
 
-    /// <summary>What endpoints serve, likewise.</summary>
-    public IEnumerable<NetworkEndpoint> With(IReadOnlyCollection<NetworkEndpoint> endpoints)
-    {
-        var known = endpoints.Select(e => e.Address).ToHashSet();
-        return endpoints.Concat(_endpoints.Where(e => !known.Contains(e.Address)));
-    }
+    /// <summary>What endpoints of all nodes served.</summary>
+    public IReadOnlyList<NetworkEndpoint> Endpoints => _endpoints;
 
     /// <summary>The other nodes have said all: what they did not say again is no more.</summary>
     public void ForgetForeign()

@@ -95,12 +95,14 @@ internal sealed class TaskSandboxes(
     }
 
     /// <summary>Shows those on a network what is there now.</summary>
-    public void Update(string networkId)
+    /// <param name="networkId">The network.</param>
+    /// <param name="vips">The virtual addresses whose services may have changed; null = any.</param>
+    public void Update(string networkId, IReadOnlyCollection<IPAddress>? vips)
     {
         HashSet<IServiceBalancer> done = [];
         foreach (var sandbox in All.Where(s => s.NetworkIds.Contains(networkId)))
         {
-            Update(sandbox, done);
+            Update(sandbox, done, vips);
         }
     }
 
@@ -286,17 +288,28 @@ internal sealed class TaskSandboxes(
     /// <summary>A sandbox's view: the services of all networks that it is on.</summary>
     /// <param name="sandbox">The sandbox.</param>
     /// <param name="done">Balancers that are up to date already: many share one.</param>
-    private void Update(SandboxState sandbox, HashSet<IServiceBalancer>? done = null)
+    /// <param name="vips">All that may differ from what its balancer was last given; null = any.</param>
+    private void Update(SandboxState sandbox, HashSet<IServiceBalancer>? done = null, IReadOnlyCollection<IPAddress>? vips = null)
     {
-        if ((sandbox.Balancer ?? sandbox.Shared?.Balancer) is { } balancer && done?.Add(balancer) != false)
+        if (vips is not { Count: 0 } && (sandbox.Balancer ?? sandbox.Shared?.Balancer) is { } balancer && done?.Add(balancer) != false)
         {
-            balancer.SetServices([.. overlays.InLookupOrder(sandbox.NetworkIds).SelectMany(n => n.Names.VirtualServices).DistinctBy(service => service.Key).Select(service => service.Value)]);
+            var networks = overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Records.Names.VirtualServices).ToList();
+            if (vips is not null && balancer is SocketBalancer sockets)
+            {
+                sockets.ChangeServices([.. vips.Where(vip => Find(vip) is null)], [.. vips.Select(Find).OfType<VirtualService>()]);
+            }
+            else
+            {
+                balancer.SetServices([.. networks.SelectMany(services => services.Values).DistinctBy(service => service.Vip)]);
+            }
+
+            VirtualService? Find(IPAddress vip) => networks.Find(services => services.ContainsKey(vip))?[vip];
         }
 
         if (sandbox.ReturnPath is { } path)
         {
-            var ingress = overlays[IngressOf(sandbox)!.NetworkId];
-            path.SetEntries(overlays.EntryNodes(ingress));
+            var ingress = overlays[IngressOf(sandbox)!.NetworkId].Records;
+            path.SetEntries([.. ingress.EntryNodes]);
             if (ingress.HasStockPeers)
             {
                 path.RedirectPublishedPorts();

@@ -77,14 +77,14 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, HostEdge edge) : I
     }
 
     /// <summary>These hosts, and no others, are heard on a network.</summary>
-    public void SetPeers(OverlayParameters parameters, IReadOnlyList<PeerEntry> peers)
+    public void SetPeers(OverlayParameters parameters, IReadOnlyCollection<IPAddress> tunnelEnds)
     {
         foreach (var subnet in parameters.Subnets)
         {
-            Tunnels().SetPeers(subnet.Vni, peers.Select(p => p.TunnelEnd));
+            Tunnels().SetPeers(subnet.Vni, tunnelEnds);
             if (parameters.IsEncrypted)
             {
-                Encryption().SetPeers(subnet.Vni, peers.Select(p => p.TunnelEnd));
+                Encryption().SetPeers(subnet.Vni, tunnelEnds);
             }
         }
     }

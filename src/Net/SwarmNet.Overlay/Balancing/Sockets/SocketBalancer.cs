@@ -159,20 +159,17 @@ public sealed class SocketBalancer : IServiceBalancer
     }
 
     /// <summary>Adds or changes one service, at a cost that does not depend on the others. Result and errors are those of <see cref="SetServices"/>.</summary>
-    public int SetService(VirtualService service)
-    {
-        lock (_lock)
-        {
-            return PutInForce(_services.Compare(service.Vip, service));
-        }
-    }
+    public int SetService(VirtualService service) => ChangeServices([], [service]);
 
     /// <summary>Removes one likewise; nothing when there is none.</summary>
-    public int RemoveService(IPAddress vip)
+    public int RemoveService(IPAddress vip) => ChangeServices([vip], []);
+
+    /// <summary>Several of both in one step: the sockets of backends that go are looked for once. An address that is in both lists is set.</summary>
+    public int ChangeServices(ReadOnlySpan<IPAddress> removed, ReadOnlySpan<VirtualService> set)
     {
         lock (_lock)
         {
-            return PutInForce(_services.Compare(vip, null));
+            return PutInForce(_services.Compare(removed, set));
         }
     }
 

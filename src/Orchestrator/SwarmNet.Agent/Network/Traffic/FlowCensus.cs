@@ -33,7 +33,7 @@ internal sealed class FlowCensus
         foreach (var network in overlays.All)
         {
             var owners = network.Parameters.IsIngress ? _ofHost : networks[network.Parameters.Id] = [];
-            foreach (var endpoint in overlays.EndpointsOf(network))
+            foreach (var endpoint in network.Records.Endpoints)
             {
                 Add(owners, NumberOf(endpoint.ServiceId), endpoint.Address, endpoint.Address6, network.Parameters.IsIngress ? MeshAddress.Of(endpoint.Address) : null);
 
