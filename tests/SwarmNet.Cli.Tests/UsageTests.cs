@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using SwarmNet.Cli.Extensions;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -170,7 +171,9 @@ internal sealed class UsageTests
         lines.RemoveAll(line => line.StartsWith("  doctor ", StringComparison.Ordinal));
         lines.RemoveAll(line => line.Contains(" Make a new version of ", StringComparison.Ordinal) || line.Contains(" Format of --dry-run ", StringComparison.Ordinal));
         lines.RemoveAll(line => Regex.IsMatch(line, "^  (exec|history|stats) .* of a service$"));
-        foreach (var flag in s_newFlags)
+        var added = Walk(SwarmCli.Root, []).Select(found => found.Item2.Short).Except(Walk(SwarmCli.Core, []).Select(found => found.Item2.Short)).ToList();
+        lines.RemoveAll(line => added.Exists(text => line.EndsWith("  " + text, StringComparison.Ordinal)));
+        foreach (var flag in s_newFlags.Concat(LabelFlag.OfService.Concat(LabelFlag.OfSwarm).Select(flag => "--" + flag.Name)))
         {
             var at = lines.FindIndex(line => line.StartsWith($"      {flag} ", StringComparison.Ordinal));
             if (at >= 0)

@@ -32,6 +32,22 @@ public class MeaningTests
     public void Options_become_the_specification(string folder, string part) => Assert.That(Show(Load(Corpus.Text(folder)).ToStack()), Does.Contain(part));
 
     [Test]
+    public void Our_words_under_deploy_are_labels_and_are_exported_as_words()
+    {
+        var stack = Load("services: {web: {image: x, deploy: {x-strategy: binpack}}}").ToStack();
+        Assert.That(stack.Services[0].Labels!["swarmnet.strategy"], Is.EqualTo("binpack"));
+        Assert.That(stack.ToYaml(), Does.Contain("x-strategy: ").And.Not.Contain("swarmnet.strategy"));
+        Assert.That(
+            () => Load("services: {web: {image: x, deploy: {x-strategy: binpack, labels: [swarmnet.strategy=random]}}}").ToStack(),
+            Throws.TypeOf<ComposeException>().With.Message.Contains("keep one of the two"));
+    }
+
+    [Test]
+    public void A_cluster_volume_is_not_taken_for_a_local_one() => Assert.That(
+        () => Load("services: {web: {image: x, volumes: ['data:/data']}}\nvolumes: {data: {x-cluster-spec: {group: a}}}").ToStack(),
+        Throws.TypeOf<ComposeException>().With.Message.Contains("cluster volumes"));
+
+    [Test]
     public void Secrets_and_configs_have_their_data_and_an_export_has_no_secret()
     {
         var stack = Load(Corpus.Text("resources")).ToStack();

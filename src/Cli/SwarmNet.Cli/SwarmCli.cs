@@ -6,6 +6,7 @@ using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Commands.Why;
+using SwarmNet.Cli.Extensions;
 using SwarmNet.Cli.Lab;
 using SwarmNet.Cli.Top;
 
@@ -14,8 +15,10 @@ namespace SwarmNet.Cli;
 /// <summary>The command line: what commands there are, and the process's streams for them.</summary>
 internal static class SwarmCli
 {
+    public static Command Root => CliExtension.AmendAll(Core);
+
     /// <summary>Every top-level command. A new one is registered here and nowhere else.</summary>
-    public static Command Root => new()
+    public static Command Core => new()
     {
         Use = "swarm",
         Short = "Docker-compatible swarm of containers, on .NET",

@@ -9,6 +9,7 @@ using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Audit;
 using SwarmNet.EngineApi.Doctor;
 using SwarmNet.EngineApi.Events;
+using SwarmNet.EngineApi.Extensions;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Live;
 using SwarmNet.EngineApi.Logs;
@@ -174,6 +175,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services).All),
             .. new EventRoutes(options.Events, options.Time).All,
+            .. ApiExtension.All.SelectMany(extension => extension.Routes(options, cluster)),
         ];
     }
 

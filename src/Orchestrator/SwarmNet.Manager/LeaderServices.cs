@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Dependencies;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.KeyManager;
 using SwarmNet.Manager.NewNodes;
@@ -25,7 +26,7 @@ internal sealed class LeaderServices : IAsyncDisposable
         IReconciler[] reconcilers =
         [
             new ClusterAllocator(), new StartGate(), new Scheduler.TaskScheduler(StartGate.Holds), new ServiceReconciler(), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
-            new KeyRotator(_random), new FileReconciler(),
+            new KeyRotator(_random), new FileReconciler(), .. ManagerExtension.All.SelectMany(extension => extension.Reconcilers(Protocol.Identifiers.New)),
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());
         _loops =

@@ -23,7 +23,7 @@ internal sealed class ServiceSpecErrorTests
     [TestCase(
         "{\"TaskTemplate\":{\"ContainerSpec\":{\"Privileges\":{\"CredentialSpec\":{\"File\":\"a\",\"Registry\":\"b\"}}}}}",
         "invalid CredentialSpec: cannot specify more than one of config, file, and registry")]
-    [TestCase("{\"TaskTemplate\":{\"Runtime\":\"plugin\"}}", "invalid Runtime: \"plugin\"")]
+    [TestCase("{\"TaskTemplate\":{\"Runtime\":\"plugin\"}}", Protocol.PluginRefusals.PluginServices)]
     [TestCase("{}", "mismatched Runtime and *Spec fields")]
     public void Refuses(string body, string message) => Assert.That(
         () => ServiceSpecJson.Read(GoObject.Parse(Encoding.UTF8.GetBytes(body), "ServiceSpec")),

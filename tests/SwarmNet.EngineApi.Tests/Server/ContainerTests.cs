@@ -79,6 +79,7 @@ internal sealed class ContainerTests
         }
 
         Assert.That((await engine.SendAsync("POST", "/v1.47/volumes/create", "{\"Name\":\"a/b\"}")).Status, Is.EqualTo(400));
+        Assert.That((await engine.SendAsync("POST", "/v1.47/volumes/create", "{\"Name\":\"x\",\"ClusterVolumeSpec\":{}}")).Body, Does.Contain("volume-opt=type=nfs"));
         Assert.That((await engine.SendAsync("POST", "/v1.47/volumes/create", "{\"Name\":\"x\",\"DriverOpts\":{\"type\":\"nfs\"}}")).Status, Is.EqualTo(400));
         const string Remote = """{"Name":"nfs","DriverOpts":{"type":"nfs","o":"addr=10.0.0.5","device":":/x"}}""";
         Assert.That((await engine.SendAsync("POST", "/v1.47/volumes/create", Remote)).Body, Does.Contain("""Options":{"device":":/x","o":"addr=10.0.0.5","type":"nfs"}"""));

@@ -21,6 +21,7 @@ public sealed class ServiceLabelTests
     [TestCase(ServiceDependency.Label, "db", true, "is a label of the service")]
     [TestCase(PullPolicyLabel.Name, "daily", true, "is \"daily\", where always, missing or never is expected")]
     [TestCase(PullPolicyLabel.Name, "never", false, "is a label of the containers")]
+    [TestCase("swarmnet.strategy", "pack", false, "is \"pack\", where spread, binpack or random is expected")]
     public async Task A_wrong_label_is_refused(string label, string value, bool ofContainer, string refusal)
     {
         var spec = Specs.Replicated("web", 1);

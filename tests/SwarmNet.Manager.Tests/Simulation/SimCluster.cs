@@ -1,5 +1,6 @@
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Dependencies;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Reconcile;
@@ -72,7 +73,7 @@ internal sealed class SimCluster : IAsyncDisposable
         IReconciler[] reconcilers =
         [
             new ClusterAllocator(), new StartGate(), new TaskScheduler(StartGate.Holds), new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
-            new FileReconciler(),
+            new FileReconciler(), .. ManagerExtension.All.SelectMany(extension => extension.Reconcilers(() => NewId("t"))),
         ];
         foreach (var reconciler in reconcilers)
         {

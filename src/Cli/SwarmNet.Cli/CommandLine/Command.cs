@@ -1,7 +1,7 @@
 namespace SwarmNet.Cli.CommandLine;
 
 /// <summary>A command or a group of commands. Flags are declared only when the command is run or its help shown, which keeps starting cheap.</summary>
-internal sealed class Command
+internal sealed record Command
 {
     /// <summary>Name and arguments, such as <c>ls [OPTIONS]</c>; <c>{0}</c> is the program's name in a further line.</summary>
     public required string Use { get; init; }
@@ -67,6 +67,9 @@ internal sealed class Command
         AliasPaths = AliasPaths,
         Complete = Complete,
     };
+
+    /// <summary>The group with more commands.</summary>
+    public Command With(params Command[] more) => this with { Commands = [.. Commands, .. more] };
 
     public FlagSet DeclareFlags()
     {

@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Extensions;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose.Notation;
 
@@ -46,7 +47,7 @@ internal sealed class ServiceSpecBuilder
         return new ServiceSpec
         {
             Name = _flags.Text("name"),
-            Labels = KeyValue.ToDictionary(_flags.List("label")),
+            Labels = LabelFlag.Apply(LabelFlag.OfService, _flags, KeyValue.ToDictionary(_flags.List("label")))!,
             TaskTemplate = task,
             Mode = mode,
             UpdateConfig = UpdateConfig("update", mode),

@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Extensions;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
@@ -31,7 +32,7 @@ internal sealed class ServiceSpecUpdater
         _spec.UpdateConfig = ServiceFlagValues.UpdateConfig(_flags, "update", _spec.UpdateConfig);
         _spec.RollbackConfig = ServiceFlagValues.UpdateConfig(_flags, "rollback", _spec.RollbackConfig);
         UpdateEndpoint();
-        _spec.Labels = _parts.Map(_spec.Labels, "label-add", "label-rm")!;
+        _spec.Labels = LabelFlag.Apply(LabelFlag.OfService, _flags, _parts.Map(_spec.Labels, "label-add", "label-rm"))!;
         if (_flags.IsSet("force"))
         {
             _task.ForceUpdate++;

@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Extensions;
 
 namespace SwarmNet.Cli.Specs;
 
@@ -9,9 +10,9 @@ internal static class SwarmSpec
     /// <summary>What init sends: only what was asked for, zero elsewhere.</summary>
     public static Spec New(FlagSet flags)
     {
-        if (flags.IsSet("force-new-cluster") && flags.ChangedAny("allow-privileged", "reach"))
+        if (flags.IsSet("force-new-cluster") && LabelFlag.OfSwarm.Select(flag => flag.Name).Concat(["reach", "allow-privileged"]).FirstOrDefault(flags.Changed) is { } setting)
         {
-            throw new CliException($"--force-new-cluster keeps the swarm's settings: change --{(flags.Changed("reach") ? "reach" : "allow-privileged")} afterwards, with 'swarm update'");
+            throw new CliException($"--force-new-cluster keeps the swarm's settings: change --{setting} afterwards, with 'swarm update'");
         }
 
         var spec = new Spec { Orchestration = new(), Raft = new(), Dispatcher = new(), CAConfig = new(), TaskDefaults = new(), EncryptionConfig = new() };
@@ -53,6 +54,7 @@ internal static class SwarmSpec
             (spec.Labels ??= new Dictionary<string, string>())[Protocol.ReachPolicy.Label] = flags.Text("reach");
         }
 
+        spec.Labels = LabelFlag.Apply(LabelFlag.OfSwarm, flags, spec.Labels)!;
         if (flags.Changed("autolock"))
         {
             (spec.EncryptionConfig ??= new()).AutoLockManagers = flags.IsSet("autolock");

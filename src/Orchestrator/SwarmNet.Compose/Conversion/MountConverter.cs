@@ -67,6 +67,11 @@ internal static class MountConverter
         if (option["source"].Text is { } key)
         {
             var volume = stack.Definition("volume", key, option);
+            if (volume["x-cluster-spec"] is { Exists: true } cluster)
+            {
+                throw cluster.Error("cluster volumes (CSI) are not supported: let each node mount the shared storage, by driver_opts of the type nfs or cifs");
+            }
+
             mount.Source = stack.NameOf(volume);
             if (!volume["external"].IsTrue)
             {

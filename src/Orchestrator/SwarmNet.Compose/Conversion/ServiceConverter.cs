@@ -21,6 +21,14 @@ internal static class ServiceConverter
 
         var labels = stack.Labels(deploy);
         labels[StackLabels.Image] = container.Image!;
+        foreach (var (option, label) in DeployWords.All)
+        {
+            if (deploy[option].Text is { } value && !labels.TryAdd(label, value))
+            {
+                throw deploy[option].Error($"the label {label} says the same: keep one of the two");
+            }
+        }
+
         if (order.Gates(service) is { Count: > 0 } gates)
         {
             labels[StackLabels.DependsOn] = string.Join(',', gates.Union(labels.GetValueOrDefault(StackLabels.DependsOn)?.Split(',') ?? []));

@@ -12,6 +12,7 @@ internal static class ServiceExporter
     {
         var task = service.TaskTemplate ?? new();
         var dependencies = Dependencies(service, stack);
+        var words = DeployWords.All.Where(word => service.Labels?.TryGetValue(word.Label, out var value) == true && value.Length > 0).ToList();
         return ContainerExporter.Export(task.ContainerSpec ?? new(), stack).With(
             ("depends_on", dependencies),
             ("logging", Map(("driver", Text(task.LogDriver?.Name)), ("options", Pairs(task.LogDriver?.Options)))),
@@ -19,11 +20,12 @@ internal static class ServiceExporter
             ("networks", Map((task.Networks ?? []).Select(network => (stack.Network(network.Target!), (Node?)Attachment(network, stack.Unscoped(service.Name!)))))),
             ("ports", List(service.EndpointSpec?.Ports, Port)),
             ("deploy", Map(
+            [
                 ("mode", Text(service.Mode switch { { Global: { } } => "global", { GlobalJob: { } } => "global-job", { ReplicatedJob: { } } => "replicated-job", _ => null })),
                 ("replicas", Number(service.Mode?.Replicated?.Replicas ?? service.Mode?.ReplicatedJob?.TotalCompletions)),
                 ("x-max-concurrent", service.Mode?.ReplicatedJob is { } job && job.MaxConcurrent != job.TotalCompletions ? Number(job.MaxConcurrent) : null),
                 ("endpoint_mode", Text(service.EndpointSpec?.Mode, unless: "vip")),
-                ("labels", Pairs(service.Labels, StackLabels.Namespace, StackLabels.Image, dependencies is null ? "" : StackLabels.DependsOn)),
+                ("labels", Pairs(service.Labels, [StackLabels.Namespace, StackLabels.Image, dependencies is null ? "" : StackLabels.DependsOn, .. words.Select(word => word.Label)])),
                 ("update_config", Update(service.UpdateConfig)),
                 ("rollback_config", Update(service.RollbackConfig)),
                 ("restart_policy", Restart(task.RestartPolicy)),
@@ -31,7 +33,9 @@ internal static class ServiceExporter
                 ("placement", Map(
                     ("constraints", Texts(task.Placement?.Constraints)),
                     ("preferences", List(task.Placement?.Preferences, preference => Map(("spread", Text(preference.Spread?.SpreadDescriptor))))),
-                    ("max_replicas_per_node", Number(task.Placement?.MaxReplicas)))))));
+                    ("max_replicas_per_node", Number(task.Placement?.MaxReplicas)))),
+                .. words.Select(word => (word.Option, Text(service.Labels![word.Label]))),
+            ])));
     }
 
     /// <summary>Null when the label says more than <c>depends_on</c> can: it stays a label then.</summary>

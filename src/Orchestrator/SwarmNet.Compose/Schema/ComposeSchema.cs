@@ -46,6 +46,7 @@ internal static partial class ComposeSchema
         { "mode", OneOf("replicated", "global", "replicated-job", "global-job") },
         { "endpoint_mode", OneOf("vip", "dnsrr") },
         { "replicas x-max-concurrent", Count },
+        { string.Join(' ', DeployWords.All.Select(word => word.Option)), Text },
         { "labels", s_pairs },
         { "update_config rollback_config", s_update },
         { "resources", new ObjectShape { { "limits", new ObjectShape { { "cpus", Cpus }, { "memory", Size }, { "pids", Integer } } }, { "reservations", s_reservations } } },

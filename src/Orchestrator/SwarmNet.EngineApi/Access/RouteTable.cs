@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi.Extensions;
 using SwarmNet.EngineApi.Http;
 using static SwarmNet.EngineApi.Access.RouteRights;
 
@@ -46,6 +47,8 @@ internal static class RouteTable
 
         .. For(Admin | Quiet, "GET /plugins", "GET /images/search", "GET /swarmnet/access", "GET /swarmnet/audit", "GET /swarmnet/node/{part*}"),
         .. For(Admin | Quiet, "POST /swarmnet/node/facts", "POST /swarmnet/node/probes/{part*}", "DELETE /swarmnet/node/probes/{token}"),
+
+        .. ApiExtension.All.SelectMany(extension => extension.Rights).SelectMany(entry => For(entry.Rights, entry.Route)),
     ];
 
     /// <summary>Of a path without its version.</summary>

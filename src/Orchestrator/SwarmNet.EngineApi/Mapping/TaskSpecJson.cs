@@ -50,9 +50,12 @@ internal static class TaskSpecJson
         var container = body?.Object("ContainerSpec", "ContainerSpec");
         if (body is not { } template || container is null || runtime is not ("" or "container"))
         {
-            throw runtime is "plugin" or "attachment"
-                ? new ConversionException($"invalid Runtime: \"{runtime}\"")
-                : new ConversionException("mismatched Runtime and *Spec fields");
+            throw new ConversionException(runtime switch
+            {
+                "plugin" => PluginRefusals.PluginServices,
+                "attachment" => $"invalid Runtime: \"{runtime}\"",
+                _ => "mismatched Runtime and *Spec fields",
+            });
         }
 
         var spec = new TaskSpec { Container = ContainerSpecJson.Read(container.Value) };

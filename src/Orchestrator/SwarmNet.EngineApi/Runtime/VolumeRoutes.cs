@@ -47,6 +47,11 @@ internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? contain
     private async Task CreateAsync(ApiRequest request)
     {
         var body = await request.ReadObjectAsync("CreateOptions");
+        if (body.Object("ClusterVolumeSpec", "ClusterVolumeSpec") is not null)
+        {
+            throw new ApiException(501, Protocol.PluginRefusals.ClusterVolumes);
+        }
+
         if (body.String("Driver") is not ("" or "local") and var driver)
         {
             throw new ApiException(404, $"error looking up volume plugin {driver}: plugin \"{driver}\" not found");

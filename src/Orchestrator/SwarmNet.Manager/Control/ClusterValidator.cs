@@ -1,3 +1,5 @@
+using SwarmNet.Manager.Extensions;
+using SwarmNet.Manager.Scheduler;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Control;
@@ -16,6 +18,8 @@ internal static class ClusterValidator
 
         ServiceValidator.CheckNotNegative(spec.Dispatcher?.HeartbeatPeriod, "heartbeat time period cannot be a negative duration");
         HostAccessPolicy.CheckCluster(spec);
+        Refuse.Unreadable(() => StrategyLabel.Check(spec.Annotations));
+        ManagerExtension.CheckAll(extension => extension.Check(spec));
         if (ReachPolicy.Of(spec) is null)
         {
             throw Refuse.Invalid($"--reach (the swarm's label {ReachPolicy.Label}) must be all, read or none");

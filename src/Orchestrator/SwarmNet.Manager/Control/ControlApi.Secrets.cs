@@ -124,7 +124,9 @@ public sealed partial class ControlApi
         {
             throw string.IsNullOrEmpty(driver.Name)
                 ? Refuse.Invalid("secret driver must have a name")
-                : Refuse.Unimplemented($"secret driver {driver.Name} is not supported: give the secret's data instead");
+                : Refuse.Unimplemented(
+                    $"secret driver {driver.Name} is not supported, for no engine plugins run here: have the vault's client pipe the value into 'swarm secret create NAME -', "
+                    + "and later into 'swarm secret update NAME -', which rolls the services that use it");
         }
 
         var limitBytes = file.Value is Secret ? SecretLimitBytes : ConfigLimitBytes;

@@ -41,7 +41,7 @@ internal static class MountValidator
 
         return mount switch
         {
-            { Type: MountType.Cluster } => "cluster volumes are not supported by this version: use a volume",
+            { Type: MountType.Cluster } => PluginRefusals.ClusterVolumes,
             { Type: MountType.Npipe } => "named pipes are for Windows containers, and nodes run Linux ones",
             { BindOptions: not null, Type: not MountType.Bind } => $"BindOptions cannot be given for the type {type}",
             { VolumeOptions: not null, Type: not MountType.Volume } => $"VolumeOptions cannot be given for the type {type}",

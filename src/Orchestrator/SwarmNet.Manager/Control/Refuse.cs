@@ -18,4 +18,17 @@ internal static class Refuse
     public static ControlException Unimplemented(string message) => new(StatusCode.Unimplemented, message);
 
     public static ControlException Unknown(string message) => new(StatusCode.Unknown, message);
+
+    /// <summary>Runs <paramref name="read"/>; its <see cref="FormatException"/> is an invalid argument.</summary>
+    public static void Unreadable(Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (FormatException e)
+        {
+            throw Invalid(e.Message);
+        }
+    }
 }

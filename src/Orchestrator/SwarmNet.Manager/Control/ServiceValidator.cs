@@ -1,5 +1,6 @@
 using System.Globalization;
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Scheduler;
 using SwarmNet.Protocol;
 
@@ -34,6 +35,9 @@ internal static class ServiceValidator
             ReferenceValidator.CheckConfigs(container);
             UnsupportedOptions.Check(spec);
         }
+
+        Refuse.Unreadable(() => StrategyLabel.Check(spec.Annotations));
+        ManagerExtension.CheckAll(extension => extension.Check(spec));
     }
 
     private static void CheckTask(Annotations service, TaskSpec task)

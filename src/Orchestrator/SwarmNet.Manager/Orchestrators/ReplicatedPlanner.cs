@@ -1,4 +1,5 @@
 using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Scheduler;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -22,7 +23,7 @@ internal static class ReplicatedPlanner
         var wanted = (long)service.Spec.Replicated.Replicas;
         if (occupied.Count > wanted)
         {
-            var removed = ScaleDown(occupied, (int)wanted, plan);
+            var removed = ScaleDown(occupied, (int)wanted, StrategyLabel.Of(view, service.Id) == Strategy.Binpack, plan);
             occupied.RemoveAll(removed.Contains);
         }
         else
@@ -75,9 +76,9 @@ internal static class ReplicatedPlanner
     }
 
     /// <summary>
-    /// Takes slots away from the busiest nodes first; slots that do not run, or have high numbers, go before others. The slots removed.
+    /// Takes slots away from the nodes with most of them first, or with fewest where they are packed; slots that do not run, or have high numbers, go before others. The slots removed.
     /// </summary>
-    private static HashSet<Slot> ScaleDown(List<Slot> slots, int wanted, ServicePlan plan)
+    private static HashSet<Slot> ScaleDown(List<Slot> slots, int wanted, bool isPacked, ServicePlan plan)
     {
         Dictionary<string, int> countByNode = new(StringComparer.Ordinal);
         var kept = slots
@@ -86,7 +87,7 @@ internal static class ReplicatedPlanner
             .Select(slot => (Slot: slot, Index: IndexOnNode(slot, countByNode)))
             .ToList()
             .OrderBy(entry => entry.Index < 0)
-            .ThenBy(entry => entry.Index)
+            .ThenBy(entry => isPacked && entry.Index > 0 ? PackedRank(entry.Slot) : (false, entry.Index, ""))
             .Take(wanted)
             .Select(entry => entry.Slot)
             .ToHashSet();
@@ -97,6 +98,8 @@ internal static class ReplicatedPlanner
         }
 
         return removed;
+
+        (bool, int, string) PackedRank(Slot slot) => (slot.Live.All(task => task.Status.State != TaskState.Running), -countByNode[slot.Live.First().NodeId], slot.Live.First().NodeId);
     }
 
     private static int IndexOnNode(Slot slot, Dictionary<string, int> countByNode)

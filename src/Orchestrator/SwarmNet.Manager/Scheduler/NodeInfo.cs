@@ -24,6 +24,10 @@ internal sealed class NodeInfo(Node node)
 
     public long AvailableMemoryBytes => (Node.Description?.Resources?.MemoryBytes ?? 0) - _reservedMemoryBytes;
 
+    /// <summary>The reserved part of its processors plus that of its memory: 0 to 2.</summary>
+    public double ReservedShare =>
+        (_reservedNanoCpus / Math.Max(1.0, Node.Description?.Resources?.NanoCpus ?? 0)) + (_reservedMemoryBytes / Math.Max(1.0, Node.Description?.Resources?.MemoryBytes ?? 0));
+
     public GenericResources Generic { get; } = new();
 
     /// <summary>The tasks that take something here.</summary>

@@ -5,7 +5,7 @@ namespace SwarmNet.Manager.Scheduler;
 /// <summary>
 /// The candidates for a group of equal tasks, by placement preference: one level per preference, one branch per label value (nodes
 /// without the label form the branch ""). A task goes down the branch with the fewest tasks of the service that still has a node to
-/// offer, then to the best node there. Without preferences the tree is one queue.
+/// offer, then to the node there that its strategy likes best. Without preferences the tree is one queue.
 /// </summary>
 internal sealed class SpreadTree
 {
@@ -14,18 +14,17 @@ internal sealed class SpreadTree
 
     private readonly SortedDictionary<string, SpreadTree> _branches = new(StringComparer.Ordinal);
     private readonly PriorityQueue<NodeInfo, NodeRank> _nodes = new();
+    private readonly Strategy _strategy;
     private int _serviceTasks;
     private int _candidates;
 
-    private SpreadTree()
-    {
-    }
+    private SpreadTree(Strategy strategy) => _strategy = strategy;
 
     /// <summary>Builds the tree; nodes that the filters refuse count with their tasks and are not offered.</summary>
-    public static SpreadTree Build(IEnumerable<NodeInfo> nodes, SwarmTask task, FilterRun filters, DateTimeOffset now)
+    public static SpreadTree Build(IEnumerable<NodeInfo> nodes, SwarmTask task, Strategy strategy, FilterRun filters, DateTimeOffset now)
     {
         var levels = Levels(task);
-        var root = new SpreadTree();
+        var root = new SpreadTree(strategy);
         foreach (var node in nodes)
         {
             root.Add(node, task, levels, filters.Passes(node), now);
@@ -56,11 +55,11 @@ internal sealed class SpreadTree
         }
         else
         {
-            var node = _nodes.Dequeue();
-            place(node);
-            if (filters.Passes(node))
+            _ = _nodes.TryDequeue(out var node, out var rank);
+            place(node!);
+            if (filters.Passes(node!))
             {
-                _nodes.Enqueue(node, NodeRank.Of(node, task, now));
+                _nodes.Enqueue(node!, NodeRank.Of(node!, task, _strategy, now, rank));
             }
             else
             {
@@ -103,7 +102,7 @@ internal sealed class SpreadTree
             var value = level(node.Node) ?? string.Empty;
             if (!tree._branches.TryGetValue(value, out var branch))
             {
-                tree._branches[value] = branch = new SpreadTree();
+                tree._branches[value] = branch = new SpreadTree(_strategy);
             }
 
             tree = branch;
@@ -112,7 +111,7 @@ internal sealed class SpreadTree
 
         if (isCandidate)
         {
-            tree._nodes.Enqueue(node, NodeRank.Of(node, task, now));
+            tree._nodes.Enqueue(node, NodeRank.Of(node, task, _strategy, now));
         }
     }
 

@@ -82,7 +82,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         var batch = new WriteBatch();
         while (batch.Count < WriteBatch.Enough && _waiting.Next is { } group)
         {
-            Place(batch, group, now);
+            Place(batch, group, StrategyLabel.Of(view, group.Key.ServiceId), now);
         }
 
         if (_waiting.Next is null)
@@ -209,13 +209,13 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     }
 
     /// <summary>Deals equal tasks to the nodes, or to the one node that they are bound to.</summary>
-    private void Place(WriteBatch batch, WaitingTasks.Group group, DateTimeOffset now)
+    private void Place(WriteBatch batch, WaitingTasks.Group group, Strategy strategy, DateTimeOffset now)
     {
         var tasks = group.Tasks.Values.ToList();
         var filters = new FilterRun(tasks[0]);
         var isBound = group.Key.NodeId.Length > 0;
         var nodes = !isBound ? _nodes.Values : _nodes.TryGetValue(group.Key.NodeId, out var bound) ? [bound] : (IEnumerable<NodeInfo>)[];
-        var tree = SpreadTree.Build(nodes, tasks[0], filters, now);
+        var tree = SpreadTree.Build(nodes, tasks[0], strategy, filters, now);
         var message = isBound ? "scheduler confirmed task can run on preassigned node" : "scheduler assigned task to node";
         foreach (var task in tasks)
         {

@@ -1,4 +1,5 @@
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Extensions;
 
 namespace SwarmNet.Cli.Commands.Flags;
 
@@ -195,6 +196,7 @@ internal static class ServiceFlags
     private static void Both(FlagSet flags)
     {
         ContainerFlags.Process(flags);
+        LabelFlag.Declare(LabelFlag.OfService, flags);
         flags.Add(
             "credential-spec", "", FlagKind.Text, "credential-spec",
             "Credential spec for managed service account (Windows only)", check: FlagChecks.CredentialSpec);

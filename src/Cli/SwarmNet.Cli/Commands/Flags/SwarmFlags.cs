@@ -1,4 +1,5 @@
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Extensions;
 
 namespace SwarmNet.Cli.Commands.Flags;
 
@@ -12,6 +13,7 @@ internal static class SwarmFlags
         flags.Add("advertise-addr", "", FlagKind.Text, "string", "Advertised address (format: \"<ip|interface>[:port]\")");
         flags.Bool("allow-privileged", "", "Allow services to be privileged and to have host devices");
         flags.Add("reach", "", FlagKind.Text, "string", ReachUsage);
+        LabelFlag.Declare(LabelFlag.OfSwarm, flags);
         flags.Bool("autolock", "", "Enable manager autolocking (requiring an unlock key to start a stopped manager)");
         flags.Add(
             "availability", "", FlagKind.Text, "string",
@@ -88,6 +90,7 @@ internal static class SwarmFlags
     {
         flags.Bool("allow-privileged", "", "Allow services to be privileged and to have host devices (true|false)");
         flags.Add("reach", "", FlagKind.Text, "string", ReachUsage);
+        LabelFlag.Declare(LabelFlag.OfSwarm, flags);
         flags.Bool("autolock", "", "Change manager autolocking setting (true|false)");
         flags.Add(
             "cert-expiry", "", FlagKind.Duration, "duration",

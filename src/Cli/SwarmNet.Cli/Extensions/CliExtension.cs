@@ -1,0 +1,62 @@
+using SwarmNet.Cli.CommandLine;
+
+namespace SwarmNet.Cli.Extensions;
+
+/// <summary>The commands and flags of something that Docker's swarm does not have: one folder below this one, which enters itself as its part in the manager does.</summary>
+internal abstract partial class CliExtension
+{
+    public static IReadOnlyList<CliExtension> All { get; } = Collect();
+
+    /// <summary>Of <c>service create</c> and <c>service update</c>.</summary>
+    public virtual IEnumerable<LabelFlag> ServiceFlags => [];
+
+    /// <summary>Of <c>init</c> and <c>update</c>.</summary>
+    public virtual IEnumerable<LabelFlag> SwarmFlags => [];
+
+    /// <summary>A command and those below it, as all extensions want them.</summary>
+    public static Command AmendAll(Command command, string path = "")
+    {
+        if (command.Commands.Length > 0)
+        {
+            // "swarm init" is "init".
+            command = command with { Commands = [.. command.Commands.Select(below => AmendAll(below, path is "" or "swarm" ? below.Name : $"{path} {below.Name}"))] };
+        }
+
+        return All.Aggregate(command, (amended, extension) => extension.Amend(path, amended));
+    }
+
+    /// <summary>A command with more flags, or a group with more commands; any other as it is.</summary>
+    /// <param name="path">Without the program's name, such as <c>node update</c>.</param>
+    /// <param name="command">The command.</param>
+    protected virtual Command Amend(string path, Command command) => command;
+
+    private static List<CliExtension> Collect()
+    {
+        List<CliExtension> all = [];
+        AddDraining(all);
+        AddSchedules(all);
+        AddRebalancing(all);
+        AddStopping(all);
+        AddDeadNodes(all);
+        AddInvitations(all);
+        AddSubnets(all);
+        AddPortScopes(all);
+        return all;
+    }
+
+    static partial void AddDraining(List<CliExtension> all);
+
+    static partial void AddSchedules(List<CliExtension> all);
+
+    static partial void AddRebalancing(List<CliExtension> all);
+
+    static partial void AddStopping(List<CliExtension> all);
+
+    static partial void AddDeadNodes(List<CliExtension> all);
+
+    static partial void AddInvitations(List<CliExtension> all);
+
+    static partial void AddSubnets(List<CliExtension> all);
+
+    static partial void AddPortScopes(List<CliExtension> all);
+}

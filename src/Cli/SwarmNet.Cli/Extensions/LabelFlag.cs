@@ -1,0 +1,40 @@
+using SwarmNet.Cli.CommandLine;
+
+namespace SwarmNet.Cli.Extensions;
+
+/// <summary>A flag <c>--NAME</c> that is the label <c>swarmnet.NAME</c> of a service or of the swarm. The manager judges its value; an empty one removes the label.</summary>
+/// <param name="Name">Without dashes.</param>
+/// <param name="TypeName">What help shows behind it.</param>
+/// <param name="Usage">Its help.</param>
+internal sealed record LabelFlag(string Name, string TypeName, string Usage)
+{
+    private static readonly LabelFlag s_strategy = new("strategy", "string", "How nodes are chosen for tasks (\"spread\", \"binpack\", \"random\")");
+
+    public static IEnumerable<LabelFlag> OfService => CliExtension.All.SelectMany(extension => extension.ServiceFlags).Prepend(s_strategy);
+
+    public static IEnumerable<LabelFlag> OfSwarm => CliExtension.All.SelectMany(extension => extension.SwarmFlags).Prepend(s_strategy);
+
+    public static void Declare(IEnumerable<LabelFlag> all, FlagSet flags)
+    {
+        foreach (var flag in all)
+        {
+            flags.Add(flag.Name, "", FlagKind.Text, flag.TypeName, flag.Usage);
+        }
+    }
+
+    /// <summary>The labels with those of the flags in them that were given.</summary>
+    public static IDictionary<string, string>? Apply(IEnumerable<LabelFlag> all, FlagSet flags, IDictionary<string, string>? labels)
+    {
+        foreach (var name in all.Select(flag => flag.Name).Where(flags.Changed))
+        {
+            labels ??= new Dictionary<string, string>();
+            labels.Remove("swarmnet." + name);
+            if (flags.Text(name) is { Length: > 0 } value)
+            {
+                labels["swarmnet." + name] = value;
+            }
+        }
+
+        return labels;
+    }
+}

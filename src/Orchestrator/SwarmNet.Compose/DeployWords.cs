@@ -1,0 +1,12 @@
+namespace SwarmNet.Compose;
+
+/// <summary>Our own options under <c>deploy</c>: <c>x-NAME</c> is the service's label <c>swarmnet.NAME</c>, whose value the manager judges.</summary>
+internal static class DeployWords
+{
+    private static readonly string[] s_names =
+    [
+        "strategy",
+    ];
+
+    public static IEnumerable<(string Option, string Label)> All => s_names.Select(name => ("x-" + name, "swarmnet." + name));
+}

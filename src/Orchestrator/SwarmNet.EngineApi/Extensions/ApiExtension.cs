@@ -1,0 +1,46 @@
+using SwarmNet.EngineApi.Access;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Swarm;
+
+namespace SwarmNet.EngineApi.Extensions;
+
+/// <summary>The routes of something that Docker's swarm does not have: one folder below this one, which enters itself as its part in the manager does.</summary>
+internal abstract partial class ApiExtension
+{
+    public static IReadOnlyList<ApiExtension> All { get; } = Collect();
+
+    /// <summary>Its lines of the <see cref="RouteTable"/>.</summary>
+    public abstract IEnumerable<(RouteRights Rights, string Route)> Rights { get; }
+
+    public abstract IEnumerable<ApiRoute> Routes(EngineApiOptions options, Func<ClusterAccess> cluster);
+
+    private static List<ApiExtension> Collect()
+    {
+        List<ApiExtension> all = [];
+        AddDraining(all);
+        AddSchedules(all);
+        AddRebalancing(all);
+        AddStopping(all);
+        AddDeadNodes(all);
+        AddInvitations(all);
+        AddSubnets(all);
+        AddPortScopes(all);
+        return all;
+    }
+
+    static partial void AddDraining(List<ApiExtension> all);
+
+    static partial void AddSchedules(List<ApiExtension> all);
+
+    static partial void AddRebalancing(List<ApiExtension> all);
+
+    static partial void AddStopping(List<ApiExtension> all);
+
+    static partial void AddDeadNodes(List<ApiExtension> all);
+
+    static partial void AddInvitations(List<ApiExtension> all);
+
+    static partial void AddSubnets(List<ApiExtension> all);
+
+    static partial void AddPortScopes(List<ApiExtension> all);
+}

@@ -1,0 +1,67 @@
+using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Extensions;
+
+/// <summary>
+/// A manager's part of something that Docker's swarm does not have (docs/beyond-docker.md): one folder below this one, which nothing outside it names. It enters itself by
+/// a partial method, whose call the compiler leaves out when the folder is gone.
+/// </summary>
+internal abstract partial class ManagerExtension
+{
+    public static IReadOnlyList<ManagerExtension> All { get; } = Collect();
+
+    /// <summary>Runs a check of each; what it cannot read is refused.</summary>
+    public static void CheckAll(Action<ManagerExtension> check)
+    {
+        foreach (var extension in All)
+        {
+            Refuse.Unreadable(() => check(extension));
+        }
+    }
+
+    /// <summary>Throws a <see cref="FormatException"/> or a refusal for labels of its own that make no sense.</summary>
+    public virtual void Check(ServiceSpec spec)
+    {
+    }
+
+    /// <inheritdoc cref="Check(ServiceSpec)"/>
+    public virtual void Check(ClusterSpec spec)
+    {
+    }
+
+    /// <summary>What a leader runs of it for one term.</summary>
+    /// <param name="newId">Makes the ids of tasks.</param>
+    public virtual IEnumerable<IReconciler> Reconcilers(Func<string> newId) => [];
+
+    private static List<ManagerExtension> Collect()
+    {
+        List<ManagerExtension> all = [];
+        AddDraining(all);
+        AddSchedules(all);
+        AddRebalancing(all);
+        AddStopping(all);
+        AddDeadNodes(all);
+        AddInvitations(all);
+        AddSubnets(all);
+        AddPortScopes(all);
+        return all;
+    }
+
+    static partial void AddDraining(List<ManagerExtension> all);
+
+    static partial void AddSchedules(List<ManagerExtension> all);
+
+    static partial void AddRebalancing(List<ManagerExtension> all);
+
+    static partial void AddStopping(List<ManagerExtension> all);
+
+    static partial void AddDeadNodes(List<ManagerExtension> all);
+
+    static partial void AddInvitations(List<ManagerExtension> all);
+
+    static partial void AddSubnets(List<ManagerExtension> all);
+
+    static partial void AddPortScopes(List<ManagerExtension> all);
+}
