@@ -9,7 +9,7 @@ using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 namespace SwarmNet.EngineApi.Why;
 
 /// <summary>
-/// Puts reasons into events: the attribute <c>reason</c> where a node goes down or an update stops, and events of the type <c>task</c>, which Docker does not
+/// Puts reasons into events: the attribute <c>reason</c> where a node goes down or is removed by the swarm, or an update stops, and events of the type <c>task</c>, which Docker does not
 /// have, where one fails or cannot be placed. Never a task's output. Not thread-safe.
 /// </summary>
 internal sealed class TroubleEvents
@@ -26,6 +26,8 @@ internal sealed class TroubleEvents
         {
             case (Node { Status.State: not NodeState.Down }, Node { Status.State: NodeState.Down } node):
                 return With(stock!, new Explainer(view, now).Of(node).Reasons.Take(1));
+            case (Node { RemovalReason.Length: > 0 } node, null):
+                return With(stock!, [new Reason(node.Id, node.RemovalReason)]);
             case (Service before, Service { UpdateStatus.State: State.UpdatePaused or State.UpdateRollbackStarted or State.UpdateRollbackPaused } service)
                 when before.UpdateStatus?.State != service.UpdateStatus.State:
                 return With(stock!, new Explainer(view, now).OfUpdate(service).Reasons);

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using SwarmNet.Ca;
@@ -33,9 +31,7 @@ internal sealed class NodeCaService(ClusterStore store, TimeProvider time) : Nod
             return await RenewAsync(peer.NodeId, request.Csr, cluster, call.CancellationToken);
         }
 
-        return RoleOfToken(request.Token, cluster.RootCa.JoinTokens) is { } role
-            ? await CreateAsync(request, role, cluster, call.CancellationToken)
-            : throw new RpcException(new Status(StatusCode.InvalidArgument, "A valid join token is necessary to join this cluster"));
+        return await CreateAsync(request, Joining.RoleOf(request.Token, cluster, time.GetUtcNow()), cluster, call.CancellationToken);
     }
 
     private async Task<IssueNodeCertificateResponse> CreateAsync(
@@ -57,7 +53,7 @@ internal sealed class NodeCaService(ClusterStore store, TimeProvider time) : Nod
             Certificate = Sign(request.Csr, new PeerIdentity(cluster.Id, SwarmRoles.Name(role), id), cluster),
             VxlanUdpPort = cluster.VxlanUdpPort,
         };
-        await store.UpdateAsync(transaction => transaction.Create(node.Clone()), cancellationToken);
+        await store.UpdateAsync(transaction => Joining.Create(transaction, request.Token, node.Clone()), cancellationToken);
         return new IssueNodeCertificateResponse { NodeId = id, NodeMembership = NodeMembership.Accepted };
     }
 
@@ -114,13 +110,4 @@ internal sealed class NodeCaService(ClusterStore store, TimeProvider time) : Nod
     private Node Node(string id) => store.View.Nodes.Get(id) ?? throw Unknown(id);
 
     private static RpcException Unknown(string id) => new(new Status(StatusCode.NotFound, $"node {id} not found when attempting to renew certificate"));
-
-    // Both comparisons run in full whatever the token, so that timing tells nothing about either.
-    private static NodeRole? RoleOfToken(string token, JoinTokens tokens)
-    {
-        var given = Encoding.UTF8.GetBytes(token);
-        var isManager = tokens.Manager.Length > 0 && CryptographicOperations.FixedTimeEquals(given, Encoding.UTF8.GetBytes(tokens.Manager));
-        var isWorker = tokens.Worker.Length > 0 && CryptographicOperations.FixedTimeEquals(given, Encoding.UTF8.GetBytes(tokens.Worker));
-        return isManager ? NodeRole.Manager : isWorker ? NodeRole.Worker : null;
-    }
 }

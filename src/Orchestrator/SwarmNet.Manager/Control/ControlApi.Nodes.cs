@@ -1,7 +1,5 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Threading.Channels;
-using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -9,10 +7,6 @@ namespace SwarmNet.Manager.Control;
 
 public sealed partial class ControlApi
 {
-    // Actions kept free for the node and the cluster in the transaction that removes a node.
-    private const int MaxOrphansPerTransaction = StoreTransaction.MaxActions - 10;
-    private static readonly TimeSpan BlockedCertificateMargin = TimeSpan.FromDays(7);
-
     // A promotion takes a second or two: a new certificate, a snapshot, a vote.
     private static readonly TimeSpan PromotionPatience = TimeSpan.FromSeconds(10);
 
@@ -22,6 +16,7 @@ public sealed partial class ControlApi
     /// </summary>
     public async Task<Node> UpdateNodeAsync(string id, ulong version, NodeSpec spec, CancellationToken cancellationToken)
     {
+        ManagerExtension.CheckAll(extension => extension.Check(spec));
         using var changes = store.Watch(change => change.Subject is null or Node);
         using var patience = new CancellationTokenSource(PromotionPatience, store.Time);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
@@ -75,17 +70,15 @@ public sealed partial class ControlApi
             {
                 var node = transaction.View.Nodes.Get(id) ?? throw Refuse.NotFound($"node {id} not found");
                 CheckRemovable(transaction.View, node, force);
-                BlockCertificate(transaction, node);
-                Orphan(transaction, id);
-                transaction.Remove(node);
+                NodeRemoval.Remove(transaction, node);
                 return node;
             },
             cancellationToken);
 
         // What did not fit: the leader's node monitor would find these too.
-        while (store.View.TasksOfNode(id).Any(IsLive))
+        while (store.View.TasksOfNode(id).Any(NodeRemoval.IsLive))
         {
-            await store.UpdateAsync(transaction => Orphan(transaction, id), cancellationToken);
+            await store.UpdateAsync(transaction => NodeRemoval.Orphan(transaction, id), cancellationToken);
         }
 
         return removed;
@@ -122,57 +115,6 @@ public sealed partial class ControlApi
         if (!force && node.Status?.State == NodeState.Ready)
         {
             throw Refuse.Precondition($"node {node.Id} is not down and can't be removed");
-        }
-    }
-
-    private static void BlockCertificate(StoreTransaction transaction, Node node)
-    {
-        if (transaction.View.Cluster is not { } current || node.Certificate is not { Certificate_.Length: > 0 } certificate)
-        {
-            return;
-        }
-
-        var cluster = current.Clone();
-        var now = transaction.Now.ToDateTimeOffset();
-        foreach (var (name, blocked) in current.BlacklistedCertificates)
-        {
-            if (blocked.Expiry.ToDateTimeOffset() <= now)
-            {
-                cluster.BlacklistedCertificates.Remove(name);
-            }
-        }
-
-        var commonName = certificate.Cn.Length > 0 ? certificate.Cn : node.Id;
-        var expiry = ExpiryOf(certificate, cluster, now) + BlockedCertificateMargin;
-        cluster.BlacklistedCertificates[commonName] = new BlacklistedCertificate { Expiry = expiry.ToTimestamp() };
-        transaction.Update(cluster);
-    }
-
-    private static DateTimeOffset ExpiryOf(Certificate certificate, Cluster cluster, DateTimeOffset now)
-    {
-        try
-        {
-            using var parsed = X509Certificate2.CreateFromPem(certificate.Certificate_.ToStringUtf8());
-            return parsed.NotAfter.ToUniversalTime();
-        }
-        catch (CryptographicException)
-        {
-            // Unreadable: whatever was issued is not valid for longer than a certificate issued now.
-            return now + (cluster.Spec.CaConfig?.NodeCertExpiry?.ToTimeSpan() ?? TimeSpan.FromDays(90));
-        }
-    }
-
-    private static bool IsLive(SwarmTask task) => task.Status.State < TaskState.Complete;
-
-    private static void Orphan(StoreTransaction transaction, string nodeId)
-    {
-        foreach (var live in transaction.View.TasksOfNode(nodeId).Where(IsLive).Take(MaxOrphansPerTransaction).ToList())
-        {
-            var task = live.Clone();
-            task.Status.State = TaskState.Orphaned;
-            task.Status.Message = "Task belonged to a node that has been deleted";
-            task.Status.Timestamp = transaction.Now;
-            transaction.Update(task);
         }
     }
 }

@@ -90,6 +90,10 @@ internal sealed partial class DispatcherService
                 if (change.Kind == StoreEventKind.Removed)
                 {
                     _sessions.Remove(node.Id);
+                    if (node.RemovalReason.Length > 0)
+                    {
+                        NodeRemoved(node.Id, Why.Wording.Name(node), node.RemovalReason);
+                    }
                 }
 
                 if (ManagerAddress(change.Before) != ManagerAddress(change.After))

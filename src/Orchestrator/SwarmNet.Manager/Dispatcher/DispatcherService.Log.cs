@@ -13,4 +13,7 @@ internal sealed partial class DispatcherService
 
     [LoggerMessage(2103, LogLevel.Warning, "{Count} nodes without heartbeat could not be marked as down: {Reason}")]
     private partial void NodesNotMarked(int count, string reason);
+
+    [LoggerMessage(2140, LogLevel.Warning, "Node {NodeId} ({Name}) was removed: {Reason}")]
+    private partial void NodeRemoved(string nodeId, string name, string reason);
 }

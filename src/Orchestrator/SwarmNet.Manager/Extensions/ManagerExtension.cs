@@ -1,5 +1,7 @@
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Extensions;
@@ -30,6 +32,22 @@ internal abstract partial class ManagerExtension
     public virtual void Check(ClusterSpec spec)
     {
     }
+
+    /// <inheritdoc cref="Check(ServiceSpec)"/>
+    public virtual void Check(NodeSpec spec)
+    {
+    }
+
+    /// <summary>The role that a join token of its own gives now; null for any other text. Strangers choose that text.</summary>
+    public virtual NodeRole? RoleOfToken(string token, Cluster cluster, DateTimeOffset now) => null;
+
+    /// <summary>Called in the transaction that makes a node, which it may still change. The token is valid, and may be anybody's.</summary>
+    public virtual void Join(StoreTransaction transaction, string token, Node node)
+    {
+    }
+
+    /// <summary>What it adds to <c>why</c> of a node.</summary>
+    public virtual IEnumerable<Reason> Explain(StoreView view, Node node, DateTimeOffset now) => [];
 
     /// <summary>What a leader runs of it for one term.</summary>
     /// <param name="newId">Makes the ids of tasks.</param>

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -41,7 +42,7 @@ public sealed class Explainer
     {
         var running = _view.TasksOfNode(node.Id).Count(task => task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Complete });
         var summary = $"{Wording.Of(node.Status?.State ?? default)}, {Wording.Count(running, "task")} running";
-        return new("node", node.Id, Wording.Name(node), summary, new NodeReasons(_view, _now).Of(node));
+        return new("node", node.Id, Wording.Name(node), summary, new NodeReasons(_view, _now).Of(node).Concat(ManagerExtension.All.SelectMany(extension => extension.Explain(_view, node, _now))));
     }
 
     /// <summary>Its addresses and its users.</summary>

@@ -1,0 +1,41 @@
+using System.Security.Cryptography;
+using System.Text;
+using Grpc.Core;
+using SwarmNet.Manager.Extensions;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Certificates;
+
+/// <summary>Which tokens let a stranger in: the swarm's two, and those of extensions. Whatever is wrong with one, the refusal is the same.</summary>
+internal static class Joining
+{
+    /// <summary>The role that a token gives. Throws InvalidArgument for one that gives none.</summary>
+    public static NodeRole RoleOf(string token, Cluster cluster, DateTimeOffset now)
+    {
+        // All comparisons run in full whatever the token, so that timing tells nothing about any.
+        var (given, tokens) = (Encoding.UTF8.GetBytes(token), cluster.RootCa.JoinTokens);
+        var isManager = tokens.Manager.Length > 0 && CryptographicOperations.FixedTimeEquals(given, Encoding.UTF8.GetBytes(tokens.Manager));
+        var isWorker = tokens.Worker.Length > 0 && CryptographicOperations.FixedTimeEquals(given, Encoding.UTF8.GetBytes(tokens.Worker));
+        var other = ManagerExtension.All.Aggregate((NodeRole?)null, (found, extension) => extension.RoleOfToken(token, cluster, now) ?? found);
+        return isManager ? NodeRole.Manager : isWorker ? NodeRole.Worker : other ?? throw Refusal();
+    }
+
+    /// <summary>Stores a new node, if its token still gives its role: it may have been replaced or used up while the certificate was signed.</summary>
+    public static void Create(StoreTransaction transaction, string token, Node node)
+    {
+        if (RoleOf(token, transaction.View.Cluster!, transaction.Now.ToDateTimeOffset()) != node.Role)
+        {
+            throw Refusal();
+        }
+
+        foreach (var extension in ManagerExtension.All)
+        {
+            extension.Join(transaction, token, node);
+        }
+
+        transaction.Create(node);
+    }
+
+    private static RpcException Refusal() => new(new Status(StatusCode.InvalidArgument, "A valid join token is necessary to join this cluster"));
+}
