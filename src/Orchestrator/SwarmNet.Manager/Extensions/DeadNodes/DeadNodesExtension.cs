@@ -1,0 +1,39 @@
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Why;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Extensions.DeadNodes;
+
+/// <summary>Workers that have been down for long are removed, where a label of the swarm or of the node says so.</summary>
+internal sealed class DeadNodesExtension : ManagerExtension
+{
+    /// <inheritdoc/>
+    public override void Check(ClusterSpec spec) => DeadNodeLabel.Check(spec.Annotations);
+
+    /// <inheritdoc/>
+    public override void Check(NodeSpec spec) => DeadNodeLabel.Check(spec.Annotations);
+
+    /// <inheritdoc/>
+    public override IEnumerable<IReconciler> Reconcilers(Func<string> newId) => [new DeadNodeRemover()];
+
+    /// <inheritdoc/>
+    public override IEnumerable<Reason> Explain(StoreView view, Node node, DateTimeOffset now)
+    {
+        if (Removal.Of(node, view.Cluster) is not { } removal)
+        {
+            return [];
+        }
+
+        var name = Wording.Name(node);
+        if (new RemovalBrake(view, now).Holds(removal) is { } held)
+        {
+            return [held];
+        }
+
+        var at = removal.At(view.Cluster?.LedSince?.ToDateTimeOffset() ?? DateTimeOffset.MinValue);
+        var delay = at > removal.Since + removal.Patience ? "; it has that long to reach a leader that is new" : "";
+        var text = $"will be removed in {Wording.Span(at - now)} ({at:u}) unless it reports, by {removal.Rule}{delay}";
+        return [new Reason(name, text, $"to keep it, `swarm node update --label-add {DeadNodeLabel.Name}=never {node.Id}`") { IsNote = true }];
+    }
+}
