@@ -22,6 +22,9 @@ internal sealed class Cli
     /// <summary>All there is of an environment; null: the engine's socket.</summary>
     public IReadOnlyDictionary<string, string>? Environment { get; init; }
 
+    /// <summary>The commands; null: all.</summary>
+    public Command? Root { get; init; }
+
     public Result Run(CannedEngine? engine, params string[] args)
     {
         var output = new MemoryStream();
@@ -42,7 +45,7 @@ internal sealed class Cli
             CatchInterrupt = _ => new MemoryStream(),
         };
         // The program's main thread is free to block; so is a test's.
-        var exitCode = new CommandRunner(context, SwarmCli.Root).RunAsync(args, CancellationToken.None).GetAwaiter().GetResult();
+        var exitCode = new CommandRunner(context, Root ?? SwarmCli.Root).RunAsync(args, CancellationToken.None).GetAwaiter().GetResult();
         context.Flush();
         return new Result(exitCode, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()));
     }

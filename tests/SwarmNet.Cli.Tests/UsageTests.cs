@@ -33,8 +33,13 @@ internal sealed class UsageTests
     [TestCaseSource(nameof(Helps))]
     public void Help_is_Dockers_and_adds_an_example(Transcript step)
     {
-        var result = new Cli().Run(null, step.Arguments);
+        // Flags that an extension adds move the columns: such a command is compared as it is without them, and must have kept Docker's.
+        static List<string> FlagsOf(CommandLine.Command root, string[] path) =>
+            [.. path.Aggregate(root, (group, name) => group.Find(name) ?? group).DeclareFlags().All.Select(flag => flag.Name)];
+        var (core, all) = (FlagsOf(SwarmCli.Core, step.Arguments), FlagsOf(SwarmCli.Root, step.Arguments));
+        var result = new Cli { Root = all.Count > core.Count ? SwarmCli.Core : null }.Run(null, step.Arguments);
 
+        Assert.That(all, Is.SupersetOf(core));
         Assert.That(WithoutExamples(WithoutNewFlags(result.Out)), Is.EqualTo(step.Out));
     }
 

@@ -183,16 +183,17 @@ internal static class SwarmCommands
 
         if (worker)
         {
-            invocation.Out.WriteLine(
-                $"To add a worker to this swarm, run the following command:\n\n    {Verb(invocation)} join --token {tokens.Text("Worker")} {address}\n");
+            invocation.Out.WriteLine(JoinCommand(invocation, "worker", tokens.Text("Worker"), address));
         }
 
         if (manager)
         {
-            invocation.Out.WriteLine(
-                $"To add a manager to this swarm, run the following command:\n\n    {Verb(invocation)} join --token {tokens.Text("Manager")} {address}\n");
+            invocation.Out.WriteLine(JoinCommand(invocation, "manager", tokens.Text("Manager"), address));
         }
     }
+
+    internal static string JoinCommand(Invocation invocation, string role, string token, string address) =>
+        $"To add a {role} to this swarm, run the following command:\n\n    {Verb(invocation)} join --token {token} {address}\n";
 
     private static int Update(Invocation invocation)
     {

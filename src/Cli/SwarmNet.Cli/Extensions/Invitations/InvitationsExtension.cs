@@ -1,0 +1,57 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Extensions.Invitations;
+
+/// <summary><c>swarm join-token</c> with limits makes a further token, which <c>swarm invitation</c> lists and revokes.</summary>
+internal sealed class InvitationsExtension : CliExtension
+{
+    /// <inheritdoc/>
+    protected override Command Amend(string path, Command command) => path switch
+    {
+        "" => command.With(InvitationCommands.Group),
+        "join-token" => command with
+        {
+            Flags = command.Flags + Limits,
+            Example = command.Example + "\n{0} join-token --label zone=a --expires 1h --uses 3 worker",
+            Run = invocation => invocation.Flags.ChangedAny("expires", "label", "uses") ? Invite(invocation) : command.Run!(invocation),
+        },
+        _ => command,
+    };
+
+    private static void Limits(FlagSet flags)
+    {
+        flags.Add("expires", "", FlagKind.Duration, "duration", "Make a further token that holds for so long");
+        flags.Add("label", "", FlagKind.List, "list", "Make a further token whose nodes have this label (\"key=value\")");
+        flags.Add("uses", "", FlagKind.Int64, "int", "Make a further token for so many nodes");
+    }
+
+    private static int Invite(Invocation invocation)
+    {
+        var (flags, client, role) = (invocation.Flags, invocation.Context.Client, invocation.Args[0]);
+        if (role is not ("worker" or "manager"))
+        {
+            throw new CliException($"unknown role {role}");
+        }
+
+        if (flags.IsSet("rotate"))
+        {
+            throw new CliException("--rotate replaces the swarm's own token, which has no --label, --expires or --uses: rotate first, then make the further one");
+        }
+
+        // Before the token is made, which cannot be asked for again. A node that is no manager hears so from that request.
+        var swarm = flags.IsSet("quiet") ? Json.Absent : client.Get("/info").At("Swarm");
+        var address = swarm.IsTrue("ControlAvailable") ? client.Get($"/nodes/{swarm.Text("NodeID")}").Text("ManagerStatus", "Addr") : "";
+        var limits = new JsonObject().With("Labels", KeyValue.ToDictionary(flags.List("label")))
+            .With("Lifetime", flags.Changed("expires") ? flags.Duration("expires").Ticks * TimeSpan.NanosecondsPerTick : (long?)null)
+            .With("Uses", flags.Changed("uses") ? flags.Int("uses") : (long?)null);
+        var made = client.Post($"{InvitationCommands.Path}/{role}", limits);
+        invocation.Out.WriteLine(flags.IsSet("quiet")
+            ? made.Text("Token")
+            : $"{SwarmCommands.JoinCommand(invocation, role, made.Text("Token"), address)}\n"
+                + $"This token is shown only once. '{invocation.Context.ProgramName} invitation rm {made.Text("ID")}' revokes it.");
+        return 0;
+    }
+}
