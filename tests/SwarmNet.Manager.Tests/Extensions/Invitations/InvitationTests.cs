@@ -26,12 +26,12 @@ internal sealed class InvitationTests
     {
         await using var manager = await TestManager.StartAsync();
         var text = await InviteAsync(manager.Store, role);
-        Assert.That(JoinToken.TryParse(text, out var token));
+        Assert.That(JoinToken.TryParse(text, out var token) && token.Matches(manager.Ca.CertificatePem.Span));
         using var created = manager.Store.Watch(change => change is { Before: null, After: Node });
 
-        var certificate = await new CaClient(TimeProvider.System, new Random(1)).JoinAsync([manager.Address], token!, NodeAvailability.Active, cancellationToken);
+        var id = await JoinAsync(manager, text, cancellationToken);
         var node = (Node)(await created.Events.ReadAsync(cancellationToken)).After!;
-        Assert.That((node.Id, node.Role, certificate.Identity.NodeRole, node.Spec.Annotations.Labels["zone"]), Is.EqualTo((certificate.Identity.NodeId, role, role, "a")));
+        Assert.That((node.Id, node.Role, node.Certificate.Role, node.Spec.Annotations.Labels["zone"]), Is.EqualTo((id, role, role, "a")));
         Assert.That(manager.Store.View.ToSnapshot().ToByteString().ToStringUtf8(), Does.Not.Contain(token!.Secret));
 
         var plain = await JoinAsync(manager, manager.WorkerToken.ToString(), cancellationToken);
