@@ -24,7 +24,7 @@ else
     command -v apt-get >/dev/null || give_up "The tests take their tools from Debian's or Ubuntu's packages. Those that need none: ./test.sh --quick"
     scripts/install-packages.sh crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io \
         docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools apparmor zstd jq \
-        musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium || give_up "Packages are missing."
+        musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl || give_up "Packages are missing."
     scripts/unpack-packages.sh resolved systemd-resolved || give_up "systemd-resolved is missing."
     # Part of Debian 12's qemu, a package of its own elsewhere.
     [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || give_up "virtiofsd is missing."

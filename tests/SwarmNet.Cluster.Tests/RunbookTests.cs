@@ -51,7 +51,7 @@ public sealed partial class RunbookTests
             var files = new CertificateStore(Path.Combine(lab.Folder, node, "state", "swarm"));
             var (before, request) = (files.Load(), CertificateSigningRequest.Create());
             using var root = RootCa.Load(before.Root.Pem.Span, rootKey);
-            var expired = root.Sign(request.Pem.Span, before.Identity, TimeSpan.FromDays(90), DateTimeOffset.UtcNow.AddDays(-91));
+            var expired = root.Sign(request.Pem.Span, before.Identity, TimeSpan.FromDays(90), DateTimeOffset.UtcNow.AddDays(-121));
             files.Save(NodeCertificate.Create(expired, request.KeyPem.Span, before.Root, requireValidNow: false));
             await lab.StartAsync(node);
             Assert.That((await lab.SwarmAsync(node, "info")).Ok().Text, Does.Contain("Error: This node's certificate expired at "));

@@ -40,12 +40,19 @@ public sealed class CaClient(TimeProvider time, Random random)
         return await RequestAsync(managers, SwarmRoles.CA, root, own: null, request, message, cancellationToken);
     }
 
-    /// <summary>Renews: a new key and certificate for the same node. No token; the present certificate is the proof.</summary>
+    /// <summary>Renews: a new key and certificate for the same node. No token; the present certificate is the proof, once it has expired as an <see cref="ExpiredProof"/>.</summary>
     public Task<NodeCertificate> RenewAsync(NodeCertificate current, IReadOnlyList<string> managers, CancellationToken cancellationToken)
     {
         var request = CertificateSigningRequest.Create();
         var message = new IssueNodeCertificateRequest { Csr = UnsafeByteOperations.UnsafeWrap(request.Pem) };
-        return RequestAsync(managers, SwarmRoles.Manager, current.Root, current, request, message, cancellationToken);
+        var isExpired = current.NotAfter < time.GetUtcNow();
+        if (isExpired)
+        {
+            message.ExpiredCertificate = ByteString.CopyFrom(current.Pem.Span);
+            message.ExpiredSignature = ByteString.CopyFrom(ExpiredProof.Sign(current, request.Pem.Span));
+        }
+
+        return RequestAsync(managers, SwarmRoles.Manager, current.Root, isExpired ? null : current, request, message, cancellationToken);
     }
 
     /// <summary>The root of whatever swarm answers; with a token only the root that the token is for.</summary>

@@ -51,14 +51,25 @@ public sealed class NodeSecurity
     }
 
     /// <summary>Saves the new certificate, then uses it. Throws <see cref="IOException"/>, and then the old one stays.</summary>
-    public void Replace(NodeCertificate certificate)
+    public void Replace(NodeCertificate certificate) => Update(_ => certificate);
+
+    /// <summary>As <see cref="Replace"/> with what <paramref name="change"/> makes of the present one, and no other change in between. False when that is null.</summary>
+    public bool Update(Func<NodeCertificate, NodeCertificate?> change)
     {
+        NodeCertificate? certificate;
         lock (_lock)
         {
+            certificate = change(_certificate);
+            if (certificate is null)
+            {
+                return false;
+            }
+
             _files.Save(certificate);
             _certificate = certificate;
         }
 
         Changed?.Invoke(certificate);
+        return true;
     }
 }

@@ -17,6 +17,9 @@ public sealed record PeerIdentity(string ClusterId, string Role, string NodeId)
     /// <summary>The node role of <see cref="Role"/>.</summary>
     public NodeRole NodeRole => Role == SwarmRoles.Manager ? NodeRole.Manager : NodeRole.Worker;
 
+    /// <summary>The DNS names of its certificate.</summary>
+    public IReadOnlyList<string> Names => Role == SwarmRoles.Manager ? [Role, NodeId, SwarmRoles.CA] : [Role, NodeId];
+
     /// <summary>Reads the subject; false unless it has O, OU and CN.</summary>
     public static bool TryParse(X509Certificate2 certificate, [NotNullWhen(true)] out PeerIdentity? identity)
     {

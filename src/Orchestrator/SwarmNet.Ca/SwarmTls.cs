@@ -25,7 +25,7 @@ public static class SwarmTls
     /// <summary>
     /// Serves TLS on a listener with whatever <paramref name="current"/> returns when a connection comes, so certificates change without a
     /// restart. A verified client certificate becomes the connection's <see cref="PeerIdentity"/> feature; a client without one is let in,
-    /// a client with one that does not verify is not.
+    /// a client with one that does not verify is not. The <see cref="TrustRoot"/> that has judged is a feature too.
     /// </summary>
     /// <param name="listen">The listener.</param>
     /// <param name="current">This node's certificate.</param>
@@ -37,7 +37,12 @@ public static class SwarmTls
         listen.UseHttps(new TlsHandshakeCallbackOptions
         {
             HandshakeTimeout = TimeSpan.FromSeconds(10),
-            OnConnection = _ => ValueTask.FromResult(ServerOptions(current(), names)),
+            OnConnection = handshake =>
+            {
+                var own = current();
+                handshake.Connection.Features.Set(own.Root);
+                return ValueTask.FromResult(ServerOptions(own, names));
+            },
         });
 
         // Our clients say scheme "http" over TLS of their own.

@@ -16,7 +16,7 @@ public sealed class TrustRoot
     /// <summary>The exact bytes; the join token's digest covers them.</summary>
     public ReadOnlyMemory<byte> Pem { get; }
 
-    /// <summary>The certificates of the bundle; one, or two while the root rotates.</summary>
+    /// <summary>The certificates of the bundle; a swarm of ours has one.</summary>
     public X509Certificate2Collection Certificates { get; }
 
     /// <summary>Reads a bundle. Throws <see cref="CaException"/> unless it holds at least one certificate and all are self-signed.</summary>

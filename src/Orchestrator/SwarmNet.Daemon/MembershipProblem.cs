@@ -9,7 +9,7 @@ internal static class MembershipProblem
     /// <summary>The problem with its cure; null when there is none.</summary>
     public static string? Of(MembershipFile file, DateTimeOffset certificateEnd, DateTimeOffset now)
     {
-        return now > certificateEnd ? $"This node's certificate expired at {certificateEnd:u}. If this host's clock is right, {Cure("")}"
+        return now > certificateEnd ? $"This node's certificate expired at {certificateEnd:u}. Within the swarm's --cert-grace it is renewed as soon as a leader answers. If that is over and this host's clock is right, {Cure("")}"
             : !IsOwn(IPAddress.Parse(file.LocalAddr)) ? $"This host no longer has the address {file.LocalAddr}, by which the swarm knows it. Give it back, or {Cure(" --advertise-addr ADDRESS")}"
             : null;
 

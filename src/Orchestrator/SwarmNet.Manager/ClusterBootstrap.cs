@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography;
-using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Allocator;
@@ -64,9 +63,9 @@ internal static class ClusterBootstrap
     }
 
     public static void Create(
-        StoreTransaction transaction, SwarmManagerOptions options, string clusterId, ManagerIdentity identity, RootCa root, Certificate certificate, UnlockKey? unlockKey)
+        StoreTransaction transaction, SwarmManagerOptions options, string clusterId, ManagerIdentity identity, ClusterSpec spec, RootCA root, Certificate certificate, UnlockKey? unlockKey)
     {
-        transaction.Create(NewCluster(options, clusterId, root, unlockKey));
+        transaction.Create(NewCluster(options, clusterId, spec, root, unlockKey));
         transaction.Create(NewNode(options, identity, certificate));
         transaction.Create(new Network
         {
@@ -117,25 +116,15 @@ internal static class ClusterBootstrap
     private static Duration OrDefault(Duration? duration, TimeSpan value) =>
         duration is null or { Seconds: 0, Nanos: 0 } ? value.ToDuration() : duration;
 
-    private static Cluster NewCluster(SwarmManagerOptions options, string clusterId, RootCa root, UnlockKey? unlockKey)
+    private static Cluster NewCluster(SwarmManagerOptions options, string clusterId, ClusterSpec spec, RootCA root, UnlockKey? unlockKey)
     {
         using var random = RandomNumberGenerator.Create();
         var keys = NetworkKeys.Create(random);
         var cluster = new Cluster
         {
             Id = clusterId,
-            Spec = WithDefaults(options.ClusterSpec),
-            RootCa = new RootCA
-            {
-                CaCert = ByteString.CopyFrom(root.CertificatePem.Span),
-                CaKey = ByteString.CopyFrom(root.KeyPem.Span),
-                CaCertHash = "sha256:" + Convert.ToHexStringLower(SHA256.HashData(root.CertificatePem.Span)),
-                JoinTokens = new JoinTokens
-                {
-                    Worker = JoinToken.Create(root.CertificatePem.Span).ToString(),
-                    Manager = JoinToken.Create(root.CertificatePem.Span).ToString(),
-                },
-            },
+            Spec = spec.Clone(),
+            RootCa = root.Clone(),
             EncryptionKeyLamportClock = keys[^1].LamportTime,
             SubnetSize = options.SubnetSize == 0 ? DefaultSubnetSize : options.SubnetSize,
             VxlanUdpPort = options.DataPathPort == 0 ? DefaultDataPathPort : options.DataPathPort,

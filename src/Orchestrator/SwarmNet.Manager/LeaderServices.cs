@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Allocator;
+using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dependencies;
 using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Files;
@@ -26,7 +27,7 @@ internal sealed class LeaderServices : IAsyncDisposable
         IReconciler[] reconcilers =
         [
             new ClusterAllocator(), new StartGate(), new Scheduler.TaskScheduler(StartGate.Holds), new ServiceReconciler(), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
-            new KeyRotator(_random), new FileReconciler(), .. ManagerExtension.All.SelectMany(extension => extension.Reconcilers(Protocol.Identifiers.New)),
+            new KeyRotator(_random), new RootRotator(), new FileReconciler(), .. ManagerExtension.All.SelectMany(extension => extension.Reconcilers(Protocol.Identifiers.New)),
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());
         _loops =

@@ -34,6 +34,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
     private readonly ManagerEndpointOptions _options;
     private readonly ILogger _logger;
     private readonly CallerLimits _limits;
+    private readonly OpenConnections _connections;
     private readonly WebApplication _app;
     private volatile ManagerTerm? _term;
     private int _stopped;
@@ -43,12 +44,14 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         _options = options;
         _logger = options.Loggers?.CreateLogger<ManagerEndpoint>() ?? (ILogger)NullLogger.Instance;
         _limits = new CallerLimits(options.Time);
-        var protocols = new Dictionary<string, ConnectionDelegate> { [RaftTransport.ApplicationProtocol] = AcceptRaftAsync };
+        _connections = new OpenConnections(options.Certificate);
+        var protocols = new Dictionary<string, ConnectionDelegate> { [RaftTransport.ApplicationProtocol] = _connections.Connect(AcceptRaftAsync) };
         Tunnels = new NodeTunnels(options, () => LocalEndPoint);
         _app = ManagerHost.Build(options, Tunnels, () => _term ?? throw new RpcException(NotLeader), _logger, listen =>
         {
             listen.UseSwarmTls(options.Certificate, options.AcceptRaft is null ? null : protocols);
             listen.Use(_limits.Connect);
+            listen.Use(_connections.Connect);
         });
         _app.Use(IdentifyAsync);
         _app.UseRouting();
@@ -99,6 +102,9 @@ public sealed class ManagerEndpoint : IAsyncDisposable
 
         _term = await ManagerTerm.StartAsync(_options, _logger, cancellationToken);
     }
+
+    /// <summary>Ends the connections whose certificates the root of this manager's own no longer vouches for.</summary>
+    public void ReviewConnections() => _connections.Review();
 
     /// <summary>Ends the term, if there is one: streams end with Aborted <c>node must disconnect</c>.</summary>
     public async Task FollowAsync(CancellationToken cancellationToken)

@@ -37,7 +37,7 @@ internal static class ManagerHost
             .AddSingleton(new CallErrors(logger))
             .AddSingleton(new HealthService())
             .AddSingleton(new CaService(options.Store))
-            .AddSingleton(new NodeCaService(options.Store, options.Time))
+            .AddSingleton(new NodeCaService(options.Store, options.Certificate, options.Time))
             .AddSingleton(new ResourceAllocatorService(options.Store))
             .AddSingleton(new MembershipService(options.Store, options.Certificate))
             .AddSingleton(new TunnelService(tunnels))

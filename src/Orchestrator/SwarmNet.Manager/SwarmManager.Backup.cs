@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using SwarmNet.Ca;
 using SwarmNet.Manager.AtRest;
+using SwarmNet.Manager.Certificates;
 using SwarmNet.Protocol;
 using SwarmNet.Raft;
 
@@ -30,7 +31,7 @@ public sealed partial class SwarmManager
             throw new InvalidOperationException($"{options.StateDirectory} holds the state of a manager already: open it, or remove it first.");
         }
 
-        var (certificate, stored) = IssueFor(backup, options.TimeProvider.GetUtcNow());
+        var (certificate, stored) = await IssueForAsync(backup, options.TimeProvider.GetUtcNow(), cancellationToken);
         if (!force && await SwarmProbe.FindAsync(backup.ManagerAddresses, certificate, cancellationToken) is { } alive)
         {
             throw new BackupException(
@@ -78,14 +79,16 @@ public sealed partial class SwarmManager
         return await OpenAsync(options, identity, keys, security, cancellationToken);
     }
 
-    private static (NodeCertificate Certificate, Certificate Stored) IssueFor(SwarmBackup backup, DateTimeOffset now)
+    private static async Task<(NodeCertificate Certificate, Certificate Stored)> IssueForAsync(SwarmBackup backup, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var cluster = backup.Cluster;
         try
         {
-            using var root = RootCa.Load(cluster.RootCa.CaCert.Span, cluster.RootCa.CaKey.Span);
-            var validity = ClusterBootstrap.WithDefaults(cluster.Spec).CaConfig.NodeCertExpiry.ToTimeSpan();
-            return Issue(root, new PeerIdentity(cluster.Id, SwarmRoles.Manager, backup.Header.NodeId), validity, now);
+            return await OwnCertificate.IssueAsync(cluster.RootCa, cluster.Spec.CaConfig, new PeerIdentity(cluster.Id, SwarmRoles.Manager, backup.Header.NodeId), now, cancellationToken);
+        }
+        catch (CaException e) when (e.Code == Grpc.Core.StatusCode.Unavailable)
+        {
+            throw new BackupException($"The restored manager has no certificate to show yet, and the swarm's external CA must sign one without: {e.Message}");
         }
         catch (CaException e)
         {

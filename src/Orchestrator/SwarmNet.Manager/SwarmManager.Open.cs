@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
-using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
 using SwarmNet.Linux;
 using SwarmNet.Manager.AtRest;
+using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Raft;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -133,12 +133,13 @@ public sealed partial class SwarmManager
                 throw new InvalidDataException($"The log in {options.StateDirectory} holds no cluster: the swarm was never finished.");
             }
 
-            security ??= LoadOrIssueCertificate(options, store.View.Cluster, identity, keys);
+            security ??= await LoadOrIssueCertificateAsync(options, store.View.Cluster, identity, keys, cancellationToken);
 
-            // Nobody else could renew it. Not unasked: it may be the clock that is wrong.
-            if (options.ForceNewCluster && store.View.Cluster is { } cluster && security.Certificate.NotAfter < options.TimeProvider.GetUtcNow())
+            // Nobody else could renew it. Beyond the grace period not unasked: it may be the clock that is wrong.
+            var now = options.TimeProvider.GetUtcNow();
+            if (options.ForceNewCluster && store.View.Cluster is { } cluster && (security.Certificate.NotAfter < now || security.Certificate.NotBefore > now))
             {
-                security.Replace(IssueOwn(options, cluster, identity));
+                security.Replace(await IssueOwnAsync(options, cluster, identity, cancellationToken));
             }
 
             connections.Start(raft, security);
@@ -163,9 +164,9 @@ public sealed partial class SwarmManager
         var identity = new ManagerIdentity(options.NodeId ?? Identifiers.New(), NewRaftId(), []);
         var clusterId = Identifiers.New();
         var now = options.TimeProvider.GetUtcNow();
-        using var root = RootCa.Create(now);
-        var validity = ClusterBootstrap.WithDefaults(options.ClusterSpec).CaConfig.NodeCertExpiry.ToTimeSpan();
-        var (certificate, issued) = Issue(root, new PeerIdentity(clusterId, SwarmRoles.Manager, identity.NodeId), validity, now);
+        var spec = ClusterBootstrap.WithDefaults(options.ClusterSpec);
+        var root = new RootChange(own: null, now).First(spec.CaConfig);
+        var (certificate, issued) = await OwnCertificate.IssueAsync(root, spec.CaConfig, new PeerIdentity(clusterId, SwarmRoles.Manager, identity.NodeId), now, cancellationToken);
         var locks = options.AutoLock || options.ClusterSpec?.EncryptionConfig?.AutoLockManagers == true;
         var unlockKey = locks ? UnlockKey.Create() : null;
         var keys = KeyFile.Create(options.StateDirectory, unlockKey);
@@ -180,7 +181,7 @@ public sealed partial class SwarmManager
             raft = await RaftNode.OpenAsync(RaftOptions(options, identity, keys, bootstrap: true, connections), store, cancellationToken);
             store.Start(new RaftProposer(raft, raft.Status.Term));
             await store.UpdateAsync(
-                transaction => ClusterBootstrap.Create(transaction, options, clusterId, identity, root, issued, unlockKey), cancellationToken);
+                transaction => ClusterBootstrap.Create(transaction, options, clusterId, identity, spec, root, issued, unlockKey), cancellationToken);
             await store.StopAsync();
 
             // The last step: a folder without this file holds nothing that anybody has been told of.
@@ -253,39 +254,21 @@ public sealed partial class SwarmManager
             Logger = options.LoggerFactory?.CreateLogger("SwarmNet.Raft"),
         };
 
-    private static (NodeCertificate Certificate, Certificate Stored) Issue(
-        RootCa root, PeerIdentity identity, TimeSpan validity, DateTimeOffset now)
-    {
-        var request = CertificateSigningRequest.Create();
-        var pem = root.Sign(request.Pem.Span, identity, validity, now);
-        var certificate = NodeCertificate.Create(pem, request.KeyPem.Span, TrustRoot.Parse(root.CertificatePem.Span), requireValidNow: false);
-        return (certificate, new Certificate
-        {
-            Role = NodeRole.Manager,
-            Csr = ByteString.CopyFrom(request.Pem.Span),
-            Certificate_ = ByteString.CopyFrom(pem),
-            Cn = identity.NodeId,
-            Status = new IssuanceStatus { State = IssuanceStatus.Types.State.IssuanceIssued },
-        });
-    }
-
-    /// <summary>The certificate in the folder; when it is gone, a new one from the root key that the store holds.</summary>
-    private static NodeSecurity LoadOrIssueCertificate(SwarmManagerOptions options, Cluster? cluster, ManagerIdentity identity, KeyFile keys)
+    /// <summary>The certificate in the folder; when it is gone, a new one from the root that the store holds.</summary>
+    private static async Task<NodeSecurity> LoadOrIssueCertificateAsync(
+        SwarmManagerOptions options, Cluster? cluster, ManagerIdentity identity, KeyFile keys, CancellationToken cancellationToken)
     {
         if (cluster is null || new CertificateStore(options.StateDirectory).Exists)
         {
             return NodeSecurity.Load(options.StateDirectory, keys.CertificateKey);
         }
 
-        return NodeSecurity.Create(options.StateDirectory, IssueOwn(options, cluster, identity), keys.CertificateKey);
+        return NodeSecurity.Create(options.StateDirectory, await IssueOwnAsync(options, cluster, identity, cancellationToken), keys.CertificateKey);
     }
 
-    private static NodeCertificate IssueOwn(SwarmManagerOptions options, Cluster cluster, ManagerIdentity identity)
-    {
-        using var root = RootCa.Load(cluster.RootCa.CaCert.Span, cluster.RootCa.CaKey.Span);
-        var validity = cluster.Spec.CaConfig.NodeCertExpiry.ToTimeSpan();
-        return Issue(root, new PeerIdentity(cluster.Id, SwarmRoles.Manager, identity.NodeId), validity, options.TimeProvider.GetUtcNow()).Certificate;
-    }
+    private static async Task<NodeCertificate> IssueOwnAsync(SwarmManagerOptions options, Cluster cluster, ManagerIdentity identity, CancellationToken cancellationToken) =>
+        (await OwnCertificate.IssueAsync(
+            cluster.RootCa, cluster.Spec.CaConfig, new PeerIdentity(cluster.Id, SwarmRoles.Manager, identity.NodeId), options.TimeProvider.GetUtcNow(), cancellationToken)).Certificate;
 
     [LoggerMessage(2005, LogLevel.Error, "The manager's log is set aside, and what it had comes from the other managers: {Reason}")]
     private static partial void LogDamaged(ILogger logger, string reason);

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
 using SwarmNet.Manager.AtRest;
+using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Logs;
 using SwarmNet.Manager.Raft;
@@ -31,6 +32,7 @@ public sealed partial class SwarmManager : IAsyncDisposable
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     private readonly Task _leadership;
+    private readonly Task _ownCertificate;
     private ManagerIdentity _identity;
     private Task _peerChanges = Task.CompletedTask;
     private volatile ManagerEndpoint? _endpoint;
@@ -47,8 +49,10 @@ public sealed partial class SwarmManager : IAsyncDisposable
         _connections = connections;
         _link = new LeaderLink(() => security.Certificate, options.TimeProvider);
         Store = store;
-        Control = new ControlApi(store);
+        Control = new ControlApi(store) { Certificate = () => security.Certificate, Time = options.TimeProvider };
         Security = security;
+        security.Changed += OnCertificateChanged;
+        _ownCertificate = OwnCertificate.KeepAsync(security, store, options.TimeProvider, _logger, _stopping.Token);
         raft.StatusChanged += OnStatusChanged;
         LookAtLeadership();
         _leadership = Task.Run(FollowLeadershipAsync);
@@ -124,10 +128,12 @@ public sealed partial class SwarmManager : IAsyncDisposable
 
         // Nothing is begun any more by the time that what is under way is cancelled.
         _raft.StatusChanged -= OnStatusChanged;
+        Security.Changed -= OnCertificateChanged;
         _statusChanges.Writer.TryComplete();
         await _stopping.CancelAsync();
         await _leadership;
         await _peerChanges;
+        await _ownCertificate;
         await _follower.DisposeAsync();
         await HandOverAsync();
         await Store.DisposeAsync();
@@ -141,6 +147,8 @@ public sealed partial class SwarmManager : IAsyncDisposable
 
         _stopping.Dispose();
     }
+
+    private void OnCertificateChanged(NodeCertificate certificate) => _endpoint?.ReviewConnections();
 
     private void OnStatusChanged(RaftStatus status) => LookAtLeadership();
 

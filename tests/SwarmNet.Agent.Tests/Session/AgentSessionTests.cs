@@ -177,6 +177,20 @@ public sealed class AgentSessionTests
     }
 
     [Test]
+    public async Task A_certificate_that_expired_while_the_host_was_off_is_renewed(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync();
+        var (node, request) = (TestManager.Node("node1"), CertificateSigningRequest.Create());
+        var pem = manager.Ca.Sign(
+            request.Pem.Span, new PeerIdentity(TestManager.ClusterId, SwarmRoles.Worker, "node1"), TimeSpan.FromDays(90), DateTimeOffset.UtcNow.AddDays(-100));
+        node.Certificate.Certificate_ = Google.Protobuf.ByteString.CopyFrom(pem);
+        await manager.CreateAsync(node);
+        var security = NodeSecurity.Create(_state, NodeCertificate.Create(pem, request.KeyPem.Span, manager.Root, requireValidNow: false));
+        await using var session = Start(manager, security, new TestHost());
+        await Eventually.UntilAsync(() => session.IsConnected && manager.State("node1") == NodeState.Ready, cancellationToken);
+    }
+
+    [Test]
     public async Task A_root_is_taken_only_if_it_vouches_for_this_node(CancellationToken cancellationToken)
     {
         await using var manager = await TestManager.StartAsync();

@@ -1,5 +1,10 @@
 using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
+using SwarmNet.Ca;
+using SwarmNet.Manager.Certificates;
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Dispatcher;
+using SwarmNet.Manager.Reconcile;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Peers;
@@ -11,7 +16,7 @@ public sealed class StockEngineTests
 {
     [Test]
     [CancelAfter(180_000)]
-    public async Task A_stock_engine_joins_runs_logs_renews_and_survives_a_managers_restart(CancellationToken cancellationToken)
+    public async Task A_stock_engine_joins_runs_logs_follows_a_new_root_and_survives_a_managers_restart(CancellationToken cancellationToken)
     {
         await using var engine = await StockEngine.StartAsync(cancellationToken);
         await using var manager = await TestManager.StartAsync(address: IPAddress.Parse(engine.OuterAddress));
@@ -40,10 +45,7 @@ public sealed class StockEngineTests
         Assert.That(lines, Is.EqualTo(new[] { "task000000000000000000001 hello" }));
 
         // After a renewal the engine's connections carry no ALPN: the next one must be taken for HTTP/2.
-        var before = manager.Store.View.Nodes.Get(nodeId)!.Certificate;
-        await manager.UpdateAsync(node, stored => stored.Certificate.Status.State = IssuanceStatus.Types.State.IssuanceRotate);
-        await Eventually.UntilAsync(
-            () => manager.Store.View.Nodes.Get(nodeId)!.Certificate is var certificate && !certificate.Certificate_.Equals(before.Certificate_), cancellationToken);
+        await RotateAsync(manager, nodeId, cancellationToken);
         await manager.StopAsync();
         Assert.That(manager.State(nodeId), Is.EqualTo(NodeState.Disconnected));
         await manager.ListenAsync();
@@ -66,6 +68,27 @@ public sealed class StockEngineTests
 
         Task StateAsync(string task, TaskState state)
             => Eventually.UntilAsync(() => manager.Store.View.Tasks.Get(task)!.Status.State == state, cancellationToken);
+    }
+
+    /// <summary>Rotates the root, and plays the manager's own agent. In the end the manager has a certificate that only the new root vouches for.</summary>
+    private static async Task RotateAsync(TestManager manager, string nodeId, CancellationToken cancellationToken)
+    {
+        var client = new CaClient(TimeProvider.System, new Random(1));
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var rotator = new ReconcilerLoop(manager.Store, new RootRotator(), TimeProvider.System, NullLogger.Instance).RunAsync(stop.Token);
+        foreach (var stranded in manager.Store.View.Nodes.All.Where(node => node.Id != nodeId && node.Id != TestManager.ManagerId))
+        {
+            await manager.Store.UpdateAsync(transaction => transaction.Remove(stranded), cancellationToken);
+        }
+
+        var next = (await new ControlApi(manager.Store).ChangeAsync(manager.Store, spec => spec.CaConfig.ForceRotate++)).RootCa.RootRotation.CaCert;
+        manager.Certificate = await client.RenewAsync(manager.Certificate, [manager.Address], cancellationToken);
+        await manager.Store.ReportAsync(manager.Certificate);
+        await Eventually.UntilAsync(() => manager.Store.View.Nodes.Get(nodeId)!.Description.TlsInfo.TrustRoot.Equals(next), cancellationToken);
+        manager.Certificate = manager.Certificate.WithRoot(TrustRoot.Parse(next.Span));
+        manager.Certificate = await client.RenewAsync(manager.Certificate, [manager.Address], cancellationToken);
+        await stop.CancelAsync();
+        await rotator;
     }
 
     private static SwarmTask Task(string id, string nodeId, string image) => new()

@@ -1,4 +1,5 @@
 using SwarmNet.Manager.Allocator;
+using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dependencies;
 using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Files;
@@ -73,7 +74,7 @@ internal sealed class SimCluster : IAsyncDisposable
         IReconciler[] reconcilers =
         [
             new ClusterAllocator(), new StartGate(), new TaskScheduler(StartGate.Holds), new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
-            new FileReconciler(), .. ManagerExtension.All.SelectMany(extension => extension.Reconcilers(() => NewId("t"))),
+            new FileReconciler(), new RootRotator(), .. ManagerExtension.All.SelectMany(extension => extension.Reconcilers(() => NewId("t"))),
         ];
         foreach (var reconciler in reconcilers)
         {

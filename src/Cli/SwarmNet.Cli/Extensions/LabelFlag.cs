@@ -10,9 +10,11 @@ internal sealed record LabelFlag(string Name, string TypeName, string Usage)
 {
     private static readonly LabelFlag s_strategy = new("strategy", "string", "How nodes are chosen for tasks (\"spread\", \"binpack\", \"random\")");
 
+    private static readonly LabelFlag s_certGrace = new("cert-grace", "duration", "How long a node's expired certificate is still renewed, 0 for not at all (default 30d)");
+
     public static IEnumerable<LabelFlag> OfService => CliExtension.All.SelectMany(extension => extension.ServiceFlags).Prepend(s_strategy);
 
-    public static IEnumerable<LabelFlag> OfSwarm => CliExtension.All.SelectMany(extension => extension.SwarmFlags).Prepend(s_strategy);
+    public static IEnumerable<LabelFlag> OfSwarm => CliExtension.All.SelectMany(extension => extension.SwarmFlags).Concat([s_strategy, s_certGrace]);
 
     public static void Declare(IEnumerable<LabelFlag> all, FlagSet flags)
     {

@@ -230,7 +230,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
 
         if (!message.RootCa.IsEmpty && !message.RootCa.Span.SequenceEqual(certificate.Root.Pem.Span))
         {
-            TakeRoot(message.RootCa.Span, certificate);
+            TakeRoot(message.RootCa.Memory);
         }
     }
 
@@ -248,11 +248,11 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     }
 
     /// <summary>A changed root is taken only if it vouches for this node's own certificate too.</summary>
-    private void TakeRoot(ReadOnlySpan<byte> pem, NodeCertificate certificate)
+    private void TakeRoot(ReadOnlyMemory<byte> pem)
     {
         try
         {
-            _options.Security.Replace(certificate.WithRoot(TrustRoot.Parse(pem)));
+            _options.Security.Update(certificate => certificate.WithRoot(TrustRoot.Parse(pem.Span)));
             RootChanged(_logger);
         }
         catch (CaException refusal)
@@ -265,6 +265,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     {
         _managers.ObserveIfKnown(peer, -RemoteManagers.Observation);
         SessionEnded(_logger, peer.Addr, failure.Reason());
+        _renewer.LookAtClock();
         if (_options.IsJoining && !_established.Task.IsCompleted && IsTlsFailure(failure))
         {
             _established.TrySetException(new CaException($"rpc error: code = {StatusCode.Unavailable} desc = {failure.Reason()}", StatusCode.Unavailable, failure));

@@ -20,17 +20,31 @@ internal sealed partial class CertificateRenewer(NodeSecurity security, RemoteMa
     /// <summary>A manager wants this node to renew now.</summary>
     public void Ask() => _asked.Writer.TryWrite(true);
 
-    /// <summary>Renews until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    /// <summary>Renews now if the certificate is in its last tenth or has expired: timers stand still while a host is suspended.</summary>
+    public void LookAtClock()
     {
-        while (true)
+        var certificate = security.Certificate;
+        if (certificate.NotAfter - time.GetUtcNow() < (certificate.NotAfter - certificate.NotBefore) / 10)
         {
-            await WaitAsync(security.Certificate, cancellationToken);
-            await RenewAsync(cancellationToken);
+            Ask();
         }
     }
 
-    private async Task WaitAsync(NodeCertificate certificate, CancellationToken cancellationToken)
+    /// <summary>Renews until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        var least = TimeSpan.Zero;
+        while (true)
+        {
+            await WaitAsync(security.Certificate, least, cancellationToken);
+            await RenewAsync(cancellationToken);
+
+            // A short certificate that begins in the past may be due as it comes.
+            least = (security.Certificate.NotAfter - time.GetUtcNow()) / 2;
+        }
+    }
+
+    private async Task WaitAsync(NodeCertificate certificate, TimeSpan least, CancellationToken cancellationToken)
     {
         TimeSpan delay;
         lock (random)
@@ -38,7 +52,7 @@ internal sealed partial class CertificateRenewer(NodeSecurity security, RemoteMa
             delay = RenewalSchedule.Delay(certificate.NotBefore, certificate.NotAfter, time.GetUtcNow(), random);
         }
 
-        var moment = time.GetUtcNow() + delay;
+        var moment = time.GetUtcNow() + (delay > least ? delay : least);
         while (moment - time.GetUtcNow() is var left && left > TimeSpan.Zero)
         {
             using var timer = new CancellationTokenSource(left < s_longestWait ? left : s_longestWait, time);
@@ -66,7 +80,9 @@ internal sealed partial class CertificateRenewer(NodeSecurity security, RemoteMa
                 var renewed = addresses.Count > 0
                     ? await _client.RenewAsync(current, addresses, cancellationToken)
                     : throw new CaException("no manager is known");
-                security.Replace(renewed);
+
+                // The root may have changed meanwhile.
+                security.Update(latest => latest.Root == renewed.Root ? renewed : renewed.WithRoot(latest.Root));
                 Renewed(logger, renewed.NotAfter);
                 return;
             }
@@ -80,10 +96,12 @@ internal sealed partial class CertificateRenewer(NodeSecurity security, RemoteMa
 
     private TimeSpan RetryPause(int failures)
     {
-        var limit = s_retryBase * Math.Pow(2, Math.Min(failures, 16));
+        // The less time is left, the more often; with none the node is cut off until it succeeds.
+        var most = Math.Clamp((security.Certificate.NotAfter - time.GetUtcNow()).Ticks / 100, s_retryBase.Ticks, s_retryMax.Ticks);
+        var limit = TimeSpan.FromTicks(Math.Min(s_retryBase.Ticks << Math.Min(failures, 16), most));
         lock (random)
         {
-            return s_retryBase + ((limit < s_retryMax ? limit : s_retryMax) * random.NextDouble());
+            return s_retryBase + (limit * random.NextDouble());
         }
     }
 

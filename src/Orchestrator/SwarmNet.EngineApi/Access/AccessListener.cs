@@ -9,11 +9,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Access;
 
-/// <summary>The address at which only grants count. It needs no files: a manager signs its own certificate with the swarm's root. A feature of its connections.</summary>
+/// <summary>The address at which only grants count. It needs no files: the root that the swarm trusts signs the manager's certificate. A feature of its connections.</summary>
 internal sealed class AccessListener(EngineApiOptions options, Func<ClusterAccess?> cluster)
 {
     public const int MaxConnectionsPerAddress = 128;
@@ -23,7 +22,7 @@ internal sealed class AccessListener(EngineApiOptions options, Func<ClusterAcces
 
     private readonly Lock _lock = new();
     private readonly List<IPAddress> _clients = [];
-    private readonly Dictionary<(IPAddress Local, Google.Protobuf.ByteString Root, DateTime Day), SslStreamCertificateContext> _certificates = [];
+    private readonly Dictionary<(IPAddress Local, Google.Protobuf.ByteString Root, DateTime Day), Task<SslStreamCertificateContext>> _certificates = [];
 
     public static IPAddress Plain(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
@@ -32,7 +31,7 @@ internal sealed class AccessListener(EngineApiOptions options, Func<ClusterAcces
         listen.Protocols = HttpProtocols.Http1;
         listen.Use(next => connection => ServeAsync(connection, next));
         HalfClose.Use(listen);
-        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = context => ValueTask.FromResult(Tls(Plain(((IPEndPoint)context.Connection.LocalEndPoint!).Address))) });
+        listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = context => TlsAsync(Plain(((IPEndPoint)context.Connection.LocalEndPoint!).Address)) });
     }
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
@@ -62,9 +61,9 @@ internal sealed class AccessListener(EngineApiOptions options, Func<ClusterAcces
         }
     }
 
-    private SslServerAuthenticationOptions Tls(IPAddress local) => new()
+    private async ValueTask<SslServerAuthenticationOptions> TlsAsync(IPAddress local) => new()
     {
-        ServerCertificateContext = Certificate(local, cluster()?.View.Cluster?.RootCa ?? throw new AuthenticationException("Only a manager answers at access-addr.")),
+        ServerCertificateContext = await CertificateAsync(local),
         EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
         AllowTlsResume = false,
         ClientCertificateRequired = true,
@@ -76,12 +75,18 @@ internal sealed class AccessListener(EngineApiOptions options, Func<ClusterAcces
 #pragma warning restore CA5359
     };
 
-    private SslStreamCertificateContext Certificate(IPAddress local, RootCA root)
+    /// <summary>One for each day. Strangers can make it ask an external CA, but only while that fails, and one request at a time.</summary>
+    private Task<SslStreamCertificateContext> CertificateAsync(IPAddress local)
     {
+        if (cluster() is not { View.Cluster: { RootCa: { } root } swarm } manager)
+        {
+            throw new AuthenticationException("Only a manager answers at access-addr.");
+        }
+
         var now = options.Time.GetUtcNow();
         lock (_lock)
         {
-            if (_certificates.TryGetValue((local, root.CaCert, now.Date), out var known))
+            if (_certificates.TryGetValue((local, root.CaCert, now.Date), out var known) && !known.IsFaulted)
             {
                 return known;
             }
@@ -91,26 +96,15 @@ internal sealed class AccessListener(EngineApiOptions options, Func<ClusterAcces
                 _certificates.Clear();
             }
 
-            using var authority = RootCa.Load(root.CaCert.Span, root.CaKey.Span);
-            return _certificates[(local, root.CaCert, now.Date)] = SslStreamCertificateContext.Create(authority.IssueForServer(Names(local), now), null, offline: true);
+            return _certificates[(local, root.CaCert, now.Date)] = IssueAsync();
         }
-    }
 
-    private SubjectAlternativeNameBuilder Names(IPAddress local)
-    {
-        var names = new SubjectAlternativeNameBuilder();
-        foreach (var name in (string[])[$"{local}", "localhost", options.Engine.Hostname, .. options.AccessNames])
+        async Task<SslStreamCertificateContext> IssueAsync()
         {
-            if (IPAddress.TryParse(name, out var address))
-            {
-                names.AddIpAddress(address);
-            }
-            else if (Uri.CheckHostName(name) == UriHostNameType.Dns)
-            {
-                names.AddDnsName(name);
-            }
+            string[] names = [$"{local}", "localhost", options.Engine.Hostname, .. options.AccessNames];
+            List<string> hosts = [.. names.Where(name => IPAddress.TryParse(name, out _) || Uri.CheckHostName(name) == UriHostNameType.Dns).Distinct()];
+            var certificate = await Issuer.Trusted(root, swarm.Spec.CaConfig).IssueForServerAsync(hosts, manager.Control.Certificate(), now, CancellationToken.None);
+            return SslStreamCertificateContext.Create(certificate, null, offline: true);
         }
-
-        return names;
     }
 }

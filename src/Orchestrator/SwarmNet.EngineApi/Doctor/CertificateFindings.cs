@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
+using SwarmNet.Manager.Certificates;
+using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Doctor;
@@ -8,11 +10,19 @@ namespace SwarmNet.EngineApi.Doctor;
 /// <summary>Certificates near their end, by the store: so also those of nodes that cannot be asked. Pure.</summary>
 internal static class CertificateFindings
 {
-    public static IEnumerable<Finding> OfRoot(Cluster? cluster, DateTimeOffset now)
+    public static IEnumerable<Finding> OfRoot(StoreView view, DateTimeOffset now)
     {
-        if (Validity(cluster?.RootCa?.CaCert) is var (_, end) && end - now < TimeSpan.FromDays(90))
+        if (Validity(view.Cluster?.RootCa?.CaCert) is var (_, end) && end - now < TimeSpan.FromDays(90))
         {
-            yield return new(end > now ? Finding.Warning : Finding.Error, "certificate", "", $"the root certificate {Left(end - now)}", "move the services to a new swarm: no node is trusted beyond that day");
+            yield return end > now
+                ? new(Finding.Warning, "certificate", "", $"the root certificate {Left(end - now)}", "'swarm ca --rotate' replaces it: no node is trusted beyond that day")
+                : new(Finding.Error, "certificate", "", $"the root certificate {Left(end - now)}", "move the services to a new swarm: no node is trusted any more");
+        }
+
+        if (RotationProgress.Of(view.Cluster) is { } rotation && view.Nodes.All.Count(node => node.Status?.State != NodeState.Ready && !rotation.HasMoved(node)) is > 0 and var away)
+        {
+            yield return new(
+                Finding.Warning, "certificate", "", $"the rotation of the root waits for nodes that are away ({away}), and the old root is still trusted", "bring them back, or remove them with 'swarm node rm'");
         }
     }
 
@@ -23,7 +33,7 @@ internal static class CertificateFindings
         {
             yield return end > now
                 ? new(Finding.Warning, "certificate", node.Name, $"its certificate {Left(end - now)} and was not renewed", "it renews by itself once it reaches the leader; its log says what fails")
-                : new(Finding.Error, "certificate", node.Name, $"its certificate {Left(end - now)}", "check the clock; without a leader first 'swarm init --force-new-cluster' on one manager; the others join again");
+                : new(Finding.Error, "certificate", node.Name, $"its certificate {Left(end - now)}", "check the clock; within --cert-grace it renews by itself once it runs; later it joins again, without a leader after 'swarm init --force-new-cluster' on one manager");
         }
     }
 

@@ -59,7 +59,7 @@ public sealed class SwarmBackup
             throw new BackupException($"The backup lacks node {header.NodeId}, the manager that made it. Use another one.");
         }
 
-        if (cluster.RootCa is not { CaKey.IsEmpty: false })
+        if (cluster.RootCa is null || (cluster.RootCa.CaKey.IsEmpty && cluster.Spec.CaConfig is not { ExternalCas.Count: > 0 }))
         {
             throw new BackupException("The backup lacks the key of the swarm's CA, so no node could get a certificate. Use one of a swarm with a CA of its own.");
         }

@@ -10,7 +10,7 @@ namespace SwarmNet.Manager.Certificates;
 /// The NodeCA service: the only door through which a node object comes into being. Certificates are signed at once; the request's exact bytes are stored
 /// beside them, because a node takes only the certificate that echoes its request.
 /// </summary>
-internal sealed class NodeCaService(ClusterStore store, TimeProvider time) : NodeCA.NodeCABase
+internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> own, TimeProvider time) : NodeCA.NodeCABase
 {
     /// <inheritdoc/>
     public override async Task<IssueNodeCertificateResponse> IssueNodeCertificate(IssueNodeCertificateRequest request, ServerCallContext call)
@@ -23,12 +23,13 @@ internal sealed class NodeCaService(ClusterStore store, TimeProvider time) : Nod
         var cluster = Cluster();
         if (call.Caller() is { } peer)
         {
-            if (Authorizer.CheckMember(peer, cluster) is { StatusCode: not StatusCode.OK } denied)
-            {
-                throw new RpcException(denied);
-            }
+            return await RenewAsync(peer, expired: null, request.Csr, cluster, call.CancellationToken);
+        }
 
-            return await RenewAsync(peer.NodeId, request.Csr, cluster, call.CancellationToken);
+        if (!request.ExpiredCertificate.IsEmpty)
+        {
+            var (lapsed, digest) = CertificateGrace.Admit(request, cluster, time.GetUtcNow());
+            return await RenewAsync(lapsed, digest, request.Csr, cluster, call.CancellationToken);
         }
 
         return await CreateAsync(request, Joining.RoleOf(request.Token, cluster, time.GetUtcNow()), cluster, call.CancellationToken);
@@ -50,26 +51,53 @@ internal sealed class NodeCaService(ClusterStore store, TimeProvider time) : Nod
                 Availability = request.Availability,
             },
             Status = new NodeStatus(),
-            Certificate = Sign(request.Csr, new PeerIdentity(cluster.Id, SwarmRoles.Name(role), id), cluster),
+            Certificate = await SignAsync(request.Csr, new PeerIdentity(cluster.Id, SwarmRoles.Name(role), id), cluster, cancellationToken),
             VxlanUdpPort = cluster.VxlanUdpPort,
         };
-        await store.UpdateAsync(transaction => Joining.Create(transaction, request.Token, node.Clone()), cancellationToken);
-        return new IssueNodeCertificateResponse { NodeId = id, NodeMembership = NodeMembership.Accepted };
-    }
-
-    private async Task<IssueNodeCertificateResponse> RenewAsync(string nodeId, ByteString csr, Cluster cluster, CancellationToken cancellationToken)
-    {
-        var role = Node(nodeId).Role;
-        var certificate = Sign(csr, new PeerIdentity(cluster.Id, SwarmRoles.Name(role), nodeId), cluster);
         await store.UpdateAsync(
             transaction =>
             {
-                var node = (transaction.View.Nodes.Get(nodeId) ?? throw Unknown(nodeId)).Clone();
+                CheckSameRoot(transaction.View, cluster);
+                Joining.Create(transaction, request.Token, node.Clone());
+            },
+            cancellationToken);
+        return new IssueNodeCertificateResponse { NodeId = id, NodeMembership = NodeMembership.Accepted };
+    }
+
+    /// <summary>The next certificate of a member; <paramref name="expired"/> is the digest of its own when TLS has not taken that.</summary>
+    private async Task<IssueNodeCertificateResponse> RenewAsync(PeerIdentity peer, ByteString? expired, ByteString csr, Cluster cluster, CancellationToken cancellationToken)
+    {
+        if (Authorizer.CheckMember(peer, cluster) is { StatusCode: not StatusCode.OK } denied)
+        {
+            throw new RpcException(denied);
+        }
+
+        var nodeId = peer.NodeId;
+        var certificate = await SignAsync(csr, new PeerIdentity(cluster.Id, SwarmRoles.Name(Member(store.View).Role), nodeId), cluster, cancellationToken);
+        await store.UpdateAsync(
+            transaction =>
+            {
+                CheckSameRoot(transaction.View, cluster);
+                var node = Member(transaction.View).Clone();
+                var previous = expired ?? CertificateGrace.Previous(node.Certificate);
                 node.Certificate = certificate.Clone();
+                node.Certificate.PreviousDigest = previous;
                 transaction.Update(node);
             },
             cancellationToken);
         return new IssueNodeCertificateResponse { NodeId = nodeId, NodeMembership = Node(nodeId).Spec.Membership };
+
+        // The blacklist forgets a removed node a week after its certificate's end. What counts is that the node is there.
+        Node Member(StoreView view)
+        {
+            var node = view.Nodes.Get(nodeId) ?? throw Unknown(nodeId);
+            if (expired is not null)
+            {
+                CertificateGrace.CheckLast(node, expired);
+            }
+
+            return node;
+        }
     }
 
     /// <inheritdoc/>
@@ -90,19 +118,35 @@ internal sealed class NodeCaService(ClusterStore store, TimeProvider time) : Nod
         }
     }
 
-    private Certificate Sign(ByteString csr, PeerIdentity identity, Cluster cluster)
+    /// <summary>What the store keeps of a certificate that was just signed.</summary>
+    public static Certificate Issued(ByteString csr, PeerIdentity identity, byte[] pem) => new()
     {
-        using var root = RootCa.Load(cluster.RootCa.CaCert.Span, cluster.RootCa.CaKey.Span);
-        var validity = cluster.Spec.CaConfig?.NodeCertExpiry?.ToTimeSpan() ?? RootCa.DefaultNodeValidity;
-        var pem = root.Sign(csr.Span, identity, validity, time.GetUtcNow());
-        return new Certificate
+        Role = identity.NodeRole,
+        Csr = csr,
+        Status = new IssuanceStatus { State = IssuanceStatus.Types.State.IssuanceIssued },
+        Certificate_ = ByteString.CopyFrom(pem),
+        Cn = identity.NodeId,
+    };
+
+    private async Task<Certificate> SignAsync(ByteString csr, PeerIdentity identity, Cluster cluster, CancellationToken cancellationToken)
+    {
+        try
         {
-            Role = identity.NodeRole,
-            Csr = csr,
-            Status = new IssuanceStatus { State = IssuanceStatus.Types.State.IssuanceIssued },
-            Certificate_ = UnsafeByteOperations.UnsafeWrap(pem),
-            Cn = identity.NodeId,
-        };
+            return Issued(csr, identity, await Issuer.Signing(cluster.RootCa, cluster.Spec.CaConfig).SignAsync(csr.Memory, identity, own(), time.GetUtcNow(), cancellationToken));
+        }
+        catch (CaException failure) when (failure.Code == StatusCode.Unavailable)
+        {
+            throw new RpcException(new Status(failure.Code, failure.Message));
+        }
+    }
+
+    /// <summary>A certificate that was signed while a rotation began or ended is not handed out: the node asks again.</summary>
+    private static void CheckSameRoot(StoreView view, Cluster signed)
+    {
+        if (view.Cluster?.RootCa is not { } root || !root.CaCert.Equals(signed.RootCa.CaCert) || !Equals(root.RootRotation, signed.RootCa.RootRotation))
+        {
+            throw new RpcException(new Status(StatusCode.Unavailable, "The swarm's root has just changed: ask again."));
+        }
     }
 
     private Cluster Cluster() => store.View.Cluster ?? throw new RpcException(Authorizer.NotLoaded);

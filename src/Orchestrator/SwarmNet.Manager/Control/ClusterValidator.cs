@@ -1,3 +1,5 @@
+using SwarmNet.Ca;
+using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Scheduler;
 using SwarmNet.Protocol;
@@ -7,11 +9,11 @@ namespace SwarmNet.Manager.Control;
 /// <summary>What a cluster specification must be, and which changes of it there can be.</summary>
 internal static class ClusterValidator
 {
-    private static readonly TimeSpan MinCertificateExpiry = TimeSpan.FromHours(1);
+    private const int MaxExternalCas = 8;
 
     public static void Check(ClusterSpec spec)
     {
-        if (spec.CaConfig?.NodeCertExpiry?.ToTimeSpan() < MinCertificateExpiry)
+        if (spec.CaConfig?.NodeCertExpiry?.ToTimeSpan() < RootCa.MinNodeValidity)
         {
             throw Refuse.Invalid("minimum certificate expiry time is: 1h0m0s");
         }
@@ -19,6 +21,7 @@ internal static class ClusterValidator
         ServiceValidator.CheckNotNegative(spec.Dispatcher?.HeartbeatPeriod, "heartbeat time period cannot be a negative duration");
         HostAccessPolicy.CheckCluster(spec);
         Refuse.Unreadable(() => StrategyLabel.Check(spec.Annotations));
+        Refuse.Unreadable(() => CertificateGrace.Of(spec));
         ManagerExtension.CheckAll(extension => extension.Check(spec));
         if (ReachPolicy.Of(spec) is null)
         {
@@ -32,25 +35,37 @@ internal static class ClusterValidator
                 throw Refuse.Invalid("if a signing CA key is provided, the signing CA cert must also be provided");
             }
 
-            if (ca.ExternalCas.Count > 0)
+            if (ca.ExternalCas.Count > MaxExternalCas)
             {
-                throw Refuse.Unimplemented("external certificate authorities are not supported by this version: remove the external CA");
+                throw Refuse.Invalid($"a swarm has at most {MaxExternalCas} external CAs");
+            }
+
+            foreach (var server in ca.ExternalCas)
+            {
+                CheckExternal(server);
             }
         }
     }
 
-    public static void CheckChange(ClusterSpec before, ClusterSpec after, ClusterRotation rotation)
+    public static void CheckChange(ClusterSpec before, ClusterSpec after)
     {
         if (after.Annotations?.Name != before.Annotations?.Name)
         {
             throw Refuse.Invalid("modification of cluster name is not allowed");
         }
+    }
 
-        var rotatesRoot = (after.CaConfig?.ForceRotate ?? 0) != (before.CaConfig?.ForceRotate ?? 0)
-            || after.CaConfig?.SigningCaCert is { Length: > 0 } cert && !cert.Equals(before.CaConfig?.SigningCaCert);
-        if (rotatesRoot)
+    private static void CheckExternal(ExternalCA server)
+    {
+        // Whoever may read the swarm reads the URL.
+        if (!Uri.TryCreate(server.Url, UriKind.Absolute, out var url) || url.Scheme != Uri.UriSchemeHttps || url.UserInfo.Length > 0)
         {
-            throw Refuse.Unimplemented("rotating the root certificate is not supported by this version: leave the CA settings as they are");
+            throw Refuse.Invalid("the URL of an external CA must be like https://ca.example.com:8888/api/v1/cfssl/sign, without user or password");
+        }
+
+        if (server.Options.Keys.FirstOrDefault(name => name is not (CfsslClient.Profile or CfsslClient.CrossProfile or CfsslClient.Label)) is { } unknown)
+        {
+            throw Refuse.Invalid($"an external CA has no option {unknown}: there are {CfsslClient.Profile}, {CfsslClient.CrossProfile} and {CfsslClient.Label}");
         }
     }
 }

@@ -184,6 +184,7 @@ internal sealed partial class DispatcherService
             node.Description = description ?? node.Description;
             node.Admission = AdmissionRules.AtSession(transaction.View, stored, node.Description);
             node.Status = new NodeStatus { State = NodeState.Ready, Addr = address, Message = AdmissionRules.Message(node.Admission) };
+            node.Certificate?.PreviousDigest = Google.Protobuf.ByteString.Empty;
             NodeOutages.End(node, transaction.Now);
             if (!node.Equals(stored))
             {

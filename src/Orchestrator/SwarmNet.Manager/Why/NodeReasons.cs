@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 using Evidence = SwarmNet.Protocol.NodeOutage.Types.Evidence;
@@ -24,7 +25,14 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
             yield return new(
                 name,
                 $"its certificate expired {Wording.Span(now - expiry)} ago ({expiry:u}), so managers refuse its connections",
-                $"check the clocks; if they are right, run {demote}`swarm node rm --force {node.Id}` here, then `swarm leave --force` and `swarm join` there");
+                CertificateGrace.Covers(view.Cluster?.Spec, expiry, now)
+                    ? $"start its daemon before {expiry + CertificateGrace.Of(view.Cluster?.Spec):u}, and it renews by itself; a stock engine has to join again"
+                    : $"check the clocks; if they are right, run {demote}`swarm node rm --force {node.Id}` here, then `swarm leave --force` and `swarm join` there");
+        }
+
+        if (status.State != NodeState.Ready && RotationProgress.Of(view.Cluster)?.HasMoved(node) == false)
+        {
+            yield return new(name, "the rotation of the root certificate waits for it", $"bring it back, or `swarm node rm {node.Id}`");
         }
 
         if (status.State == NodeState.Down)

@@ -25,8 +25,7 @@ internal static class RootRotation
         while (!done)
         {
             var swarm = context.Client.Get("/swarm");
-            done = !swarm.IsTrue("RootRotationInProgress");
-            Show(display, swarm.At("TLSInfo"), [.. context.Client.Get("/nodes").Items()], done);
+            done = Show(display, swarm.At("TLSInfo"), [.. context.Client.Get("/nodes").Items()], swarm.IsTrue("RootRotationInProgress"));
             display.Flush();
             if (!done && interrupt.Token.WaitHandle.WaitOne(TimeSpan.FromMilliseconds(200)))
             {
@@ -37,17 +36,18 @@ internal static class RootRotation
         }
     }
 
-    private static void Show(ProgressDisplay display, Json wanted, List<Json> nodes, bool done)
+    /// <summary>True when all is done. While the root rotates, the one that the swarm names is still the old one.</summary>
+    private static bool Show(ProgressDisplay display, Json wanted, List<Json> nodes, bool rotates)
     {
         int certificates = 0, roots = 0;
         foreach (var info in nodes.Select(node => node.At("Description", "TLSInfo")))
         {
-            if (done || (info.Text("CertIssuerSubject") == wanted.Text("CertIssuerSubject") && info.Text("CertIssuerPublicKey") == wanted.Text("CertIssuerPublicKey")))
+            if (info.Text("CertIssuerSubject") == wanted.Text("CertIssuerSubject") && info.Text("CertIssuerPublicKey") == wanted.Text("CertIssuerPublicKey"))
             {
                 certificates++;
             }
 
-            if (done || info.Text("TrustRoot") == wanted.Text("TrustRoot"))
+            if (!rotates && info.Text("TrustRoot") == wanted.Text("TrustRoot"))
             {
                 roots++;
             }
@@ -57,5 +57,6 @@ internal static class RootRotation
         display.Show(Digest, $"sha256:{Convert.ToHexStringLower(digest)}");
         display.Show(Certificates, $"{certificates}/{nodes.Count} nodes", certificates, nodes.Count);
         display.Show(Roots, $"{roots}/{nodes.Count} nodes", roots, nodes.Count);
+        return certificates == nodes.Count && roots == nodes.Count;
     }
 }
