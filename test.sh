@@ -23,7 +23,7 @@ else
     [ "$(uname -m)" = x86_64 ] || give_up "Some tests run in a virtual machine for x86_64, and this machine is $(uname -m). Those that need none: ./test.sh --quick"
     command -v apt-get >/dev/null || give_up "The tests take their tools from Debian's or Ubuntu's packages. Those that need none: ./test.sh --quick"
     scripts/install-packages.sh crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io \
-        docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools apparmor zstd jq \
+        docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools apparmor zstd jq tzdata \
         musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl || give_up "Packages are missing."
     scripts/unpack-packages.sh resolved systemd-resolved || give_up "systemd-resolved is missing."
     # Part of Debian 12's qemu, a package of its own elsewhere.

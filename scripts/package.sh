@@ -44,7 +44,7 @@ Version: $version
 Architecture: $architecture
 Maintainer: SwarmNet contributors <maintainers@swarmnet.invalid>
 Installed-Size: $(du -sk "$tree/usr" | cut -f1)
-Depends: libc6 (>= 2.34), libssl3 | libssl3t64, crun | runc, mount, util-linux, bsdutils, adduser, systemd
+Depends: libc6 (>= 2.34), libssl3 | libssl3t64, crun | runc, mount, util-linux, bsdutils, adduser, systemd, tzdata
 Recommends: ca-certificates, dbus, tini
 Section: admin
 Priority: optional

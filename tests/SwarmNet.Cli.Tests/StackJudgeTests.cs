@@ -73,6 +73,10 @@ internal sealed class StackJudgeTests
         Is.EqualTo("206: Done 1/1 complete; Done 1/1 running"));
 
     [Test]
+    public void A_service_on_standby_is_not_waited_for() =>
+        Assert.That(End(_ => ["""{ "ServiceStatus": { "Standby": "stopped" }, """ + Service("a")[1..], Task("a", "shutdown", "shutdown")]), Is.EqualTo("0: Done stopped"));
+
+    [Test]
     public void A_service_that_vanishes_has_failed() => Assert.That(End(t => t < 2 ? [Service("a")] : []), Is.EqualTo("2: Failed was removed meanwhile"));
 
     internal static string Service(string name, string mode = One, string update = "") => $$"""

@@ -6,6 +6,7 @@ internal static class DeployWords
     private static readonly string[] s_names =
     [
         "strategy",
+        "schedule", "timezone", "schedule-overlap", "schedule-keep",
     ];
 
     public static IEnumerable<(string Option, string Label)> All => s_names.Select(name => ("x-" + name, "swarmnet." + name));

@@ -323,27 +323,25 @@ internal static class ServiceCommands
         return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors));
     }
 
-    public static void ScaleOne(Invocation invocation, string name, ulong count)
+    public static void ScaleOne(Invocation invocation, string name, ulong count) => Change(invocation, Get(invocation.Context.Client, name), spec =>
     {
-        var client = invocation.Context.Client;
-        var service = Get(client, name);
-        var spec = SpecEdit.Change(service.At("Spec").ToNode(), EngineJson.Default.ServiceSpec, spec =>
+        switch (spec.Mode)
         {
-            switch (spec.Mode)
-            {
-                case { Replicated: { } replicated }:
-                    replicated.Replicas = count;
-                    break;
-                case { ReplicatedJob: { } job }:
-                    job.TotalCompletions = count;
-                    break;
-                default:
-                    throw new CliException("scale can only be used with replicated or replicated-job mode");
-            }
-        });
-        PrintWarnings(invocation, client.Post(
-            string.Create(CultureInfo.InvariantCulture, $"/services/{service.Text("ID")}/update?version={service.Number("Version", "Index")}"), spec));
-    }
+            case { Replicated: { } replicated }:
+                replicated.Replicas = count;
+                break;
+            case { ReplicatedJob: { } job }:
+                job.TotalCompletions = count;
+                break;
+            default:
+                throw new CliException("scale can only be used with replicated or replicated-job mode");
+        }
+    });
+
+    /// <summary>Updates a service that was just read, and does not wait.</summary>
+    public static void Change(Invocation invocation, Json service, Action<ServiceSpec> change) => PrintWarnings(invocation, invocation.Context.Client.Post(
+        string.Create(CultureInfo.InvariantCulture, $"/services/{service.Text("ID")}/update?version={service.Number("Version", "Index")}"),
+        SpecEdit.Change(service.At("Spec").ToNode(), EngineJson.Default.ServiceSpec, change)));
 
     /// <summary>Old specs have their networks on the service, where the type has none any more.</summary>
     private static JsonObject WithNetworksOnTheTask(JsonObject spec)

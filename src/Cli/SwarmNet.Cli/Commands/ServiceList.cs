@@ -39,7 +39,7 @@ internal static class ServiceList
         ["ID"] = GoText.ShortId(service.Text("ID")),
         ["Name"] = service.Text("Spec", "Name"),
         ["Mode"] = Mode(service.At("Spec", "Mode")),
-        ["Replicas"] = Replicas(service),
+        ["Replicas"] = Replicas(service) + (service.Text("ServiceStatus", "Standby") is { Length: > 0 } standby ? $" ({standby})" : ""),
         ["Image"] = ImageName.WithoutDigest(service.Text("Spec", "TaskTemplate", "ContainerSpec", "Image")),
         ["Ports"] = Ports(service.Items("Endpoint", "Ports")),
     };

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 
 namespace SwarmNet.Cli.Extensions;
@@ -23,6 +24,11 @@ internal abstract partial class CliExtension
         }
 
         return All.Aggregate(command, (amended, extension) => extension.Amend(path, amended));
+    }
+
+    /// <summary>Carries what was set by hand from the running service over to the one of a stack's files. Not called with <c>--reset-scale</c>.</summary>
+    public virtual void KeepInDeploy(Invocation invocation, ServiceSpec wanted, ServiceSpec running)
+    {
     }
 
     /// <summary>A command with more flags, or a group with more commands; any other as it is.</summary>

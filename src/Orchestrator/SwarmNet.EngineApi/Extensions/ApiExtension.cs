@@ -1,6 +1,7 @@
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Extensions;
 
@@ -13,6 +14,11 @@ internal abstract partial class ApiExtension
     public abstract IEnumerable<(RouteRights Rights, string Route)> Rights { get; }
 
     public abstract IEnumerable<ApiRoute> Routes(EngineApiOptions options, Func<ClusterAccess> cluster);
+
+    /// <summary>Adds to the attributes of the event of a service's update.</summary>
+    public virtual void Compare(Dictionary<string, string> attributes, Service before, Service after)
+    {
+    }
 
     private static List<ApiExtension> Collect()
     {

@@ -33,6 +33,7 @@ internal static class ServiceJson
             json.WriteNumber("RunningTasks", counts.Running);
             json.WriteNumber("DesiredTasks", counts.Desired);
             json.WriteNumber("CompletedTasks", counts.Completed);
+            json.StringIfAny("Standby", counts.Standby);
             json.WriteEndObject();
         }
 

@@ -187,9 +187,9 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
         }
 
         spec.Task.Container.PullOptions = existing.Spec.Task?.Container?.PullOptions;
-        await draft.Control.UpdateServiceAsync(existing.Id, step.Version, spec, RollbackMode.None, request.Aborted);
+        var updated = await draft.Control.UpdateServiceAsync(existing.Id, step.Version, spec, RollbackMode.None, request.Aborted);
         changedServices[existing.Id] = step;
-        if (existing.JobStatus is not null)
+        if (updated.JobStatus is { } job && !job.Equals(existing.JobStatus) && updated.Runs is not { Running: null } && ServiceTaskCounts.Of(draft.View, updated).Standby != "stopped")
         {
             step.Warnings.Add("the job runs again");
         }

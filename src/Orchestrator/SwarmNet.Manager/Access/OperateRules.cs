@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Planning;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -27,7 +28,7 @@ public static class OperateRules
         }
     }
 
-    /// <summary>Whether the two differ in nothing but replicas and forced updates.</summary>
+    /// <summary>Whether the two differ in nothing but replicas, forced updates and the like.</summary>
     internal static bool RunsTheSame(ServiceSpec a, ServiceSpec b) => Fixed(a).Equals(Fixed(b));
 
     private static NodeSpec Fixed(NodeSpec spec) => new(spec) { Availability = default, Annotations = spec.Annotations ?? new Annotations() };
@@ -39,6 +40,11 @@ public static class OperateRules
         spec.Replicated?.Replicas = 0;
         spec.ReplicatedJob?.TotalCompletions = 0;
         spec.ReplicatedJob?.MaxConcurrent = 0;
+        foreach (var extension in ManagerExtension.All)
+        {
+            extension.RemoveOperable(spec);
+        }
+
         if (spec.Task.Container is { } container)
         {
             // Docker's client sorts these at every update.

@@ -23,6 +23,7 @@ public sealed partial class ControlApi
                 }
 
                 ServiceHistory.Created(service, transaction.Now);
+                ServiceRevision.Finish(transaction, service);
                 transaction.Create(service);
                 return service;
             },
@@ -67,6 +68,7 @@ public sealed partial class ControlApi
                     };
                 }
 
+                ServiceRevision.Finish(transaction, service);
                 transaction.Update(service, isSpecified: true);
                 return service;
             },

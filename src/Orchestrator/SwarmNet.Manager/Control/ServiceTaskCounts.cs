@@ -1,4 +1,5 @@
 using SwarmNet.Manager.Orchestrators;
+using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -7,6 +8,9 @@ namespace SwarmNet.Manager.Control;
 /// <summary>How many tasks of a service run, should run, and have completed (SwarmKit <c>ListServiceStatuses</c>).</summary>
 public readonly record struct ServiceTaskCounts(ulong Running, ulong Desired, ulong Completed)
 {
+    /// <summary><c>stopped</c> or <c>scheduled</c> for a service whose specification alone brings no tasks; else null.</summary>
+    public string? Standby { get; init; }
+
     /// <summary>
     /// Counts the service's tasks. Replaced tasks of nodes that are down do not run: their last report says so, which nobody can know, and would show as 7/5.
     /// </summary>
@@ -17,13 +21,11 @@ public readonly record struct ServiceTaskCounts(ulong Running, ulong Desired, ul
             .Where(task => service.JobStatus is null || (task.JobIteration?.Index ?? 0) == iteration).ToList();
         return new ServiceTaskCounts(
             (ulong)view.TasksOfService(service.Id).Count(task => Runs(view, task)),
-            service.Spec.ModeCase switch
-            {
-                ServiceSpec.ModeOneofCase.Replicated => service.Spec.Replicated.Replicas,
-                ServiceSpec.ModeOneofCase.ReplicatedJob => service.Spec.ReplicatedJob.MaxConcurrent,
-                _ => CountNodes(view, service, current),
-            },
-            service.JobStatus is null ? 0 : (ulong)current.Count(IsComplete));
+            service.IsIdle() ? 0 : service.JobShape()?.MaxConcurrent ?? service.Spec.Replicated?.Replicas ?? CountNodes(view, service, current),
+            service.JobStatus is null ? 0 : (ulong)current.Count(IsComplete))
+        {
+            Standby = service.IsStopped() ? "stopped" : service.Runs is { Rule.Length: > 0 } ? "scheduled" : null,
+        };
     }
 
     private static bool Runs(StoreView view, SwarmTask task) => task.Status?.State == TaskState.Running

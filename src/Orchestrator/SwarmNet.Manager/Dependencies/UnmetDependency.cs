@@ -23,8 +23,19 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
             return Hopeless(dependency, "does not exist");
         }
 
+        if (service.IsStopped())
+        {
+            return Hopeless(dependency, "is stopped");
+        }
+
+        // What runs by a schedule is as started as it will ever be.
+        if (service.Runs is not null && dependency.Condition != DependencyCondition.Completed)
+        {
+            return null;
+        }
+
         var tasks = view.TasksOfService(service.Id);
-        var wanted = Wanted(view, service);
+        var wanted = Math.Max(Wanted(view, service), service.Runs is null ? 0 : 1);
         var ends = Ends(view, service);
         var completed = ends.Count(state => state == TaskState.Complete);
         var startedAt = dependency.Condition == DependencyCondition.Started ? tasks.Min(StartedAt) : null;
@@ -56,7 +67,7 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
     private static long Wanted(StoreView view, Service service)
     {
         var counts = ServiceTaskCounts.Of(view, service);
-        return (long)(service.Spec.ReplicatedJob?.TotalCompletions ?? (counts.Desired + counts.Completed));
+        return (long)(service.JobShape()?.TotalCompletions ?? (counts.Desired + counts.Completed));
     }
 
     /// <summary>How each slot has ended that gets no further task under the present specification.</summary>

@@ -53,6 +53,24 @@ internal abstract partial class ManagerExtension
     /// <param name="newId">Makes the ids of tasks.</param>
     public virtual IEnumerable<IReconciler> Reconcilers(Func<string> newId) => [];
 
+    /// <summary>Whether the service is to have no tasks for now, whatever its mode says.</summary>
+    public virtual bool Stops(ServiceSpec spec) => false;
+
+    /// <summary>Called in the transaction that gives a service a specification. It may still change the service, or refuse.</summary>
+    /// <param name="transaction">Its view has the service as it was, if it was.</param>
+    /// <param name="service">What is about to be stored.</param>
+    public virtual void Revise(StoreTransaction transaction, Service service)
+    {
+    }
+
+    /// <summary>Takes out of a copy of a specification what the role <c>operate</c> may change.</summary>
+    public virtual void RemoveOperable(ServiceSpec spec)
+    {
+    }
+
+    /// <summary>What it adds to <c>why</c> of a service.</summary>
+    public virtual IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => [];
+
     private static List<ManagerExtension> Collect()
     {
         List<ManagerExtension> all = [];

@@ -89,6 +89,7 @@ internal static class FileVersions
         }
 
         ServiceRevision.Replace(transaction.View, service, spec, transaction.Now);
+        ServiceRevision.Finish(transaction, service);
         return service;
     }
 

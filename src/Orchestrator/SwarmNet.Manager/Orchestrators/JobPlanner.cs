@@ -10,22 +10,33 @@ internal static class JobPlanner
     public static void Plan(StoreView view, Service service, ServicePlan plan, DateTimeOffset now)
     {
         var iteration = service.JobStatus?.JobIteration.Index() ?? 0;
+        var isIdle = service.IsIdle();
+        var keptFrom = service.Runs?.KeptFrom ?? (isIdle ? 0 : iteration);
         List<SwarmTask> current = [];
         foreach (var task in view.TasksOfService(service.Id))
         {
-            if (task.JobIteration.Index() == iteration)
+            if (!isIdle && task.JobIteration.Index() == iteration)
             {
                 current.Add(task);
             }
-            else
+            else if (task.JobIteration is null || task.JobIteration.Index < keptFrom)
             {
                 plan.SetDesired(task, TaskState.Remove);
             }
+            else if (!task.IsFinished())
+            {
+                plan.SetDesired(task, TaskState.Shutdown);
+            }
         }
 
-        if (service.Spec.ModeCase == ServiceSpec.ModeOneofCase.ReplicatedJob)
+        if (isIdle)
         {
-            PlanReplicated(view, service, current, plan, now);
+            return;
+        }
+
+        if (service.JobShape() is { } job)
+        {
+            PlanReplicated(view, service, job, current, plan, now);
         }
         else
         {
@@ -33,7 +44,7 @@ internal static class JobPlanner
         }
     }
 
-    private static void PlanReplicated(StoreView view, Service service, List<SwarmTask> tasks, ServicePlan plan, DateTimeOffset now)
+    private static void PlanReplicated(StoreView view, Service service, ReplicatedJob job, List<SwarmTask> tasks, ServicePlan plan, DateTimeOffset now)
     {
         var slots = tasks.GroupBy(task => task.Slot).ToDictionary(group => group.Key, group => new Slot(group.Key, string.Empty, group));
         HashSet<ulong> free = [];
@@ -56,7 +67,6 @@ internal static class JobPlanner
             }
         }
 
-        var job = service.Spec.ReplicatedJob;
         var total = (long)job.TotalCompletions;
         var start = Math.Min((long)job.MaxConcurrent - active, total - completed - active);
         for (ulong number = 0; start > 0 && number < (ulong)total; number++)

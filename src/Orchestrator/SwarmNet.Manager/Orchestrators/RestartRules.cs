@@ -27,7 +27,7 @@ internal static class RestartRules
             condition = RestartPolicy.Types.Condition.RestartOnFailure;
         }
 
-        return condition switch
+        return ended.Lineage?.WasStopped == true || condition switch
         {
             RestartPolicy.Types.Condition.RestartOnNone => false,
             RestartPolicy.Types.Condition.RestartOnFailure when ended.Status.State == TaskState.Complete => false,

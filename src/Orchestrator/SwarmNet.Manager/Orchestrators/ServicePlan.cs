@@ -56,6 +56,17 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
         }
     }
 
+    /// <summary>Ends a task of a stopped service. It stays as history, with its log, but does not keep its slot from starting again.</summary>
+    public void Stop(SwarmTask task)
+    {
+        if (task.DesiredState < TaskState.Shutdown || (task.DesiredState == TaskState.Shutdown && !RestartRules.ShouldRestart(task)))
+        {
+            SetDesired(task, TaskState.Shutdown);
+            var clone = _changed[task.Id] = _changed.GetValueOrDefault(task.Id) ?? task.Clone();
+            (clone.Lineage ??= new TaskLineage()).WasStopped = true;
+        }
+    }
+
     public void LookAgain(DateTimeOffset at)
     {
         if (LookAgainAt is null || at < LookAgainAt)

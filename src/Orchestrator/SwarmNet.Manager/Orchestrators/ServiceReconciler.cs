@@ -30,7 +30,8 @@ internal sealed class ServiceReconciler : IReconciler
         (Node before, Node after) => !Equals(before.Spec, after.Spec) || !Equals(before.Status, after.Status)
             || !Equals(before.Description, after.Description) || before.Role != after.Role,
         (Service before, Service after) => !Equals(before.Spec, after.Spec) || !Equals(before.SpecVersion, after.SpecVersion)
-            || !Equals(before.UpdateStatus, after.UpdateStatus) || !Equals(before.JobStatus, after.JobStatus) || before.IsGated != after.IsGated,
+            || !Equals(before.UpdateStatus, after.UpdateStatus) || !Equals(before.JobStatus, after.JobStatus) || before.IsGated != after.IsGated
+            || !Equals(before.Runs, after.Runs),
         (Service, null) or (null, Service) => true,
         _ => false,
     };
@@ -158,7 +159,7 @@ internal sealed class ServiceReconciler : IReconciler
         }
 
         var plan = new ServicePlan(view, serviceId, _newId);
-        if (view.Services.Get(serviceId) is { Spec.ModeCase: ServiceSpec.ModeOneofCase.Global } service
+        if (view.Services.Get(serviceId) is { Spec.ModeCase: ServiceSpec.ModeOneofCase.Global, JobStatus: null } service && !service.IsStopped()
             && _dirtyNodes.All(nodeId => GlobalPlanner.TryPlanNode(view, service, nodeId, plan, now)))
         {
             Write(batch, again, serviceId, plan, now);
@@ -180,10 +181,17 @@ internal sealed class ServiceReconciler : IReconciler
                 }
 
                 break;
-            case { Spec.ModeCase: ServiceSpec.ModeOneofCase.Replicated } service:
+            case { JobStatus: null } service when service.IsStopped():
+                foreach (var task in view.TasksOfService(id))
+                {
+                    plan.Stop(task);
+                }
+
+                break;
+            case { Spec.ModeCase: ServiceSpec.ModeOneofCase.Replicated, JobStatus: null } service:
                 ReplicatedPlanner.Plan(view, service, plan, now);
                 break;
-            case { Spec.ModeCase: ServiceSpec.ModeOneofCase.Global } service:
+            case { Spec.ModeCase: ServiceSpec.ModeOneofCase.Global, JobStatus: null } service:
                 GlobalPlanner.Plan(view, service, plan, now);
                 break;
             case var service:

@@ -31,8 +31,8 @@ internal sealed class Rollout(SwarmDraft draft, string serviceId)
         var service = Service;
         var before = Slots().FindAll(slot => slot.Tasks.Exists(IsWanted));
         var weight = 1 + ((service?.Spec.CalculateSize() ?? 0) / BytesPerTask);
-        var job = service?.Spec.ReplicatedJob;
-        var added = service is null ? 0 : Added(service, (ulong)before.Count);
+        var job = service is { Runs: null } && !service.IsIdle() ? service.Spec.ReplicatedJob : null;
+        var added = service is null || service.IsIdle() ? 0 : Added(service, (ulong)before.Count);
         var fits = added <= (ulong)(budget / weight);
         if (fits)
         {
@@ -45,7 +45,7 @@ internal sealed class Rollout(SwarmDraft draft, string serviceId)
             added = (ulong)(draft.View.Tasks.Count - count);
         }
 
-        var outdated = service is { JobStatus: null } ? Outdated(service) : [];
+        var outdated = service is { JobStatus: null } && !service.IsIdle() ? Outdated(service) : [];
         _forecast = new TaskForecast
         {
             Start = job?.TotalCompletions ?? added,
@@ -117,12 +117,8 @@ internal sealed class Rollout(SwarmDraft draft, string serviceId)
     private ulong Added(Service service, ulong present)
     {
         var constraints = GlobalPlanner.Constraints(service);
-        var wanted = service.Spec switch
-        {
-            { Replicated: { } replicated } => replicated.Replicas,
-            { ReplicatedJob: { } job } => Math.Min(job.MaxConcurrent, job.TotalCompletions),
-            _ => (ulong)draft.View.Nodes.All.Count(node => GlobalPlanner.IsEligible(constraints, node)),
-        };
+        var wanted = service.JobShape() is { } job ? Math.Min(job.MaxConcurrent, job.TotalCompletions)
+            : service.Spec.Replicated?.Replicas ?? (ulong)draft.View.Nodes.All.Count(node => GlobalPlanner.IsEligible(constraints, node));
         return service.JobStatus is null ? wanted - Math.Min(wanted, present) : wanted;
     }
 

@@ -1,4 +1,5 @@
 using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -13,6 +14,13 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
     public Explanation Explain(Service service)
     {
         var name = service.Spec.Annotations.Name;
+        var counts = ServiceTaskCounts.Of(view, service);
+        var added = ManagerExtension.All.SelectMany(extension => extension.Explain(view, service, now));
+        if (service.IsStopped())
+        {
+            return new("service", service.Id, name, $"{counts.Running}/0 running, stopped", added);
+        }
+
         var isGlobal = service.Spec.Global is not null || service.Spec.GlobalJob is not null;
         var constraints = GlobalPlanner.Constraints(service);
         var newest = view.TasksOfService(service.Id)
@@ -30,10 +38,9 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
                 .Select(reason => served.Count > 0 ? reason with { IsNote = true, Cure = "" } : reason));
         }
 
-        var counts = ServiceTaskCounts.Of(view, service);
         var summary = service.JobStatus is null ? $"{counts.Running}/{counts.Desired} running"
-            : $"{counts.Completed}/{service.Spec.ReplicatedJob?.TotalCompletions ?? (counts.Desired + counts.Completed)} completed, {counts.Running} running";
-        return new("service", service.Id, name, summary + UpdateWord(service), reasons);
+            : $"{counts.Completed}/{service.JobShape()?.TotalCompletions ?? (counts.Desired + counts.Completed)} completed, {counts.Running} running";
+        return new("service", service.Id, name, summary + UpdateWord(service), reasons.Concat(added));
     }
 
     /// <summary>What stopped the last update, and its rollback.</summary>

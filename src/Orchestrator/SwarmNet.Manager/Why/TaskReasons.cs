@@ -41,6 +41,8 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         var (node, name) = (view.Nodes.Get(task.NodeId), Wording.NodeName(view, task.NodeId));
         var cause = view.Services.Get(task.ServiceId) is not { } service ? "its service or container was removed"
             : task.NodeId.Length > 0 && node is null ? "its node was removed"
+            : task.Lineage?.WasStopped == true || service.IsStopped() ? "its service was stopped"
+            : service.Runs is { } runs && runs.Running?.Iteration != task.JobIteration.Index() ? "its run is over"
             : task.DesiredState == TaskState.Remove ? "its service was scaled down"
             : node?.Outages.Any(outage => outage.DownAt.ToDateTimeOffset() is var at && at >= task.CreatedAt() && (!task.IsFinished() || at <= task.StateTime())) == true ? $"{name} went down"
             : DirtyCheck.IsDirty(service, task, node) ? "its service has another specification now"
@@ -136,7 +138,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
     private bool IsHeard(SwarmTask task) => view.Nodes.Get(task.NodeId)?.Status?.State == NodeState.Ready;
 
     private bool IsLastOfSlot(SwarmTask task) =>
-        Slot.Of(SlotKey.Of(task), view.TasksOfSlot(SlotKey.Of(task)).DefaultIfEmpty(task)).Newest.Id == task.Id;
+        Slot.Of(SlotKey.Of(task), view.TasksOfSlot(SlotKey.Of(task)).Where(other => Equals(other.JobIteration, task.JobIteration)).DefaultIfEmpty(task)).Newest.Id == task.Id;
 
     private string Subject(IEnumerable<SwarmTask> tasks) => Wording.List(tasks.Select(task => Wording.Name(view, task)));
 

@@ -48,7 +48,7 @@ internal static class StackFlags
         Files(flags);
         flags.Add("images", "", FlagKind.Text, "string", "Try the files with this image, sleeping, in place of every service's");
         flags.Bool("prune", "", "Prune services that are no longer referenced");
-        flags.Bool("reset-scale", "", "Set services that were scaled by hand back to the files' replicas");
+        flags.Bool("reset-scale", "", "Set services that were scaled or stopped by hand back to the files' replicas");
         flags.Add(
             "resolve-image", "", FlagKind.Text, "string",
             "Query the registry to resolve image digest and supported platforms (\"always\", \"changed\", \"never\") (default \"always\")", "always", OneOf("always", "changed", "never"));

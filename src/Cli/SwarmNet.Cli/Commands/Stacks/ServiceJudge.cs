@@ -65,6 +65,11 @@ internal sealed class ServiceJudge(string id, bool isChanged)
             return new(Standing.Failed, "was removed meanwhile");
         }
 
+        if (_service.Text("ServiceStatus", "Standby") is { Length: > 0 } standby)
+        {
+            return new(Standing.Done, standby);
+        }
+
         var mustComplete = IsJob || (isAwaited && SlotJudge.MayEnd(_service.At("Spec", "TaskTemplate")));
         var slots = _slots.Values.Select(slot => slot.Judge(mustComplete, known, movedAt, now)).ToList();
         var complete = slots.Count(slot => slot is { Standing: Standing.Done, Text: "complete" });

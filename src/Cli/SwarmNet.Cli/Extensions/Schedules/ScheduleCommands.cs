@@ -1,0 +1,122 @@
+using System.Globalization;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Cli.Templates;
+
+namespace SwarmNet.Cli.Extensions.Schedules;
+
+/// <summary>The flags of a schedule, <c>swarm service run</c> and <c>swarm service runs</c>.</summary>
+internal sealed class ScheduleCommands : CliExtension
+{
+    private static readonly string[] s_columns = ["Run", "Due", "State", "Took", "Message"];
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
+
+    public override IEnumerable<LabelFlag> ServiceFlags =>
+    [
+        new("schedule", "string", "When a job runs (\"0 3 * * *\", \"@hourly\", \"@every 90m\")"),
+        new("schedule-keep", "uint", "Number of runs whose tasks and logs are kept (default 5)"),
+        new("schedule-overlap", "string", "Action on a run that is due while another runs (\"skip\", \"replace\", \"queue\") (default \"skip\")"),
+        new("timezone", "string", "Time zone of the schedule (default \"UTC\")"),
+    ];
+
+    protected override Command Amend(string path, Command command) => path != "service" ? command : command.With(
+        new Command
+        {
+            Use = "run [OPTIONS] SERVICE",
+            Short = "Run a job now, whatever its schedule",
+            Arguments = ArgumentCount.Exactly(1),
+            Flags = flags =>
+            {
+                flags.Bool("detach", "d", "Exit immediately instead of waiting for the run to end");
+                flags.Bool("quiet", "q", "Suppress progress output");
+            },
+            Complete = ServiceCommands.ServiceNames,
+            Run = Run,
+        },
+        new Command
+        {
+            Use = "runs [OPTIONS] SERVICE",
+            Short = "List the last and the next runs of a scheduled job",
+            Arguments = ArgumentCount.Exactly(1),
+            Flags = flags => flags.Add("format", "", FlagKind.Text, "string", FlagTexts.ListFormat),
+            Complete = ServiceCommands.ServiceNames,
+            Run = List,
+        });
+
+    private static int Run(Invocation invocation)
+    {
+        var (client, name, quiet) = (invocation.Context.Client, invocation.Args[0], invocation.Flags.IsSet("quiet"));
+        var service = ServiceCommands.Get(client, name);
+        if (!service.At("JobStatus").Exists)
+        {
+            throw new CliException($"service {name} is no job: `{invocation.Context.ProgramName} service update --force {name}` replaces its tasks");
+        }
+
+        ServiceCommands.Change(invocation, service, spec => spec.TaskTemplate!.ForceUpdate++);
+        invocation.Out.WriteLine(name);
+        if (invocation.Flags.IsSet("detach"))
+        {
+            return 0;
+        }
+
+        try
+        {
+            return Wait(invocation, name, new ProgressDisplay(invocation.Context, quiet));
+        }
+        catch (EngineException error) when (error.Status == 409)
+        {
+            // A job without a schedule.
+            return ServiceProgress.Wait(invocation.Context, name, quiet);
+        }
+    }
+
+    /// <summary>For the newest run by hand; one that does not complete is an error.</summary>
+    private static int Wait(Invocation invocation, string name, ProgressDisplay display)
+    {
+        for (string? due = null, shown = null; ; Thread.Sleep(s_interval))
+        {
+            var mine = Runs(invocation).FindAll(run => run.IsTrue("ByHand") && (due is null || run.Text("DueAt") == due));
+            var run = mine.Count > 0 ? mine[^1] : throw new CliException($"the run of {name} is no longer listed");
+            (due, var state) = (run.Text("DueAt"), run.Text("State"));
+            var subject = run.At("Run").Exists ? $"run {run.Number("Run")}" : "run";
+            if (state is not ("waiting" or "running" or "complete"))
+            {
+                throw new CliException($"{subject} of {name} {state}: {run.Text("Message")}");
+            }
+
+            if (state != shown)
+            {
+                display.Show(subject, shown = state);
+                display.Flush();
+            }
+
+            if (state == "complete")
+            {
+                return 0;
+            }
+        }
+    }
+
+    private static int List(Invocation invocation)
+    {
+        var now = invocation.Context.Time.GetUtcNow();
+        var rows = Runs(invocation).Select(run => new TemplateRow("*service.runContext")
+        {
+            ["Run"] = run.At("Run").Raw(),
+            ["Due"] = DateTimeOffset.Parse(run.Text("DueAt"), CultureInfo.InvariantCulture).ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture),
+            ["State"] = run.Text("State") + (run.Number("Count") > 1 ? $" ({run.Number("Count")} runs)" : run.IsTrue("ByHand") ? " (by hand)" : ""),
+            ["Took"] = run.At("StartedAt").Exists ? Humanize.Duration((run.At("EndedAt").Exists ? run.Time("EndedAt") : now) - run.Time("StartedAt")) : "",
+            ["Message"] = run.Text("Message"),
+        });
+        var headers = s_columns.ToDictionary(column => column, column => column.ToUpperInvariant());
+        ListFormat.Write(invocation, invocation.Flags.Text("format"), string.Join('\t', s_columns.Select(column => "{{." + column + "}}")), headers, rows);
+        return 0;
+    }
+
+    private static List<Json> Runs(Invocation invocation) => invocation.Context.Client.Get($"/swarmnet/services/{Query.Escape(invocation.Args[0])}/runs").Items();
+}

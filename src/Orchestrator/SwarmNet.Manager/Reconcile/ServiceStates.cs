@@ -1,0 +1,28 @@
+using SwarmNet.Manager.Extensions;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Reconcile;
+
+/// <summary>Questions about a service that its mode alone does not answer.</summary>
+internal static class ServiceStates
+{
+    /// <summary>It is to have no tasks until it is started.</summary>
+    public static bool IsStopped(this Service service)
+    {
+        for (var i = 0; i < ManagerExtension.All.Count; i++)
+        {
+            if (ManagerExtension.All[i].Stops(service.Spec))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>It wants no tasks now: it is stopped, or between two runs.</summary>
+    public static bool IsIdle(this Service service) => service.Runs is { Running: null } || service.IsStopped();
+
+    /// <summary>How many tasks a run of a job has; null for one on each node, and for what is no job.</summary>
+    public static ReplicatedJob? JobShape(this Service service) => service.Runs?.Shape ?? service.Spec.ReplicatedJob;
+}
