@@ -43,6 +43,20 @@ public class MeaningTests
     }
 
     [Test]
+    public void Hooks_before_the_stop_are_a_label_and_are_exported_as_hooks()
+    {
+        const string Label = """[{"command":["nginx","-s","quit now"],"user":"web","working_dir":"/w","environment":{"A":"$1"}},{"command":["b"]}]""";
+        var stack = Load("""services: {web: {image: x, pre_stop: [{command: "nginx -s 'quit now'", user: web, working_dir: /w, environment: [A=$$1]}, {command: [b]}]}}""").ToStack();
+        Assert.That(Hooks(stack.Services[0]), Is.EqualTo(Label));
+        Assert.That(stack.ToYaml(), Does.Contain("pre_stop:").And.Not.Contain(StackLabels.PreStop));
+        Assert.That(Hooks(Load(stack.ToYaml()).ToStack().Services[0]), Is.EqualTo(Label));
+        Assert.That(Load("""services: {web: {image: x, labels: {swarmnet.pre-stop: '[{"command":"b"}]'}}}""").ToStack().ToYaml(), Does.Contain(StackLabels.PreStop));
+        Assert.That(() => Load("services: {web: {image: x, pre_stop: [{command: []}]}}").ToStack(), Throws.TypeOf<ComposeException>());
+
+        static string Hooks(Docker.DotNet.Models.ServiceSpec service) => service.TaskTemplate!.ContainerSpec!.Labels![StackLabels.PreStop];
+    }
+
+    [Test]
     public void A_cluster_volume_is_not_taken_for_a_local_one() => Assert.That(
         () => Load("services: {web: {image: x, volumes: ['data:/data']}}\nvolumes: {data: {x-cluster-spec: {group: a}}}").ToStack(),
         Throws.TypeOf<ComposeException>().With.Message.Contains("cluster volumes"));

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Threading.Channels;
 using SwarmNet.Gossip.Node;
 using SwarmNet.Gossip.Tables;
 using SwarmNet.Gossip.Wire;
@@ -27,6 +28,9 @@ public sealed class NetworkDb : IAsyncDisposable
 
     /// <summary>The ids of the networks that this node is attached to.</summary>
     public IReadOnlyList<string> Networks => Node.Host.Run(_ => _core.Context.Networks.Keys.ToList());
+
+    /// <summary>Of others' <see cref="DeliverAsync"/>; at most 4,096 wait. Act on the tables, then <see cref="SendReceipt"/>. It never completes.</summary>
+    public ChannelReader<ReceiptRequest> ReceiptRequests => _core.Receipts.Requests;
 
     /// <summary>Starts a member with tables. <see cref="GossipOptions.Events"/> hears of a change before the tables act on it.</summary>
     /// <exception cref="ArgumentException">An option is out of its range, or <see cref="GossipOptions.Messages"/> or <see cref="GossipOptions.State"/> is set.</exception>
@@ -111,6 +115,54 @@ public sealed class NetworkDb : IAsyncDisposable
             using var turn = Enter();
             return _core.Pushes.IsQuiet;
         }
+    }
+
+    /// <summary>
+    /// Sends an entry of this node straight to some of its <see cref="Peers"/>, by UDP and again after growing pauses, until each has sent a receipt, has failed or has left the network.
+    /// Docker's engines send none, and take it for an update.
+    /// </summary>
+    /// <param name="networkId">The entry's network.</param>
+    /// <param name="table">Its table.</param>
+    /// <param name="key">Its key.</param>
+    /// <param name="members">Whom to ask.</param>
+    /// <param name="patience">Ends the waiting, without an exception.</param>
+    /// <returns>Those who have sent no receipt by then.</returns>
+    /// <exception cref="GossipException">This node has no such entry.</exception>
+    public async Task<IReadOnlyList<Member>> DeliverAsync(string networkId, string table, string key, IEnumerable<Member> members, CancellationToken patience)
+    {
+        Delivery delivery;
+        using (Enter())
+        {
+            delivery = _core.Receipts.Begin(_core.Entries.Owned(networkId, table, key), members);
+        }
+
+        try
+        {
+            for (var round = 0; !patience.IsCancellationRequested && Ask(); round++)
+            {
+                var pause = _core.Context.Profile.GossipInterval * (1 << Math.Min(round, 3)) / 4;
+                await delivery.Done.Task.WaitAsync(pause, patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            return Node.Host.Run(_ => delivery.Missing.Select(peer => peer.Member).ToList());
+        }
+        finally
+        {
+            Node.Host.Run(_ => _core.Receipts.End(delivery));
+        }
+
+        bool Ask()
+        {
+            using var turn = Enter();
+            return _core.Receipts.Ask(delivery);
+        }
+    }
+
+    /// <summary>Answers one of <see cref="ReceiptRequests"/>.</summary>
+    public void SendReceipt(ReceiptRequest request)
+    {
+        using var turn = Enter();
+        _core.Receipts.Send(request);
     }
 
     /// <summary>

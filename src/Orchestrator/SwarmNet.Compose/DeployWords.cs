@@ -5,6 +5,7 @@ internal static class DeployWords
 {
     private static readonly string[] s_names =
     [
+        "drain-time",
         "strategy",
         "schedule", "timezone", "schedule-overlap", "schedule-keep",
     ];

@@ -18,6 +18,9 @@ public static class StackLabels
     /// <summary>Of a container: <c>HOST[:CONTAINER][:rwm]</c>, with commas between them.</summary>
     public const string Devices = "swarmnet.devices";
 
+    /// <summary>Of a container: the items of <c>pre_stop</c> in JSON, each command as a list and each environment as a mapping.</summary>
+    public const string PreStop = "swarmnet.pre-stop";
+
     /// <summary>Of a container: <c>always</c>, <c>missing</c> or <c>never</c>.</summary>
     public const string PullPolicy = "swarmnet.pull-policy";
 }

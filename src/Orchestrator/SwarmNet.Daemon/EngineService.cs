@@ -15,6 +15,9 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
     private readonly Stack<object> _parts = new();
     private bool _hasDockerSocket;
 
+    /// <summary>Null before the start.</summary>
+    public SwarmNode? Node { get; private set; }
+
     private DaemonOptions Options => current.AtStart;
 
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -25,7 +28,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         var engine = Own(await HostEngine.OpenAsync(current, loggers, cancellationToken));
         var events = new EventLog();
         await engine.ResumeAsync(events, cancellationToken);
-        var node = Own(new SwarmNode(current, engine, events, loggers));
+        var node = Node = Own(new SwarmNode(current, engine, events, loggers));
         var description = Describe();
         Own(new NodeMetrics(node, engine.Containers, description));
         Own(new ServiceMetrics(() => node.Manager?.Store.View));

@@ -51,6 +51,10 @@ internal sealed class Membership : IAsyncDisposable
 
     public AgentSession Session => _session;
 
+    public ContainerExecutor Executor => _executor;
+
+    public Worker Worker => _worker;
+
     /// <summary>Starts all parts. When one fails, those before it are stopped again.</summary>
     /// <param name="current">Folders, and what containers get.</param>
     /// <param name="file">Addresses.</param>
@@ -85,7 +89,7 @@ internal sealed class Membership : IAsyncDisposable
             var network = Own(NewNetwork(current.AtStart, engine, IPAddress.Parse(file.LocalAddr), loggers));
             var gossip = Own(new NodeGossip(network, GossipAddress(listen.Address, advertise), advertise, loggers));
             var images = engine.Images is { } exchange ? new PeerImages(exchange) : null;
-            var executor = Own(NewExecutor(current, engine, network, images));
+            var executor = Own(NewExecutor(current, engine, network, loggers, images));
             var database = Own(OpenTasks(current.AtStart, loggers));
             var worker = Own(new Worker(executor, database, logger: loggers.CreateLogger<Worker>())
             {
@@ -141,7 +145,8 @@ internal sealed class Membership : IAsyncDisposable
     {
         // Nothing is sent from here any more.
         await using var network = NewNetwork(current.AtStart, engine, IPAddress.Loopback, loggers);
-        await using var executor = NewExecutor(current, engine, network);
+        await using var executor = NewExecutor(current, engine, network, loggers);
+        executor.IsGoing = true;
         await using var database = OpenTasks(current.AtStart, loggers);
         await using var worker = new Worker(executor, database, logger: loggers.CreateLogger<Worker>());
         await network.RemoveLeftoversAsync([.. database.Tasks.Values], cancellationToken);
@@ -165,7 +170,7 @@ internal sealed class Membership : IAsyncDisposable
         engine.Edge,
         loggers.CreateLogger<NodeNetwork>());
 
-    private static ContainerExecutor NewExecutor(CurrentOptions current, HostEngine engine, NodeNetwork network, PeerImages? images = null) => new(
+    private static ContainerExecutor NewExecutor(CurrentOptions current, HostEngine engine, NodeNetwork network, ILoggerFactory loggers, PeerImages? images = null) => new(
         new ContainerExecutorOptions
         {
             RunFolder = current.AtStart.ExecRoot,
@@ -175,6 +180,7 @@ internal sealed class Membership : IAsyncDisposable
             EngineVersion = engine.Version,
             Plugins = engine.Plugins,
             PeerImages = images,
+            Logger = loggers.CreateLogger<ContainerExecutor>(),
         },
         engine.Containers,
         network)
@@ -200,6 +206,7 @@ internal sealed class Membership : IAsyncDisposable
     public async Task WithdrawAsync(CancellationToken cancellationToken)
     {
         await _session.DisposeAsync();
+        _executor.IsGoing = true;
         await _worker.RemoveAllAsync(cancellationToken);
 
         // Only now: what ran here may be started elsewhere.

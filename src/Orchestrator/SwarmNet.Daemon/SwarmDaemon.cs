@@ -9,7 +9,7 @@ using SwarmNet.Overlay.Balancing;
 namespace SwarmNet.Daemon;
 
 /// <summary>The daemon as a process: on the generic host, which tells systemd of its states and answers signals.</summary>
-public static class SwarmDaemon
+public static partial class SwarmDaemon
 {
     /// <summary>
     /// Runs until the process is told to end. Throws <see cref="FormatException"/> when the configuration is wrong or this host cannot do what it asks for, and
@@ -42,9 +42,11 @@ public static class SwarmDaemon
             .AddSystemd()
             .Configure<ConsoleLifetimeOptions>(console => console.SuppressStatusMessages = true)
             .AddSingleton(current)
-            .AddHostedService<EngineService>()
+            .AddSingleton<EngineService>()
+            .AddHostedService(services => services.GetRequiredService<EngineService>())
             .AddHostedService<MemoryTrimService>()
             .AddHostedService<ReloadService>();
+        AddDraining(builder.Services);
         if (SystemdHelpers.IsSystemdService())
         {
             builder.Services.AddHostedService<WatchdogService>();
@@ -74,6 +76,9 @@ public static class SwarmDaemon
 
         engine.Edge.RemoveUnused();
     }
+
+    // A folder below Extensions; its services are stopped before the engine's.
+    static partial void AddDraining(IServiceCollection services);
 
     private static DaemonOptions Load(DaemonConfiguration configuration) => string.Equals(Environment.UserName, "root", StringComparison.Ordinal)
         ? configuration.Load()

@@ -52,6 +52,8 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
         }
     }
 
+    public NodePlace Place => _place;
+
     public SwarmManager? Manager => _place.Manager.Current;
 
     public NodeProbes? Probes => _place.Member?.Probes;

@@ -169,6 +169,9 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
         await WaitUntilAsync(id, container => container.Health == "unhealthy", cancellationToken) is { IsRunning: true };
 
     /// <inheritdoc />
+    public Task<(int ExitCode, string Output)> RunAsync(string id, ExecRequest request, CancellationToken cancellationToken) => DockerExec.RunAsync(_engine, id, request, cancellationToken);
+
+    /// <inheritdoc />
     public async Task StopAsync(string id, TimeSpan? grace, CancellationToken cancellationToken)
     {
         var seconds = grace is { } time ? string.Create(CultureInfo.InvariantCulture, $"?t={Math.Ceiling(time.TotalSeconds)}") : "";

@@ -37,6 +37,8 @@ internal sealed class MemoryTables : IEndpointTables
     {
     }
 
+    public Task<bool> DeliverAsync(string networkId, string endpointId, bool hasStockPeers, CancellationToken patience) => Task.FromResult(false);
+
     public void Withdraw(string networkId, string endpointId)
     {
     }

@@ -44,6 +44,40 @@ public sealed class NodeGossipTests
     }
 
     [Test]
+    public async Task A_record_is_confirmed_when_it_is_in_force_and_a_stock_engine_is_not_waited_for(CancellationToken cancellationToken)
+    {
+        await using NetworkDb owner = Start("127.77.3.1"), entry = Start("127.77.3.2"), stock = Start("127.77.3.3");
+        await using GossipTables owners = new(owner, NullLogger.Instance), stocks = new(stock, NullLogger.Instance);
+        TaskCompletionSource asked = new(), isInForce = new();
+        var answering = ReceiptAnswers.RunAsync(entry, (_, _) =>
+        {
+            asked.TrySetResult();
+            return Task.FromResult(isInForce.Task.IsCompleted);
+        });
+        var (key, address) = (EndpointKey.Of(5, "net", "task"), IPAddress.Parse("10.0.1.3"));
+        Array.ForEach([owner, entry, stock], db => db.JoinNetwork("net"));
+        stocks.AnnouncePeer("net", new string('f', 64), Peer("192.0.2.3"));
+        owners.AnnounceEndpoint("net", new(key, "web.1", "web", "s", null, address, [], [], [], IsDisabled: true));
+        await owner.Node.JoinAsync(["127.77.3.2", "127.77.3.3"], cancellationToken);
+        await UntilAsync(() => owner.Peers("net").Count == 2 && PeersAt(owners).Count == 1, cancellationToken);
+
+        var delivery = owners.DeliverAsync("net", key, hasStockPeers: true, cancellationToken);
+        await asked.Task.WaitAsync(cancellationToken);
+        Assert.That(delivery.IsCompleted, Is.False);
+        isInForce.SetResult();
+        Assert.That((await delivery, stock.ReceiptRequests.Count, cancellationToken.IsCancellationRequested), Is.EqualTo((false, 0, false)));
+
+        stocks.Leave("net");
+        while (!await owners.DeliverAsync("net", key, hasStockPeers: true, cancellationToken))
+        {
+            await Task.Delay(20, cancellationToken);
+        }
+
+        await entry.DisposeAsync();
+        await answering.WaitAsync(cancellationToken);
+    }
+
+    [Test]
     public async Task What_was_known_stays_while_a_new_gossip_node_hears_the_others(CancellationToken cancellationToken)
     {
         await using var other = Start("127.77.2.1");

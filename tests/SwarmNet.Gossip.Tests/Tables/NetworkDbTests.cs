@@ -49,6 +49,44 @@ public sealed class NetworkDbTests
         Assert.That(two.Entries(Net, Table), Is.Empty);
     }
 
+    [TestCase(1)]
+    [TestCase(5000)]
+    public async Task A_delivery_ends_with_the_last_receipt_and_nobody_is_asked_for_one_before_having_the_entry(int bytes, CancellationToken cancellationToken)
+    {
+        await using NetworkDb owner = Start(GossipProfile.Lan), quick = Start(GossipProfile.Lan), slow = Start(GossipProfile.Lan);
+        owner.CreateEntry(Net, Table, "key", []);
+        await owner.Node.JoinAsync([$"{quick.Node.Self.EndPoint}", $"{slow.Node.Self.EndPoint}"], cancellationToken);
+        await UntilAsync(() => owner.Peers(Net).Count == 2, cancellationToken);
+        owner.UpdateEntry(Net, Table, "key", RandomNumberGenerator.GetBytes(bytes));
+        var delivery = owner.DeliverAsync(Net, Table, "key", owner.Peers(Net), cancellationToken);
+        quick.SendReceipt(await AskedAsync(quick));
+
+        // As if the first one were lost.
+        await AskedAsync(slow);
+        var again = await AskedAsync(slow);
+        Assert.That(delivery.IsCompleted, Is.False);
+        slow.SendReceipt(again);
+        Assert.That(await delivery, Is.Empty);
+
+        using var patience = new CancellationTokenSource();
+        delivery = owner.DeliverAsync(Net, Table, "key", [slow.Node.Self], patience.Token);
+        slow.SendReceipt(again);
+        await UntilAsync(() => slow.ReceiptRequests.TryRead(out var request) && request.Serial != again.Serial, cancellationToken);
+        await patience.CancelAsync();
+        Assert.That((await delivery).Select(member => member.Name), Is.EqualTo(new[] { slow.Node.Self.Name }), "an old receipt does not count");
+
+        delivery = owner.DeliverAsync(Net, Table, "key", [slow.Node.Self], cancellationToken);
+        slow.LeaveNetwork(Net);
+        Assert.That(await delivery, Is.Empty, "who has left is not waited for");
+
+        async Task<ReceiptRequest> AskedAsync(NetworkDb peer)
+        {
+            var request = await peer.ReceiptRequests.ReadAsync(cancellationToken);
+            Assert.That((request.NetworkId, peer.Find(Net, Table, "key")?.Value.Length), Is.EqualTo((Net, bytes)));
+            return request;
+        }
+    }
+
     [Test]
     public async Task A_large_member_joins_pushes_and_leaves(CancellationToken cancellationToken)
     {

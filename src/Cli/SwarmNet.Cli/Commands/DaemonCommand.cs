@@ -29,9 +29,8 @@ internal static class DaemonCommand
         Run = Run,
     };
 
-    private static int Run(Invocation invocation)
+    public static DaemonConfiguration ConfigurationOf(FlagSet flags)
     {
-        var flags = invocation.Flags;
         var given = DaemonSetting.All.Where(setting => flags.Changed(setting.Flag)).ToDictionary(
             setting => setting,
             setting => setting.Kind switch
@@ -40,7 +39,13 @@ internal static class DaemonCommand
                 SettingKind.Text => [flags.Text(setting.Flag)],
                 _ => flags.List(setting.Flag),
             });
-        var configuration = new DaemonConfiguration(flags.Changed("config-file") ? flags.Text("config-file") : DaemonConfiguration.DefaultFile, given);
+        return new DaemonConfiguration(flags.Changed("config-file") ? flags.Text("config-file") : DaemonConfiguration.DefaultFile, given);
+    }
+
+    private static int Run(Invocation invocation)
+    {
+        var flags = invocation.Flags;
+        var configuration = ConfigurationOf(flags);
         try
         {
             if (flags.IsSet("validate"))

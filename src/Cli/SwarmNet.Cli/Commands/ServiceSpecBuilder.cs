@@ -44,6 +44,7 @@ internal sealed class ServiceSpecBuilder
         task.Networks = networks.OrderBy(network => network.Target, StringComparer.Ordinal).ToListOrNull();
         container.Secrets = _references.Secrets(_flags.List("secret")).ToListOrNull();
         container.Configs = _references.Configs(_flags.List("config")).ToListOrNull();
+        container.Labels = LabelFlag.Apply(LabelFlag.OfService, _flags, container.Labels, ofContainer: true);
         return new ServiceSpec
         {
             Name = _flags.Text("name"),

@@ -28,6 +28,7 @@ internal sealed class ServiceSpecUpdater
     {
         UpdateMode();
         new ContainerSpecUpdater(_flags, _task.ContainerSpec ??= new(), _references).Apply();
+        _task.ContainerSpec.Labels = LabelFlag.Apply(LabelFlag.OfService, _flags, _task.ContainerSpec.Labels, ofContainer: true);
         UpdateTask();
         _spec.UpdateConfig = ServiceFlagValues.UpdateConfig(_flags, "update", _spec.UpdateConfig);
         _spec.RollbackConfig = ServiceFlagValues.UpdateConfig(_flags, "rollback", _spec.RollbackConfig);

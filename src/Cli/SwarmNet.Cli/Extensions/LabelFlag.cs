@@ -16,6 +16,9 @@ internal sealed record LabelFlag(string Name, string TypeName, string Usage)
 
     public static IEnumerable<LabelFlag> OfSwarm => CliExtension.All.SelectMany(extension => extension.SwarmFlags).Concat([s_strategy, s_certGrace]);
 
+    /// <summary>It is a label of the service's containers instead, so that a change replaces the tasks.</summary>
+    public bool IsOfContainer { get; init; }
+
     public static void Declare(IEnumerable<LabelFlag> all, FlagSet flags)
     {
         foreach (var flag in all)
@@ -25,9 +28,9 @@ internal sealed record LabelFlag(string Name, string TypeName, string Usage)
     }
 
     /// <summary>The labels with those of the flags in them that were given.</summary>
-    public static IDictionary<string, string>? Apply(IEnumerable<LabelFlag> all, FlagSet flags, IDictionary<string, string>? labels)
+    public static IDictionary<string, string>? Apply(IEnumerable<LabelFlag> all, FlagSet flags, IDictionary<string, string>? labels, bool ofContainer = false)
     {
-        foreach (var name in all.Select(flag => flag.Name).Where(flags.Changed))
+        foreach (var name in all.Where(flag => flag.IsOfContainer == ofContainer).Select(flag => flag.Name).Where(flags.Changed))
         {
             labels ??= new Dictionary<string, string>();
             labels.Remove("swarmnet." + name);

@@ -9,4 +9,10 @@ internal enum DbMessage
     BulkSync = 4,
     Compound = 5,
     NodeEvent = 6,
+
+    /// <summary>Ours: a table event without a value, whose type is a serial number.</summary>
+    ReceiptRequest = 100,
+
+    /// <summary>Ours: a node event whose type is that number.</summary>
+    Receipt = 101,
 }

@@ -98,6 +98,11 @@ internal sealed class DbWriter : IMessageSink
             .Text(3, row.Entry.OwnerNode).Text(4, row.Network.Id).Text(5, row.Table).Text(6, row.Entry.Key).Bytes(7, row.Entry.Value.Span)
             .Number(8, row.ReapAt is { } end ? (ulong)Math.Max(1, (end - now).TotalSeconds) : 0).Finish();
 
+    public ReadOnlySpan<byte> ReceiptRequest(Row row, ulong serial) =>
+        Begin(DbMessage.ReceiptRequest).Number(1, serial).Number(2, row.Entry.LamportTime).Text(3, row.Entry.OwnerNode).Text(4, row.Network.Id).Text(5, row.Table).Text(6, row.Entry.Key).Finish();
+
+    public ReadOnlySpan<byte> Receipt(string node, ulong serial) => Begin(DbMessage.Receipt).Number(1, serial).Text(3, node).Finish();
+
     private DbWriter Bytes(int field, scoped ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(Open(field).Take(bytes.Length));

@@ -103,7 +103,7 @@ internal sealed class Entries(TableContext context, RowStore rows, TableGossip g
 
     private Network Attached(string id) => context.Networks.GetValueOrDefault(id) ?? throw new GossipException($"This node is not attached to network {id}; join it first.");
 
-    private Row Owned(string networkId, string table, string key) => Attached(networkId).Find(table, key) is { IsDeleted: false } row && row.Owner.Peer == context.Self
+    public Row Owned(string networkId, string table, string key) => Attached(networkId).Find(table, key) is { IsDeleted: false } row && row.Owner.Peer == context.Self
         ? row : throw new GossipException($"The table {table} of network {networkId} has no entry {key} of this node.");
 
     private void Rewrite(Row row, ulong type) => Write(row.Network, row.Table, row.Entry.Key, row.Entry.Value, type, row.Bytes);

@@ -13,7 +13,7 @@ internal sealed class TableCore
         Context = new(swim);
         (Rows, Gossip, Pushes, Questions, Answers) = (new(Context), new(Context), new(Context), new(Context), new(Context));
         (Entries, Attachments) = (new(Context, Rows, Gossip, Pushes, Questions), new(Context, Rows, Gossip, Pushes, Questions));
-        Roster = new(Context, Rows, Attachments);
+        (Roster, Receipts) = (new(Context, Rows, Attachments), new(Context));
         Array.ForEach<IScheduled>([Roster, Rows, Answers, Questions, Pushes, Gossip], swim.Schedule);
         Array.ForEach(swim.Context.Members.ToArray(), member => Roster.Hear(new MemberEvent(MemberEventKind.Joined, member)));
         Roster.Announce(isLeaving: false);
@@ -36,6 +36,8 @@ internal sealed class TableCore
     public Attachments Attachments { get; }
 
     public Roster Roster { get; }
+
+    public Receipts Receipts { get; }
 
     public IEnumerable<TableEntry> Visible(string networkId, string table) =>
         Context.Networks.GetValueOrDefault(networkId)?.Tables.GetValueOrDefault(table)?.Values.Where(row => row.IsVisible).Select(row => row.Entry) ?? [];
@@ -131,6 +133,12 @@ internal sealed class TableCore
                 break;
             case DbMessage.TableEvent when DbEvent.TryRead(data, out var change):
                 Entries.Hear(change, source, provesOwners);
+                break;
+            case DbMessage.ReceiptRequest when DbEvent.TryRead(data, out var request):
+                Receipts.HearRequest(request);
+                break;
+            case DbMessage.Receipt when DbEvent.TryRead(data, out var receipt):
+                Receipts.Hear(receipt);
                 break;
             case DbMessage.Compound when depth < MaxDepth:
                 for (ProtoReader parts = new(data); parts.Next(1);)

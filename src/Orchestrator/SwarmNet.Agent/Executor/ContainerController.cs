@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using SwarmNet.Agent.Extensions;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine;
@@ -13,14 +14,20 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 {
     private readonly IOwnedContainers _engine = executor.Engine;
     private readonly INodeNetwork _network = HostNetwork.IsOf(task) ? new HostNetwork() : executor.Network;
+    private readonly CancellationTokenSource _disposed = new();
     private volatile SwarmTask _task = task;
     private volatile string? _id = executor.Engine.OwnedBy(task.Id)?.Id;
     private volatile TaskSandbox? _sandbox;
+
+    // Begun once: a shutdown is cancelled and called again with each newer desired state, and at the removal.
+    private Task<string>? _beforeSignal;
 
     public ContainerStatus? ContainerStatus =>
         Current is { } container ? new ContainerStatus { ContainerId = container.Id, Pid = container.Pid, ExitCode = container.ExitCode } : null;
 
     public PortStatus? PortStatus => _sandbox?.Ports;
+
+    public string ShutdownTrouble { get; private set; } = "";
 
     private ContainerRecord? Current => _id is { } id ? _engine.Find(id) : null;
 
@@ -117,11 +124,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         if (Current is { StartedAt: not null, FinishedAt: null } container)
         {
             await _network.DisableServiceAsync(_task.Id, cancellationToken);
-            if (_task.Networks.Count > 0)
-            {
-                await Task.Delay(executor.Options.DrainDelay, executor.Time, cancellationToken);
-            }
-
+            ShutdownTrouble = await (_beforeSignal ??= BeforeSignalAsync(container.Id, _disposed.Token)).WaitAsync(cancellationToken);
             await _engine.StopAsync(container.Id, null, cancellationToken);
         }
 
@@ -136,12 +139,34 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
     public async Task<TaskDetails?> DescribeEndAsync() => Current is { } container ? await ContainerEnd.DescribeAsync(_engine, container, executor.Time) : null;
 
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    public async ValueTask DisposeAsync()
+    {
+        await _disposed.CancelAsync();
+        await (_beforeSignal ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private ContainerRecord Prepared() => Current ?? throw new TaskException("the task's container is gone");
 
     [DoesNotReturn]
     private static void Throw(Exception e) => throw (e as TaskException ?? new TaskException(e.Message, isTemporary: e is ContainerException { Error: ContainerError.Unavailable }, e));
+
+    private async Task<string> BeforeSignalAsync(string id, CancellationToken cancellationToken)
+    {
+        var stopping = new StoppingTask(_task, _network, executor.Time, executor.Options.Logger)
+        {
+            DrainDelay = _task.Networks.Count > 0 ? executor.Options.DrainDelay : TimeSpan.Zero,
+            IsRunning = () => Current is { IsRunning: true },
+            IsNodeGoing = () => executor.IsGoing,
+            RunAsync = (request, token) => _engine.RunAsync(id, request, token),
+        };
+        if (AgentExtension.All.Select(extension => extension.BeforeSignalAsync(stopping, cancellationToken)).FirstOrDefault(begun => begun is not null) is { } instead)
+        {
+            return await instead;
+        }
+
+        await Task.Delay(stopping.DrainDelay, executor.Time, cancellationToken);
+        return "";
+    }
 
     // After a restart of the daemon: what a new process must know again of a container that never stopped.
     private async Task TakeUpAsync(string id, CancellationToken cancellationToken)

@@ -23,6 +23,9 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
     /// <summary>People's containers on the swarm's networks; null on a node that has none.</summary>
     public NetworkAttachments? Attachments { get; init; }
 
+    /// <summary>The node leaves its swarm, or its host is being shut down: it says so when it describes itself, and somebody waits for its tasks' end.</summary>
+    public bool IsGoing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     internal ContainerExecutorOptions Options { get; }
 
     internal IOwnedContainers Engine { get; }
@@ -41,6 +44,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
             Hostname = Options.Hostname ?? Environment.MachineName,
             GrantsHostAccess = true,
             AnswersProbes = true,
+            IsShuttingDown = IsGoing,
             Platform = new Platform { Architecture = Platforms.MachineArchitecture, Os = "linux" },
             Resources = new Resources { NanoCpus = Environment.ProcessorCount * 1_000_000_000L, MemoryBytes = MemoryBytes() },
             Engine = new EngineDescription { EngineVersion = Options.EngineVersion, Labels = { (IDictionary<string, string>)new Dictionary<string, string>(Options.Labels()) } },

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Agent.Session;
 using SwarmNet.Protocol;
 
@@ -12,8 +14,11 @@ public sealed record ContainerExecutorOptions
     /// <summary>Name of this node; the machine's when null.</summary>
     public string? Hostname { get; init; }
 
-    /// <summary>Between leaving service discovery and the stop signal, for tasks that have networks. Docker waits 2 s.</summary>
+    /// <summary>Between leaving service discovery and the stop signal, for tasks that have networks, where not all nodes say that they have heard of it. Docker waits 2 s.</summary>
     public TimeSpan DrainDelay { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Where it logs.</summary>
+    public ILogger Logger { get; init; } = NullLogger.Instance;
 
     /// <summary>Where images come from when their registry is away or refuses; null for nowhere.</summary>
     public PeerImages? PeerImages { get; init; }

@@ -27,5 +27,8 @@ internal sealed class HostNetwork : INodeNetwork
     public Task DisableServiceAsync(string taskId, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc />
+    public Task<bool> ConfirmDisabledAsync(string taskId, CancellationToken patience) => Task.FromResult(true);
+
+    /// <inheritdoc />
     public Task RemoveSandboxAsync(string taskId, CancellationToken cancellationToken) => Task.CompletedTask;
 }

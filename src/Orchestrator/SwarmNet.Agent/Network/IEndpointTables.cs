@@ -24,6 +24,14 @@ internal interface IEndpointTables
     /// <summary>Announces what an endpoint serves; again with other contents to change it.</summary>
     void AnnounceEndpoint(string networkId, NetworkEndpoint endpoint);
 
+    /// <summary>Waits until the other nodes on the network have put what is announced of an endpoint into force.</summary>
+    /// <param name="networkId">The network.</param>
+    /// <param name="endpointId">The endpoint.</param>
+    /// <param name="hasStockPeers">Whether stock engines are among them.</param>
+    /// <param name="patience">Ends the waiting, without an exception.</param>
+    /// <returns>False when some have not said so, or cannot.</returns>
+    Task<bool> DeliverAsync(string networkId, string endpointId, bool hasStockPeers, CancellationToken patience);
+
     /// <summary>Takes back both announcements of an endpoint.</summary>
     void Withdraw(string networkId, string endpointId);
 

@@ -19,6 +19,15 @@ public interface INodeNetwork
     /// <summary>The task is about to stop: take it out of service discovery and load balancing everywhere; returns once announced.</summary>
     Task DisableServiceAsync(string taskId, CancellationToken cancellationToken);
 
+    /// <summary>After <see cref="DisableServiceAsync"/>: waits until every node that balances to the task has said that it does so no more.</summary>
+    /// <param name="taskId">The task.</param>
+    /// <param name="patience">Ends the waiting, without an exception.</param>
+    /// <returns>False when some have not, or cannot.</returns>
+    Task<bool> ConfirmDisabledAsync(string taskId, CancellationToken patience) => Task.FromResult(false);
+
+    /// <summary>The TCP connections that others have made to the task, and on which it has yet to say or deliver something; null when that cannot be told.</summary>
+    int? CountConnections(string taskId) => null;
+
     /// <summary>Removes the sandbox; networks whose last task this was are torn down. Unknown tasks are ignored.</summary>
     Task RemoveSandboxAsync(string taskId, CancellationToken cancellationToken);
 }

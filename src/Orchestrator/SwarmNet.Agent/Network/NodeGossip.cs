@@ -41,6 +41,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     private ulong _newestKey;
     private HashSet<IPEndPoint> _seeds = [];
     private Task _joining = Task.CompletedTask;
+    private Task _answering = Task.CompletedTask;
     private Task? _running;
 
     /// <summary>This node in the pool; null before the first keys came.</summary>
@@ -111,6 +112,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             await _db.DisposeAsync().ConfigureAwait(false);
         }
 
+        await _answering.ConfigureAwait(false);
         _stop.Dispose();
         _gate.Dispose();
     }
@@ -131,6 +133,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             isResuming: network.Resumption.IsResuming || before is not null);
         _tables = new GossipTables(_db, _logger, before);
         await network.UseTablesAsync(_tables, cancellationToken).ConfigureAwait(false);
+        _answering = Task.WhenAll(_answering, ReceiptAnswers.RunAsync(_db, network.CatchUpAsync));
     }
 
     /// <summary>Follows the gossip node, and puts another one into its place whenever it fails.</summary>

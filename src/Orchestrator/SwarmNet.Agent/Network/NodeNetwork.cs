@@ -82,6 +82,27 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         ChangeServiceAsync(taskId, static endpoint => endpoint.IsDisabled = true, cancellationToken);
 
     /// <inheritdoc/>
+    public async Task<bool> ConfirmDisabledAsync(string taskId, CancellationToken patience)
+    {
+        List<Task<bool>> deliveries;
+        using (await _gate.EnterAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            if (!_sandboxes.TryGet(taskId, out var sandbox))
+            {
+                return false;
+            }
+
+            deliveries = [.. sandbox.Endpoints.Where(e => e.IsEnabled).Select(e => _overlays.DeliverAsync(e, patience))];
+        }
+
+        // A node that has just started may not know all its peers.
+        return !(await Task.WhenAll(deliveries).ConfigureAwait(false)).Contains(false) && !Resumption.IsResuming;
+    }
+
+    /// <inheritdoc/>
+    public int? CountConnections(string taskId) => AcceptedConnections.Count(_sandboxes.PathOf(taskId));
+
+    /// <inheritdoc/>
     public async Task RemoveSandboxAsync(string taskId, CancellationToken cancellationToken)
     {
         using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
@@ -223,6 +244,13 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
 
     /// <inheritdoc cref="OverlayNetworks.AnnounceAll"/>
     internal Task AnnounceAllAsync(string networkId, CancellationToken cancellationToken) => _gate.RunAsync(() => _overlays.AnnounceAll(networkId), cancellationToken);
+
+    /// <inheritdoc cref="OverlayNetworks.CatchUp"/>
+    internal async Task<bool> CatchUpAsync(string networkId, CancellationToken cancellationToken)
+    {
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        return _overlays.CatchUp(networkId);
+    }
 
     /// <summary>A power cut takes the mounts away and leaves their files.</summary>
     private static void RemoveDeadPins(string folder)

@@ -86,6 +86,21 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     /// <summary>Brings those up to date now in which an endpoint of this node has changed.</summary>
     public void RefreshStale() => _networks.Values.Where(n => n.IsStale).ToList().ForEach(TryRefresh);
 
+    /// <summary>Brings one up to date now; whether all that the tables say of it is in force, as it is for one that is not in use.</summary>
+    public bool CatchUp(string networkId)
+    {
+        if (_networks.TryGetValue(networkId, out var network))
+        {
+            TryRefresh(network);
+        }
+
+        return network?.IsInDoubt != true;
+    }
+
+    /// <summary>Begins <see cref="IEndpointTables.DeliverAsync"/> for an endpoint of this node. The result needs no gate.</summary>
+    public Task<bool> DeliverAsync(LocalEndpoint endpoint, CancellationToken patience) =>
+        _tables?.DeliverAsync(endpoint.NetworkId, endpoint.Id, _networks[endpoint.NetworkId].Records.HasStockPeers, patience) ?? Task.FromResult(false);
+
     /// <summary>Brings all up to date now.</summary>
     public void RefreshAll() => _networks.Values.ToList().ForEach(TryRefresh);
 

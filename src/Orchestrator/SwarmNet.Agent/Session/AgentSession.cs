@@ -27,6 +27,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     private readonly TaskCompletionSource _established = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _running;
+    private volatile TaskCompletionSource _described = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isConnected;
     private volatile Node? _node;
     private string _sessionId = "";
@@ -69,6 +70,9 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     /// <inheritdoc/>
     public void Report(string taskId, TaskStatus status) => _statuses.Add(taskId, status);
 
+    /// <summary>The node's description has changed, and the managers are to know that now rather than within 20 s.</summary>
+    public void DescribeAgain() => _described.TrySetResult();
+
     /// <summary>Ends the session and the renewal. Statuses that are unsent then are reported by the next session over the same worker.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -84,7 +88,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         _stopping.Dispose();
     }
 
-    /// <summary>Ends the session and tells the manager that the node leaves the swarm, so that it is not missed first. Who cannot be told finds out.</summary>
+    /// <summary>Ends the session and tells the manager that the node leaves the swarm or is shut down, so that it is not missed first. Who cannot be told finds out.</summary>
     public async Task LeaveAsync(CancellationToken cancellationToken)
     {
         await DisposeAsync();
@@ -153,7 +157,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
 
         // A new certificate or root needs a new connection; until then the old session goes on undisturbed.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var changed = _described = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         void OnCertificateChanged(NodeCertificate _) => changed.TrySetResult();
         _options.Security.Changed += OnCertificateChanged;
         try

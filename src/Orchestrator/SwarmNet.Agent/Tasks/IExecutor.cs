@@ -48,6 +48,9 @@ public interface ITaskController : IAsyncDisposable
     /// <summary>Withdraws the task from service discovery, then stop signal, grace period, kill.</summary>
     Task ShutdownAsync(CancellationToken cancellationToken);
 
+    /// <summary>What went wrong in <see cref="ShutdownAsync"/> without preventing it; empty for nothing.</summary>
+    string ShutdownTrouble => "";
+
     /// <summary>Removes everything of the task: container, network, anonymous volumes.</summary>
     Task RemoveAsync(CancellationToken cancellationToken);
 

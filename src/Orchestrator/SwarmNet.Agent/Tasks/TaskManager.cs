@@ -45,6 +45,9 @@ internal sealed partial class TaskManager : IAsyncDisposable
     /// <summary>The last status; never changed in place.</summary>
     public TaskStatus Status => _status;
 
+    /// <summary>The newest assignment; never changed in place.</summary>
+    public SwarmTask Assignment => Volatile.Read(ref _task);
+
     /// <summary>A newer assignment of the same task. The desired state never goes back.</summary>
     public void Update(SwarmTask task)
     {
@@ -214,7 +217,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
                 return TaskStateMachine.Failed(_status, TaskStateMachine.NonZeroExit(exitCode));
             case TaskStep.Shutdown:
                 await _controller.ShutdownAsync(cancellationToken);
-                break;
+                return new TaskStatus(TaskStateMachine.Succeeded(_status, step)) { Err = _controller.ShutdownTrouble };
         }
 
         return TaskStateMachine.Succeeded(_status, step);

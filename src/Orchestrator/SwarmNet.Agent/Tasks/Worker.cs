@@ -52,6 +52,11 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
     public IReadOnlyCollection<KeyValuePair<string, TaskStatus>> TaskStatuses =>
         [.. _managers.Select(m => KeyValuePair.Create(m.Key, m.Value.Status))];
 
+    /// <summary>Whether a task of a service has not ended yet, or is being removed.</summary>
+    public bool HasLiveTasks => LiveTasks.Any() || !_removals.IsEmpty;
+
+    private IEnumerable<TaskManager> LiveTasks => _managers.Values.Where(m => m.Assignment.Spec?.Container is not null && m.Status.State <= TaskState.Running);
+
     /// <inheritdoc />
     public NodeDescription Describe() => _executor.Describe();
 
@@ -124,6 +129,15 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
         finally
         {
             _applying.Release();
+        }
+    }
+
+    /// <summary>Begins to stop the tasks of all services, as if a manager had asked for it. Their containers and statuses stay.</summary>
+    public void StopAll()
+    {
+        foreach (var manager in LiveTasks)
+        {
+            manager.Update(new SwarmTask(manager.Assignment) { DesiredState = TaskState.Shutdown });
         }
     }
 

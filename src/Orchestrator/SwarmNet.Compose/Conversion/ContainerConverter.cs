@@ -73,6 +73,7 @@ internal static class ContainerConverter
         container.User = container.User is { } user && IsNumeric(user) ? user : null;
         container.Groups = container.Groups?.Where(IsNumeric).OrNull();
         container.Labels!.Remove(StackLabels.PullPolicy);
+        container.Labels.Remove(StackLabels.PreStop);
     }
 
     private static string Variable(Option variable) =>
@@ -95,6 +96,11 @@ internal static class ContainerConverter
         if (service.Among("pull_policy", "always", "never", "missing", "if_not_present") is { } policy)
         {
             labels[StackLabels.PullPolicy] = policy == "if_not_present" ? "missing" : policy;
+        }
+
+        if (PreStopLabel.Of(service["pre_stop"]) is { } hooks && !labels.TryAdd(StackLabels.PreStop, hooks))
+        {
+            throw service["pre_stop"].Error($"the label {StackLabels.PreStop} says the same: keep one of the two");
         }
 
         return labels;

@@ -27,6 +27,7 @@ internal static class IgnoredOptions
         "cpus" or "mem_limit" or "mem_reservation" or "pids_limit" or "cpu_quota" or "cpu_period" => "deploy.resources decides",
         "cpu_shares" or "cpu_count" or "cpu_percent" or "cpuset" or "memswap_limit" or "mem_swappiness" => "use deploy.resources",
         "pull_policy" or "pull_refresh_after" => "nodes know always, missing and never",
+        "privileged" => "a hook has the privileges of its container",
         "use_api_socket" => "mount /var/run/docker.sock instead",
         "source" or "bind" or "volume" or "tmpfs" or "image" or "labels" => "it is not for this kind of mount",
         _ => "services of a swarm have no such option",

@@ -20,6 +20,7 @@ internal static class ContainerExporter
             ("privileged", IfTrue(Take(StackLabels.Privileged, "true") is not null)),
             ("pull_policy", Text(Take(StackLabels.PullPolicy, "always", "missing", "never"))),
             ("devices", Texts(Take(StackLabels.Devices)?.Split(',', StringSplitOptions.RemoveEmptyEntries))),
+            ("pre_stop", PreStopLabel.Export(labels.GetValueOrDefault(StackLabels.PreStop)) is { } hooks && labels.Remove(StackLabels.PreStop) ? hooks : null),
             ("labels", Pairs(labels, StackLabels.Namespace)),
             ("entrypoint", Texts(container.Command)),
             ("command", Texts(container.Args)),

@@ -101,6 +101,22 @@ public sealed partial class ContainerEngine
         static JsonArray All() => new([.. ContainerCapabilities.Everything().Select(c => (JsonNode)JsonValue.Create(c)!)]);
     }
 
+    /// <inheritdoc />
+    public async Task<(int ExitCode, string Output)> RunAsync(string id, ExecRequest request, CancellationToken cancellationToken)
+    {
+        await using var process = await StartExecAsync(id, request with { HasTerminal = false, IsPrivileged = false }, cancellationToken);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var tail = new OutputTail();
+        var reading = Task.WhenAll(tail.ReadAsync(process.Output, long.MaxValue, ending.Token), tail.ReadAsync(process.Error!, long.MaxValue, ending.Token));
+        await process.EndInputAsync();
+        var exitCode = await process.WaitAsync(cancellationToken);
+
+        // A child that it has left behind may keep the pipes open.
+        ending.CancelAfter(TimeSpan.FromSeconds(1));
+        await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return (exitCode, tail.ToString());
+    }
+
     private static async Task<string> WriteExecAsync(
         Container container, string name, IReadOnlyList<string> command, Action<JsonObject> change, CancellationToken cancellationToken)
     {

@@ -47,6 +47,10 @@ public interface IOwnedContainers
     /// <returns>True in the second case: it may still run.</returns>
     Task<bool> WaitUntilUnhealthyAsync(string id, CancellationToken cancellationToken);
 
+    /// <summary>Runs a further process in it to its end, without terminal, input or privileges. One that is given up on ends with the container at the latest.</summary>
+    /// <returns>Its exit code, and the <see cref="OutputTail"/> of both its outputs.</returns>
+    Task<(int ExitCode, string Output)> RunAsync(string id, ExecRequest request, CancellationToken cancellationToken);
+
     /// <summary>Stop signal, grace period (its own when null), kill; returns when its end is on record.</summary>
     Task StopAsync(string id, TimeSpan? grace, CancellationToken cancellationToken);
 

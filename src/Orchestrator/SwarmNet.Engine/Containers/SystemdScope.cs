@@ -13,6 +13,9 @@ internal static class SystemdScope
     private const string Manager = "org.freedesktop.systemd1.Manager";
     private const string ManagerPath = "/org/freedesktop/systemd1";
 
+    // Units stop in the opposite order. Without this a scope would end with its slice, while the daemon still drains its task.
+    private static readonly string[] s_daemon = ["swarm.service"];
+
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
     /// <summary>Whether systemd runs this host: sd_booted(3).</summary>
@@ -96,6 +99,7 @@ internal static class SystemdScope
 
             // At the host's end it gets its signals when all services have ended, and leaves nothing behind then or now.
             ("DefaultDependencies", false),
+            ("Before", VariantValue.Array(s_daemon)),
             ("CollectMode", "inactive-or-failed"),
         })
         {

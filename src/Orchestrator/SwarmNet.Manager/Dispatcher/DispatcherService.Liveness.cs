@@ -163,11 +163,14 @@ internal sealed partial class DispatcherService
             return;
         }
 
-        var reason = session.HasLeft ? "the node has left the swarm"
+        var isShutDown = transaction.View.Nodes.Get(session.NodeId)?.Description?.IsShuttingDown == true;
+        var reason = isShutDown ? "the host was shut down"
+            : session.HasLeft ? "the node has left the swarm"
             : session.IsLost ? "heartbeat failure: the host answers neither gossip nor the leader"
             : session.IsExpected ? "heartbeat failure for node in \"unknown\" state"
             : "heartbeat failure";
-        var outage = new NodeOutage { DownAt = transaction.Now, Evidence = session.HasLeft ? NodeOutage.Types.Evidence.Left : session.Evidence, AfterElection = session.IsExpected };
+        var evidence = isShutDown ? NodeOutage.Types.Evidence.ShutDown : session.HasLeft ? NodeOutage.Types.Evidence.Left : session.Evidence;
+        var outage = new NodeOutage { DownAt = transaction.Now, Evidence = evidence, AfterElection = session.IsExpected };
         SetState(transaction, session.NodeId, NodeState.Down, reason, outage);
         NodeDown(session.NodeId, reason);
     }

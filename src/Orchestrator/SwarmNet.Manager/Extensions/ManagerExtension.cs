@@ -23,6 +23,12 @@ internal abstract partial class ManagerExtension
         }
     }
 
+    /// <summary>Of all of them together.</summary>
+    public static TimeSpan TimeBeforeSignalOf(SwarmTask task) => TimeSpan.FromTicks(All.Sum(extension => extension.TimeBeforeSignal(task).Ticks));
+
+    /// <summary>How long a task that is told to stop may take, by what its service asks for, until it gets its signal.</summary>
+    public virtual TimeSpan TimeBeforeSignal(SwarmTask task) => TimeSpan.Zero;
+
     /// <summary>Throws a <see cref="FormatException"/> or a refusal for labels of its own that make no sense.</summary>
     public virtual void Check(ServiceSpec spec)
     {

@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -12,7 +13,7 @@ namespace SwarmNet.Manager.Orchestrators;
 /// </summary>
 internal static class SlotRestarter
 {
-    /// <summary>So long a replacement waits for the old task to stop.</summary>
+    /// <summary>So long a replacement waits for the old task to stop, beside the time that this may take before its signal.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Desired state of a task that is to run: COMPLETE for jobs.</summary>
@@ -20,7 +21,7 @@ internal static class SlotRestarter
 
     /// <summary>Whether tasks there must go elsewhere.</summary>
     public static bool IsNodeLost(Node? node) =>
-        node is null || node.Status?.State == NodeState.Down || node.Spec?.Availability == NodeAvailability.Drain;
+        node is null || node.Status?.State == NodeState.Down || node.IsDrained();
 
     /// <summary>Replaces what ended. True when the slot still has, or gets, a task that is wanted.</summary>
     public static bool Restart(StoreView view, Service service, Slot slot, ServicePlan plan, DateTimeOffset now)
@@ -101,7 +102,7 @@ internal static class SlotRestarter
     {
         var task = TaskFactory.Create(view, service, slot, TaskState.Ready, now);
         var node = view.Nodes.Get(ended.NodeId);
-        if (node?.Spec?.Availability != NodeAvailability.Drain && (node?.Status?.State != NodeState.Down || task.Spec.Restart?.Delay is not null))
+        if (!node.IsDrained() && (node?.Status?.State != NodeState.Down || task.Spec.Restart?.Delay is not null))
         {
             task.Lineage.StartAfter = (now + RestartRules.Delay(task.Spec)).ToTimestamp();
         }
@@ -112,16 +113,23 @@ internal static class SlotRestarter
         return task;
     }
 
-    /// <summary>When a waiting task may start: after its delay and after the old tasks have stopped, which takes a minute at most.</summary>
+    /// <summary>When a waiting task may start: after its delay and after the old tasks have stopped, for which it waits a limited time.</summary>
     private static DateTimeOffset StartsAt(StoreView view, Slot slot, SwarmTask task)
     {
         var created = task.CreatedAt();
         var due = task.Lineage?.StartAfter?.ToDateTimeOffset() ?? created;
 
         // An event tells when they have stopped; else the time is up.
-        var limit = created + StopTimeout;
-        return limit > due && slot.Tasks.Exists(other => other.Id != task.Id && other.DesiredState > RunState(other) && IsStopping(view, other))
-            ? limit : due;
+        foreach (var other in slot.Tasks)
+        {
+            if (other.Id != task.Id && other.DesiredState > RunState(other) && IsStopping(view, other))
+            {
+                var limit = created + StopTimeout + ManagerExtension.TimeBeforeSignalOf(other);
+                due = limit > due ? limit : due;
+            }
+        }
+
+        return due;
     }
 
     private static bool IsStopping(StoreView view, SwarmTask task) =>

@@ -9,7 +9,9 @@ namespace SwarmNet.Manager.Scheduler;
 /// <param name="Cure">What would help.</param>
 internal sealed record NodeRefusal(string Need, string Fact, string Cure)
 {
-    public static IEnumerable<NodeRefusal> Unavailable(SwarmTask _, NodeInfo node) => node.Node.Status?.State == NodeState.Ready
+    public static IEnumerable<NodeRefusal> Unavailable(SwarmTask _, NodeInfo node) =>
+        node.Node.Description?.IsShuttingDown == true ? [new("a node that is ready", "shut down", "start its host again")]
+        : node.Node.Status?.State == NodeState.Ready
         ? [new("an active node", $"availability {Wording.Of(node.Node.Spec.Availability)}", "`swarm node update --availability active NODE`")]
         : [new("a node that is ready", Wording.Of(node.Node.Status?.State ?? default), "see `swarm why NODE`")];
 

@@ -78,8 +78,8 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
         }
 
         var (since, (text, cure)) = (outage.DownAt.ToDateTimeOffset(), Read(outage, node));
-        var others = view.Nodes.All.Where(other => other.Id != node.Id && outage.Evidence != Evidence.Left
-            && other.Outages.Any(its => its.Evidence != Evidence.Left && (its.DownAt.ToDateTimeOffset() - since).Duration() <= s_together)).ToList();
+        var others = view.Nodes.All.Where(other => other.Id != node.Id && outage.Evidence is not (Evidence.Left or Evidence.ShutDown)
+            && other.Outages.Any(its => its.Evidence is not (Evidence.Left or Evidence.ShutDown) && (its.DownAt.ToDateTimeOffset() - since).Duration() <= s_together)).ToList();
         return new(name, $"down for {Wording.Span(now - since)}: {text}", cure)
         {
             Lines = others.Count == 0 ? [] : [$"{Wording.List(others.Select(Wording.Name))} went down at the same time: look at what they share, and at the leader's network"],
@@ -106,6 +106,7 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
         return outage.Evidence switch
         {
             Evidence.Left => ("it left the swarm", $"`swarm node rm {node.Id}`"),
+            Evidence.ShutDown => ("its host was shut down in order", $"start {host} again"),
             Evidence.GossipAlive => ($"{silence}, but its daemon still gossiped", $"check that {host} reaches the managers' port (2377/tcp), and its clock"),
             Evidence.HostAnswers => ($"{silence} and the gossip lost it, but its host still answered", $"its daemon has stopped or hangs: restart it on {host}"),
             Evidence.HostSilent => ($"{silence}, the gossip lost it, and its host answered no probe while others did", $"check the power and the network of {host}"),

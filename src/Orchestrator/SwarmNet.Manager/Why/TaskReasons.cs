@@ -46,7 +46,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             : task.DesiredState == TaskState.Remove ? "its service was scaled down"
             : node?.Outages.Any(outage => outage.DownAt.ToDateTimeOffset() is var at && at >= task.CreatedAt() && (!task.IsFinished() || at <= task.StateTime())) == true ? $"{name} went down"
             : DirtyCheck.IsDirty(service, task, node) ? "its service has another specification now"
-            : node?.Spec?.Availability == NodeAvailability.Drain ? $"{name} is drained"
+            : node.IsDrained() ? $"{name} is drained"
             : "an update or a change of its node, which has been undone since";
         return [new(Subject([task]), $"was told to stop: {cause}") { IsNote = true }];
     }

@@ -1,0 +1,40 @@
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Protocol;
+using SwarmNet.Protocol.Extensions.Draining;
+
+namespace SwarmNet.Manager.Extensions.Draining;
+
+/// <summary>Drain time and <c>pre_stop</c> are the nodes' work: a manager checks them, and allows for their time.</summary>
+internal sealed class DrainingExtension : ManagerExtension
+{
+    public override void Check(ServiceSpec spec)
+    {
+        DrainLabels.DrainTimeOf(spec.Annotations);
+        DrainLabels.HooksOf(spec.Task?.Container);
+        if (spec.Annotations?.Labels.ContainsKey(DrainLabels.PreStop) == true)
+        {
+            throw new FormatException($"{DrainLabels.PreStop} is a label of the containers: set it with --container-label");
+        }
+
+        if (spec.Task?.Container?.Labels.ContainsKey(DrainLabels.DrainTime) == true)
+        {
+            throw new FormatException($"{DrainLabels.DrainTime} is a label of the service: set it with --label");
+        }
+    }
+
+    public override TimeSpan TimeBeforeSignal(SwarmTask task)
+    {
+        try
+        {
+            var hooks = DrainLabels.HooksOf(task.Spec?.Container).Count > 0 ? DrainLabels.HookTimeOf(task.Spec!.Container) : TimeSpan.Zero;
+            return (DrainLabels.DrainTimeOf(task.ServiceAnnotations) ?? TimeSpan.Zero) + hooks;
+        }
+        catch (FormatException)
+        {
+            // Stored before anybody checked it; its node cannot read it either.
+            return TimeSpan.Zero;
+        }
+    }
+
+    public override IEnumerable<IReconciler> Reconcilers(Func<string> newId) => [new DrainTimeCopier()];
+}
