@@ -22,7 +22,7 @@ public sealed class TopTests
     [TestCase("\t\r\r", "why --type task t10")]
     [TestCase("/WE\rs14\b2\r", "service scale --detach web=12")]
     [TestCase("s3<", "")]
-    [TestCase("2Gdy\r", "node update --availability drain n2")]
+    [TestCase("2Gdy\r", "node update --detach --availability drain n2")]
     [TestCase("2d\r", "")]
     [TestCase("/quiet\rw\rG", "")]
     public void Keys_lead_to_the_command_that_one_would_type(string keys, string command)

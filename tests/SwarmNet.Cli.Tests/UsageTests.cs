@@ -175,6 +175,7 @@ internal sealed class UsageTests
         // Ours alone.
         lines.RemoveAll(line => line.StartsWith("  doctor ", StringComparison.Ordinal));
         lines.RemoveAll(line => line.Contains(" Make a new version of ", StringComparison.Ordinal) || line.Contains(" Format of --dry-run ", StringComparison.Ordinal));
+        lines.RemoveAll(line => line.EndsWith(" Do not wait for a drain to end", StringComparison.Ordinal));
         lines.RemoveAll(line => Regex.IsMatch(line, "^  (exec|history|stats) .* of a service$"));
         var added = Walk(SwarmCli.Root, []).Select(found => found.Item2.Short).Except(Walk(SwarmCli.Core, []).Select(found => found.Item2.Short)).ToList();
         lines.RemoveAll(line => added.Exists(text => line.EndsWith("  " + text, StringComparison.Ordinal)));

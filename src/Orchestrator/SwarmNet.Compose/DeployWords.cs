@@ -8,6 +8,7 @@ internal static class DeployWords
         "drain-time",
         "strategy",
         "schedule", "timezone", "schedule-overlap", "schedule-keep",
+        "move-order", "move-timeout", "rebalance",
     ];
 
     public static IEnumerable<(string Option, string Label)> All => s_names.Select(name => ("x-" + name, "swarmnet." + name));

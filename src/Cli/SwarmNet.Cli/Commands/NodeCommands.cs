@@ -3,6 +3,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -188,6 +189,7 @@ internal static class NodeCommands
     private static int Update(Invocation invocation)
     {
         var flags = invocation.Flags;
+        var drain = flags.Text("availability").Equals("drain", StringComparison.OrdinalIgnoreCase) && !flags.IsSet("detach") ? new DrainProgress(invocation.Context, invocation.Args[0]) : null;
         Change(invocation, invocation.Args[0], spec =>
         {
             if (flags.Changed("role"))
@@ -217,6 +219,7 @@ internal static class NodeCommands
             return true;
         });
         invocation.Out.WriteLine(invocation.Args[0]);
+        drain?.Wait();
         return 0;
     }
 

@@ -12,7 +12,14 @@ internal sealed record LabelFlag(string Name, string TypeName, string Usage)
 
     private static readonly LabelFlag s_certGrace = new("cert-grace", "duration", "How long a node's expired certificate is still renewed, 0 for not at all (default 30d)");
 
-    public static IEnumerable<LabelFlag> OfService => CliExtension.All.SelectMany(extension => extension.ServiceFlags).Prepend(s_strategy);
+    private static readonly LabelFlag[] s_ofService =
+    [
+        s_strategy,
+        new("move-order", "string", "Order of tasks when their node is drained (\"start-first\", \"stop-first\") (default: the update order)"),
+        new("move-timeout", "duration", "How long the new task of a start-first move may take to run (default 5m)"),
+    ];
+
+    public static IEnumerable<LabelFlag> OfService => s_ofService.Concat(CliExtension.All.SelectMany(extension => extension.ServiceFlags));
 
     public static IEnumerable<LabelFlag> OfSwarm => CliExtension.All.SelectMany(extension => extension.SwarmFlags).Concat([s_strategy, s_certGrace]);
 

@@ -91,7 +91,7 @@ internal sealed class TopScreen
         ("u", "service") => ["service", "stats", id],
         ("u", "task") => ["stats", id],
         ("s", "service") => Ask($"Replicas of {name}: ", count => count.Length > 0 ? ["service", "scale", "--detach", $"{name}={count}"] : null),
-        ("d", "node") => Ask($"Drain {name}? Its tasks stop. [y/N] ", answer => answer is "y" or "yes" ? ["node", "update", "--availability", "drain", id] : null),
+        ("d", "node") => Ask($"Drain {name}? Its tasks stop. [y/N] ", answer => answer is "y" or "yes" ? ["node", "update", "--detach", "--availability", "drain", id] : null),
         ("a", "node") => Ask($"Activate {name}? [y/N] ", answer => answer is "y" or "yes" ? ["node", "update", "--availability", "active", id] : null),
         _ => null,
     };

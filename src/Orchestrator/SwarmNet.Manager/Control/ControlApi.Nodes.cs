@@ -38,6 +38,11 @@ public sealed partial class ControlApi
                         }
 
                         var node = AtVersion(current, version);
+                        if (spec.Availability == NodeAvailability.Active && current.Spec?.Availability > NodeAvailability.Active)
+                        {
+                            node.ActivatedAt = transaction.Now;
+                        }
+
                         node.Spec = spec.Clone();
                         transaction.Update(node, isSpecified: true);
                         return node;

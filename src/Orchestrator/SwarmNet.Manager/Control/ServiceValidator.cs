@@ -37,6 +37,7 @@ internal static class ServiceValidator
         }
 
         Refuse.Unreadable(() => StrategyLabel.Check(spec.Annotations));
+        Refuse.Unreadable(() => Orchestrators.MoveLabels.Check(spec));
         ManagerExtension.CheckAll(extension => extension.Check(spec));
     }
 

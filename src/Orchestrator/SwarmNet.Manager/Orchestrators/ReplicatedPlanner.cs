@@ -14,9 +14,11 @@ internal static class ReplicatedPlanner
             .Select(group => new Slot(group.Key, string.Empty, group)).OrderBy(slot => slot.Number).ToList();
         List<Slot> occupied = [];
         List<Slot> dead = [];
+        var mover = new SlotMover(view, service, plan, now);
         foreach (var slot in slots)
         {
-            var isLive = SlotRestarter.Restart(view, service, slot, plan, now);
+            slot.Leaving = mover.Leaving(slot);
+            var isLive = slot.Leaving is not null || SlotRestarter.Restart(view, service, slot, plan, now);
             (isLive || IsHeld(service, slot) ? occupied : dead).Add(slot);
         }
 
@@ -40,6 +42,7 @@ internal static class ReplicatedPlanner
         foreach (var slot in occupied)
         {
             SlotRestarter.Promote(view, slot, plan, now);
+            mover.Move(slot);
         }
 
         Updater.Plan(view, service, occupied, plan, now);
@@ -99,12 +102,17 @@ internal static class ReplicatedPlanner
 
         return removed;
 
-        (bool, int, string) PackedRank(Slot slot) => (slot.Live.All(task => task.Status.State != TaskState.Running), -countByNode[slot.Live.First().NodeId], slot.Live.First().NodeId);
+        (bool, int, string) PackedRank(Slot slot)
+        {
+            var nodeId = (slot.Leaving ?? slot.Live.First()).NodeId;
+            return (slot.Live.All(task => task.Status.State != TaskState.Running), -countByNode[nodeId], nodeId);
+        }
     }
 
     private static int IndexOnNode(Slot slot, Dictionary<string, int> countByNode)
     {
-        var nodes = slot.Live.Select(task => task.NodeId).Distinct().ToList();
+        // One that moves still runs where it was.
+        var nodes = slot.Leaving is { } leaving ? [leaving.NodeId] : slot.Live.Select(task => task.NodeId).Distinct().ToList();
         if (nodes.Count != 1 || nodes[0].Length == 0)
         {
             return -1;

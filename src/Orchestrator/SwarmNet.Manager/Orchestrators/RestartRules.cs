@@ -51,6 +51,16 @@ internal static class RestartRules
         }
     }
 
+    /// <summary>A move is no restart, and makes none undone.</summary>
+    public static void Inherit(SwarmTask moved, SwarmTask successor)
+    {
+        if (moved.Lineage is { } lineage && moved.SpecVersion.Index() == successor.SpecVersion.Index())
+        {
+            successor.Lineage.Restarts = lineage.Restarts;
+            successor.Lineage.RestartedAt.AddRange(lineage.RestartedAt);
+        }
+    }
+
     private static ulong CountRestarts(SwarmTask ended)
     {
         var window = Window(ended.Spec.Restart);

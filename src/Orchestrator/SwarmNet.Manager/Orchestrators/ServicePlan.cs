@@ -12,10 +12,11 @@ namespace SwarmNet.Manager.Orchestrators;
 internal sealed class ServicePlan(StoreView view, string serviceId, Func<string> newId)
 {
     private readonly List<(SwarmTask Task, SwarmTask? Replaced)> _created = [];
+    private readonly List<SwarmTask[]> _joined = [];
     private readonly Dictionary<string, SwarmTask> _changed = new(StringComparer.Ordinal);
     private readonly ulong _serviceVersion = Version(view, serviceId);
 
-    public bool IsEmpty => _created.Count + _changed.Count == 0 && Service is null;
+    public bool IsEmpty => _created.Count + _joined.Count + _changed.Count == 0 && Service is null;
 
     /// <summary>The changed service object; null when it stays.</summary>
     public Service? Service { get; set; }
@@ -42,11 +43,7 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
             return;
         }
 
-        if (!_changed.TryGetValue(task.Id, out var clone))
-        {
-            _changed[task.Id] = clone = task.Clone();
-        }
-
+        var clone = Change(task);
         clone.DesiredState = desired;
         if (desired >= TaskState.Shutdown && clone.Status.State < TaskState.Assigned)
         {
@@ -62,10 +59,15 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
         if (task.DesiredState < TaskState.Shutdown || (task.DesiredState == TaskState.Shutdown && !RestartRules.ShouldRestart(task)))
         {
             SetDesired(task, TaskState.Shutdown);
-            var clone = _changed[task.Id] = _changed.GetValueOrDefault(task.Id) ?? task.Clone();
-            (clone.Lineage ??= new TaskLineage()).WasStopped = true;
+            (Change(task).Lineage ??= new TaskLineage()).WasStopped = true;
         }
     }
+
+    /// <summary>The copy of a task that will be stored.</summary>
+    public SwarmTask Change(SwarmTask task) => _changed.TryGetValue(task.Id, out var clone) ? clone : _changed[task.Id] = task.Clone();
+
+    /// <summary>The changes of these tasks are stored together or not at all.</summary>
+    public void Join(params SwarmTask[] tasks) => _joined.Add(tasks);
 
     public void LookAgain(DateTimeOffset at)
     {
@@ -80,13 +82,18 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
     {
         foreach (var (task, replaced) in _created)
         {
-            var old = replaced is not null && _changed.Remove(replaced.Id, out var change) ? change : null;
+            var old = replaced is null ? [] : Take([replaced]);
             batch.Add(transaction => Write(transaction, task, old), lookAgain);
+        }
+
+        foreach (var changes in _joined.Select(Take))
+        {
+            batch.Add(transaction => Write(transaction, null, changes), lookAgain);
         }
 
         foreach (var task in _changed.Values)
         {
-            batch.Add(transaction => Write(transaction, null, task), lookAgain);
+            batch.Add(transaction => Write(transaction, null, [task]), lookAgain);
         }
 
         if (Service is { } service)
@@ -108,17 +115,23 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
         }
     }
 
-    private bool Write(StoreTransaction transaction, SwarmTask? created, SwarmTask? changed)
+    private SwarmTask[] Take(SwarmTask[] tasks) => [.. tasks.Select(task => _changed.Remove(task.Id, out var change) ? change : null).OfType<SwarmTask>()];
+
+    private bool Write(StoreTransaction transaction, SwarmTask? created, SwarmTask[] changes)
     {
-        var isCurrent = IsServiceCurrent(transaction.View)
-            && (changed is null || transaction.View.Tasks.Get(changed.Id)?.Meta.Version.Index == changed.Meta.Version.Index);
+        var isCurrent = IsServiceCurrent(transaction.View);
+        foreach (var changed in changes)
+        {
+            isCurrent &= transaction.View.Tasks.Get(changed.Id)?.Meta.Version.Index == changed.Meta.Version.Index;
+        }
+
         if (!isCurrent)
         {
             return false;
         }
 
         // A change may be asked for twice, and its version is overwritten the first time.
-        if (changed is not null)
+        foreach (var changed in changes)
         {
             transaction.Update(changed.Clone());
         }

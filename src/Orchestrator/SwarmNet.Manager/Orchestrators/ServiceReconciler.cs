@@ -25,7 +25,8 @@ internal sealed class ServiceReconciler : IReconciler
     /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => (change.Before, change.After) switch
     {
-        (SwarmTask before, SwarmTask after) => before.Status.State != after.Status.State && after.Status.State >= TaskState.Running,
+        (SwarmTask before, SwarmTask after) => (before.Status.State != after.Status.State && after.Status.State >= TaskState.Running)
+            || before.IsMoving() != after.IsMoving() || (MayBeAwaited(after) && before.Status.Err != after.Status.Err),
         (SwarmTask, null) or (null, Node) or (Node, null) => true,
         (Node before, Node after) => !Equals(before.Spec, after.Spec) || !Equals(before.Status, after.Status)
             || !Equals(before.Description, after.Description) || before.Role != after.Role,
@@ -113,12 +114,15 @@ internal sealed class ServiceReconciler : IReconciler
 
     private void ObserveTask(SwarmTask task, bool isRemoved, DateTimeOffset now)
     {
-        // A task that comes up moves nothing but an update.
-        if (isRemoved || task.Status.State != TaskState.Running || _updating.Contains(task.ServiceId))
+        // A task that comes up concerns nothing but an update or a move.
+        if (isRemoved || task.Status.State != TaskState.Running || _updating.Contains(task.ServiceId) || MayBeAwaited(task) || task.Lineage?.Move is not null)
         {
             _queue.Mark(task.ServiceId, now);
         }
     }
+
+    /// <summary>Another task may run until this one does, or finds no node.</summary>
+    private static bool MayBeAwaited(SwarmTask task) => task.Lineage is { MovedFrom.Length: > 0 } or { Turn: not null };
 
     private static void SetMember(HashSet<string> set, string id, bool isMember)
     {

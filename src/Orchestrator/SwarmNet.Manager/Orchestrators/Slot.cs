@@ -31,6 +31,9 @@ internal sealed class Slot
     /// <summary>A task that ended got its replacement in this very look: it is not in <see cref="Tasks"/> yet.</summary>
     public bool IsReplaced { get; set; }
 
+    /// <summary>The task that runs until its successor does: the slot is the <see cref="SlotMover"/>'s in this look.</summary>
+    public SwarmTask? Leaving { get; set; }
+
     public SwarmTask Newest => Tasks[^1];
 
     /// <summary>Tasks that are wanted to run, or to wait ready.</summary>

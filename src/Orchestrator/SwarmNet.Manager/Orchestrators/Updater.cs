@@ -71,7 +71,7 @@ internal sealed class Updater
                 turns.Add(turn);
             }
 
-            if (slot.IsReplaced)
+            if (slot.IsReplaced || slot.Leaving is not null)
             {
                 working++;
             }
@@ -216,6 +216,12 @@ internal sealed class Updater
         SwarmTask? live = null;
         foreach (var task in slot.Live)
         {
+            if (task.IsMoving())
+            {
+                // It ended, or lost its node, beside its successor, and has been told to stop in this look.
+                continue;
+            }
+
             if (live is not null)
             {
                 return true;

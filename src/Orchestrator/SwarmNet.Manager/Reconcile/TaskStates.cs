@@ -15,6 +15,9 @@ internal static class TaskStates
     /// <summary>It neither runs nor is it wanted to: its addresses and reservations are free.</summary>
     public static bool IsDead(this SwarmTask task) => task.DesiredState > TaskState.Running && task.IsFinished();
 
+    /// <summary>It is to go to another node, the new one first, and that has not failed.</summary>
+    public static bool IsMoving(this SwarmTask task) => task.Lineage?.Move is { Failure.Length: 0 };
+
     /// <summary>When the manager learnt of its state; the node's clock where the manager's is not known.</summary>
     public static DateTimeOffset StateTime(this SwarmTask task) =>
         (task.Status.AppliedAt ?? task.Status.Timestamp)?.ToDateTimeOffset() ?? DateTimeOffset.UnixEpoch;

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Reconcile;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Scheduler;
@@ -20,14 +21,14 @@ internal sealed class SpreadTree
 
     private SpreadTree(Strategy strategy) => _strategy = strategy;
 
-    /// <summary>Builds the tree; nodes that the filters refuse count with their tasks and are not offered.</summary>
-    public static SpreadTree Build(IEnumerable<NodeInfo> nodes, SwarmTask task, Strategy strategy, FilterRun filters, DateTimeOffset now)
+    /// <summary>Builds the tree; nodes that the filters or <paramref name="isOffered"/> refuse count with their tasks and are not offered.</summary>
+    public static SpreadTree Build(IEnumerable<NodeInfo> nodes, SwarmTask task, Strategy strategy, FilterRun filters, DateTimeOffset now, Func<NodeInfo, bool>? isOffered = null)
     {
         var levels = Levels(task);
         var root = new SpreadTree(strategy);
         foreach (var node in nodes)
         {
-            root.Add(node, task, levels, filters.Passes(node), now);
+            root.Add(node, task, levels, isOffered?.Invoke(node) != false && filters.Passes(node), now);
         }
 
         return root;
@@ -72,7 +73,8 @@ internal sealed class SpreadTree
         return placed;
     }
 
-    private static List<Func<Node, string?>> Levels(SwarmTask task)
+    /// <summary>For each preference, the branch of a node.</summary>
+    public static List<Func<Node, string?>> Levels(SwarmTask task)
     {
         List<Func<Node, string?>> levels = [];
         foreach (var preference in task.Spec.Placement?.Preferences ?? [])
@@ -117,7 +119,8 @@ internal sealed class SpreadTree
 
     private void Count(NodeInfo node, SwarmTask task, bool isCandidate)
     {
-        _serviceTasks += node.ActiveTasksOf(task.ServiceId);
+        // Those of a drained node only wait for their successors.
+        _serviceTasks += node.Node.IsDrained() ? 0 : node.ActiveTasksOf(task.ServiceId);
         _candidates += isCandidate ? 1 : 0;
     }
 }

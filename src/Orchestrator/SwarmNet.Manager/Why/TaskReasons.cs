@@ -44,9 +44,11 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             : task.Lineage?.WasStopped == true || service.IsStopped() ? "its service was stopped"
             : service.Runs is { } runs && runs.Running?.Iteration != task.JobIteration.Index() ? "its run is over"
             : task.DesiredState == TaskState.Remove ? "its service was scaled down"
+            : view.Tasks.Get(task.Lineage?.MovedFrom ?? "") is { Lineage.Move.Failure: { Length: > 0 } failure } ? $"the move that brought it was given up: {failure}"
             : node?.Outages.Any(outage => outage.DownAt.ToDateTimeOffset() is var at && at >= task.CreatedAt() && (!task.IsFinished() || at <= task.StateTime())) == true ? $"{name} went down"
             : DirtyCheck.IsDirty(service, task, node) ? "its service has another specification now"
             : node.IsDrained() ? $"{name} is drained"
+            : task.IsMoving() ? "it was moved to another node"
             : "an update or a change of its node, which has been undone since";
         return [new(Subject([task]), $"was told to stop: {cause}") { IsNote = true }];
     }

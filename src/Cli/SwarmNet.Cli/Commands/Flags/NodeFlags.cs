@@ -35,6 +35,7 @@ internal static class NodeFlags
     public static void Update(FlagSet flags)
     {
         flags.Add("availability", "", FlagKind.Text, "string", "Availability of the node (\"active\", \"pause\", \"drain\")");
+        flags.Bool("detach", "d", "Do not wait for a drain to end");
         flags.Add("label-add", "", FlagKind.List, "list", "Add or update a node label (\"key=value\")");
         flags.Add("label-rm", "", FlagKind.List, "list", "Remove a node label if exists");
         flags.Add("role", "", FlagKind.Text, "string", "Role of the node (\"worker\", \"manager\")");

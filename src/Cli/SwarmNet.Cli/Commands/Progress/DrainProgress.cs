@@ -1,0 +1,88 @@
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands.Progress;
+
+/// <summary>
+/// Waits until the tasks of a drained node have stopped, and their replacements run or say why not. Progress goes to standard error: Docker's output is the node's name alone.
+/// </summary>
+internal sealed class DrainProgress
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
+
+    private readonly CliContext _context;
+    private readonly string _node;
+    private readonly Names _names;
+    private readonly Dictionary<string, DrainedTask> _tasks = new(StringComparer.Ordinal);
+
+    /// <summary>Made before the drain: a task that stops quickly may be gone at the first look.</summary>
+    public DrainProgress(CliContext context, string node)
+    {
+        (_context, _node, _names) = (context, node, new Names(context.Client, resolve: true));
+        Note(Tasks("node", node));
+    }
+
+    public void Wait()
+    {
+        using var interrupt = new CancellationTokenSource();
+        using var registration = _context.CatchInterrupt(interrupt);
+        for (_context.Flush(); !Step(); _context.Flush())
+        {
+            if (interrupt.Token.WaitHandle.WaitOne(s_interval))
+            {
+                _context.Error.WriteLine($"Operation continuing in background.\nUse `{_context.ProgramName} node ps {_node}` to check progress.");
+                return;
+            }
+        }
+    }
+
+    /// <summary>True when there is nothing more to wait for.</summary>
+    private bool Step()
+    {
+        Note(Tasks("node", _node));
+        var open = _tasks.Values.Where(task => !task.IsOver).ToList();
+        if (open.Count == 0)
+        {
+            return true;
+        }
+
+        var node = _context.Client.Get($"/nodes/{Query.Escape(_node)}");
+        if (node.Text("Spec", "Availability") != "drain")
+        {
+            throw new CliException($"the drain has not ended: the availability of {_node} was changed to {node.Text("Spec", "Availability")}");
+        }
+
+        foreach (var service in open.GroupBy(task => task.ServiceId))
+        {
+            var slots = Tasks("service", service.Key).ToLookup(task => task.Number("Slot"));
+            foreach (var task in service.Where(task => task.Look([.. slots[task.Slot]], node.Text("Status", "State") == "down", _names)))
+            {
+                _context.Error.WriteLine($"{_names.Service(task.ServiceId)}.{(task.Slot > 0 ? $"{task.Slot}" : _node)}: {task.Text}");
+            }
+        }
+
+        return open.TrueForAll(task => task.IsOver);
+    }
+
+    private void Note(List<Json> tasks)
+    {
+        foreach (var task in tasks.Where(task => task.Text("ServiceID").Length > 0 && !TaskState.IsTerminal(TaskState.Actual(task))))
+        {
+            _tasks.TryAdd(task.Text("ID"), new DrainedTask(task, tasks.Max(any => any.Number("Version", "Index"))));
+        }
+    }
+
+    /// <summary>None of a node or service that is not there.</summary>
+    private List<Json> Tasks(string filter, string value)
+    {
+        try
+        {
+            return _context.Client.Get(new Filters().Add(filter, value).AppendTo("/tasks")).Items();
+        }
+        catch (EngineException error) when (error.Status == 404)
+        {
+            return [];
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands.Progress;
+
+/// <summary>What becomes of one task of a drained node.</summary>
+/// <param name="first">The task when it was first seen.</param>
+/// <param name="since">A version of the store from then: what failed before has nothing to do with the drain.</param>
+internal sealed class DrainedTask(Json first, long since)
+{
+    private string? _successorId;
+
+    public string ServiceId => first.Text("ServiceID");
+
+    public long Slot => first.Number("Slot");
+
+    public string Text { get; private set; } = "";
+
+    public bool IsOver { get; private set; }
+
+    /// <summary>Takes the tasks of its slot as they are now. True when <see cref="Text"/> has changed.</summary>
+    public bool Look(List<Json> slot, bool isNodeDown, Names names)
+    {
+        var own = slot.Where(task => task.Text("ID") == first.Text("ID")).DefaultIfEmpty(Json.Absent).First();
+        var isToldToStop = !own.Exists || TaskState.Desired(own) > TaskState.Complete;
+        var hasEnded = !own.Exists || TaskState.IsTerminal(TaskState.Actual(own));
+        var isReplaced = Slot > 0 && !first.At("JobIteration").Exists;
+        var (successor, isSettled) = isReplaced ? Successor(slot, names) : ("", true);
+        IsOver = isSettled && (isToldToStop ? hasEnded || isNodeDown : hasEnded && !isReplaced);
+        var state = hasEnded ? "stopped" : !isToldToStop ? "still here" : isNodeDown ? "its node is down" : "stopping";
+        var before = Text;
+        Text = successor.Length > 0 ? $"{state}; {successor}" : isReplaced && IsOver ? $"{state}; not replaced" : state;
+        return Text != before;
+    }
+
+    private (string Text, bool IsSettled) Successor(List<Json> slot, Names names)
+    {
+        var others = slot.Where(task => task.Text("NodeID") != first.Text("NodeID")).OrderByDescending(task => task.Time("CreatedAt")).ToList();
+        var live = others.FindAll(task => !TaskState.IsTerminal(TaskState.Desired(task)));
+        var failed = others.FindAll(task => task.Text("Status", "State") is "failed" or "rejected" or "complete" && task.Number("Version", "Index") > since);
+        var isAnother = live.Count > 0 && _successorId is not null && !slot.Exists(task => task.Text("ID") == _successorId);
+        _successorId ??= live.Select(task => task.Text("ID")).FirstOrDefault();
+        return (live.FindAll(TaskState.IsRunning), live, failed) switch
+        {
+            ([var runs, ..], _, _) => ($"the new task runs on {names.Node(runs.Text("NodeID"))}", true),
+            (_, _, [var ended, ..]) => ($"the new task has ended on {names.Node(ended.Text("NodeID"))}: {Reason(ended)}", true),
+            (_, [var waits, ..], _) when waits.Text("Status", "Err").Length > 0 => ($"the new task is {waits.Text("Status", "State")}: {Reason(waits)}", true),
+
+            // With a short history of tasks a failure may never be seen.
+            _ when isAnother => ("the new task has ended and is restarted", true),
+            (_, [var starts, ..], _) => (starts.Text("NodeID") is { Length: > 0 } node ? $"the new task starts on {names.Node(node)}" : "", false),
+            _ => ("", true),
+        };
+    }
+
+    private static string Reason(Json task) =>
+        string.Concat((task.Text("Status", "Err") is { Length: > 0 } error ? error : task.Text("Status", "State")).Select(c => char.IsControl(c) ? ' ' : c));
+}

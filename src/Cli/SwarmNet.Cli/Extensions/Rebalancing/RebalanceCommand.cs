@@ -1,0 +1,123 @@
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Extensions.Rebalancing;
+
+/// <summary><c>swarm service rebalance</c>: not Docker's.</summary>
+internal static class RebalanceCommand
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
+
+    public static Command Command => new()
+    {
+        Use = "rebalance [OPTIONS] [SERVICE...]",
+        Short = "Move running tasks to where they would be placed today",
+        Long = "Move running tasks to where they would be placed today: one task of a service at a time, the new one first.\n"
+            + "Without a name all services are meant, but for those with local volumes or bind mounts, whose data would stay behind.",
+        Example = "{0} service rebalance --dry-run\n{0} service rebalance web",
+        Flags = flags =>
+        {
+            flags.Bool("detach", "d", "Exit immediately instead of waiting for the moves");
+            flags.Bool("dry-run", "", "Print the moves, and make none");
+        },
+        Complete = ServiceCommands.ServiceNames,
+        Run = Run,
+    };
+
+    private static int Run(Invocation invocation)
+    {
+        var (client, isDry, areNamed) = (invocation.Context.Client, invocation.Flags.IsSet("dry-run"), invocation.Args.Count > 0);
+        var plan = client.Get($"/swarmnet/rebalance?{string.Join('&', invocation.Args.Select(name => "service=" + Query.Escape(name)))}".TrimEnd('?')).Items();
+        foreach (var service in plan)
+        {
+            foreach (var move in isDry ? service.Items("Moves") : [])
+            {
+                invocation.Out.WriteLine($"{move.Text("Task")}: {move.Text("From")} -> {move.Text("To")}");
+            }
+
+            service.Items("Notes").ForEach(note => invocation.Error.WriteLine($"{service.Text("Name")}: {note.Text()}"));
+        }
+
+        var wanted = plan.FindAll(service => service.IsTrue("Worthwhile"));
+        if (wanted.Count == 0)
+        {
+            invocation.Error.WriteLine("nothing to move");
+        }
+
+        List<string> errors = [];
+        List<Json> begun = [];
+        foreach (var service in isDry ? [] : wanted)
+        {
+            Try(service, errors, () =>
+            {
+                client.Post($"{PathOf(service)}{(areNamed ? "?named=1" : "")}");
+                begun.Add(service);
+            });
+        }
+
+        if (invocation.Flags.IsSet("detach"))
+        {
+            begun.ForEach(service => invocation.Out.WriteLine(service.Text("Name")));
+        }
+        else
+        {
+            Wait(invocation.Context, begun, errors);
+        }
+
+        return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors));
+    }
+
+    private static void Wait(CliContext context, List<Json> services, List<string> errors)
+    {
+        using var interrupt = new CancellationTokenSource();
+        using var registration = context.CatchInterrupt(interrupt);
+        Dictionary<string, string> told = [];
+        while (true)
+        {
+            services.RemoveAll(service =>
+            {
+                var status = Json.Absent;
+                Try(service, errors, () => status = context.Client.Get(PathOf(service)));
+                var (name, message) = (service.Text("Name"), status.Text("Message"));
+                if (status.Text("State") == "stopped")
+                {
+                    errors.Add($"{name}: rebalancing has stopped: {message}");
+                }
+                else if (status.Exists && told.GetValueOrDefault(name) != message)
+                {
+                    context.Out.WriteLine($"{name}: {told[name] = message}");
+                }
+
+                return status.Text("State") != "running";
+            });
+            context.Flush();
+            if (services.Count == 0)
+            {
+                return;
+            }
+
+            if (interrupt.Token.WaitHandle.WaitOne(s_interval))
+            {
+                context.Out.WriteLine($"Operation continuing in background.\nUse `{context.ProgramName} why {services[0].Text("Name")}` to check progress.");
+                return;
+            }
+        }
+    }
+
+    private static string PathOf(Json service) => $"/swarmnet/services/{service.Text("ID")}/rebalance";
+
+    /// <summary>A refusal for one service does not end it for the others.</summary>
+    private static void Try(Json service, List<string> errors, Action ask)
+    {
+        try
+        {
+            ask();
+        }
+        catch (EngineException error)
+        {
+            errors.Add($"{service.Text("Name")}: {CommandRunner.Describe(error)}");
+        }
+    }
+}

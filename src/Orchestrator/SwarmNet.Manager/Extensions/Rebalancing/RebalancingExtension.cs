@@ -1,0 +1,30 @@
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Why;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Extensions.Rebalancing;
+
+/// <summary>Moves running tasks to where the scheduler would put them today, on request or when a node comes.</summary>
+internal sealed class RebalancingExtension : ManagerExtension
+{
+    private static readonly TimeSpan Forgotten = TimeSpan.FromDays(1);
+
+    public override void Check(ServiceSpec spec) => RebalanceRules.Check(spec);
+
+    public override void Check(ClusterSpec spec) => RebalanceRules.Check(spec.Annotations);
+
+    public override IEnumerable<IReconciler> Reconcilers(Func<string> newId) => [new Rebalancer()];
+
+    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now)
+    {
+        var name = service.Spec.Annotations.Name;
+        return service.Rebalance switch
+        {
+            { State: RebalanceStatus.Types.State.Running } status => [new(name, $"rebalancing: {status.Message}") { IsNote = true }],
+            { State: RebalanceStatus.Types.State.Stopped } status when now - status.StartedAt.ToDateTimeOffset() < Forgotten =>
+                [new(name, $"rebalancing has stopped: {status.Message}", $"once the cause is fixed, run `swarm service rebalance {name}`") { IsNote = true }],
+            _ => [],
+        };
+    }
+}

@@ -1,0 +1,146 @@
+using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Why;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Orchestrators;
+
+/// <summary>
+/// Takes running tasks of a replicated service to other nodes, the new one first: those with a <see cref="TaskMove"/>, and those of drained nodes where the service allows it.
+/// If the new one does not come up, a task on a drained node stops all the same, and any other stays.
+/// </summary>
+internal sealed class SlotMover(StoreView view, Service service, ServicePlan plan, DateTimeOffset now)
+{
+    private readonly bool _isStartFirst = MoveLabels.IsStartFirst(service.Spec);
+
+    /// <summary>The task of the slot that runs on until its successor does; null when none does.</summary>
+    public SwarmTask? Leaving(Slot slot)
+    {
+        SwarmTask? drained = null;
+        foreach (var task in slot.Tasks)
+        {
+            var mayLeave = (_isStartFirst || task.IsMoving()) && task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
+            if (!mayLeave || view.Nodes.Get(task.NodeId) is not { Status.State: not NodeState.Down } node)
+            {
+                continue;
+            }
+
+            if (task.IsMoving() && (_isStartFirst || !node.IsDrained()))
+            {
+                return task;
+            }
+
+            drained ??= _isStartFirst && node.IsDrained() && RestartRules.ShouldRestart(task) ? task : null;
+        }
+
+        return drained;
+    }
+
+    /// <summary>Takes the next step for <see cref="Slot.Leaving"/>.</summary>
+    public void Move(Slot slot)
+    {
+        if (slot.Leaving is not { } old)
+        {
+            return;
+        }
+
+        var mustGo = view.Nodes.Get(old.NodeId).IsDrained();
+        var successor = SuccessorOf(slot, old);
+        if (!mustGo && (IsDirty(old) || (successor is not null && IsDirty(successor))))
+        {
+            // An update replaces it anyway.
+            Withdraw(old, successor, failure: null);
+        }
+        else if (successor is null)
+        {
+            Begin(slot, old, mustGo);
+        }
+        else if (successor.Status.State == TaskState.Running && !HasLostNode(successor))
+        {
+            Stop(old);
+        }
+        else if (mustGo && HasLostNode(successor))
+        {
+            // Nodes are often drained one after the other. The next look finds it another.
+            Stop(successor);
+        }
+        else if (Failure(old, successor) is not { } failure)
+        {
+            plan.LookAgain(Deadline(old));
+            if (!old.IsMoving())
+            {
+                Mark(old);
+            }
+        }
+        else if (mustGo)
+        {
+            // From here on it is any slot whose task waits or has failed.
+            Stop(old);
+        }
+        else
+        {
+            Withdraw(old, successor, failure);
+        }
+    }
+
+    /// <summary>The move's own task, or the one that an update has put beside the old one.</summary>
+    private SwarmTask? SuccessorOf(Slot slot, SwarmTask old) =>
+        slot.Live.LastOrDefault(task => task.Lineage?.MovedFrom == old.Id) ?? slot.Live.SkipWhile(task => task.Id != old.Id).Skip(1).LastOrDefault(task => !IsDirty(task));
+
+    private void Begin(Slot slot, SwarmTask old, bool mustGo)
+    {
+        var task = TaskFactory.Create(view, service, slot, TaskState.Running, now);
+        task.NodeId = mustGo ? string.Empty : old.Lineage.Move.NodeId;
+        task.Lineage.MovedFrom = old.Id;
+        task.Lineage.Turn = new UpdateTurns(service).HandOn(old);
+        RestartRules.Inherit(old, task);
+        Mark(old);
+        plan.Create(task, old);
+        plan.LookAgain(now);
+    }
+
+    private void Mark(SwarmTask old)
+    {
+        var lineage = plan.Change(old).Lineage ??= new TaskLineage();
+        lineage.Move = old.IsMoving() ? lineage.Move : new TaskMove { Since = now.ToTimestamp() };
+    }
+
+    private void Stop(SwarmTask task)
+    {
+        plan.SetDesired(task, TaskState.Shutdown);
+        plan.LookAgain(now);
+    }
+
+    /// <summary>The old task stays. A successor that an update brought stays too.</summary>
+    private void Withdraw(SwarmTask old, SwarmTask? successor, string? failure)
+    {
+        var lineage = plan.Change(old).Lineage;
+        lineage.Move = failure is null ? null : new TaskMove(lineage.Move) { Failure = failure };
+        if (successor?.Lineage?.MovedFrom == old.Id)
+        {
+            // What becomes of a slot's newest task decides what comes next.
+            lineage.Generation = Slot.Generation(successor) + 1;
+            plan.SetDesired(successor, TaskState.Shutdown);
+            plan.Join(old, successor);
+        }
+
+        plan.LookAgain(now);
+    }
+
+    /// <summary>Why the successor is not worth waiting for; null while it is.</summary>
+    private string? Failure(SwarmTask old, SwarmTask successor) => TaskStatusLimits.Cut(successor.Status.Err, 500) switch
+    {
+        var error when successor.IsFinished() => $"the new task {successor.Id} has ended: {(error.Length > 0 ? error : Wording.Of(successor.Status.State))}",
+        _ when HasLostNode(successor) => $"{Wording.NodeName(view, successor.NodeId)} takes no tasks any more",
+        { Length: > 0 } error when successor.Status.State < TaskState.Assigned => $"the new task cannot be placed: {error}",
+        _ when Deadline(old) <= now => $"the new task was still {Wording.Of(successor.Status.State)} after {Wording.Span(MoveLabels.TimeoutOf(service.Spec))}",
+        _ => null,
+    };
+
+    private DateTimeOffset Deadline(SwarmTask old) => (old.IsMoving() ? old.Lineage.Move.Since.ToDateTimeOffset() : now) + MoveLabels.TimeoutOf(service.Spec);
+
+    private bool HasLostNode(SwarmTask task) => task.NodeId.Length > 0 && SlotRestarter.IsNodeLost(view.Nodes.Get(task.NodeId));
+
+    private bool IsDirty(SwarmTask task) => DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId));
+}
