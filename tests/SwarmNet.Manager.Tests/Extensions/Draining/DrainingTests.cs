@@ -90,6 +90,20 @@ public sealed class DrainingTests
         Assert.That(_cluster.Running(id).Select(task => task.NodeId), Does.Contain("a"));
     }
 
+    [Test]
+    public void Its_only_task_runs_until_the_new_one_does_where_the_service_starts_first()
+    {
+        _cluster.AddNode("a");
+        var spec = Specs.Replicated("web", 1);
+        spec.Update = new UpdateConfig { Order = UpdateConfig.Types.UpdateOrder.StartFirst };
+        var id = Serve(spec);
+        _cluster.AddNode("b");
+        _cluster.AfterStep = () => Assert.That(_cluster.View.TasksOfService(id), Has.Some.Matches<SwarmTask>(task => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running }));
+        _cluster.UpdateNode("a", node => node.Description.IsShuttingDown = true);
+        _cluster.Advance(s_moment);
+        Assert.That(_cluster.Running(id).Select(task => task.NodeId), Is.EqualTo(new[] { "b" }));
+    }
+
     private string Serve(ServiceSpec spec)
     {
         var id = _cluster.AddService(spec);
