@@ -1,4 +1,5 @@
 using Grpc.Core;
+using SwarmNet.Agent.Network;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Swarm;
@@ -24,6 +25,7 @@ internal sealed class Founding(NodePlace place)
                 ClusterSpec = request.Spec,
                 DefaultAddressPool = request.DefaultAddrPool,
                 SubnetSize = request.SubnetSize,
+                Routes = RouteReport.ReadHost(),
                 DataPathPort = request.DataPathPort,
                 AutoLock = request.AutoLockManagers,
             },

@@ -177,6 +177,7 @@ internal sealed class Membership : IAsyncDisposable
             Hostname = current.AtStart.Hostname,
             GenericResources = current.AtStart.GenericResources,
             Labels = () => current.Labels,
+            Routes = new RouteReport(RouteReport.ReadHost, TimeProvider.System).Current,
             EngineVersion = engine.Version,
             Plugins = engine.Plugins,
             PeerImages = images,

@@ -1,10 +1,10 @@
-using System.Net;
 using System.Security.Cryptography;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.KeyManager;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -14,7 +14,6 @@ namespace SwarmNet.Manager;
 /// <summary>The first objects of a swarm: cluster, first node, ingress network, the predefined networks.</summary>
 internal static class ClusterBootstrap
 {
-    private const string DefaultPool = "10.0.0.0/8";
     private const uint DefaultSubnetSize = 24;
     private const uint DefaultDataPathPort = 4789;
 
@@ -28,34 +27,8 @@ internal static class ClusterBootstrap
             throw Refuse.Invalid($"subnet size is out of range: {size}");
         }
 
-        List<IPNetwork> pools = [];
-        foreach (var text in options.DefaultAddressPool)
-        {
-            if (!IPNetwork.TryParse(text, out var pool))
-            {
-                throw Refuse.Invalid($"invalid default address pool {text}: a subnet such as 10.20.0.0/16 or fd00:20::/48 is needed");
-            }
-
-            // The size is that of IPv4 subnets.
-            var subnetSize = pool.IsIPv6() ? DefaultPool6.SubnetSize : size;
-            if (pool.PrefixLength > subnetSize)
-            {
-                throw Refuse.Invalid($"invalid CIDR: default address pool {text} is smaller than a subnet of size {subnetSize}");
-            }
-
-            if (pools.Any(other => other.Contains(pool.BaseAddress) || pool.Contains(other.BaseAddress)))
-            {
-                throw Refuse.Invalid($"invalid default address pool {text}: it overlaps with another one");
-            }
-
-            pools.Add(pool);
-        }
-
-        if (pools.Count > 0 && pools.TrueForAll(static pool => pool.IsIPv6()))
-        {
-            throw Refuse.Invalid($"invalid default address pool {options.DefaultAddressPool[0]}: one for IPv4 such as 10.20.0.0/16 is needed beside it");
-        }
-
+        // As it would be stored, so that nothing is made before a refusal.
+        Complete(new Cluster { Spec = WithDefaults(options.ClusterSpec), SubnetSize = size }, options);
         if (options.DataPathPort is not (0 or (>= 1024 and <= 49151)))
         {
             throw Refuse.Invalid($"invalid data path port number {options.DataPathPort}: it must be between 1024 and 49151");
@@ -136,8 +109,15 @@ internal static class ClusterBootstrap
         }
 
         cluster.NetworkBootstrapKeys.AddRange(keys);
-        cluster.DefaultAddressPool.AddRange(options.DefaultAddressPool.Count == 0 ? [DefaultPool] : options.DefaultAddressPool);
+        Complete(cluster, options);
         return cluster;
+    }
+
+    private static void Complete(Cluster cluster, SwarmManagerOptions options)
+    {
+        cluster.DefaultAddressPool.AddRange(options.DefaultAddressPool.DefaultIfEmpty(DefaultPools.Usual));
+        DefaultPools.Check(cluster);
+        ManagerExtension.CheckAll(extension => extension.Complete(cluster));
     }
 
     private static Node NewNode(SwarmManagerOptions options, ManagerIdentity identity, Certificate certificate) => new()
@@ -151,7 +131,7 @@ internal static class ClusterBootstrap
             Availability = options.Availability,
         },
         Role = NodeRole.Manager,
-        Description = new NodeDescription(),
+        Description = new NodeDescription { Routes = { options.Routes } },
         Status = new NodeStatus { State = NodeState.Unknown },
         Certificate = certificate,
         ManagerStatus = ManagerStatusOf(options, identity),

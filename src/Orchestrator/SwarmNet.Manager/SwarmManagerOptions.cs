@@ -31,6 +31,9 @@ public sealed record SwarmManagerOptions
     /// <summary>Prefix length of these subnets, at most 29; 0 = 24.</summary>
     public uint SubnetSize { get; init; }
 
+    /// <summary>This node's <see cref="NodeDescription.Routes"/>: the ingress network gets its subnet before the node's first session.</summary>
+    public IReadOnlyList<string> Routes { get; init; } = [];
+
     /// <summary>UDP port of VXLAN, 1024 to 49151; 0 = 4789.</summary>
     public uint DataPathPort { get; init; }
 

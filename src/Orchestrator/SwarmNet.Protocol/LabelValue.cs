@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text.RegularExpressions;
 using SwarmNet.Protocol.Templates;
 
@@ -33,6 +34,12 @@ public static partial class LabelValue
     public static string? Word(IDictionary<string, string>? labels, string name, params string[] words) => Find(labels, name) is not { } text ? null
         : words.Contains(text) ? text
         : throw Wrong(name, text, $"{string.Join(", ", words[..^1])} or {words[^1]}");
+
+    /// <summary>A part of a label that is a prefix (CIDR) without host bits, and with IPv4 in its usual four numbers; null for anything else.</summary>
+    public static IPNetwork? Prefix(string text) => text.Split('/') is [var written, _] && IPNetwork.TryParse(text, out var prefix) && IPAddress.TryParse(written, out var address)
+        && (written.Contains(':', StringComparison.Ordinal) ? address is { ScopeId: 0, IsIPv4MappedToIPv6: false } && address.Equals(prefix.BaseAddress) : written == prefix.BaseAddress.ToString())
+            ? prefix
+            : null;
 
     /// <summary>The error of a label that has another form.</summary>
     public static FormatException Wrong(string name, string text, string expected) => new($"the label {name} is {TemplateText.Quote(text)}, where {expected} is expected");

@@ -272,7 +272,7 @@ public sealed class ClusterAllocatorTests
         _cluster.Advance(Moment);
         var waiting = _cluster.View.TasksOfService(id).Where(task => task.Status.State == TaskState.New).ToList();
         Assert.That(waiting, Has.Count.EqualTo(2));
-        Assert.That(waiting.Select(task => task.Status.Err).Distinct().Single(), Is.EqualTo("no free address in network small"));
+        Assert.That(waiting.Select(task => task.Status.Err).Distinct().Single(), Does.StartWith("no free address in network small: scale down"));
 
         _cluster.UpdateService(id, spec => spec.Replicated.Replicas = 3);
         _cluster.Advance(TimeSpan.FromMinutes(1));
@@ -293,7 +293,7 @@ public sealed class ClusterAllocatorTests
         _cluster.Elect();
         var id = _cluster.AddService(Specs.Replicated("web", 1, _cluster.AddNetwork("net1")));
         _cluster.Advance(Moment);
-        Assert.That(_cluster.View.TasksOfService(id).Single().Status.Err, Is.EqualTo("no free subnet for network net1"));
+        Assert.That(_cluster.View.TasksOfService(id).Single().Status.Err, Does.StartWith("no free subnet for network net1: ").And.Contain("swarm network prune"));
     }
 
     [Test]

@@ -10,42 +10,42 @@ public sealed class PoolTests
     [Test]
     public void Subnets_are_first_fit_around_what_is_taken()
     {
-        var pool = new SubnetPool([IPNetwork.Parse("10.0.0.0/22"), IPNetwork.Parse("10.9.0.0/24")], 24);
+        var (pool, allocate) = PoolOf([IPNetwork.Parse("10.0.0.0/22"), IPNetwork.Parse("10.9.0.0/24")], 24);
         Assert.That(pool.TryReserve(IPNetwork.Parse("10.0.1.128/25")), Is.True);
         Assert.That(pool.TryReserve(IPNetwork.Parse("10.0.1.0/24")), Is.False);
-        Assert.That(Allocate(pool), Is.EqualTo("10.0.0.0/24"));
-        Assert.That(Allocate(pool), Is.EqualTo("10.0.2.0/24"));
+        Assert.That(allocate(), Is.EqualTo("10.0.0.0/24"));
+        Assert.That(allocate(), Is.EqualTo("10.0.2.0/24"));
         pool.Release(IPNetwork.Parse("10.0.0.0/24"));
-        Assert.That(Allocate(pool), Is.EqualTo("10.0.0.0/24"));
-        Assert.That(Allocate(pool), Is.EqualTo("10.0.3.0/24"));
-        Assert.That(Allocate(pool), Is.EqualTo("10.9.0.0/24"));
-        Assert.That(pool.TryAllocate(), Is.Null);
+        Assert.That(allocate(), Is.EqualTo("10.0.0.0/24"));
+        Assert.That(allocate(), Is.EqualTo("10.0.3.0/24"));
+        Assert.That(allocate(), Is.EqualTo("10.9.0.0/24"));
+        Assert.That(allocate(), Is.Null);
     }
 
     [Test]
     public void A_taken_range_larger_than_the_pool_leaves_nothing()
     {
-        var pool = new SubnetPool([IPNetwork.Parse("10.1.0.0/16")], 24);
+        var (pool, allocate) = PoolOf([IPNetwork.Parse("10.1.0.0/16")], 24);
         pool.TryReserve(IPNetwork.Parse("10.0.0.0/8"));
-        Assert.That(pool.TryAllocate(), Is.Null);
+        Assert.That(allocate(), Is.Null);
     }
 
     [Test]
     public void The_last_subnet_of_the_address_space_can_be_had()
     {
-        var pool = new SubnetPool([IPNetwork.Parse("255.255.255.0/24")], 25);
-        Assert.That(Allocate(pool), Is.EqualTo("255.255.255.0/25"));
-        Assert.That(Allocate(pool), Is.EqualTo("255.255.255.128/25"));
-        Assert.That(pool.TryAllocate(), Is.Null);
+        var (_, allocate) = PoolOf([IPNetwork.Parse("255.255.255.0/24")], 25);
+        Assert.That(allocate(), Is.EqualTo("255.255.255.0/25"));
+        Assert.That(allocate(), Is.EqualTo("255.255.255.128/25"));
+        Assert.That(allocate(), Is.Null);
     }
 
     [Test]
     public void Ipv6_subnets_are_first_fit_too()
     {
-        var pool = new SubnetPool([IPNetwork.Parse("fd00:1::/62"), IPNetwork.Parse("ffff:ffff:ffff:ffff::/64")], 64);
+        var (pool, allocate) = PoolOf([IPNetwork.Parse("fd00:1::/62"), IPNetwork.Parse("ffff:ffff:ffff:ffff::/64")], 64);
         Assert.That(pool.TryReserve(IPNetwork.Parse("fd00:1:0:1:8000::/65")), Is.True);
         Assert.That(pool.TryReserve(IPNetwork.Parse("fd00::/8")), Is.False);
-        Assert.That(new[] { Allocate(pool), Allocate(pool), Allocate(pool), Allocate(pool), Allocate(pool) },
+        Assert.That(new[] { allocate(), allocate(), allocate(), allocate(), allocate() },
             Is.EqualTo(new[] { "fd00:1::/64", "fd00:1:0:2::/64", "fd00:1:0:3::/64", "ffff:ffff:ffff:ffff::/64", null }));
     }
 
@@ -95,5 +95,9 @@ public sealed class PoolTests
             ports.TryAllocate([new PortConfig { TargetPort = 2, PublishedPort = 30000, Protocol = PortProtocol.Udp }], [], out _, out _), Is.Not.Null);
     }
 
-    private static string? Allocate(SubnetPool pool) => pool.TryAllocate()?.ToString();
+    private static (SubnetPool Pool, Func<string?> Allocate) PoolOf(IPNetwork[] pools, int size)
+    {
+        var pool = new SubnetPool();
+        return (pool, () => pool.TryAllocate(pools, size)?.ToString());
+    }
 }

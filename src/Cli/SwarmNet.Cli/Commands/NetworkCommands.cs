@@ -126,6 +126,11 @@ internal static class NetworkCommands
         }
 
         var created = client.Post("/networks/create", request);
+        if (created.Text("Warning") is { Length: > 0 } warning)
+        {
+            invocation.Context.Error.WriteLine($"WARNING: {warning}");
+        }
+
         invocation.Out.WriteLine(created.Text("Id"));
         return 0;
     }

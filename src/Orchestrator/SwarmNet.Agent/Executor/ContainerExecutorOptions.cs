@@ -32,6 +32,9 @@ public sealed record ContainerExecutorOptions
     /// <summary>What this node has beside processors and memory.</summary>
     public IReadOnlyList<GenericResource> GenericResources { get; init; } = [];
 
+    /// <summary>Prefixes that the host reaches beside the swarm's networks; see <see cref="Network.RouteReport"/>.</summary>
+    public Func<IReadOnlyList<string>> Routes { get; init; } = () => [];
+
     /// <summary>Labels of this engine, which may change.</summary>
     public Func<IReadOnlyDictionary<string, string>> Labels { get; init; } = () => new Dictionary<string, string>();
 }

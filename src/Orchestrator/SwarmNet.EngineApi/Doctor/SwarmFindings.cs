@@ -53,7 +53,7 @@ internal static class SwarmFindings
         var enough = (AddressSupply.Overlays(view).Count() / 9) + 1;
         if (AddressSupply.NextSubnets(view, enough).Count is var subnets && subnets < enough)
         {
-            yield return new(Finding.Warning, "pool", "", $"subnets left in the default address pool: {subnets}", "'swarm network prune', or create networks with a --subnet outside the pool");
+            yield return new(Finding.Warning, "pool", "", $"subnets left in the default address pool: {subnets}", AddressSupply.PoolCure(view));
         }
     }
 }

@@ -7,6 +7,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
+using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -199,7 +200,9 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         }
         else if (ReadSwarmNetwork(body, () => cluster().View) is { } spec)
         {
-            await AnswerAsync(request, (await cluster().ControlFor(request).CreateNetworkAsync(spec, request.Aborted)).Id);
+            var before = cluster().View;
+            var created = await cluster().ControlFor(request).CreateNetworkAsync(spec, request.Aborted);
+            await AnswerAsync(request, created.Id, AddressSupply.Warning(before, spec));
         }
         else
         {
@@ -327,11 +330,11 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         }
     }
 
-    private static Task AnswerAsync(ApiRequest request, string id) => request.WriteJsonAsync(201, json =>
+    private static Task AnswerAsync(ApiRequest request, string id, string warning = "") => request.WriteJsonAsync(201, json =>
     {
         json.WriteStartObject();
         json.WriteString("Id", id);
-        json.WriteString("Warning", "");
+        json.WriteString("Warning", warning);
         json.WriteEndObject();
     });
 

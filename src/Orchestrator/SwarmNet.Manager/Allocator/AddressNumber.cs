@@ -23,6 +23,11 @@ internal static class AddressNumber
 
     public static bool IsIPv6(this IPNetwork subnet) => subnet.BaseAddress.AddressFamily == AddressFamily.InterNetworkV6;
 
+    /// <summary>By number: .NET takes addresses mapped from IPv4 for IPv4.</summary>
+    public static bool Overlaps(this IPNetwork a, IPNetwork b) => a.BaseAddress.AddressFamily == b.BaseAddress.AddressFamily
+        && Bounds(a) is var (firstOfA, lastOfA) && Bounds(b) is var (firstOfB, lastOfB)
+        && firstOfA <= lastOfB && firstOfB <= lastOfA;
+
     /// <summary>Length of an address, bits.</summary>
     public static int Bits(AddressFamily family) => family == AddressFamily.InterNetwork ? 32 : 128;
 

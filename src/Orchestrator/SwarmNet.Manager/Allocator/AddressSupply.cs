@@ -1,4 +1,6 @@
 using System.Net;
+using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -8,20 +10,38 @@ namespace SwarmNet.Manager.Allocator;
 /// <summary>What the allocator could still hand out, found by letting its pools do so. Of IPv4, which is what runs out. Pure.</summary>
 public static class AddressSupply
 {
+    /// <summary>What helps when a network has no address left.</summary>
+    internal const string FullCure = "scale down, remove nodes that are down for good, or move the services to a network with a larger --subnet";
+
     /// <summary>The overlay networks that have their subnets.</summary>
     public static IEnumerable<Network> Overlays(StoreView view) => view.Networks.All.Where(network => network is { DriverState.Name: "overlay", Ipam: not null });
 
     /// <summary>The subnets that the next <paramref name="count"/> networks get; fewer when the pools end before.</summary>
-    public static IReadOnlyList<IPNetwork> NextSubnets(StoreView view, int count)
+    public static IReadOnlyList<IPNetwork> NextSubnets(StoreView view, int count) => [.. SegmentsOf(view).Choose(view, ipv6: false).Take(count)];
+
+    /// <summary>What whoever creates this network should know of its subnets; empty for nothing.</summary>
+    public static string Warning(StoreView view, NetworkSpec spec)
     {
-        var pool = PoolOf(view.Cluster);
-        foreach (var subnet in Overlays(view).SelectMany(network => network.Ipam.Configs).Select(config => IPNetwork.Parse(config.Subnet)).Where(subnet => !subnet.IsIPv6()))
+        var network = new Network { Spec = spec };
+        if (NetworkRules.IsNodeLocal(network))
         {
-            pool.TryReserve(subnet);
+            return "";
         }
 
-        return [.. Enumerable.Range(0, count).Select(_ => pool.TryAllocate()).OfType<IPNetwork>()];
+        if (SegmentsOf(view).TryAllocate(view, spec) is not var (ipam, _))
+        {
+            return IsOutOfSubnets(spec) ? $"the network waits for a subnet, the address pool is used up: {PoolCure(view)}" : "";
+        }
+
+        network.Ipam = ipam;
+        return string.Join("; ", ManagerExtension.All.SelectMany(extension => extension.Explain(view, network)).Select(reason => $"{reason.Text}: {reason.Cure}"));
     }
+
+    /// <summary>What helps when the default pools are used up.</summary>
+    public static string PoolCure(StoreView view) => string.Join(
+        ", ",
+        ManagerExtension.All.Select(extension => extension.LimitSubnets(view)?.Cure).OfType<string>()
+            .Append("remove unused networks (`swarm network prune`), or create the network with a --subnet outside the pool"));
 
     /// <summary>The networks that have a tenth of their addresses left, or less.</summary>
     public static IEnumerable<(Network Network, int Used, int Left)> Scarce(StoreView view)
@@ -44,8 +64,18 @@ public static class AddressSupply
         }
     }
 
-    internal static IEnumerable<IPNetwork> DefaultPools(Cluster? cluster) => (cluster?.DefaultAddressPool ?? []).DefaultIfEmpty("10.0.0.0/8").Select(IPNetwork.Parse);
+    /// <summary>Whether the pools are why a network has got nothing: it names neither a subnet of IPv4 nor VNIs.</summary>
+    internal static bool IsOutOfSubnets(NetworkSpec spec) => spec.DriverConfig?.Options.ContainsKey(NetworkSegments.VxlanIdList) != true
+        && (spec.Ipam?.Configs ?? []).All(config => config.Subnet.Length == 0 || IPNetwork.Parse(config.Subnet).IsIPv6());
 
-    internal static SubnetPool PoolOf(Cluster? cluster) =>
-        new([.. DefaultPools(cluster).Where(static pool => !pool.IsIPv6())], cluster is { SubnetSize: > 0 } ? (int)cluster.SubnetSize : 24);
+    private static NetworkSegments SegmentsOf(StoreView view)
+    {
+        var segments = new NetworkSegments();
+        foreach (var network in Overlays(view))
+        {
+            segments.Reserve(network.Ipam, network.DriverState);
+        }
+
+        return segments;
+    }
 }

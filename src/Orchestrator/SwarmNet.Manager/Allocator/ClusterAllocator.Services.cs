@@ -106,7 +106,8 @@ internal sealed partial class ClusterAllocator
             WaitFor(missing, _pendingServices, id);
             if (_stuck.Contains((_pendingNetworks, missing)))
             {
-                Fail(id, $"no free subnet for network {view.Networks.Get(missing)?.Spec.Annotations.Name ?? missing}");
+                var spec = view.Networks.Get(missing)?.Spec;
+                Fail(id, $"no free subnet for network {spec?.Annotations.Name ?? missing}{(spec is not null && AddressSupply.IsOutOfSubnets(spec) ? $": {AddressSupply.PoolCure(view)}" : "")}");
             }
 
             return;
@@ -127,7 +128,7 @@ internal sealed partial class ClusterAllocator
                     if (network.TryAllocate(isIPv6) is not { } address)
                     {
                         Abort();
-                        Fail(id, $"no free address in network {network.Network.Spec.Annotations.Name} for the service");
+                        Fail(id, $"no free address in network {network.Network.Spec.Annotations.Name} for the service: {AddressSupply.FullCure}");
                         Stuck(_pendingServices, id);
                         return;
                     }

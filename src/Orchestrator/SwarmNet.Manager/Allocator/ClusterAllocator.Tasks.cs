@@ -185,7 +185,7 @@ internal sealed partial class ClusterAllocator
             // Only who attaches a container by hand may ask for an address.
             if (addresses.TryAllocate(wanted.Addresses) is not { } allocated)
             {
-                return wanted.Addresses.Count == 0 ? $"no free address in network {network.Spec.Annotations.Name}"
+                return wanted.Addresses.Count == 0 ? $"no free address in network {network.Spec.Annotations.Name}: {AddressSupply.FullCure}"
                     : $"address {string.Join(" or ", wanted.Addresses)} of network {network.Spec.Annotations.Name} is taken, or in none of its subnets";
             }
 

@@ -12,8 +12,6 @@ namespace SwarmNet.Manager.Allocator;
 /// </summary>
 internal sealed partial class ClusterAllocator : IReconciler
 {
-    private const uint FirstVni = 4096;
-    private const uint LastVni = (1 << 24) - 1;
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(5);
 
     private readonly SortedSet<string> _pendingNetworks = new(StringComparer.Ordinal);
@@ -24,9 +22,7 @@ internal sealed partial class ClusterAllocator : IReconciler
     // What could not be had; tried again when anything is freed, or after a while.
     private readonly List<(SortedSet<string> Queue, string Id)> _stuck = [];
 
-    private SubnetPool _subnets = new([], 24);
-    private SubnetPool _subnets6 = new([], DefaultPool6.SubnetSize);
-    private SerialPool _vnis = new(FirstVni, LastVni);
+    private NetworkSegments _segments = new();
     private PublishedPorts _ports = new();
     private DateTimeOffset? _retryAt;
 
@@ -45,6 +41,9 @@ internal sealed partial class ClusterAllocator : IReconciler
         (Node before, Node after) => !before.Attachments.Equals(after.Attachments),
         (Node, null) or (null, Node) => true,
         (Service, _) or (_, Service) or (Network, _) or (_, Network) => true,
+
+        // Pools, and labels that limit them.
+        (Cluster before, Cluster after) => !before.DefaultAddressPool.Equals(after.DefaultAddressPool) || !Equals(before.Spec?.Annotations, after.Spec?.Annotations),
         _ => false,
     };
 
@@ -52,10 +51,6 @@ internal sealed partial class ClusterAllocator : IReconciler
     public void Reset(StoreView view, DateTimeOffset now)
     {
         ClearState();
-        var cluster = view.Cluster;
-        _subnets = AddressSupply.PoolOf(cluster);
-        var pools6 = AddressSupply.DefaultPools(cluster).Where(static pool => pool.IsIPv6()).ToList();
-        _subnets6 = new SubnetPool(pools6.Count > 0 ? pools6 : [DefaultPool6.Of(cluster?.Id ?? string.Empty)], DefaultPool6.SubnetSize);
 
         // Everything that is taken first, then what is missing: nothing new may get an old one's address.
         foreach (var network in view.Networks.All)
@@ -87,6 +82,7 @@ internal sealed partial class ClusterAllocator : IReconciler
     {
         switch (change.Subject)
         {
+            case Cluster: RetryStuck(); break;
             case Network: ObserveNetwork((Network?)change.Before, (Network?)change.After); break;
             case Node: ObserveNode((Node?)change.Before, (Node?)change.After); break;
             case Service: ObserveService((Service?)change.Before, (Service?)change.After); break;
@@ -146,7 +142,7 @@ internal sealed partial class ClusterAllocator : IReconciler
         _pendingTasks.Clear();
         _stuck.Clear();
         _retryAt = null;
-        _vnis = new SerialPool(FirstVni, LastVni);
+        _segments = new NetworkSegments();
         _ports = new PublishedPorts();
         _networks.Clear();
         _nodeLocal.Clear();

@@ -15,6 +15,15 @@ internal sealed class NetworkAddresses
         {
             var subnet = new Subnet(IPNetwork.Parse(config.Subnet), config.Range.Length > 0 ? IPNetwork.Parse(config.Range) : null);
             subnet.TryReserve(IPAddress.Parse(config.Gateway));
+            foreach (var text in config.Reserved.Values)
+            {
+                // Networks of earlier versions were not checked.
+                if (IPAddress.TryParse(text, out var auxiliary) && subnet.Prefix.Contains(auxiliary))
+                {
+                    subnet.Exclude(auxiliary);
+                }
+            }
+
             _subnets.Add(subnet);
         }
     }
@@ -51,9 +60,9 @@ internal sealed class NetworkAddresses
         return taken;
     }
 
-    /// <summary>How many IPv4 addresses are left to hand out beside the gateways and these, which are in CIDR form.</summary>
+    /// <summary>How many IPv4 addresses are left to hand out beside the gateways, the auxiliary ones and these, which are in CIDR form.</summary>
     public long CountFree(IEnumerable<string> taken) => _subnets.Where(static subnet => !subnet.Prefix.IsIPv6()).Sum(static subnet => subnet.Size)
-        - taken.Concat(Network.Ipam.Configs.Select(config => config.Gateway)).Select(Find).Distinct()
+        - taken.Concat(Network.Ipam.Configs.SelectMany(config => config.Reserved.Values.Append(config.Gateway))).Select(Find).Distinct()
             .Count(found => found is { } place && !place.Subnet.Prefix.IsIPv6() && place.Subnet.HandsOut(place.Address));
 
     /// <summary>Takes the next address of a family, in CIDR form; null when there is none.</summary>
@@ -112,6 +121,7 @@ internal sealed class NetworkAddresses
 
         // Taken ones beside those that are handed out: gateways, and what was asked for.
         private readonly HashSet<UInt128> _others = [];
+        private readonly HashSet<IPAddress> _auxiliary = [];
 
         public Subnet(IPNetwork prefix, IPNetwork? range)
         {
@@ -131,10 +141,26 @@ internal sealed class NetworkAddresses
 
         public bool HandsOut(IPAddress address) => Number(address) < Size;
 
-        public IPAddress? TryAllocate() =>
-            _numbers.TryAllocate() is { } number ? AddressNumber.ToAddress(_origin + number, Prefix.BaseAddress.AddressFamily) : null;
+        /// <summary>Nobody gets this address from now on.</summary>
+        public void Exclude(IPAddress address) => _auxiliary.Add(address);
 
-        public bool TryReserve(IPAddress address) => Number(address) is { } number ? _numbers.TryReserve(number) : _others.Add(AddressNumber.Of(address));
+        public IPAddress? TryAllocate()
+        {
+            // An auxiliary address stays taken when its turn has come.
+            while (_numbers.TryAllocate() is { } number)
+            {
+                var address = AddressNumber.ToAddress(_origin + number, Prefix.BaseAddress.AddressFamily);
+                if (!_auxiliary.Contains(address))
+                {
+                    return address;
+                }
+            }
+
+            return null;
+        }
+
+        public bool TryReserve(IPAddress address) =>
+            !_auxiliary.Contains(address) && (Number(address) is { } number ? _numbers.TryReserve(number) : _others.Add(AddressNumber.Of(address)));
 
         public void Release(IPAddress address)
         {

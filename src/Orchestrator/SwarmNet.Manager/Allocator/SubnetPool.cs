@@ -3,9 +3,9 @@ using System.Net;
 namespace SwarmNet.Manager.Allocator;
 
 /// <summary>
-/// Subnets of a swarm, of one family: which ranges are taken, and the lowest free one of the given size in the default pools.
+/// Subnets of a swarm, of one family: which ranges are taken, and the lowest free one of the given size in some pools.
 /// </summary>
-internal sealed class SubnetPool(IReadOnlyList<IPNetwork> pools, int subnetSize)
+internal sealed class SubnetPool
 {
     // Disjoint, by first address.
     private readonly SortedList<UInt128, UInt128> _lastByFirst = [];
@@ -26,9 +26,10 @@ internal sealed class SubnetPool(IReadOnlyList<IPNetwork> pools, int subnetSize)
         return true;
     }
 
-    /// <summary>Takes the lowest free subnet of the default size; null when the pools are used up.</summary>
-    public IPNetwork? TryAllocate()
+    /// <summary>Takes the lowest free subnet of a size that meets none of <paramref name="avoided"/>; null when the pools have none.</summary>
+    public IPNetwork? TryAllocate(IReadOnlyList<IPNetwork> pools, int subnetSize, params IEnumerable<IPNetwork> avoided)
     {
+        var obstacles = _lastByFirst.Select(static taken => (First: taken.Key, Last: taken.Value)).Concat(avoided.Select(AddressNumber.Bounds)).OrderBy(static range => range.First).ToList();
         foreach (var pool in pools)
         {
             var family = pool.BaseAddress.AddressFamily;
@@ -36,7 +37,7 @@ internal sealed class SubnetPool(IReadOnlyList<IPNetwork> pools, int subnetSize)
             // Last address relative to the first, which a size would not be: that of ::/0 is no number of 128 bits.
             var span = (UInt128.One << (AddressNumber.Bits(family) - subnetSize)) - 1;
             var isWithin = true;
-            foreach (var (takenFirst, takenLast) in _lastByFirst)
+            foreach (var (takenFirst, takenLast) in obstacles)
             {
                 if (candidate + span < takenFirst)
                 {

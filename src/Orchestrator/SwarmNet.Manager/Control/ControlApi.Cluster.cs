@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using SwarmNet.Ca;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Certificates;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -39,6 +40,7 @@ public sealed partial class ControlApi
                 var cluster = AtVersion(current, version);
                 CheckVersion(read, version);
                 cluster.Spec = spec.Clone();
+                ManagerExtension.CheckAll(extension => extension.Complete(cluster));
                 if (!ReferenceEquals(root, read.RootCa))
                 {
                     // A rotation may have ended meanwhile.

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -18,6 +19,7 @@ public sealed partial class ControlApi
                 }
 
                 NetworkValidator.CheckOverlap(transaction.View, spec);
+                ManagerExtension.CheckAll(extension => extension.Check(transaction.View, spec));
                 var network = new Network { Id = NewId(), Spec = spec.Clone() };
                 if (NetworkRules.IsNodeLocal(network))
                 {

@@ -14,6 +14,9 @@ internal static class NetworkValidator
     // 256 addresses: what an IPv4 subnet of the default size has.
     private const int LongestPrefix6 = 120;
 
+    // Each task carries a copy of its networks.
+    private const int MaxAuxiliaryAddresses = 256;
+
     // Loopback and what is mapped or translated from IPv4 (RFC 4291 §2.5), link-local (§2.5.6), multicast (§2.7).
     private static readonly IPNetwork[] _noHosts = [IPNetwork.Parse("::/64"), IPNetwork.Parse("fe80::/10"), IPNetwork.Parse("ff00::/8")];
 
@@ -61,7 +64,7 @@ internal static class NetworkValidator
             foreach (var other in view.Networks.All)
             {
                 var taken = (other.Ipam ?? other.Spec.Ipam)?.Configs ?? [];
-                if (taken.Any(c => IPNetwork.TryParse(c.Subnet, out var used) && Overlap(used, subnet)))
+                if (taken.Any(c => IPNetwork.TryParse(c.Subnet, out var used) && used.Overlaps(subnet)))
                 {
                     throw Refuse.Invalid(
                         $"invalid pool request: Pool overlaps with other one on this address space: subnet {config.Subnet} overlaps with network {other.Spec.Annotations.Name}");
@@ -69,11 +72,6 @@ internal static class NetworkValidator
             }
         }
     }
-
-    // By number: .NET takes addresses mapped from IPv4 for IPv4.
-    private static bool Overlap(IPNetwork a, IPNetwork b) => a.BaseAddress.AddressFamily == b.BaseAddress.AddressFamily
-        && AddressNumber.Bounds(a) is var (firstOfA, lastOfA) && AddressNumber.Bounds(b) is var (firstOfB, lastOfB)
-        && firstOfA <= lastOfB && firstOfB <= lastOfA;
 
     private static void CheckDriver(NetworkSpec spec)
     {
@@ -129,7 +127,7 @@ internal static class NetworkValidator
             throw Refuse.Invalid($"{IpamError}subnet {subnet} is too small: an IPv6 subnet needs a prefix of at most {LongestPrefix6} bits, such as /64");
         }
 
-        if (_noHosts.FirstOrDefault(range => Overlap(range, subnet)) is { PrefixLength: > 0 } special)
+        if (_noHosts.FirstOrDefault(range => range.Overlaps(subnet)) is { PrefixLength: > 0 } special)
         {
             throw Refuse.Invalid($"{IpamError}subnet {subnet} cannot be given to endpoints, it overlaps {special}: a unique local one such as fd00:1::/64 can");
         }
@@ -139,7 +137,7 @@ internal static class NetworkValidator
     private static IPNetwork? CheckIpam(IPAMConfig config)
     {
         const string prefix = IpamError;
-        if (config.Subnet.Length == 0 && config.Range.Length == 0 && config.Gateway.Length == 0)
+        if (config.Subnet.Length == 0 && config.Range.Length == 0 && config.Gateway.Length == 0 && config.Reserved.Count == 0)
         {
             return null;
         }
@@ -180,6 +178,16 @@ internal static class NetworkValidator
             {
                 throw Refuse.Invalid($"{prefix}subnet {config.Subnet} does not contain gateway {config.Gateway}");
             }
+        }
+
+        if (config.Reserved.Count > MaxAuxiliaryAddresses)
+        {
+            throw Refuse.Invalid($"{prefix}subnet {config.Subnet} has {config.Reserved.Count} auxiliary addresses, and can have {MaxAuxiliaryAddresses}: keep a larger part free by --ip-range");
+        }
+
+        if (config.Reserved.Values.FirstOrDefault(text => !IPAddress.TryParse(text, out var address) || !subnet.Contains(address)) is { } foreign)
+        {
+            throw Refuse.Invalid($"{prefix}subnet {config.Subnet} does not contain auxiliary address {foreign}");
         }
 
         return subnet;

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -76,6 +77,22 @@ internal abstract partial class ManagerExtension
 
     /// <summary>What it adds to <c>why</c> of a service.</summary>
     public virtual IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => [];
+
+    /// <summary>Refuses a new network that the swarm, as it is, must not have.</summary>
+    public virtual void Check(StoreView view, NetworkSpec spec)
+    {
+    }
+
+    /// <summary>Writes what labels of its own say into the fields of a swarm that is about to be stored; may refuse.</summary>
+    public virtual void Complete(Cluster cluster)
+    {
+    }
+
+    /// <summary>What the allocator must mind when it chooses a subnet now.</summary>
+    public virtual SubnetLimits? LimitSubnets(StoreView view) => null;
+
+    /// <summary>What it adds to <c>why</c> of a network, and to the answer that its creator gets.</summary>
+    public virtual IEnumerable<Reason> Explain(StoreView view, Network network) => [];
 
     private static List<ManagerExtension> Collect()
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -24,10 +25,15 @@ internal sealed class NetworkReasons(StoreView view)
         }
         else if (Free(network) <= 0)
         {
-            yield return new(name, $"every address of {Subnets(network)} is taken", "scale down, remove nodes that are down for good, or move the services to a network with a larger --subnet")
+            yield return new(name, $"every address of {Subnets(network)} is taken", AddressSupply.FullCure)
             {
                 Lines = [.. Holders(network).CountBy(holder => holder.Name).OrderByDescending(holder => holder.Value).Take(8).Select(holder => $"{holder.Key}: {holder.Value}")],
             };
+        }
+
+        foreach (var reason in ManagerExtension.All.SelectMany(extension => extension.Explain(view, network)))
+        {
+            yield return reason;
         }
 
         var isIngress = NetworkRules.IsIngress(network);
@@ -48,14 +54,14 @@ internal sealed class NetworkReasons(StoreView view)
             return new(name, $"its subnet overlaps {Subnets(rival)} of the network {rival.Spec.Annotations.Name}", "create it again with another --subnet");
         }
 
-        if (network.Spec.DriverConfig?.Options.GetValueOrDefault(ClusterAllocator.VxlanIdList) is { } ids)
+        if (network.Spec.DriverConfig?.Options.GetValueOrDefault(NetworkSegments.VxlanIdList) is { } ids)
         {
-            return new(name, $"has not got the VXLAN ids {ids}, which another network may have", $"create it again without {ClusterAllocator.VxlanIdList}");
+            return new(name, $"has not got the VXLAN ids {ids}, which another network may have", $"create it again without {NetworkSegments.VxlanIdList}");
         }
 
-        var pools = string.Join(", ", (view.Cluster?.DefaultAddressPool ?? []).DefaultIfEmpty("10.0.0.0/8"));
+        var pools = string.Join(", ", (view.Cluster?.DefaultAddressPool ?? []).DefaultIfEmpty(DefaultPools.Usual));
         return wanted.Exists(subnet => !subnet.IsIPv6()) ? new(name, "the leader has not allocated it yet", "ask again")
-            : new(name, $"got no subnet: the address pool {pools} is used up", "remove unused networks (`swarm network prune`), or create it again with a --subnet outside the pool");
+            : new(name, $"got no subnet: the address pool {pools} is used up", AddressSupply.PoolCure(view));
     }
 
     private static List<IPNetwork> Prefixes(IPAMOptions? ipam) => [.. (ipam?.Configs ?? []).Where(config => config.Subnet.Length > 0).Select(config => IPNetwork.Parse(config.Subnet))];

@@ -58,9 +58,11 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         var (task, subject, error) = (tasks[0], Subject(tasks), tasks[0].Status.Err);
         if (task.Status.State == TaskState.New)
         {
-            var causes = view.Networks.All.Where(network => $"{error} ".Contains($"network {network.Spec.Annotations.Name} ", StringComparison.Ordinal))
+            // A cure may follow, which the network's own reason has too.
+            var lack = error.Split(": ")[0];
+            var causes = view.Networks.All.Where(network => $"{lack} ".Contains($"network {network.Spec.Annotations.Name} ", StringComparison.Ordinal))
                 .SelectMany(networks.Of).Where(reason => !reason.IsNote).ToList();
-            return [new(subject, error, causes.Count > 0 ? "" : "free what it asks for, or choose another port, address or network"), .. causes];
+            return causes.Count > 0 ? [new(subject, lack), .. causes] : [new(subject, error, "free what it asks for, or choose another port, address or network")];
         }
 
         if (ServiceDependency.FromReason(error) is { } awaited)

@@ -1,0 +1,173 @@
+using System.Globalization;
+using System.Net;
+using SwarmNet.Manager.Extensions;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Allocator;
+
+/// <summary>The subnets and VNIs of a swarm's overlay networks. It remembers what is taken; pools and limits are those of the moment.</summary>
+internal sealed class NetworkSegments
+{
+    /// <summary>Driver option: the VNI of each subnet, separated by commas.</summary>
+    public const string VxlanIdList = "com.docker.network.driver.overlay.vxlanid_list";
+
+    private const uint FirstVni = 4096;
+    private const uint LastVni = (1 << 24) - 1;
+
+    private readonly SubnetPool _subnets = new();
+    private readonly SubnetPool _subnets6 = new();
+    private readonly SerialPool _vnis = new(FirstVni, LastVni);
+
+    /// <summary>Notes what a network has.</summary>
+    public void Reserve(IPAMOptions ipam, Driver driver)
+    {
+        SubnetsOf(ipam).ForEach(subnet => PoolOf(subnet.IsIPv6()).TryReserve(subnet));
+        Vnis(driver).ForEach(vni => _vnis.TryReserve(vni));
+    }
+
+    public void Release(IPAMOptions ipam, Driver driver) => Release(ipam, Vnis(driver));
+
+    /// <summary>Takes all that a network needs; null, and nothing is taken, when something cannot be had.</summary>
+    public (IPAMOptions Ipam, Driver Driver)? TryAllocate(StoreView view, NetworkSpec spec)
+    {
+        var ipam = new IPAMOptions { Driver = new Driver { Name = "default" } };
+        List<uint> vnis = [];
+        if (!TryAllocateSubnets(view, spec, ipam) || !TryAllocateVnis(spec, SubnetsOf(ipam).Count(static subnet => !subnet.IsIPv6()), vnis))
+        {
+            Release(ipam, vnis);
+            return null;
+        }
+
+        var driver = new Driver { Name = "overlay" };
+        if (spec.DriverConfig is { } config)
+        {
+            driver.Options.Add(config.Options);
+        }
+
+        driver.Options[VxlanIdList] = string.Join(',', vnis);
+        return (ipam, driver);
+    }
+
+    /// <summary>Takes a subnet of the default pools for each that is read, until they have no more.</summary>
+    public IEnumerable<IPNetwork> Choose(StoreView view, bool ipv6)
+    {
+        var (pools, size) = DefaultPools.Of(view.Cluster, ipv6);
+        var limits = ManagerExtension.All.Select(extension => extension.LimitSubnets(view)).OfType<SubnetLimits>().ToList();
+        var barred = limits.SelectMany(limit => limit.Barred).Where(InPools).ToList();
+        var avoided = limits.SelectMany(limit => limit.Avoided).Where(InPools).ToList();
+
+        // A route that covers the whole pool must not make the others count for nothing.
+        foreach (var widest in avoided.Select(static prefix => prefix.PrefixLength).Distinct().Order().Append(int.MaxValue))
+        {
+            while (PoolOf(ipv6).TryAllocate(pools, size, barred.Concat(avoided.Where(prefix => prefix.PrefixLength >= widest))) is { } subnet)
+            {
+                yield return subnet;
+            }
+        }
+
+        bool InPools(IPNetwork prefix) => pools.Any(pool => pool.Overlaps(prefix));
+    }
+
+    private static List<IPNetwork> SubnetsOf(IPAMOptions ipam) => [.. ipam.Configs.Select(static config => IPNetwork.Parse(config.Subnet))];
+
+    private SubnetPool PoolOf(bool ipv6) => ipv6 ? _subnets6 : _subnets;
+
+    private void Release(IPAMOptions ipam, List<uint> vnis)
+    {
+        SubnetsOf(ipam).ForEach(subnet => PoolOf(subnet.IsIPv6()).Release(subnet));
+        vnis.ForEach(_vnis.Release);
+    }
+
+    private bool TryAllocateSubnets(StoreView view, NetworkSpec spec, IPAMOptions taken)
+    {
+        foreach (var config in WantedSubnets(spec))
+        {
+            if (TryTake(view, config) is not { } subnet)
+            {
+                return false;
+            }
+
+            var allocated = config.Clone();
+            allocated.Family = subnet.IsIPv6() ? IPAMConfig.Types.AddressFamily.Ipv6 : IPAMConfig.Types.AddressFamily.Ipv4;
+            allocated.Subnet = subnet.ToString();
+            if (allocated.Gateway.Length == 0)
+            {
+                var first = AddressNumber.Bounds(subnet).First + 1;
+                if (allocated.Range.Length > 0)
+                {
+                    first = UInt128.Max(AddressNumber.Bounds(IPNetwork.Parse(allocated.Range)).First, first);
+                }
+
+                allocated.Gateway = AddressNumber.ToAddress(first, subnet.BaseAddress.AddressFamily).ToString();
+            }
+
+            taken.Configs.Add(allocated);
+        }
+
+        return true;
+    }
+
+    private IPNetwork? TryTake(StoreView view, IPAMConfig config)
+    {
+        if (config.Subnet.Length == 0)
+        {
+            return Choose(view, config.Family == IPAMConfig.Types.AddressFamily.Ipv6).Select(static free => (IPNetwork?)free).FirstOrDefault();
+        }
+
+        var named = IPNetwork.Parse(config.Subnet);
+        return PoolOf(named.IsIPv6()).TryReserve(named) ? named : null;
+    }
+
+    /// <summary>What the specification asks for, and of each family that it leaves out a subnet of our choice; IPv4 first, which is all that stock engines look at.</summary>
+    private static IEnumerable<IPAMConfig> WantedSubnets(NetworkSpec spec)
+    {
+        var given = (spec.Ipam?.Configs ?? []).ToLookup(static config => config.Subnet.Length > 0 && IPNetwork.Parse(config.Subnet).IsIPv6());
+        var ipv6 = !spec.Ipv6Enabled ? [] : given[true].DefaultIfEmpty(new IPAMConfig { Family = IPAMConfig.Types.AddressFamily.Ipv6 });
+        return given[false].DefaultIfEmpty(new IPAMConfig()).Concat(ipv6);
+    }
+
+    /// <summary>One VNI per IPv4 subnet (an IPv6 subnet shares the first): those that the driver options ask for, then free ones.</summary>
+    private bool TryAllocateVnis(NetworkSpec spec, int count, List<uint> taken)
+    {
+        var wanted = ParseVnis(spec.DriverConfig?.Options.GetValueOrDefault(VxlanIdList));
+        for (var i = 0; i < count; i++)
+        {
+            if (i < wanted.Count)
+            {
+                if (!_vnis.TryReserve(wanted[i]))
+                {
+                    return false;
+                }
+
+                taken.Add(wanted[i]);
+            }
+            else if (_vnis.TryAllocate() is { } vni)
+            {
+                taken.Add(vni);
+            }
+            else
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private static List<uint> Vnis(Driver driver) => ParseVnis(driver.Options.GetValueOrDefault(VxlanIdList));
+
+    private static List<uint> ParseVnis(string? list)
+    {
+        List<uint> vnis = [];
+        foreach (var part in (list ?? string.Empty).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        {
+            if (uint.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var vni))
+            {
+                vnis.Add(vni);
+            }
+        }
+
+        return vnis;
+    }
+}
