@@ -73,7 +73,6 @@ internal sealed class FormattingTests
     public void Ports(string text, string expected) =>
         Assert.That(JsonNode.DeepEquals(JsonSerializer.SerializeToNode(PortParser.Parse(text), EngineJson.Default.IListPortConfig), JsonNode.Parse(expected)), Is.True);
 
-    [TestCase("127.0.0.1:80:80", "hostip is not supported")]
     [TestCase("80:x", "invalid containerPort: x")]
     [TestCase("x:80", "invalid hostPort: x")]
     [TestCase("80/frob", "invalid proto: frob")]

@@ -57,6 +57,24 @@ public class MeaningTests
     }
 
     [Test]
+    public void The_addresses_of_ports_become_a_label_and_survive_an_export()
+    {
+        var stack = Load("""
+            services:
+              web:
+                image: x
+                ports: ['127.0.0.1:80-82:80-82', '[::1]:80:80', '0.0.0.0:83:83', '127.0.0.1::53/udp', {target: 90, published: 90, host_ip: 10.1.0.0/16}]
+                deploy: {x-allow-from: 192.0.2.0/24}
+            """).ToStack();
+        foreach (var service in new[] { stack, Load(stack.ToYaml()).ToStack() }.Select(one => one.Services.Single()))
+        {
+            Assert.That(service.Labels![HostIpLabel.Name], Is.EqualTo("80-82/tcp=127.0.0.1,80/tcp=::1,:53/udp=127.0.0.1,90/tcp=10.1.0.0/16"));
+            Assert.That(service.Labels["swarmnet.allow-from"], Is.EqualTo("192.0.2.0/24"));
+            Assert.That(service.EndpointSpec!.Ports, Has.Count.EqualTo(6));
+        }
+    }
+
+    [Test]
     public void A_cluster_volume_is_not_taken_for_a_local_one() => Assert.That(
         () => Load("services: {web: {image: x, volumes: ['data:/data']}}\nvolumes: {data: {x-cluster-spec: {group: a}}}").ToStack(),
         Throws.TypeOf<ComposeException>().With.Message.Contains("cluster volumes"));
@@ -80,7 +98,6 @@ public class MeaningTests
 
     [TestCase("build: .", "services.a.build is ignored: a swarm runs images and builds none")]
     [TestCase("develop: {}", "services.a.develop is ignored")]
-    [TestCase("ports: ['127.0.0.1:80:80', '0.0.0.0:81:81']", "services.a.ports.0.host_ip is ignored: the port is published on ALL addresses")]
     [TestCase("networks: {default: {ipv4_address: 10.0.0.9}}", "services.a.networks.default.ipv4_address is ignored")]
     [TestCase("network_mode: 'service:b'", "services.a.network_mode is ignored")]
     [TestCase("deploy: {mode: global, replicas: 2}", "services.a.deploy.replicas is ignored")]

@@ -1,3 +1,4 @@
+
 namespace SwarmNet.Compose;
 
 /// <summary>Our own options under <c>deploy</c>: <c>x-NAME</c> is the service's label <c>swarmnet.NAME</c>, whose value the manager judges.</summary>
@@ -6,6 +7,7 @@ internal static class DeployWords
     private static readonly string[] s_names =
     [
         "drain-time",
+        "host-ip", "allow-from",
         "strategy",
         "schedule", "timezone", "schedule-overlap", "schedule-keep",
         "move-order", "move-timeout", "rebalance",

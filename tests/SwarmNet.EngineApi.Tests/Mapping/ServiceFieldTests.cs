@@ -81,6 +81,7 @@ internal sealed class ServiceFieldTests
         ["update: monitor"] = "UpdateTests.A_rollback_has_settings_of_its_own",
         ["rollback: parallelism delay failure_action monitor max_failure_ratio order"] = "UpdateTests.A_rollback_has_settings_of_its_own",
         ["endpoint: mode"] = "ClusterAllocatorTests.Going_to_dnsrr_frees_the_virtual_address_and_dropping_ports_the_ingress_one",
+        ["endpoint.ports: host_ips clients"] = "ScopedPortTests.A_port_of_a_task_has_its_scope",
         ["endpoint.ports: protocol target_port published_port publish_mode"] = "LocalEndpointTests.Other_nodes_hear_what_the_service_asks_for",
     };
 
@@ -231,7 +232,7 @@ internal sealed class ServiceFieldTests
             named.UnionWith(Values(spec, "").Intersect(Values(read, "")).Select(value => value.Path));
         }
 
-        string[] withoutName = ["task.container.mounts.consistency", "task.container.pull_options.registry_auth"];
+        string[] withoutName = ["task.container.mounts.consistency", "task.container.pull_options.registry_auth", "endpoint.ports.host_ips", "endpoint.ports.clients"];
         Assert.That(Leaves(ServiceSpec.Descriptor, "").Except(named), Is.EquivalentTo(withoutName.Concat(
             NothingToDo.Where(entry => entry.Value.StartsWith("the API", StringComparison.Ordinal)).SelectMany(entry => Paths(entry.Key)))));
     }

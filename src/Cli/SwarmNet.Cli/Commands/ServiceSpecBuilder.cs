@@ -45,7 +45,7 @@ internal sealed class ServiceSpecBuilder
         container.Secrets = _references.Secrets(_flags.List("secret")).ToListOrNull();
         container.Configs = _references.Configs(_flags.List("config")).ToListOrNull();
         container.Labels = LabelFlag.Apply(LabelFlag.OfService, _flags, container.Labels, ofContainer: true);
-        return new ServiceSpec
+        var spec = new ServiceSpec
         {
             Name = _flags.Text("name"),
             Labels = LabelFlag.Apply(LabelFlag.OfService, _flags, KeyValue.ToDictionary(_flags.List("label")))!,
@@ -55,6 +55,7 @@ internal sealed class ServiceSpecBuilder
             RollbackConfig = UpdateConfig("rollback", mode),
             EndpointSpec = new() { Mode = _flags.Text("endpoint-mode").ToLowerInvariant(), Ports = _flags.List("publish").SelectMany(PortParser.Parse).ToListOrNull() },
         };
+        return CliExtension.CompleteAll(spec, _flags);
     }
 
     /// <summary>What <c>--log-driver</c> and <c>--log-opt</c> ask for.</summary>

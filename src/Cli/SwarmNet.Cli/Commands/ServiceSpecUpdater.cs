@@ -34,6 +34,7 @@ internal sealed class ServiceSpecUpdater
         _spec.RollbackConfig = ServiceFlagValues.UpdateConfig(_flags, "rollback", _spec.RollbackConfig);
         UpdateEndpoint();
         _spec.Labels = LabelFlag.Apply(LabelFlag.OfService, _flags, _parts.Map(_spec.Labels, "label-add", "label-rm"))!;
+        CliExtension.CompleteAll(_spec, _flags);
         if (_flags.IsSet("force"))
         {
             _task.ForceUpdate++;

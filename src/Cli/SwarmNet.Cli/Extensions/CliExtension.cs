@@ -14,6 +14,20 @@ internal abstract partial class CliExtension
     /// <summary>Of <c>init</c> and <c>update</c>.</summary>
     public virtual IEnumerable<LabelFlag> SwarmFlags => [];
 
+    /// <summary>Whether <see cref="Complete"/> keeps the address of a <c>--publish</c>, which is refused otherwise.</summary>
+    public virtual bool KeepsHostIp => false;
+
+    /// <summary>Lets each add to what the flags of <c>service create</c> or <c>service update</c> have made.</summary>
+    public static ServiceSpec CompleteAll(ServiceSpec spec, FlagSet flags)
+    {
+        foreach (var extension in All)
+        {
+            extension.Complete(spec, flags);
+        }
+
+        return spec;
+    }
+
     /// <summary>A command and those below it, as all extensions want them.</summary>
     public static Command AmendAll(Command command, string path = "")
     {
@@ -35,6 +49,11 @@ internal abstract partial class CliExtension
     /// <param name="path">Without the program's name, such as <c>node update</c>.</param>
     /// <param name="command">The command.</param>
     protected virtual Command Amend(string path, Command command) => command;
+
+    /// <summary>See <see cref="CompleteAll"/>.</summary>
+    protected virtual void Complete(ServiceSpec spec, FlagSet flags)
+    {
+    }
 
     private static List<CliExtension> Collect()
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Extensions;
 using SwarmNet.Cli.Formatting;
 
 namespace SwarmNet.Cli.Specs;
@@ -8,12 +9,18 @@ namespace SwarmNet.Cli.Specs;
 /// <summary>The value of <c>--publish</c>: <c>8080:80/tcp</c>, ranges, or <c>published=8080,target=80,mode=host</c>.</summary>
 internal static class PortParser
 {
-    public static List<PortConfig> Parse(string text) =>
-        // The long form is any text with a word on both sides of an equals sign.
-        Regex.IsMatch(text, @"\w+=\w+(,\w+=\w+)*") ? [ParseLong(text)] : ParseShort(text);
+    public static List<PortConfig> Parse(string text) => Parse(text, out var hostIp) is var ports && (hostIp.Length == 0 || CliExtension.All.Any(extension => extension.KeepsHostIp))
+        ? ports
+        : throw new FormatException("hostip is not supported");
 
-    private static PortConfig ParseLong(string text)
+    /// <summary>Also the address that they are to be published on, for which the API has no field; empty for none.</summary>
+    public static List<PortConfig> Parse(string text, out string hostIp) =>
+        // The long form is any text with a word on both sides of an equals sign.
+        Regex.IsMatch(text, @"\w+=\w+(,\w+=\w+)*") ? [ParseLong(text, out hostIp)] : ParseShort(text, out hostIp);
+
+    private static PortConfig ParseLong(string text, out string hostIp)
     {
+        hostIp = "";
         uint target = 0, published = 0;
         string protocol = "tcp", mode = "ingress";
         foreach (var field in Csv.Fields(text))
@@ -40,6 +47,9 @@ internal static class PortParser
                 case "published":
                     published = Port("published", value);
                     break;
+                case "host_ip":
+                    hostIp = hostIp.Length == 0 && value.Length > 0 ? value.Trim('[', ']') : throw new FormatException("host_ip takes one address or subnet: publish the port again for another");
+                    break;
                 default:
                     throw new FormatException($"invalid field key: {key}");
             }
@@ -58,14 +68,9 @@ internal static class PortParser
         throw new FormatException($"invalid {name} port ({value}): value must be an integer: invalid syntax");
     }
 
-    private static List<PortConfig> ParseShort(string text)
+    private static List<PortConfig> ParseShort(string text, out string hostIp)
     {
-        var (ip, protocol, container, host) = PortSpec.Parse(text);
-        if (ip.Length > 0)
-        {
-            throw new FormatException("hostip is not supported");
-        }
-
+        (hostIp, var protocol, var container, var host) = PortSpec.Parse(text);
         var ports = new List<PortConfig>();
         if (host is not null && container.Count == 1)
         {

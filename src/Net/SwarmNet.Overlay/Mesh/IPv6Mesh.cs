@@ -13,7 +13,7 @@ namespace SwarmNet.Overlay.Mesh;
 /// <remarks>
 /// <para>Other TCP connections are carried to the <see cref="RoutingMesh"/> by a <see cref="PortProxy"/>, and their backends see this host: those to a port of which no
 /// backend accepts IPv6 or one wants the source translated, and those from ::1 and link-local addresses, which cannot be forwarded. UDP is refused in these cases.</para>
-/// <para>Nothing is made in the kernel before a backend accepts IPv6, nor where the host has IPv6 turned off. From then on the host forwards IPv6, and has the tables of a
+/// <para>But for the table of scopes, nothing is made in the kernel before a backend accepts IPv6, nor where the host has IPv6 turned off. From then on the host forwards IPv6, and has the tables of a
 /// <see cref="RoutingMesh"/> in the family ip6 too, the owner's among them. The state is the kernel's. Thread-safe.</para>
 /// </remarks>
 public sealed class IPv6Mesh : IAsyncDisposable
@@ -26,6 +26,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
     private readonly FlowOffload _offload;
     private readonly PortProxy _proxy;
     private readonly PortGuard _guard;
+    private readonly PortScreen _screen;
     private IReadOnlyList<PublishedPort> _translated = [];
     private bool _isUnsupported;
 
@@ -42,6 +43,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
         _offload = new FlowOffload(options, NfFamily.Ip6, _engine.Socket);
         _proxy = new PortProxy(options.Namespace);
         _guard = new PortGuard(options.Namespace, AddressFamily.InterNetworkV6);
+        _screen = new PortScreen(_engine.Socket, NfFamily.Ip6);
     }
 
     /// <summary>Answers on these, and only these, ports; SCTP and ports on single addresses are left out.</summary>
@@ -51,20 +53,21 @@ public sealed class IPv6Mesh : IAsyncDisposable
     {
         lock (_lock)
         {
-            List<GuardedPort> taken = [.. _proxy.SetPorts(ports)];
-            List<PublishedPort> wanted = Translatable(ports);
-            if (!Prepare(isNeeded: wanted.Count > 0))
+            try
             {
-                return taken;
+                return _screen.Around(ports, () => Answer(ports));
             }
+            catch (NetlinkException e) when (ports.Any(static port => port.Scope is not null))
+            {
+                // A port whose scope cannot be kept is closed.
+                List<GuardedPort> taken = Answer([.. ports.Where(static port => port.Scope is null)]);
+                if (KernelSupport.IsUnsupported(e.Errno))
+                {
+                    return taken;
+                }
 
-            // TCP ports are held by the proxy's listeners.
-            List<GuardedPort> udp = MeshWishes.Of([.. wanted.Where(static port => port.Protocol == ProtocolType.Udp)]).Guarded;
-            taken.AddRange(udp.SelectMany(port => _guard.Reserve([port])));
-            wanted.RemoveAll(port => taken.Exists(other => other.Protocol == port.Protocol && other.Port >= port.Port && other.Port <= port.LastPort));
-            Translate(wanted);
-            _guard.Keep(udp);
-            return taken;
+                throw;
+            }
         }
     }
 
@@ -75,9 +78,10 @@ public sealed class IPv6Mesh : IAsyncDisposable
     {
         lock (_lock)
         {
+            List<Repair> scopes = _screen.Repair(inspectOnly);
             return _engine.IsKnown
-                ? [.. _engine.Repair(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip6, inspectOnly), .. _link.Repair(_translated, inspectOnly), .. _offload.Repair(inspectOnly)]
-                : [];
+                ? [.. scopes, .. _engine.Repair(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip6, inspectOnly), .. _link.Repair(_translated, inspectOnly), .. _offload.Repair(inspectOnly)]
+                : scopes;
         }
     }
 
@@ -96,6 +100,8 @@ public sealed class IPv6Mesh : IAsyncDisposable
                 _engine.Delete();
                 UserRules.DeleteUnused(_engine.Socket, NfFamily.Ip6);
             }
+
+            _screen.Delete();
         }
     }
 
@@ -119,6 +125,24 @@ public sealed class IPv6Mesh : IAsyncDisposable
                 return port with { Backends = [.. port.Backends.Where(static backend => backend.AcceptsIPv6).Select(backend => isProxied ? backend with { Weight = 0 } : backend)] };
             }),
     ];
+
+    private List<GuardedPort> Answer(IReadOnlyList<PublishedPort> ports)
+    {
+        List<GuardedPort> taken = [.. _proxy.SetPorts(ports)];
+        List<PublishedPort> wanted = Translatable(ports);
+        if (!Prepare(isNeeded: wanted.Count > 0))
+        {
+            return taken;
+        }
+
+        // TCP ports are held by the proxy's listeners.
+        List<GuardedPort> udp = MeshWishes.Of([.. wanted.Where(static port => port.Protocol == ProtocolType.Udp)]).Guarded;
+        taken.AddRange(udp.SelectMany(port => _guard.Reserve([port])));
+        wanted.RemoveAll(port => taken.Exists(other => other.Protocol == port.Protocol && other.Port >= port.Port && other.Port <= port.LastPort));
+        Translate(wanted);
+        _guard.Keep(udp);
+        return taken;
+    }
 
     /// <summary>Makes the table where it is needed and can be had, or takes up that of an earlier process. False when there is none.</summary>
     private bool Prepare(bool isNeeded)

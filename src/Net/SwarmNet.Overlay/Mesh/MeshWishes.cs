@@ -66,7 +66,7 @@ internal sealed class MeshWishes
         for (int i = 0; i < a.Count; i++)
         {
             if (a[i].Protocol != b[i].Protocol || a[i].Port != b[i].Port || a[i].LastPort != b[i].LastPort || !Equals(a[i].HostIp, b[i].HostIp)
-                || !AreTreatedAlike(a[i], b[i]))
+                || a[i].Scope != b[i].Scope || !AreTreatedAlike(a[i], b[i]))
             {
                 return false;
             }
@@ -93,6 +93,11 @@ internal sealed class MeshWishes
         if (port.HostIp is { } address && address.ToUInt32() is 0 or uint.MaxValue)
         {
             throw new ArgumentException($"Port {port.Port} cannot be published on {address}: it must be an address of this host.");
+        }
+
+        if (port is { HostIp: not null, Scope: not null })
+        {
+            throw new ArgumentException($"Port {port.Port} has both an address and a scope: name the address in the scope.");
         }
 
         foreach (PortBackend backend in port.Backends)

@@ -25,6 +25,12 @@ public sealed record PublishedPort(ProtocolType Protocol, ushort Port, IReadOnly
     /// <summary>The one address of the host on which it is published; null = on every one, loopback included.</summary>
     public IPAddress? HostIp { get; init; }
 
+    /// <summary>
+    /// To which addresses and clients it is confined, of both families; null = to none. New flows beyond it are refused. The port is held on every address all the same, so this does not
+    /// go with <see cref="HostIp"/>.
+    /// </summary>
+    public PortScope? Scope { get; init; }
+
     /// <summary>Null = new flows take turns, whoever asks.</summary>
     public ClientAffinity? Affinity { get; init; }
 

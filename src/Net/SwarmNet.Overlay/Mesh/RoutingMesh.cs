@@ -37,6 +37,9 @@ public sealed class RoutingMesh : IDisposable
     /// <summary>Name of the table (family ip) with the flow table.</summary>
     public const string FlowsTableName = FlowOffload.TableName;
 
+    /// <summary>Name of the table (family ip) that is there while a port has a <see cref="PublishedPort.Scope"/>.</summary>
+    public const string ScopesTableName = PortScreen.TableName;
+
     private static readonly NfTable _table = new(NfFamily.Ip, TableName);
 
     private readonly RoutingMeshOptions _options;
@@ -45,6 +48,7 @@ public sealed class RoutingMesh : IDisposable
     private readonly TranslatedBackends _translated = new(_table);
     private readonly PortGuard _guard;
     private readonly FlowOffload _offload;
+    private readonly PortScreen _screen;
     private PublishedPort[]? _ports;
 
     private RoutingMesh(RoutingMeshOptions options)
@@ -58,6 +62,7 @@ public sealed class RoutingMesh : IDisposable
             Ask = (batch, sets, before, now) => MeshRules.Ask(batch, _table, sets, codec, options, before, now),
         };
         _offload = new FlowOffload(options, NfFamily.Ip, _engine.Socket);
+        _screen = new PortScreen(_engine.Socket, NfFamily.Ip);
     }
 
     /// <summary>
@@ -102,29 +107,7 @@ public sealed class RoutingMesh : IDisposable
                 return 0;
             }
 
-            MeshWishes wishes = MeshWishes.Of(ports);
-            PublishedPort[] copy = [.. ports.Select(static port => port with { Backends = [.. port.Backends] })];
-            if (_guard.Reserve(wishes.Guarded) is { Count: > 0 } taken)
-            {
-                throw PortConflictException.InUse(taken, PortHolder.Find(_options.Namespace, taken[0]));
-            }
-
-            PublishedPort[]? before = _ports;
-            _ports = null;
-            int changed;
-            try
-            {
-                changed = Apply(wishes, copy);
-            }
-            catch
-            {
-                _guard.Keep(before is null ? [] : MeshWishes.Of(before).Guarded);
-                throw;
-            }
-
-            _guard.Keep(wishes.Guarded);
-            _ports = copy;
-            return changed;
+            return Change(ports);
         }
     }
 
@@ -135,7 +118,12 @@ public sealed class RoutingMesh : IDisposable
     {
         lock (_lock)
         {
-            return [.. RepairTable(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip, inspectOnly), .. _ports is null ? [] : _offload.Repair(inspectOnly)];
+            // The scopes first: a port does not come back without its own.
+            return
+            [
+                .. _screen.Repair(inspectOnly), .. RepairTable(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip, inspectOnly),
+                .. _ports is null ? [] : _offload.Repair(inspectOnly),
+            ];
         }
     }
 
@@ -147,6 +135,7 @@ public sealed class RoutingMesh : IDisposable
             _ports = null;
             _offload.SetPorts([]);
             _engine.Delete();
+            _screen.Delete();
             UserRules.DeleteUnused(_engine.Socket, NfFamily.Ip);
             _guard.Keep([]);
         }
@@ -157,6 +146,33 @@ public sealed class RoutingMesh : IDisposable
     {
         _guard.Dispose();
         _engine.Dispose();
+    }
+
+    private int Change(IReadOnlyList<PublishedPort> ports)
+    {
+        MeshWishes wishes = MeshWishes.Of(ports);
+        PublishedPort[] copy = [.. ports.Select(static port => port with { Backends = [.. port.Backends] })];
+        if (_guard.Reserve(wishes.Guarded) is { Count: > 0 } taken)
+        {
+            throw PortConflictException.InUse(taken, PortHolder.Find(_options.Namespace, taken[0]));
+        }
+
+        PublishedPort[]? before = _ports;
+        _ports = null;
+        int changed;
+        try
+        {
+            changed = _screen.Around(copy, () => Apply(wishes, copy));
+        }
+        catch
+        {
+            _guard.Keep(before is null ? [] : MeshWishes.Of(before).Guarded);
+            throw;
+        }
+
+        _guard.Keep(wishes.Guarded);
+        _ports = copy;
+        return changed;
     }
 
     private void Prepare()

@@ -23,7 +23,10 @@ public sealed class HostWatch : IAsyncDisposable
     public const string FilterTable = "filter";
 
     private static readonly string[] _tables =
-        [TunnelEncryption.TableName, HostGateway.TableName, RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, PortCounters.TableName, FirewalldTable, FilterTable];
+    [
+        TunnelEncryption.TableName, HostGateway.TableName, RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, RoutingMesh.ScopesTableName, PortCounters.TableName,
+        FirewalldTable, FilterTable,
+    ];
 
     private readonly NfTablesMonitor _monitor;
     private readonly Func<IReadOnlySet<string>, CancellationToken, Task> _changed;

@@ -45,6 +45,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
             GrantsHostAccess = true,
             AnswersProbes = true,
             IsShuttingDown = IsGoing,
+            ScopesPorts = true,
             Routes = { Options.Routes() },
             Platform = new Platform { Architecture = Platforms.MachineArchitecture, Os = "linux" },
             Resources = new Resources { NanoCpus = Environment.ProcessorCount * 1_000_000_000L, MemoryBytes = MemoryBytes() },

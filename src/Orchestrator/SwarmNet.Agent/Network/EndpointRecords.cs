@@ -37,7 +37,16 @@ internal static class EndpointRecords
             EndpointIp6 = endpoint.Address6?.ToString() ?? "",
             VirtualIp6 = endpoint.VirtualIp6?.ToString() ?? "",
         };
-        record.IngressPorts.Add(endpoint.Ports.Select(ToRecord));
+        foreach (var ports in endpoint.Ports.GroupBy(port => port.Scope))
+        {
+            if (ports.Key is not null)
+            {
+                record.ScopedPorts.Add(ScopeCodec.ToRecord(ports.Key));
+            }
+
+            (ports.Key is null ? record.IngressPorts : record.ScopedPorts[^1].Ports).Add(ports.Select(ToRecord));
+        }
+
         record.ServicePorts.Add(endpoint.ServicePorts.Select(ToRecord));
         record.Aliases.Add(endpoint.Aliases);
         record.TaskAliases.Add(endpoint.TaskAliases);
@@ -45,7 +54,7 @@ internal static class EndpointRecords
         if (record.CalculateSize() > RoomyBytes)
         {
             record.ServicePorts.Clear();
-            record.IngressPorts.ToList().ForEach(port => port.Name = "");
+            record.IngressPorts.Concat(record.ScopedPorts.SelectMany(scoped => scoped.Ports)).ToList().ForEach(port => port.Name = "");
         }
 
         return record.ToByteArray();
@@ -92,7 +101,7 @@ internal static class EndpointRecords
                 record.ServiceId,
                 IPAddress.TryParse(record.VirtualIp, out var vip) ? vip : null,
                 address,
-                [.. ParsePorts(record.IngressPorts).Where(p => p.Published > 0)],
+                [.. ParsePorts(record.IngressPorts).Concat(record.ScopedPorts.SelectMany(ParsePorts)).Where(p => p.Published > 0)],
                 [.. record.Aliases],
                 [.. record.TaskAliases],
                 record.ServiceDisabled)
@@ -124,6 +133,12 @@ internal static class EndpointRecords
         {
             AcceptsIPv6 = p.AcceptsIpv6,
         });
+
+    private static IEnumerable<PublishedPort> ParsePorts(ScopedPorts record)
+    {
+        var scope = ScopeCodec.Of(record);
+        return ParsePorts(record.Ports).Select(port => port with { Scope = scope });
+    }
 
     private static IPAddress? Parse6(string text) =>
         IPAddress.TryParse(text, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6 && address.ScopeId == 0 ? address : null;

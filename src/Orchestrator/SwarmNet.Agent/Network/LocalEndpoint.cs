@@ -75,7 +75,10 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
         var isIngress = attachment.Network.Spec?.Ingress == true;
         var byIsInMesh = (task.Endpoint?.Ports ?? []).ToLookup(
             p => isIngress && p.PublishMode == PublishMode.Ingress && p.PublishedPort != 0,
-            p => new PublishedPort(ProtocolNumber(p.Protocol), (ushort)p.PublishedPort, (ushort)p.TargetPort, p.Name.Length > ServicePorts.MaxNameLength ? "" : p.Name));
+            p => new PublishedPort(ProtocolNumber(p.Protocol), (ushort)p.PublishedPort, (ushort)p.TargetPort, p.Name.Length > ServicePorts.MaxNameLength ? "" : p.Name)
+            {
+                Scope = ScopeCodec.Of(p),
+            });
         var aliases = new List<string> { containerId[..Math.Min(12, containerId.Length)] };
         if (task.Spec?.Container?.Hostname is { Length: > 0 } hostname)
         {

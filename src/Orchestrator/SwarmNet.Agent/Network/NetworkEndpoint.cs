@@ -47,4 +47,7 @@ public readonly record struct PublishedPort(byte Protocol, ushort Published, ush
 {
     /// <summary>The endpoint takes clients of IPv6 there as they are; never that of a stock engine.</summary>
     public bool AcceptsIPv6 { get; init; }
+
+    /// <summary>Null = open on every address, to all.</summary>
+    public Overlay.Mesh.PortScope? Scope { get; init; }
 }

@@ -135,6 +135,7 @@ public sealed class NetworkNames
             {
                 Affinity = AffinityOf(port.Select(p => p.Endpoint)),
                 Timeouts = TimeoutsOf(port.Select(p => p.Endpoint)),
+                Scope = ScopeCodec.Narrowest(port.Select(p => p.Port.Scope)),
             });
         }
 

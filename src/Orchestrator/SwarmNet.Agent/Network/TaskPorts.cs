@@ -58,7 +58,7 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
         {
             var protocol = (ProtocolType)LocalEndpoint.ProtocolNumber(port.Protocol);
             var published = port.PublishedPort != 0 ? (ushort)port.PublishedPort : edge.FreePort(protocol, ports);
-            ports.Add(new MeshPort(protocol, published, [new PortBackend(backend, (ushort)port.TargetPort)]));
+            ports.Add(new MeshPort(protocol, published, [new PortBackend(backend, (ushort)port.TargetPort)]) { Scope = ScopeCodec.Of(port) });
             var bound = port.Clone();
             bound.PublishedPort = published;
             status.Ports.Add(bound);

@@ -19,7 +19,6 @@ internal static class IgnoredOptions
         "volume_driver" => "name the driver under the top-level \"volumes\"",
         "network_mode" => "only \"host\" is possible, and only without \"networks\"",
         "ports" => "on the host's network the service's ports are the host's already",
-        "host_ip" => "the port is published on ALL addresses of the nodes",
         "replicas" or "scale" => "the mode or deploy.replicas decides how many tasks there are",
         "update_config" or "rollback_config" => "a job is run again, not updated",
         "restart" when option.Path.Contains(".depends_on.", StringComparison.Ordinal) => "a dependency holds back the first start only",

@@ -34,6 +34,12 @@ internal static class ServiceConverter
             labels[StackLabels.DependsOn] = string.Join(',', gates.Union(labels.GetValueOrDefault(StackLabels.DependsOn)?.Split(',') ?? []));
         }
 
+        var ports = isOnHost ? [] : Ports(service["ports"], stack);
+        if (HostIpLabel.Entries(ports.Where(port => port.HostIp is not ("" or "0.0.0.0" or "::"))).ToList() is { Count: > 0 } addresses)
+        {
+            labels[HostIpLabel.Name] = string.Join(',', addresses.Union(labels.GetValueOrDefault(HostIpLabel.Name)?.Split(',') ?? []));
+        }
+
         var log = new SwarmDriver { Name = service["logging"]["driver"].Text, Options = service["logging"]["options"].Pairs };
         return new ServiceSpec
         {
@@ -42,7 +48,7 @@ internal static class ServiceConverter
             Mode = mode,
             UpdateConfig = isJob ? null : Update(deploy["update_config"]) ?? (order.IsAwaitedToEnd(service) ? Unwatched() : null),
             RollbackConfig = isJob ? null : Update(deploy["rollback_config"]),
-            EndpointSpec = new() { Mode = deploy["endpoint_mode"].Text ?? "vip", Ports = isOnHost ? null : Ports(service["ports"], stack) },
+            EndpointSpec = new() { Mode = deploy["endpoint_mode"].Text ?? "vip", Ports = Once(ports.Select(port => port.Port)) },
             TaskTemplate = new TaskSpec
             {
                 ContainerSpec = container,
@@ -182,21 +188,24 @@ internal static class ServiceConverter
         return [.. networks.Values];
     }
 
-    private static List<PortConfig>? Ports(Option ports, StackConverter stack) => ports.Items
+    private static List<(PortConfig Port, string HostIp)> Ports(Option ports, StackConverter stack) => ports.Items
         .SelectMany(port =>
         {
-            _ = port.Among("host_ip", "0.0.0.0", "::"); // these say what happens anyway
+            var hostIp = port["host_ip"].Text?.Trim('[', ']') ?? "";
             var (first, count) = ShortForms.PortRange(port["published"].Text ?? "0")!.Value;
             stack.Sources.Spend(count * port.Node!.Weight, port.At);
-            return Enumerable.Range(first, count).Select(published => new PortConfig
+            return Enumerable.Range(first, count).Select(published => (new PortConfig
             {
                 Name = port["name"].Text,
                 Protocol = port["protocol"].Text ?? "tcp",
                 TargetPort = (uint?)port["target"].Number,
                 PublishedPort = published == 0 ? null : (uint)published,
                 PublishMode = port["mode"].Text ?? "ingress",
-            });
+            }, hostIp));
         })
+        .ToList();
+
+    private static List<PortConfig>? Once(IEnumerable<PortConfig> ports) => ports
         .DistinctBy(port => (port.Name, port.Protocol, port.TargetPort, port.PublishedPort, port.PublishMode))
         .OrderBy(port => port.PublishedPort)
         .OrNull();

@@ -1,5 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Manager.Dependencies;
+using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -11,7 +12,7 @@ public sealed partial class ControlApi
     /// <summary>Creates a service; the stored object.</summary>
     public Task<Service> CreateServiceAsync(ServiceSpec spec, CancellationToken cancellationToken)
     {
-        ServiceValidator.Check(spec);
+        spec = Completed(spec);
         return WriteAsync(
             transaction =>
             {
@@ -39,7 +40,7 @@ public sealed partial class ControlApi
     {
         if (rollback == RollbackMode.None)
         {
-            ServiceValidator.Check(spec);
+            spec = Completed(spec);
         }
 
         return WriteAsync(
@@ -84,6 +85,14 @@ public sealed partial class ControlApi
             return service;
         },
         cancellationToken);
+
+    private static ServiceSpec Completed(ServiceSpec given)
+    {
+        ServiceValidator.Check(given);
+        var spec = given.Clone();
+        ManagerExtension.CheckAll(extension => extension.Complete(spec));
+        return spec;
+    }
 
     private static bool IsJob(ServiceSpec spec) =>
         spec.ModeCase is ServiceSpec.ModeOneofCase.ReplicatedJob or ServiceSpec.ModeOneofCase.GlobalJob;

@@ -30,6 +30,11 @@ internal static class HostNetworkRules
                 $"EndpointSpec: port {port.TargetPort} of a service on the host's network is the host's port {port.TargetPort}: publish it as that with mode host, or not at all");
         }
 
+        if (spec.Endpoint?.Ports.FirstOrDefault(port => port.IsScoped) is { } scoped)
+        {
+            throw Refuse.Invalid($"EndpointSpec: port {scoped.TargetPort} of a service on the host's network cannot be kept to chosen addresses or clients: its program binds it, so tell that");
+        }
+
         if (spec.Task.Container?.Sysctls.Keys.FirstOrDefault(name => name.StartsWith("net.", StringComparison.Ordinal)) is { } sysctl)
         {
             throw Refuse.Invalid($"ContainerSpec: sysctl {sysctl} cannot be set on the host's network: it is the host's own");

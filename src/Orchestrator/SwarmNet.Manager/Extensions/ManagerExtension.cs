@@ -88,6 +88,11 @@ internal abstract partial class ManagerExtension
     {
     }
 
+    /// <summary>The same for a service, whose specification has been checked.</summary>
+    public virtual void Complete(ServiceSpec spec)
+    {
+    }
+
     /// <summary>What the allocator must mind when it chooses a subnet now.</summary>
     public virtual SubnetLimits? LimitSubnets(StoreView view) => null;
 

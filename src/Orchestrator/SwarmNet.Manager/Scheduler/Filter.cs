@@ -22,6 +22,10 @@ internal sealed record Filter(
             task => HostAccess.IsAskedBy(task.Spec) ? node => node.Node.Description?.GrantsHostAccess == true : null,
             count => $"privileged mode and devices not supported on {Nodes(count)}",
             NodeRefusal.Privileges),
+        new(
+            task => task.Endpoint?.Spec?.Ports.Any(static port => port.IsScoped) == true ? node => node.Node.Description?.ScopesPorts == true : null,
+            count => $"ports for chosen addresses or clients not supported on {Nodes(count)}",
+            NodeRefusal.Scopes),
         new(HostPorts, count => $"host-mode port already in use on {Nodes(count)}", NodeRefusal.Ports),
         new(task => task.Spec.Placement is { MaxReplicas: > 0 } ? node => IsBelowMaxReplicas(task, node) : null, _ => "max replicas per node limit exceed", NodeRefusal.Replicas),
         new(

@@ -79,6 +79,9 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
     public static IEnumerable<NodeRefusal> Privileges(SwarmTask _, NodeInfo node) =>
         [new("privileged mode or devices", $"engine {node.Node.Description?.Engine?.EngineVersion} grants neither", "add a node that runs this version's daemon")];
 
+    public static IEnumerable<NodeRefusal> Scopes(SwarmTask _, NodeInfo node) =>
+        [new("ports for chosen addresses or clients", $"engine {node.Node.Description?.Engine?.EngineVersion} would open them to all", "add a node that runs this version's daemon")];
+
     public static IEnumerable<NodeRefusal> Ports(SwarmTask task, NodeInfo node) =>
         from port in NodeInfo.HostPorts(task).Where(node.IsHostPortUsed)
         let holders = node.Tasks.Where(other => NodeInfo.HostPorts(other).Any(held => (held.Protocol, held.PublishedPort) == (port.Protocol, port.PublishedPort)))
