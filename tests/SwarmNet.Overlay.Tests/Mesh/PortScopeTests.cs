@@ -50,12 +50,13 @@ public sealed class PortScopeTests
     }
 
     [Test]
-    public async Task Loopback_is_the_hosts_own()
+    public async Task Loopback_is_the_hosts_own([Values] bool isByScope)
     {
         await using MeshLab lab = NewLab();
         lab.Net.ServeUdp(lab.Task, 53, Open);
         PortBackend[] backends = [MeshLab.Backend with { TargetPort = 53 }];
-        lab.SetPorts(new(ProtocolType.Udp, 5300, backends) { Scope = new(Prefixes("127.0.0.1/32"), null) }, new(ProtocolType.Udp, 5301, backends));
+        PublishedPort own = new(ProtocolType.Udp, 5300, backends);
+        lab.SetPorts(isByScope ? own with { Scope = new(Prefixes("127.0.0.1/32"), null) } : own with { HostIp = IPAddress.Loopback }, new(ProtocolType.Udp, 5301, backends));
         Assert.That(await TestNet.AskUdp(lab.Net["host1"], "127.0.0.1", 5300), Does.StartWith(Open));
 
         // A neighbour that routes 127.0.0.1 to the host. What it sends second has been answered, so the first has been dealt with.

@@ -113,7 +113,9 @@ internal static class MeshRules
             .AddBaseChain(table, "input", NfChainType.Filter, NfHook.Input, NfPriority.Filter);
 
         // Chains of this type see a flow's first packet only, before the flow is confirmed: that is also when it can be given timeouts.
-        batch.AddRule(table, "prerouting").DestinationIsLocal().Jump("published");
+        // Whoever routes 127.0.0.1 to this host is no client: the kernel refuses that address only if it is still there after the translation.
+        NfRule arriving = batch.AddRule(table, "prerouting").DestinationIsLocal();
+        (table.Family == NfFamily.Ip ? arriving.Not.DestinationIn(_loopback) : arriving).Jump("published");
         batch.AddRule(table, "output").DestinationIsLocal().Jump("published");
         foreach (int way in codec.WaysInOrder)
         {
