@@ -38,7 +38,7 @@ internal sealed class NetworkConnections(Func<ClusterAccess?> manager, ISwarmNod
         await request.WriteEmptyAsync(200);
     }
 
-    private string? LocalName(string key) => local?.Find(key) switch
+    private string? LocalName(string key) => OwnNetworks.Find(local, manager(), key) switch
     {
         { Driver: "bridge" or "macvlan" or "ipvlan" } own => own.Name,
         { Name: var name } => throw new ApiException(403, $"container cannot be connected to or disconnected from {name} network"),

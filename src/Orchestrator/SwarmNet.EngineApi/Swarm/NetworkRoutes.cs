@@ -90,7 +90,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         var key = request["id"];
         var scope = request.Query("scope");
         var verbose = request.QueryBool("verbose");
-        if (scope is "" or "local" && local?.Find(key) is { } own)
+        if (scope is "" or "local" && OwnNetworks.Find(local, Manager, key) is { } own)
         {
             await request.WriteJsonAsync(200, json => LocalNetworkJson.Write(json, own, UsersOf(own)));
             return;
@@ -146,7 +146,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         var key = request["id"];
         if (other is null)
         {
-            return local?.Find(key) is not null;
+            return OwnNetworks.Find(local, Manager, key) is not null;
         }
 
         try
@@ -245,7 +245,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         var spec = NetworkJson.Read(body);
         spec.DriverConfig.Name = driver.Length == 0 ? "overlay" : driver;
         CheckIpam(spec);
-        if (view().Networks.FindByName(name) is not null || local?.Find(name) is not null)
+        if (view().Networks.FindByName(name) is not null || OwnNetworks.IsTaken(local, name))
         {
             throw new ApiException(409, $"network with name {name} already exists");
         }
@@ -348,7 +348,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
             return;
         }
 
-        if (local?.Find(key) is { } own)
+        if (OwnNetworks.Find(local, Manager, key) is { } own)
         {
             request.Caller.NeedAdmin("remove a network of one host");
             if (own.IsPredefined)
@@ -356,7 +356,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
                 throw new ApiException(403, $"{own.Name} is a pre-defined network and cannot be removed");
             }
 
-            await local.RemoveAsync(own.Id, request.Aborted);
+            await local!.RemoveAsync(own.Id, request.Aborted);
             await request.WriteEmptyAsync(204);
             return;
         }
