@@ -23,30 +23,15 @@ internal abstract partial class ApiExtension
     private static List<ApiExtension> Collect()
     {
         List<ApiExtension> all = [];
-        AddDraining(all);
         AddSchedules(all);
         AddRebalancing(all);
-        AddStopping(all);
-        AddDeadNodes(all);
         AddInvitations(all);
-        AddSubnets(all);
-        AddPortScopes(all);
         return all;
     }
-
-    static partial void AddDraining(List<ApiExtension> all);
 
     static partial void AddSchedules(List<ApiExtension> all);
 
     static partial void AddRebalancing(List<ApiExtension> all);
 
-    static partial void AddStopping(List<ApiExtension> all);
-
-    static partial void AddDeadNodes(List<ApiExtension> all);
-
     static partial void AddInvitations(List<ApiExtension> all);
-
-    static partial void AddSubnets(List<ApiExtension> all);
-
-    static partial void AddPortScopes(List<ApiExtension> all);
 }
