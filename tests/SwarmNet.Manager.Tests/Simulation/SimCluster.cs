@@ -39,6 +39,7 @@ internal sealed class SimCluster : IAsyncDisposable
         {
             Id = "cluster",
             Spec = ClusterBootstrap.WithDefaults(null),
+            RootCa = new RootCA { JoinTokens = new JoinTokens() },
             DefaultAddressPool = { "10.0.0.0/8" },
             SubnetSize = subnetSize,
         }));

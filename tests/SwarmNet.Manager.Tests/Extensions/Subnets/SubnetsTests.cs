@@ -12,12 +12,7 @@ internal sealed class SubnetsTests : WhyFixture
     private const string Reserve = SubnetsExtension.ReservedLabel;
 
     [SetUp]
-    public void AllocateIngress()
-    {
-        // An update of the swarm looks at its root.
-        Swarm.Commit(t => t.Update(new Cluster(t.View.Cluster) { RootCa = new() }));
-        Pass(1);
-    }
+    public void AllocateIngress() => Pass(1);
 
     [Test]
     public async Task Subnets_keep_clear_of_the_routes_of_every_node()
