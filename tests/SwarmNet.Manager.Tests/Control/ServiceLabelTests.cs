@@ -14,6 +14,16 @@ public sealed class ServiceLabelTests
     [TearDown]
     public async Task TearDown() => await _fixture.DisposeAsync();
 
+    [Test]
+    public async Task What_takes_an_engine_plugin_is_refused_with_what_to_use_instead()
+    {
+        var secret = new SecretSpec { Annotations = new Annotations { Name = "key" }, Driver = new Driver { Name = "vault" } };
+        Assert.That(await ControlFixture.RefusalOf(() => _fixture.Control.CreateSecretAsync(secret, default)), Does.Contain("swarm secret create NAME -"));
+        var spec = Specs.Replicated("web", 1);
+        spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Cluster, Source = "data", Target = "/data" });
+        Assert.That(await ControlFixture.RefusalOf(() => _fixture.Control.CreateServiceAsync(spec, default)), Does.Contain("volume-opt=type=nfs"));
+    }
+
     [TestCase(ServiceDependency.Label, "db:ready", false, "has the entry \"db:ready\", where SERVICE[:started|healthy|completed[:optional]] is expected")]
     [TestCase(ServiceDependency.Label, "db,", false, "has the entry \"\"")]
     [TestCase(ServiceDependency.Label, "db:healthy:maybe", false, "has the entry")]
