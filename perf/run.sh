@@ -9,6 +9,7 @@ list() {
     echo "  control-plane   ours and a stock engine's swarm of three hosts each, driven by the same code over the same API: one table"
     echo "  footprint       the same two: memory idle, in use and after it, size, start of the command line"
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
+    echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  growth          [WORD...] how costs grow from 10 to 100,000; words choose (services, tasks, peers, entries); rewrites its tables in perf/README.md and their pictures"
     echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
@@ -31,12 +32,12 @@ lab=perf built='' smoke=''
 build() { [ -n "$built" ] || dotnet build "$1" -c Release -v q -nologo >&2 || exit 1; }
 packages() { [ -n "$smoke" ] || scripts/install-packages.sh "$@" || exit 1; }
 
-control_plane() { # control_plane swarm|footprint|engine|all
+control_plane() { # control_plane swarm|footprint|engine|all|lossless
     packages crun busybox-static docker.io docker-registry iproute2 curl procps jq
     command -v docker >/dev/null || { echo "control-plane needs the stock docker CLI" >&2; exit 1; }
     build perf/SwarmNet.Perf.ControlPlane
-    swarm=$PWD/artifacts/swarm/swarm
-    [ -n "$smoke" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
+    swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
+    [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
     stock=$PWD/tests/tools/reference-swarm.sh image=/tmp/swarmnet-$lab-rootfs.tar
     export REFSWARM_NAME=$lab REFSWARM_DIR=/tmp/swarmnet-$lab-stock REFSWARM_NET=10.78.0 REFSWARM_IMG=/tmp/swarmnet-$lab-busybox.tar
     clean() { "$swarm" lab down --name "$lab" >/dev/null 2>&1; "$stock" down >/dev/null 2>&1; rm -f "$REFSWARM_IMG" "$image"; }
@@ -57,6 +58,11 @@ control_plane() { # control_plane swarm|footprint|engine|all
     } >&2
     echo "machine: $(nproc) processors, $(uname -r); stock engine $(docker -H "unix://$("$stock" sock 1)" version -f '{{.Server.Version}}')"
     echo
+    if [ "$1" = lossless ]; then
+        perf/lossless.sh "$our_socket" "'$swarm' daemon --shutdown --exec-root '$(dirname "$(jq -r '.[2].Socket' <<<"$hosts")")'" "$("$stock" sock 1)" "'$stock' stop 3"
+        return
+    fi
+
     dotnet perf/SwarmNet.Perf.ControlPlane/bin/Release/net10.0/SwarmNet.Perf.ControlPlane.dll \
         "$1" SwarmNet "$our_socket" "$our_pids" \
         "'$swarm' lab stop --name $lab --power-off node3" "'$swarm' -H unix://$our_socket" "$swarm" \
@@ -238,6 +244,7 @@ case "${1:-}" in
     control-plane) control_plane swarm ;;
     footprint) control_plane footprint ;;
     engine) control_plane engine ;;
+    lossless) control_plane lossless ;;
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
