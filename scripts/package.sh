@@ -5,14 +5,14 @@ set -eu
 cd "$(dirname "$0")/.."
 # This machine's own file says what there is to complete and to read.
 swarm=artifacts/swarm/swarm
-[ -x $swarm ] || scripts/publish.sh
+[ -x $swarm ] && [ -e artifacts/swarm/version ] || scripts/publish.sh
 packaged=$swarm architecture=$(dpkg --print-architecture)
 if [ "${1:-}" = --arm64 ]; then
     shift
     packaged=artifacts/swarm-arm64/swarm architecture=arm64
-    [ -x $packaged ] || scripts/publish.sh --arm64
+    [ -x $packaged ] && [ -e artifacts/swarm-arm64/version ] || scripts/publish.sh --arm64
 fi
-version=${1:-$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' Directory.Build.props)}
+version=${1:-$(cat "$(dirname $packaged)/version")}
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
 chmod 755 "$tree"

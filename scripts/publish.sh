@@ -20,6 +20,6 @@ trap 'rm -rf "$made"' EXIT
 dotnet publish src/Cli/SwarmNet.Cli -c Release -o "$made" -v q -nologo "$@"
 mkdir -p $out
 # Whoever runs the old file keeps it, and nobody ever finds half a new one.
-mv "$made/swarm.dbg" $out/
+mv "$made/swarm.dbg" "$made/version" $out/
 cp "$made/swarm" $out/swarm.new
 mv $out/swarm.new $out/swarm

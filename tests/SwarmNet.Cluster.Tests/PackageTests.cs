@@ -16,7 +16,7 @@ public sealed class PackageTests
     [Test]
     public async Task The_package_does_what_the_readme_says_is_upgraded_under_running_containers_and_leaves_nothing_when_purged()
     {
-        var (package, newer) = (await PackageAsync(), await PackageAsync("0.1.1~test"));
+        var (package, newer) = (await PackageAsync(), await PackageAsync("98~test"));
         using var hub = new TemporaryFolder(Path.Combine(LabHarness.Repository, "artifacts", "hub"));
         await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, await NginxAsync(), "library/nginx", "latest");
         var life = await InBedAsync(Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "package.sh"), "README.md", package, newer, hub.Path);

@@ -18,8 +18,8 @@ internal sealed class LocalFeed : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("swarmnet-feed-").FullName;
 
-    /// <summary>Of all packages.</summary>
-    internal static string Version { get; } = Tests.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
+    /// <summary>Of all packages. Known after <see cref="Pack"/>.</summary>
+    internal string Version => Path.GetFileNameWithoutExtension(Directory.GetFiles(Feed, "SwarmNet.Raft.*.nupkg").Single())["SwarmNet.Raft.".Length..];
 
     /// <summary>Where the packed files are.</summary>
     internal string Feed => Path.Combine(_folder, "feed");

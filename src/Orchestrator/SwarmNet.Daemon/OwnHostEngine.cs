@@ -22,7 +22,7 @@ internal sealed class OwnHostEngine : HostEngine
 
     public override IOwnedContainers Containers => _containers;
 
-    public override string Version { get; } = typeof(OwnHostEngine).Assembly.GetName().Version?.ToString(3) ?? "0.1.0";
+    public override string Version => ProductVersion.Current.Version;
 
     public override IReadOnlyList<PluginDescription> Plugins => Describe(LogDriverOptions.Drivers, ["bridge", "host", "ipvlan", "macvlan", "null", "overlay"], ["local"]);
 

@@ -15,7 +15,7 @@ public sealed record EngineInfo
     public required string StateFolder { get; init; }
 
     /// <summary>Version of the engine.</summary>
-    public string Version { get; init; } = typeof(EngineInfo).Assembly.GetName().Version?.ToString(3) ?? "0.0.0";
+    public string Version { get; init; } = ProductVersion.Current.Version;
 
     /// <summary>Engine labels, <c>name=value</c>, which may change.</summary>
     public Func<IReadOnlyList<string>> Labels { get; init; } = () => [];

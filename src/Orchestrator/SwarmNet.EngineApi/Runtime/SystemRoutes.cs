@@ -54,6 +54,7 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
         json.WriteString("ApiVersion", options.MaxVersion.ToString());
         json.WriteString("Arch", MachineFacts.GoArchitecture);
         json.WriteString("Experimental", "false");
+        json.WriteString("GitCommit", ProductVersion.Current.Commit ?? "");
         json.WriteString("KernelVersion", MachineFacts.KernelVersion);
         json.WriteString("MinAPIVersion", ApiVersion.Min.ToString());
         json.WriteString("Os", "linux");
@@ -72,7 +73,7 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
         json.WriteString("Version", version);
         json.WriteString("ApiVersion", options.MaxVersion.ToString());
         json.WriteString("MinAPIVersion", ApiVersion.Min.ToString());
-        json.WriteString("GitCommit", "");
+        json.WriteString("GitCommit", ProductVersion.Current.Commit ?? "");
         json.WriteString("GoVersion", "");
         json.WriteString("Os", "linux");
         json.WriteString("Arch", MachineFacts.GoArchitecture);

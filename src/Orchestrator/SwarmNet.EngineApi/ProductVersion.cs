@@ -1,0 +1,20 @@
+namespace SwarmNet.EngineApi;
+
+/// <summary>Identifies a build of SwarmNet.</summary>
+/// <param name="Version">The package version, such as <c>0.2.0.560</c>. The fourth part is the build number, if it is known.</param>
+/// <param name="Commit">The first seven characters of the commit, or null for a build outside a git repository.</param>
+public sealed record ProductVersion(string Version, string? Commit)
+{
+    /// <summary>
+    /// The running build, from the runtime setting <c>SwarmNet.Version</c> of the <c>swarm</c> program.
+    /// Other hosts of this assembly get its version without a build number.
+    /// </summary>
+    public static ProductVersion Current { get; } =
+        Parse(AppContext.GetData("SwarmNet.Version") as string ?? typeof(ProductVersion).Assembly.GetName().Version!.ToString(3));
+
+    private static ProductVersion Parse(string text)
+    {
+        string[] parts = text.Split('+');
+        return new(parts[0], parts is [_, .., { Length: >= 7 } commit] ? commit[..7] : null);
+    }
+}
