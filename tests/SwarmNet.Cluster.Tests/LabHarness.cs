@@ -35,10 +35,12 @@ internal sealed partial class LabHarness : IAsyncDisposable
     /// <param name="nodes">Number of hosts.</param>
     /// <param name="purpose">A part of the lab's name.</param>
     /// <param name="engine"><see cref="Engine"/> when null.</param>
-    public static async Task<LabHarness> UpAsync(int nodes, string purpose, string? engine = null)
+    /// <param name="layout">The network between the hosts, as for <c>swarm lab up --layout</c>; flat when null.</param>
+    public static async Task<LabHarness> UpAsync(int nodes, string purpose, string? engine = null, string? layout = null)
     {
         var lab = new LabHarness($"t{Environment.ProcessId % 100_000}-{purpose}", engine ?? Engine);
-        (await lab.LabAsync(90, "up", "--nodes", $"{nodes}", "--engine", lab._engine)).Ok();
+        string[] network = layout is null ? [] : ["--layout", layout];
+        (await lab.LabAsync(90, "up", ["--nodes", $"{nodes}", "--engine", lab._engine, .. network])).Ok();
         return lab;
     }
 

@@ -24,8 +24,15 @@ internal static class LabCommand
         and all are connected by a switch. Nothing of it outlives "swarm lab down". Needs root.
 
         Commands:
-          up        Start a lab: swarm lab up [--nodes 3] [--name NAME] [--engine docker]
+          up        Start a lab: swarm lab up [--nodes 3] [--name NAME] [--engine docker] [--layout NAME]
                     --engine docker gives each host a stock Docker engine, which runs its containers
+                    --layout chooses the network between the hosts:
+                      flat         one subnet, IPv4 and IPv6 (default)
+                      cloud        subnets of 10.0.0.0/16, a resolver at 10.0.0.2, no spoofed sources, strict rp_filter
+                      nat          each host at a site of its own, behind 1:1 NAT without hairpinning
+                      two-cards    a public and a private card, each with its own routing table, strict rp_filter
+                      mtu          hosts with MTUs of 1400, 1500, 9001 and 1280
+                      mtu-no-icmp  the same, and the router drops ICMP
           exec      Run a command in a host: swarm lab exec [--name NAME] HOST [--] COMMAND [ARG...]
                     HOST is node1, node2, ... or "outside": a client that belongs to no host
           status    Show the hosts of a lab: swarm lab status [--name NAME] [--format json]
@@ -100,7 +107,7 @@ internal static class LabCommand
         {
             case "up":
                 options.ExpectNoArguments(verb);
-                await LabSetup.UpAsync(paths, options.Nodes, options.Engine, output).ConfigureAwait(false);
+                await LabSetup.UpAsync(paths, options.Nodes, options.Engine, options.Layout, output).ConfigureAwait(false);
                 return 0;
             case "exec":
                 return await LabEnter.ExecAsync(paths, options.Host(verb), options.Rest).ConfigureAwait(false);

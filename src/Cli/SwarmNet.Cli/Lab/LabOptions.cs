@@ -12,6 +12,9 @@ internal sealed class LabOptions
     /// <summary>What runs the hosts' containers; empty for the daemon itself.</summary>
     public string Engine { get; private set; } = "";
 
+    /// <summary>Null for the flat layout.</summary>
+    public LabLayout? Layout { get; private set; }
+
     public bool Follow { get; private set; }
 
     public bool Kill { get; private set; }
@@ -60,6 +63,9 @@ internal sealed class LabOptions
                         LabDocker.Engine => LabDocker.Engine,
                         _ => throw new LabException("--engine takes own or docker"),
                     };
+                    break;
+                case "--layout" when verb == "up":
+                    options.Layout = LabLayout.Named(Value());
                     break;
                 case "-f" or "--follow" when verb == "logs":
                     options.Follow = true;

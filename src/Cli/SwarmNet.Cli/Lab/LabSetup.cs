@@ -10,18 +10,32 @@ internal static class LabSetup
 {
     private static readonly TimeSpan BootPatience = TimeSpan.FromSeconds(60);
 
-    public static async Task UpAsync(LabPaths paths, int nodes, string engine, TextWriter output)
+    public static async Task UpAsync(LabPaths paths, int nodes, string engine, LabLayout? layout, TextWriter output)
     {
         var state = new LabState
         {
             Name = paths.Lab,
             Engine = engine,
-            Nodes = [.. Enumerable.Range(1, nodes).Select(n => new LabNode { Name = $"node{n}", Address = LabPaths.NodeAddress(n), Address6 = LabPaths.NodeAddress6(n) })],
+            Layout = layout?.Name,
+            Nodes = [.. Enumerable.Range(1, nodes).Select(n => new LabNode
+            {
+                Name = $"node{n}",
+                Address = layout?.CardsOf(n)[0].Address.ToString() ?? LabPaths.NodeAddress(n),
+                Address6 = layout is null ? LabPaths.NodeAddress6(n) : "",
+            })],
         };
         state.Create(paths);
         try
         {
-            LabLinks.CreateSwitch(paths);
+            if (layout is null)
+            {
+                LabLinks.CreateSwitch(paths);
+            }
+            else
+            {
+                LabRouter.Create(paths, layout, nodes);
+            }
+
             foreach (var node in state.Nodes)
             {
                 await BootAsync(paths, state, node).ConfigureAwait(false);
@@ -110,7 +124,15 @@ internal static class LabSetup
             throw new LabException($"{node.Name} did not boot: {LastLine(paths.NodeLog(node.Name))}");
         }
 
-        LabLinks.Connect(paths, node);
+        if (LabLayout.Named(state.Layout) is { } layout)
+        {
+            LabRouter.Connect(paths, layout, node, state.NumberOf(node));
+        }
+        else
+        {
+            LabLinks.Connect(paths, node);
+        }
+
         if (state.Engine == LabDocker.Engine)
         {
             await LabDocker.StartAsync(paths, node).ConfigureAwait(false);
@@ -178,7 +200,7 @@ internal static class LabSetup
     private static void WriteEtc(LabPaths paths, LabState state, LabNode node)
     {
         var etc = paths.NodeEtc(node.Name);
-        var hosts = state.Nodes.Select(n => $"{n.Address} {n.Name}\n").Prepend("127.0.0.1 localhost\n");
+        var hosts = state.Nodes.Select(n => $"{state.AdvertiseAddressOf(n)} {n.Name}\n").Prepend("127.0.0.1 localhost\n");
         File.WriteAllText(Path.Combine(etc, "hosts"), string.Concat(hosts));
         File.WriteAllText(Path.Combine(etc, "hostname"), node.Name + "\n");
         if (!File.Exists(paths.NodeConfiguration(node.Name)))
@@ -187,7 +209,8 @@ internal static class LabSetup
         }
 
         // Nobody answers there, and says so at once: names outside the lab fail without a wait.
-        File.WriteAllText(Path.Combine(etc, "resolv.conf"), $"nameserver {LabPaths.OutsideAddress}\n");
+        var resolver = LabLayout.Named(state.Layout)?.Resolver.ToString() ?? LabPaths.OutsideAddress;
+        File.WriteAllText(Path.Combine(etc, "resolv.conf"), $"nameserver {resolver}\n");
     }
 
     private static bool Answers(string socket)

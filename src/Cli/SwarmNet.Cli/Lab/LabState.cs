@@ -51,7 +51,16 @@ internal sealed record LabState
     /// <summary>What runs containers, as the daemon's setting has it; empty for its default.</summary>
     public string Engine { get; init; } = "";
 
+    /// <summary>The name of a <see cref="LabLayout"/>; null for the flat layout.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Layout { get; init; }
+
     public required List<LabNode> Nodes { get; init; }
+
+    public int NumberOf(LabNode node) => Nodes.FindIndex(n => n.Name == node.Name) + 1;
+
+    /// <summary>The address at which the other hosts reach a host.</summary>
+    public string AdvertiseAddressOf(LabNode node) => LabLayout.Named(Layout)?.AdvertiseAddressOf(NumberOf(node)).ToString() ?? node.Address;
 
     public LabNode Node(string name) => Nodes.Find(n => n.Name == name)
         ?? throw new LabException($"lab \"{Name}\" has no host \"{name}\": it has {string.Join(", ", Nodes.Select(n => n.Name))} and {LabPaths.Outside}");
@@ -133,11 +142,18 @@ internal sealed record LabState
 /// <summary>A host as <c>lab status --format json</c> shows it.</summary>
 /// <param name="Name">Such as node1.</param>
 /// <param name="Address">Its IPv4 address.</param>
-/// <param name="Address6">Its IPv6 address.</param>
+/// <param name="Address6">Its IPv6 address; empty in a layout without IPv6.</param>
 /// <param name="Daemon">running, stopped, or off with the whole host.</param>
 /// <param name="Pid">The daemon's process as this machine numbers it; null when there is none.</param>
 /// <param name="Socket">Path of the daemon's socket.</param>
-internal sealed record LabHostStatus(string Name, string Address, string Address6, string Daemon, int? Pid, string Socket);
+internal sealed record LabHostStatus(string Name, string Address, string Address6, string Daemon, int? Pid, string Socket)
+{
+    /// <summary>The value for <c>--advertise-addr</c>, which differs from <see cref="Address"/> behind NAT.</summary>
+    public required string AdvertiseAddr { get; init; }
+
+    /// <summary>The value for <c>--data-path-addr</c>; null if the host needs none.</summary>
+    public required string? DataPathAddr { get; init; }
+}
 
 [JsonSourceGenerationOptions(WriteIndented = true)]
 [JsonSerializable(typeof(LabState))]

@@ -22,10 +22,15 @@ internal static class LabView
     public static void Status(LabPaths paths, TextWriter output, bool json = false)
     {
         var state = LabState.Load(paths);
+        var layout = LabLayout.Named(state.Layout);
         if (json)
         {
             var hosts = state.Nodes.ConvertAll(node => new LabHostStatus(
-                node.Name, node.Address, node.Address6, DaemonOf(node), node.Daemon.IsAlive ? node.Daemon.Pid : null, paths.NodeSocket(node.Name)));
+                node.Name, node.Address, node.Address6, DaemonOf(node), node.Daemon.IsAlive ? node.Daemon.Pid : null, paths.NodeSocket(node.Name))
+            {
+                AdvertiseAddr = state.AdvertiseAddressOf(node),
+                DataPathAddr = layout?.DataPathAddressOf(state.NumberOf(node))?.ToString(),
+            });
             output.WriteLine(JsonSerializer.Serialize(hosts, LabJson.Default.ListLabHostStatus));
             return;
         }
@@ -34,10 +39,21 @@ internal static class LabView
         foreach (var node in state.Nodes)
         {
             var pid = node.Daemon.IsAlive ? node.Daemon.Pid.ToString(null, null) : "-";
-            output.WriteLine($"{node.Name,-10} {node.Address,-14} {node.Address6,-12} {DaemonOf(node),-9} {pid,-9} unix://{paths.NodeSocket(node.Name)}");
+            var address6 = node.Address6.Length > 0 ? node.Address6 : "-";
+            output.WriteLine($"{node.Name,-10} {node.Address,-14} {address6,-12} {DaemonOf(node),-9} {pid,-9} unix://{paths.NodeSocket(node.Name)}");
         }
 
-        output.WriteLine($"{LabPaths.Outside,-10} {LabPaths.OutsideAddress,-14} {LabPaths.OutsideAddress6,-12} -         -         -");
+        var (outside, outside6) = layout is null ? (LabPaths.OutsideAddress, LabPaths.OutsideAddress6) : (layout.Outside.ToString(), "-");
+        output.WriteLine($"{LabPaths.Outside,-10} {outside,-14} {outside6,-12} -         -         -");
+        if (layout is not null)
+        {
+            output.WriteLine($"\nLayout {layout.Name}. Flags for swarm init and swarm join:");
+            foreach (var node in state.Nodes)
+            {
+                var dataPath = layout.DataPathAddressOf(state.NumberOf(node)) is { } address ? $" --data-path-addr {address}" : "";
+                output.WriteLine($"{node.Name,-10} --advertise-addr {state.AdvertiseAddressOf(node)}{dataPath}");
+            }
+        }
     }
 
     private static string DaemonOf(LabNode node) => !node.Host.IsAlive ? "off" : node.Daemon.IsAlive ? "running" : "stopped";
