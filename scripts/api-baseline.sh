@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# Builds reference assemblies of the packages of an earlier release from the git history, once, into artifacts/api/COMMIT.
+#   scripts/api-baseline.sh COMMIT PACKAGE...
+# Exits with 3 if this copy of the repository does not have the commit.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+commit=$1
+shift
+out=$PWD/artifacts/api/$commit
+[ "$(cat "$out/packages" 2>/dev/null)" != "$*" ] || exit 0
+[ -e .git ] && git cat-file -e "$commit^{commit}" 2>/dev/null || exit 3
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+git archive "$commit" src .editorconfig Directory.Build.props Directory.Packages.props | tar x -C "$work"
+{
+    echo '<Solution>'
+    for package; do echo "<Project Path=\"$(echo "$work"/src/*/"$package/$package.csproj")\" />"; done
+    echo '</Solution>'
+} >"$work/release.slnx"
+# Method bodies are not compiled, so this takes a fraction of a full build.
+dotnet build "$work/release.slnx" -c Release -v q -nologo -m:1 -nodeReuse:false -clp:NoSummary -p:OutDir="$work/built/" \
+    -p:ProduceOnlyReferenceAssembly=true -p:ProduceReferenceAssembly=false -p:DebugType=none -p:GenerateDocumentationFile=false \
+    -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:WarningLevel=0 -p:NuGetAudit=false
+rm -rf "$out"
+mkdir -p "$out"
+for package; do cp "$work/built/$package.dll" "$out/"; done
+echo "$*" >"$out/packages"
