@@ -14,12 +14,12 @@ public sealed class PackageTests
     private static readonly Lazy<Task<string>> _nginx = new(() => RootfsAsync("nginx", "nginx", "nginx-common"));
 
     [Test]
-    public async Task The_package_does_what_the_readme_says_is_upgraded_under_running_containers_and_leaves_nothing_when_purged()
+    public async Task The_package_does_what_the_install_page_says_is_upgraded_under_running_containers_and_leaves_nothing_when_purged()
     {
         var (package, newer) = (await PackageAsync(), await PackageAsync("98~test"));
         using var hub = new TemporaryFolder(Path.Combine(LabHarness.Repository, "artifacts", "hub"));
         await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, await NginxAsync(), "library/nginx", "latest");
-        var life = await InBedAsync(Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "package.sh"), "README.md", package, newer, hub.Path);
+        var life = await InBedAsync(Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "package.sh"), "docs/install.md", package, newer, hub.Path);
         File.Delete(Path.Combine(LabHarness.Repository, package));
         File.Delete(Path.Combine(LabHarness.Repository, newer));
         Assert.That(life.Lines[^1], Is.EqualTo("all held"), life.Output + life.Error);
@@ -34,7 +34,7 @@ public sealed class PackageTests
             rm -rf "$0" && mkdir -p "$0/partial" && cd "$0" && { fetch || { flock /var/lib/apt apt-get update -qq && fetch; } } >&2 && ls "$PWD"/*.deb
             """;
         var firewalld = (await CommandResult.RunAsync("bash", ["-c", Fetch, Path.Combine(LabHarness.Repository, "artifacts", "firewalld")])).Ok().Lines;
-        var held = await InBedAsync([Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "firewalld.sh"), "README.md", LabHarness.Binary, .. firewalld]);
+        var held = await InBedAsync([Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "firewalld.sh"), "docs/install.md", LabHarness.Binary, .. firewalld]);
         Assert.That(held.Lines[^1], Is.EqualTo("all held"), held.Output + held.Error);
     }
 

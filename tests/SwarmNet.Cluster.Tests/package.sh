@@ -1,8 +1,8 @@
 #!/bin/bash
-# The life of the Debian package on a host that systemd runs: package.sh README PACKAGE NEWER-PACKAGE HUB, which is the folder
+# The life of the Debian package on a host that systemd runs: package.sh INSTALL-PAGE PACKAGE NEWER-PACKAGE HUB, which is the folder
 # of a registry that stands for Docker Hub. Every step says what must hold.
 set -eu
-readme=$(realpath "$1") package=$(realpath "$2") newer=$(realpath "$3") hub=$4
+manual=$(realpath "$1") package=$(realpath "$2") newer=$(realpath "$3") hub=$4
 trap 'echo "FAILED at: $BASH_COMMAND"; ip -br link; journalctl -u swarm --no-pager | tail -n 40; swarm service ps --no-trunc web || true' ERR
 until_ok() { local end=$((SECONDS + 60)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 0.2; done; }
 serves() { [ "$(swarm service ls --format '{{.Name}} {{.Replicas}}' 2>/dev/null)" = "web 2/2" ]; }
@@ -14,9 +14,9 @@ echo "127.0.0.1 registry-1.docker.io" >>/etc/hosts
 install -D "$hub/ca.pem" /etc/docker/certs.d/registry-1.docker.io/ca.crt
 docker-registry serve "$hub/serve.yml" &
 
-echo "# the README's commands, as they stand there"
+echo "# the install page's commands, as they stand there"
 mkdir /newcomer; cp "$package" /newcomer/; cd /newcomer
-sed -n '/^```sh$/,/^```$/p' "$readme" | grep -v '^```' >commands
+sed -n '/^```sh run$/,/^```$/p' "$manual" | grep -v '^```' >commands
 bash -eux commands | tee said
 grep "Welcome to nginx!" said
 [ "$(systemctl is-active swarm)" = active ]
