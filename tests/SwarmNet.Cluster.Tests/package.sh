@@ -19,6 +19,7 @@ mkdir /newcomer; cp "$package" /newcomer/; cd /newcomer
 sed -n '/^```sh run$/,/^```$/p' "$manual" | grep -v '^```' >commands
 bash -eux commands | tee said
 grep "Welcome to nginx!" said
+until_ok serves
 [ "$(systemctl is-active swarm)" = active ]
 [ "$(systemctl is-enabled swarm)" = enabled ]
 [ "$(stat -c %G /run/swarmnet/swarm.sock)" = swarmnet ]
