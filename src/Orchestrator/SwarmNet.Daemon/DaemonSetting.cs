@@ -19,50 +19,50 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
     /// <summary>Every setting, by name.</summary>
     public static IReadOnlyList<DaemonSetting> All { get; } =
     [
-        Text("access-addr", "string", "On a manager, answer those who have a grant (\"swarm access\") at ADDRESS:PORT, over TLS with a certificate of the swarm",
+        Text("access-addr", "string", "On a manager, serve the API over TLS at ADDRESS:PORT for grants (\"swarm access\")",
             (o, v) => o with { AccessAddr = v.Length == 0 ? null : EndPoint(v) }),
-        List("access-names", "list", "Names and addresses by which they reach this host, beside its own", (o, v) => o with { AccessNames = [.. o.AccessNames, HostName(v)] })
+        List("access-names", "list", "Additional names and addresses for the certificate of --access-addr", (o, v) => o with { AccessNames = [.. o.AccessNames, HostName(v)] })
             with { Flag = "access-name" },
-        Switch("allow-unauthenticated-tcp", "Let anybody who reaches a TCP address of --host control this host", (o, on) => o with { AllowsUnauthenticatedTcp = on }),
-        Text("balancer", "string", "Means of balancing service addresses: bpf, nftables, ipvs, or auto: the first of these that works (default auto)",
+        Switch("allow-unauthenticated-tcp", "Allow unauthenticated clients on the TCP addresses of --host", (o, on) => o with { AllowsUnauthenticatedTcp = on }),
+        Text("balancer", "string", "Load balancer for VIPs: bpf, nftables, ipvs, or auto for the first that works (default auto)",
             (o, v) => o with { Balancer = Means(v) }),
-        Text("cgroup-parent", "string", "Control group above all containers (default \"swarmnet\")", (o, v) => o with { CgroupParent = v.Trim('/') }),
-        Text("data-root", "string", "Folder of what must survive a reboot (default \"/var/lib/swarmnet\")", (o, v) => o with { DataRoot = Folder(v) }),
-        Switch("debug", "Log more", (o, on) => o with { IsDebug = on }) with { Shorthand = "D", IsReloadable = true },
-        List("default-address-pools", "pool-options", "Where this host's own networks get their subnets: base=172.30.0.0/16,size=24", (o, v) => o with { AddressPools = [.. o.AddressPools, Pool(v)] })
+        Text("cgroup-parent", "string", "Parent cgroup of all containers (default \"swarmnet\")", (o, v) => o with { CgroupParent = v.Trim('/') }),
+        Text("data-root", "string", "Directory for persistent state (default \"/var/lib/swarmnet\")", (o, v) => o with { DataRoot = Folder(v) }),
+        Switch("debug", "Enable debug logging", (o, on) => o with { IsDebug = on }) with { Shorthand = "D", IsReloadable = true },
+        List("default-address-pools", "pool-options", "Address pools for local networks: base=172.30.0.0/16,size=24", (o, v) => o with { AddressPools = [.. o.AddressPools, Pool(v)] })
             with { Flag = "default-address-pool" },
-        List("default-ulimits", "ulimit", "Limits of containers that set none: nofile=1024:2048", (o, v) => o with { Ulimits = [.. o.Ulimits, UlimitOption.Parse(v)] }) with { Flag = "default-ulimit" },
+        List("default-ulimits", "ulimit", "Default ulimits for containers: nofile=1024:2048", (o, v) => o with { Ulimits = [.. o.Ulimits, UlimitOption.Parse(v)] }) with { Flag = "default-ulimit" },
         Text("docker-network-setup", "string", "How tasks in a Docker engine get their network: runtime (added to its daemon.json), pause (a second container each), or auto: pause where that file cannot be changed (default auto)",
             (o, v) => o with { DockerNetworkSetup = Setup(v) }),
-        Switch("docker-socket", "Answer at /var/run/docker.sock too, where no other engine does (default true)", (o, on) => o with { HasDockerSocket = on }),
-        Text("engine", "string", "What runs containers: own (this daemon), docker (the Docker engine of this host), or auto: docker where that answers (default own)",
+        Switch("docker-socket", "Also serve /var/run/docker.sock, unless another engine does (default true)", (o, on) => o with { HasDockerSocket = on }),
+        Text("engine", "string", "Container engine: own (built in), docker, or auto for docker if it is running (default own)",
             (o, v) => o with { Engine = Engine(v) }),
-        Text("exec-root", "string", "Folder of the socket swarm.sock and of namespaces (default \"/run/swarmnet\")", (o, v) => o with { ExecRoot = Folder(v) }),
+        Text("exec-root", "string", "Directory for swarm.sock and network namespaces (default \"/run/swarmnet\")", (o, v) => o with { ExecRoot = Folder(v) }),
         Text("group", "string", "Group that may use the sockets (default \"swarmnet\" where there is one)", (o, v) => o with { Group = v }) with { Shorthand = "G" },
         Text("hostname", "string", "Name of this host in the swarm (default: the machine's)", (o, v) => o with { Hostname = v }),
-        List("hosts", "list", "Answer at this address too: unix:///PATH or tcp://ADDRESS:PORT", (o, v) => o with { Hosts = [.. o.Hosts, ApiAddress.Parse(v)] })
+        List("hosts", "list", "Additional API address: unix:///PATH or tcp://ADDRESS:PORT", (o, v) => o with { Hosts = [.. o.Hosts, ApiAddress.Parse(v)] })
             with { Flag = "host", Shorthand = "H" },
-        List("insecure-registries", "list", "Registries without TLS, or whose certificate nobody vouches for: HOST[:PORT] or 10.0.0.0/8", (o, v) => o with { Registries = o.Registries.WithInsecure(v) })
+        List("insecure-registries", "list", "Registries without TLS or with an untrusted certificate: HOST[:PORT] or 10.0.0.0/8", (o, v) => o with { Registries = o.Registries.WithInsecure(v) })
             with { Flag = "insecure-registry", IsReloadable = true },
         List("labels", "list", "Labels of this engine, for constraints on engine.labels.NAME", (o, v) => o with { Labels = With(o.Labels, v) }) with { Flag = "label", IsReloadable = true },
-        Switch("live-restore", "Containers go on while the daemon is stopped: always so (default true)",
+        Switch("live-restore", "Keep containers running while the daemon is stopped; cannot be disabled (default true)",
             (o, on) => on ? o : throw new FormatException("containers always go on while the daemon is stopped: only true is possible")),
-        Text("log-driver", "string", "Log driver of containers that name none: json-file, local, none, syslog, journald, gelf or fluentd (default \"json-file\")", (o, v) => o with { LogDriver = Driver(v, o.LogDriver) }),
-        List("log-opts", "map", "Its options, such as max-size=10m", (o, v) => o with { LogDriver = With(o.LogDriver, v) }) with { Flag = "log-opt" },
-        Text("metrics-addr", "string", "Serve metrics for Prometheus at ADDRESS:PORT, to anybody who reaches it", (o, v) => o with { MetricsAddr = v.Length == 0 ? null : EndPoint(v) }),
+        Text("log-driver", "string", "Default log driver: json-file, local, none, syslog, journald, gelf or fluentd (default \"json-file\")", (o, v) => o with { LogDriver = Driver(v, o.LogDriver) }),
+        List("log-opts", "map", "Default log driver options, such as max-size=10m", (o, v) => o with { LogDriver = With(o.LogDriver, v) }) with { Flag = "log-opt" },
+        Text("metrics-addr", "string", "Serve Prometheus metrics at ADDRESS:PORT, without authentication", (o, v) => o with { MetricsAddr = v.Length == 0 ? null : EndPoint(v) }),
         Text("metrics-otlp-endpoint", "string", "Send metrics to this OTLP/HTTP receiver, such as http://collector:4318",
             (o, v) => o with { MetricsOtlpEndpoint = v.Length == 0 ? null : MetricsExport.ParseEndpoint(v) }),
-        Switch("metrics-port-bytes", "Metrics also have the bytes of each published port, which costs small requests some 3 %", (o, on) => o with { CountsPortBytes = on }),
-        List("node-generic-resources", "list", "What this host has for --generic-resource: GPU=UUID1 (a thing of that name) or SSD=2 (a number)",
+        Switch("metrics-port-bytes", "Count the bytes of published ports, which slows small requests by about 3 %", (o, on) => o with { CountsPortBytes = on }),
+        List("node-generic-resources", "list", "Generic resources of this node: GPU=UUID1 (named) or SSD=2 (a count)",
             (o, v) => o with { GenericResources = [.. o.GenericResources, Resource(v)] }) with { Flag = "node-generic-resource" },
-        List("registry-mirrors", "list", "Copies of Docker Hub that are asked before it: https://HOST[:PORT]", (o, v) => o with { Registries = o.Registries.WithMirror(v) })
+        List("registry-mirrors", "list", "Mirrors of Docker Hub, which are tried first: https://HOST[:PORT]", (o, v) => o with { Registries = o.Registries.WithMirror(v) })
             with { Flag = "registry-mirror", IsReloadable = true },
         Text("swarm-default-advertise-addr", "string", "Address or interface that init and join advertise when none is given", (o, v) => o with { AdvertiseAddr = v }),
         Switch("tls", "Encrypt TCP connections; implied by --tlsverify", (o, on) => o with { Tls = o.Tls with { IsOn = on } }),
-        Text("tlscacert", "string", "Certificates of the authorities whose clients are let in (default \"/etc/swarmnet/ca.pem\")", (o, v) => o with { Tls = o.Tls with { CaFile = v } }),
-        Text("tlscert", "string", "This server's certificate (default \"/etc/swarmnet/cert.pem\")", (o, v) => o with { Tls = o.Tls with { CertificateFile = v } }),
-        Text("tlskey", "string", "Its key (default \"/etc/swarmnet/key.pem\")", (o, v) => o with { Tls = o.Tls with { KeyFile = v } }),
-        Switch("tlsverify", "Let only clients with a certificate of --tlscacert in", (o, on) => o with { Tls = o.Tls with { IsVerified = on } }),
+        Text("tlscacert", "string", "CA certificates for verifying clients (default \"/etc/swarmnet/ca.pem\")", (o, v) => o with { Tls = o.Tls with { CaFile = v } }),
+        Text("tlscert", "string", "TLS server certificate (default \"/etc/swarmnet/cert.pem\")", (o, v) => o with { Tls = o.Tls with { CertificateFile = v } }),
+        Text("tlskey", "string", "TLS server key (default \"/etc/swarmnet/key.pem\")", (o, v) => o with { Tls = o.Tls with { KeyFile = v } }),
+        Switch("tlsverify", "Require a client certificate signed by --tlscacert", (o, on) => o with { Tls = o.Tls with { IsVerified = on } }),
     ];
 
     /// <summary>The flag without its dashes: the key's singular where it may be given several times.</summary>

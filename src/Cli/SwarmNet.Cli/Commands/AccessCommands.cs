@@ -20,7 +20,7 @@ internal static class AccessCommands
             new Command
             {
                 Use = "create [OPTIONS] NAME", Short = "Grant a role to a new token or client certificate", Arguments = ArgumentCount.Exactly(1), Flags = CreateFlags, Run = Create,
-                Long = "Grant a role to a new token or client certificate\n\nThe token is shown once. Commands take it from $SWARM_TOKEN.\nManagers answer its holder at the daemon's --access-addr.",
+                Long = "Grant a role to a new token or client certificate\n\nThe token is shown once. Commands take it from $SWARM_TOKEN.\nClients connect to a manager's --access-addr.",
                 Example = "{0} access create ci --role deploy --stack shop --publish 8080\n{0} access create ana --role operate --expires 720h --cert-dir ana",
             },
             new Command
@@ -40,7 +40,7 @@ internal static class AccessCommands
             },
             new Command
             {
-                Use = "whoami [OPTIONS]", Short = "Show whom the daemon takes you for", Arguments = ArgumentCount.None, Flags = ListFlags,
+                Use = "whoami [OPTIONS]", Short = "Show your identity and role", Arguments = ArgumentCount.None, Flags = ListFlags,
                 Run = invocation => List(invocation, [invocation.Context.Client.Get("/swarmnet/whoami")]),
             },
         ],
@@ -49,11 +49,11 @@ internal static class AccessCommands
     private static void CreateFlags(FlagSet flags)
     {
         flags.Add("cert-dir", "", FlagKind.Text, "string", "Make a client certificate instead of a token, in this folder (for $DOCKER_CERT_PATH)");
-        flags.Add("expires", "", FlagKind.Duration, "duration", "Time after which it no longer holds (default: never)");
+        flags.Add("expires", "", FlagKind.Duration, "duration", "Lifetime of the grant (default: never)");
         flags.Add("network", "", FlagKind.List, "list", "Overlay network outside the stacks that their services may join");
         flags.Add("publish", "p", FlagKind.List, "list", "Port or range (8000-8099) that their services may publish");
         flags.Add("role", "", FlagKind.Text, "string", "read-only, deploy, operate or admin (default \"read-only\")", "read-only");
-        flags.Add("stack", "", FlagKind.List, "list", "Stack that the role deploy is for");
+        flags.Add("stack", "", FlagKind.List, "list", "Stack that the deploy role may manage");
     }
 
     private static void ListFlags(FlagSet flags)

@@ -14,7 +14,7 @@ internal static class AuditCommand
     public static Command Command => new()
     {
         Use = "audit [OPTIONS]",
-        Short = "Show who changed what, reached into containers, or was refused",
+        Short = "Show the audit log",
         Example = "{0} audit --since 24h --who ci",
         Arguments = ArgumentCount.None,
         Flags = Flags,
@@ -25,10 +25,10 @@ internal static class AuditCommand
     {
         flags.Add("format", "", FlagKind.Text, "string", "Format output: table, json, or a Go template");
         flags.Add("node", "", FlagKind.Text, "string", "Show the log of this node (default: those of all managers)");
-        flags.Add("since", "", FlagKind.Text, "string", "Only since a time (2026-01-02T15:04:05Z), or so long ago (30m)");
+        flags.Add("since", "", FlagKind.Text, "string", "Show entries since a timestamp (2026-01-02T15:04:05Z) or a duration ago (30m)");
         flags.Add("tail", "n", FlagKind.Int, "int", "Number of entries to show from the end (default 100)", "100");
-        flags.Add("until", "", FlagKind.Text, "string", "Only until a time, or so long ago");
-        flags.Add("who", "", FlagKind.Text, "string", "Only of this caller: a grant's name, or uid=N");
+        flags.Add("until", "", FlagKind.Text, "string", "Show entries until a timestamp or a duration ago");
+        flags.Add("who", "", FlagKind.Text, "string", "Only show this caller: a grant's name, or uid=N");
     }
 
     /// <summary>1 when a part of the log is missing.</summary>

@@ -10,17 +10,17 @@ internal static class DaemonCommand
     {
         Use = "daemon [OPTIONS]",
         Short = "Run this host's daemon",
-        Long = "Run this host's daemon: the API that all commands talk to, the containers of this host, and its place in a swarm. Needs root,\n"
-            + "and crun or runc. Stopping it stops no container; the next start takes them up.\n\n"
-            + "Every option can stand in the configuration file, by Docker's name where Docker has it; several flags are one list there\n"
-            + "(--label and \"labels\"). A flag counts more. SIGHUP takes changes of debug, labels and registries up.",
+        Long = "Run this host's daemon: the API that all commands talk to, this host's containers, and its swarm membership. Needs root,\n"
+            + "and crun or runc. Containers keep running when it stops, and the next start adopts them.\n\n"
+            + "The configuration file takes the same settings, under Docker's names. A repeated flag is a list there\n"
+            + "(--label and \"labels\"). Flags override the file. SIGHUP reloads debug, labels and registries.",
         Example = "{0} daemon &\n{0} init --advertise-addr eth0",
         Arguments = ArgumentCount.None,
         Flags = flags =>
         {
             flags.Add("config-file", "", FlagKind.Text, "string", $"Configuration file (default \"{DaemonConfiguration.DefaultFile}\", if it is there)");
             flags.Bool("validate", "", "Check the configuration and quit");
-            flags.Bool("withdraw", "", "With the daemon stopped: end this host's containers, remove their networks, and quit. Its place in the swarm stays");
+            flags.Bool("withdraw", "", "While the daemon is stopped, stop all containers and remove their networks; the node stays in the swarm");
             foreach (var setting in DaemonSetting.All)
             {
                 flags.Add(setting.Flag, setting.Shorthand, KindOf(setting), setting.TypeName, setting.Usage);

@@ -12,8 +12,8 @@ internal static class DoctorCommand
     public static Command Command => new()
     {
         Use = "doctor [OPTIONS]",
-        Short = "Examine the whole swarm, and tell the cure for what is wrong",
-        Long = "Examine the whole swarm, and tell the cure for what is wrong. Run it on a manager.\n"
+        Short = "Check all nodes and their connectivity, and suggest fixes",
+        Long = "Check all nodes and their connectivity, and suggest fixes. Run it on a manager.\n"
             + "Between every two nodes: small, full-size and checksum-offloaded overlay frames, the MTU, and the ports of\n"
             + "gossip and managers. On each node: clock, version, disk, certificate, kernel, routes, and all that\n"
             + "\"network doctor\" compares. Of the swarm: quorum, root certificate, addresses and subnets left.\n"
@@ -22,7 +22,7 @@ internal static class DoctorCommand
         Arguments = ArgumentCount.None,
         Flags = flags =>
         {
-            flags.Bool("repair", "", "Put right what differs in the nodes' networks");
+            flags.Bool("repair", "", "Repair differences in the nodes' networks");
             flags.Add("format", "", FlagKind.Text, "string", "Format of the output (\"text\", \"json\") (default \"text\")", "text", CheckFormat);
         },
         Run = Run,

@@ -10,7 +10,7 @@ internal static class LabCommand
     public static Command Command => new()
     {
         Use = "lab COMMAND",
-        Short = "Hosts made of namespaces on this machine, to try a swarm",
+        Short = "Run a test swarm on hosts made of namespaces",
         RawArguments = true,
         RunAsync = (args, _) => RunAsync(args, Console.Out, Console.Error),
     };

@@ -12,9 +12,9 @@ internal static class UiCommand
     public static Command Command => new()
     {
         Use = "ui [OPTIONS]",
-        Short = "Serve a live page of the swarm",
-        Long = "Serve a live page of the swarm\n\nListens on 127.0.0.1 and prints a link that works once. With --listen, people\n"
-            + "sign in with an access token instead, and have no more than its role.",
+        Short = "Serve the web dashboard",
+        Long = "Serve the web dashboard\n\nListens on 127.0.0.1 and prints a link that works once. With --listen, users\n"
+            + "sign in with an access token instead, and are limited to its role.",
         Example = "{0} ui\nssh -t -L 8377:127.0.0.1:8377 manager1 {0} ui --port 8377 --write\n{0} ui --listen 0.0.0.0:8443 --cert cert.pem --key key.pem --write",
         Arguments = ArgumentCount.None,
         Flags = flags =>

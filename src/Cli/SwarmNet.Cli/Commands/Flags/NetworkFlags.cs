@@ -66,7 +66,7 @@ internal static class NetworkFlags
 
     public static void Doctor(FlagSet flags)
     {
-        flags.Bool("repair", "", "Put differences right");
+        flags.Bool("repair", "", "Repair differences");
         flags.Bool("quiet", "q", "Only display differences");
     }
 

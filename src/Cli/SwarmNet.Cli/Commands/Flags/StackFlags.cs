@@ -29,7 +29,7 @@ internal static class StackFlags
     {
         Request(flags);
         flags.Bool("detach", "d", "Exit immediately instead of waiting for the stack services to converge");
-        flags.Add("plan", "", FlagKind.Text, "string", "Do what \"stack plan --output\" has saved in this file, or nothing if the swarm has changed since");
+        flags.Add("plan", "", FlagKind.Text, "string", "Apply a plan saved by \"stack plan --output\", unless the swarm has changed since");
         flags.Bool("quiet", "q", "Suppress progress output");
         flags.Add("timeout", "", FlagKind.Duration, "duration", "Fail if the services have not converged by then (ns|us|ms|s|m|h)");
         flags.Bool("with-registry-auth", "", "Send registry authentication details to Swarm agents");
@@ -46,7 +46,7 @@ internal static class StackFlags
     public static void Request(FlagSet flags)
     {
         Files(flags);
-        flags.Add("images", "", FlagKind.Text, "string", "Try the files with this image, sleeping, in place of every service's");
+        flags.Add("images", "", FlagKind.Text, "string", "Replace every service's image with this one, sleeping, to try the files");
         flags.Bool("prune", "", "Prune services that are no longer referenced");
         flags.Bool("reset-scale", "", "Set services that were scaled or stopped by hand back to the files' replicas");
         flags.Add(
@@ -61,7 +61,7 @@ internal static class StackFlags
         flags.Add(new Flag("bundle-file", "", FlagKind.Strings, "strings", "Path to a bundle (.dab)") { Hidden = true });
         flags.Add("env-file", "", FlagKind.List, "list", "Read variables from this file instead of .env");
         flags.Add("profile", "", FlagKind.Strings, "strings", "Include the services of this profile");
-        flags.Bool("strict", "", "Take warnings about the files for errors");
+        flags.Bool("strict", "", "Treat warnings about the files as errors");
     }
 
     private static Action<string> OneOf(params string[] words) =>

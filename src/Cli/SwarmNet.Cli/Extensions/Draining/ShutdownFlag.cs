@@ -15,7 +15,7 @@ internal static class ShutdownFlag
         Flags = flags =>
         {
             daemon.Flags!(flags);
-            flags.Bool("shutdown", "", "Before the host goes down: have the running daemon move its tasks away and end, and wait for that. Under systemd it does so by itself");
+            flags.Bool("shutdown", "", "Make the running daemon move its tasks away and exit; automatic when systemd shuts the host down");
         },
         Run = invocation => invocation.Flags.IsSet("shutdown") ? Run(invocation) : daemon.Run!(invocation),
     };

@@ -15,11 +15,11 @@ internal static class InvitationCommands
     public static Command Group => new()
     {
         Use = "invitation",
-        Short = "Manage join tokens with labels, a time or a count",
-        Long = "Manage join tokens with labels, a time or a count\n\nThey are made by join-token with --label, --expires or --uses.",
+        Short = "Manage join tokens with labels, an expiry or a use limit",
+        Long = "Manage join tokens with labels, an expiry or a use limit\n\nThey are made by join-token with --label, --expires or --uses.",
         Commands =
         [
-            new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List the invitations that still hold", Arguments = ArgumentCount.None, Flags = ListFlags, Run = List },
+            new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List valid invitations", Arguments = ArgumentCount.None, Flags = ListFlags, Run = List },
             new Command
             {
                 Use = "rm ID|TOKEN [ID|TOKEN...]", Aliases = ["remove"], Short = "Revoke one or more invitations; their nodes stay", Arguments = ArgumentCount.AtLeast(1), Run = Remove,

@@ -23,9 +23,9 @@ internal sealed class InvitationsExtension : CliExtension
 
     private static void Limits(FlagSet flags)
     {
-        flags.Add("expires", "", FlagKind.Duration, "duration", "Make a further token that holds for so long");
-        flags.Add("label", "", FlagKind.List, "list", "Make a further token whose nodes have this label (\"key=value\")");
-        flags.Add("uses", "", FlagKind.Int64, "int", "Make a further token for so many nodes");
+        flags.Add("expires", "", FlagKind.Duration, "duration", "Create an invitation with this lifetime");
+        flags.Add("label", "", FlagKind.List, "list", "Create an invitation whose nodes get this label (\"key=value\")");
+        flags.Add("uses", "", FlagKind.Int64, "int", "Create an invitation with this number of uses");
     }
 
     private static int Invite(Invocation invocation)

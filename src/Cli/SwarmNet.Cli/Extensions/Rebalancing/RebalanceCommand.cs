@@ -13,9 +13,9 @@ internal static class RebalanceCommand
     public static Command Command => new()
     {
         Use = "rebalance [OPTIONS] [SERVICE...]",
-        Short = "Move running tasks to where they would be placed today",
-        Long = "Move running tasks to where they would be placed today: one task of a service at a time, the new one first.\n"
-            + "Without a name all services are meant, but for those with local volumes or bind mounts, whose data would stay behind.",
+        Short = "Move running tasks to where the scheduler would place them now",
+        Long = "Move running tasks to where the scheduler would place them now: one task of a service at a time, the new one first.\n"
+            + "Without a name, it covers all services except those with local volumes or bind mounts, whose data would stay behind.",
         Example = "{0} service rebalance --dry-run\n{0} service rebalance web",
         Flags = flags =>
         {
