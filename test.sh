@@ -1,21 +1,31 @@
 #!/usr/bin/env bash
 # Installs what the tests need, builds, runs every test, and ends with "N passed, N failed" alone on a line.
-#   ./test.sh                     everything (root)
+#   ./test.sh                     everything that continuous integration runs (root)
+#   ./test.sh --long              what is too slow for that, such as rolling upgrades from earlier releases (root)
 #   ./test.sh --quick             what needs no root, no Docker, no virtual machine and no patience: about two minutes
-#   ./test.sh [--quick] NAME...   only test projects whose name contains one of the words
+#   ./test.sh [OPTION] NAME...    only test projects whose name contains one of the words
 #   SWARMNET_TEST_FILTER=...      a filter for `dotnet test --filter` (for example TestCategory!=Slow)
 set -u
 cd "$(dirname "$0")" || exit 1
 give_up() { echo "$*" >&2; echo "0 passed, 1 failed"; exit 1; }
-quick=0
-[ "${1:-}" != --quick ] || { quick=1; shift; }
-case "${1:-}" in -*) sed -n '2,6p' "$0" | sed 's/^# \{0,1\}//'; exit 2 ;; esac
+quick=0 long=0
+case "${1:-}" in --quick) quick=1; shift ;; --long) long=1; shift ;; esac
+case "${1:-}" in -*) sed -n '2,7p' "$0" | sed 's/^# \{0,1\}//'; exit 2 ;; esac
 
 dotnet --version >/dev/null 2>&1 || give_up "The .NET 10 SDK is missing (https://dotnet.microsoft.com/download)."
 filter=${SWARMNET_TEST_FILTER:-}
 build=()
+if [ $long = 1 ]; then
+    filter="TestCategory=Long${filter:+&($filter)}"
+    export SWARMNET_LONG=1
+    [ $# != 0 ] || set -- Cluster
+fi
+# Guest tests and benchmarks are part of a run that has no filter.
+asked=$filter
+[ $long = 1 ] || filter="TestCategory!=Long${filter:+&($filter)}"
 if [ $quick = 1 ]; then
     filter="TestCategory!=Kernel&TestCategory!=Peers&TestCategory!=Guest&TestCategory!=Slow${filter:+&($filter)}"
+    asked=$filter
     export SWARMNET_SIM_SECONDS="${SWARMNET_SIM_SECONDS:-5}"
     build=(-p:RunAnalyzers=false)
 else
@@ -33,6 +43,9 @@ fi
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 dotnet restore SwarmNet.sln -v q || give_up "Restoring failed."
 dotnet build SwarmNet.sln -c Release --no-restore -v q -nologo "${build[@]}" || give_up "The build failed."
+if [ $long = 1 ]; then
+    for release in a74896d 6700f8a; do tests/tools/build-release.sh $release || give_up "The release $release could not be built."; done
+fi
 
 results=$(mktemp -d)
 # The labs of this run, and of no other, are in a folder of their own: whatever ends the run ends them.
@@ -106,7 +119,7 @@ if [ ${#swarms[@]} != 0 ]; then
     scripts/publish.sh --no-build </dev/null & # beside the first tests: it takes one processor
     publishing=$!
 fi
-if [ -z "$filter" ] && [ $((${#guests[@]} + ${#swarms[@]})) != 0 ]; then
+if [ -z "$asked" ] && [ $((${#guests[@]} + ${#swarms[@]})) != 0 ]; then
     export SWARMNET_GUEST_RESULTS=$results
     guests "${guests[@]}" "${swarms[@]}" </dev/null & # in the order in which their outcomes are asked for
 fi
@@ -118,7 +131,7 @@ lanes+=($!)
 wait "${lanes[@]}"
 
 passed=0 failed=0 skipped=0
-if [ $quick = 0 ] && [ $# = 0 ] && [ -z "$filter" ]; then
+if [ $quick = 0 ] && [ $# = 0 ] && [ -z "$asked" ]; then
     # One test: every benchmark still starts, measures and ends. On the processor that the guest leaves free.
     start=$SECONDS
     perf/run.sh smoke --no-build </dev/null >"$results/benchmarks.log" 2>&1 &
@@ -131,7 +144,7 @@ run "${swarms[@]}" </dev/null &
 wait
 for name in "${kernel[@]}" "${guests[@]}" "${others[@]}" "${swarms[@]}"; do
     code=$(cat "$results/$name.code") trx=$results/$name.trx
-    if [ ! -s "$trx" ] && [ "$code" = 0 ] && [ -n "$filter" ]; then
+    if [ ! -s "$trx" ] && [ "$code" = 0 ] && [ -n "$asked" ]; then
         continue
     elif [ ! -s "$trx" ]; then
         echo "$name left no result (exit code $code)"

@@ -4,16 +4,18 @@ using NUnit.Framework.Internal;
 
 namespace SwarmNet.Testing;
 
-/// <summary>Guest tests whose full name matches a pattern, or all.</summary>
+/// <summary>Guest tests whose full name matches a pattern; without one, those of this run: the long ones, or all others.</summary>
 internal sealed class GuestFilter(Regex? pattern) : TestFilter
 {
     /// <inheritdoc/>
     public override bool Match(ITest test) =>
-        !test.IsSuite && (pattern is null || pattern.IsMatch(test.FullName)) && IsGuest(test);
+        !test.IsSuite && Has(test, GuestFixtureAttribute.Category) && (pattern?.IsMatch(test.FullName) ?? Has(test, "Long") == IsLongRun);
 
     /// <inheritdoc/>
     public override TNode AddToXml(TNode parentNode, bool recursive) => parentNode.AddElement("filter");
 
-    private static bool IsGuest(ITest? test) =>
-        test is not null && (test.Properties[PropertyNames.Category].Contains(GuestFixtureAttribute.Category) || IsGuest(test.Parent));
+    private static bool IsLongRun => Environment.GetEnvironmentVariable("SWARMNET_LONG") == "1";
+
+    private static bool Has(ITest? test, string category) =>
+        test is not null && (test.Properties[PropertyNames.Category].Contains(category) || Has(test.Parent, category));
 }

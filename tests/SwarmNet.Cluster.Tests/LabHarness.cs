@@ -44,6 +44,14 @@ internal sealed partial class LabHarness : IAsyncDisposable
         return lab;
     }
 
+    /// <summary>A lab whose hosts run the daemon of <paramref name="binary"/>. A host that is stopped and started again runs this build.</summary>
+    public static async Task<LabHarness> UpOfReleaseAsync(string binary, int nodes, string purpose)
+    {
+        var lab = new LabHarness($"t{Environment.ProcessId % 100_000}-{purpose}", "own");
+        (await CommandResult.RunAsync(binary, ["lab", "up", "--name", lab.Name, "--nodes", $"{nodes}"])).Ok();
+        return lab;
+    }
+
     /// <summary>A swarm on all hosts, the first ones its managers, with a busybox image on each.</summary>
     public static async Task<LabHarness> SwarmAsync(int nodes, string purpose, int managers = 1, string? engine = null)
     {

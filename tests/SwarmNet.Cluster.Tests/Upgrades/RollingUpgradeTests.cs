@@ -1,0 +1,221 @@
+using System.Net.Http.Headers;
+using System.Text.Json.Nodes;
+
+namespace SwarmNet.Cluster.Tests.Upgrades;
+
+/// <summary>Three managers and two workers of an earlier release are upgraded host by host, under request load.</summary>
+[Category("Kernel")]
+[Category("Long")]
+[NonParallelizable]
+[TestFixture("6700f8a", false)]
+[TestFixture("a74896d", true)]
+public sealed class RollingUpgradeTests(string release, bool mayReplaceTasks)
+{
+    private static readonly string[] s_managers = ["node1", "node2", "node3"];
+    private static readonly string[] s_hosts = [.. s_managers, "node4", "node5"];
+
+    private LabHarness _lab = null!;
+
+    [Test]
+    public async Task No_request_fails_no_task_restarts_and_no_secret_changes()
+    {
+        var binary = Path.Combine(LabHarness.Repository, "artifacts", "releases", release, "swarm");
+        Assert.That(binary, Does.Exist, $"build it: tests/tools/build-release.sh {release}");
+        await using var lab = _lab = await LabHarness.UpOfReleaseAsync(binary, s_hosts.Length, $"from-{release}");
+        try
+        {
+            await DeployAsync();
+            var before = await TasksAsync();
+            await using var load = new RequestLoad(lab, s_hosts.Length);
+
+            await UpgradeAsync("node3");
+            await ChangeEverythingAsync("old-leader", await ElectAsync("node1", "node2"));
+            await ChangeEverythingAsync("new-leader", await ElectAsync("node3"));
+            await AssertSkewIsShownAsync();
+
+            // An old manager now serves what it has replicated from the new leader, and from a snapshot of that.
+            await ChangeEverythingAsync("old-again", await ElectAsync("node1", "node2"));
+            await UpgradeAsync("node4");
+            await UpgradeAsync("node2");
+            await ChangeEverythingAsync("new-again", await ElectAsync("node2", "node3"));
+            await UpgradeAsync("node1");
+            await UpgradeAsync("node5");
+            foreach (var manager in s_managers)
+            {
+                await AssertNewTaskGetsTheDataAsync($"all-new-{manager}", await ElectAsync(manager));
+            }
+
+            var (mesh, vip) = await load.StopAsync(s_hosts);
+            var after = await TasksAsync();
+            var doctor = await lab.SwarmAsync("node1", "doctor");
+            Note($"{mesh.Count} requests through the mesh, {vip.Count} to the VIP, {before.Except(after).Count()} tasks replaced");
+            Assert.Multiple(() =>
+            {
+                Assert.That(Math.Min(mesh.Count, vip.Count), Is.GreaterThan(100));
+                Assert.That(mesh.Where(line => line != "ok"), Is.Empty, "through the mesh");
+                Assert.That(vip.Where(line => line != "ok"), Is.Empty, "to the VIP");
+                Assert.That(after, mayReplaceTasks ? Has.Length.EqualTo(before.Length) : Is.EquivalentTo(before));
+                Assert.That(doctor.ExitCode, Is.Zero, doctor.Output);
+                Assert.That(doctor.Output, Does.Not.Contain("different versions"));
+                Assert.That(Directory.GetFiles(Path.Combine(lab.Folder, "node5", "state"), "*.damaged", SearchOption.AllDirectories), Is.Empty);
+            });
+        }
+        catch
+        {
+            await lab.ReportAsync();
+            throw;
+        }
+    }
+
+    private static void Note(string text) => TestContext.Out.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {text}");
+
+    private async Task DeployAsync()
+    {
+        await _lab.InitAsync(s_hosts.Length, managers: s_managers.Length);
+        await RunAsync("node1", "update", "--snapshot-interval", "10");
+        await RunAsync("node1", "network", "create", "-d", "overlay", "demo");
+        await CreateFileAsync("node1", "secret", "key", "the secret");
+        await CreateFileAsync("node1", "config", "setting", "the config");
+        await _lab.ServeAsync(
+            "node1", "web", "5/5", "--replicas", "5", "--network", "demo", "-p", "8080:80",
+            "busybox", "sh", "-c", "hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www");
+        await _lab.ServeAsync("node1", "client", "5/5", "--mode", "global", "--network", "demo", "busybox", "sh", "-c", RequestLoad.Client);
+        foreach (var host in s_hosts)
+        {
+            await _lab.AnswerersAsync($"http://10.77.0.1{host[^1]}:8080/", 5);
+        }
+    }
+
+    private async Task UpgradeAsync(string host)
+    {
+        Note($"upgrading {host}");
+        (await _lab.LabAsync(60, "stop", host)).Ok();
+        await _lab.StartAsync(host);
+        var manager = s_managers.Contains(host) ? host : "node3";
+        await LabHarness.UntilAsync(
+            async () => (await _lab.SwarmAsync(manager, "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.SwarmNetVersion}}")).Lines
+                .Any(line => line.StartsWith($"{host} Ready ", StringComparison.Ordinal) && !line.Contains(release, StringComparison.Ordinal)),
+            $"{host} is back with the new version");
+        await SettleAsync(manager);
+    }
+
+    /// <summary>Pauses the leader until one of these hosts wins an election.</summary>
+    private async Task<string> ElectAsync(params string[] wanted)
+    {
+        for (var round = 0; ; round++)
+        {
+            var leader = await _lab.LeaderAsync(s_managers);
+            await SettleAsync(leader);
+            if (wanted.Contains(leader))
+            {
+                Note($"{leader} leads");
+                return leader;
+            }
+
+            Assert.That(round, Is.LessThan(40), $"{string.Join(" or ", wanted)} never won an election");
+            await _lab.SignalAsync(leader, "STOP");
+            try
+            {
+                await LabHarness.UntilAsync(async () => await _lab.LeaderAsync(wanted[0]) != leader, $"{leader} is replaced");
+            }
+            finally
+            {
+                await _lab.SignalAsync(leader, "CONT");
+            }
+        }
+    }
+
+    private async Task SettleAsync(string manager)
+    {
+        await LabHarness.UntilAsync(
+            async () => (await _lab.NodesAsync(manager)).Count(line => line.Split(' ') is [_, "Ready"] or [_, "Ready", "Leader" or "Reachable"]) == 5,
+            "all nodes are ready and all managers reachable");
+        await _lab.ReplicasAsync("web", "5/5", manager: manager);
+        await _lab.ReplicasAsync("client", "5/5", manager: manager);
+    }
+
+    /// <summary>Creates, changes and removes each kind of object, and waits until every manager has taken a snapshot after that.</summary>
+    private async Task ChangeEverythingAsync(string round, string leader)
+    {
+        await RelabelAsync(leader, "secrets/key", round);
+        await RelabelAsync(leader, "configs/setting", round);
+        await RunAsync(leader, "node", "update", "--label-add", $"round={round}", "node5");
+        await RunAsync(leader, "update", "--task-history-limit", $"{round.Length}");
+        await RunAsync(leader, "service", "update", "--detach", "--no-resolve-image", "--label-add", $"round={round}", "web");
+        await RunAsync(leader, "network", "create", "-d", "overlay", round);
+        await RunAsync(leader, "network", "rm", round);
+
+        var snapshots = s_managers.ToDictionary(manager => manager, NewestSnapshot);
+        await LabHarness.UntilAsync(
+            async () =>
+            {
+                foreach (var kind in (string[])["secret", "config"])
+                {
+                    await CreateFileAsync(leader, kind, round, "short-lived");
+                    await RunAsync(leader, kind, "rm", round);
+                }
+
+                return s_managers.All(manager => NewestSnapshot(manager) != snapshots[manager]);
+            },
+            "every manager has taken a snapshot");
+        await AssertNewTaskGetsTheDataAsync(round, leader);
+        foreach (var manager in s_managers)
+        {
+            var config = await RunAsync(manager, "config", "inspect", "--pretty", "setting");
+            Assert.That(config, Does.Contain($"round={round}").And.Contain("the config"), $"the copy of {manager}");
+        }
+    }
+
+    /// <summary>No other task uses the secret and the config, so the node has no copy of them and gets the leader's.</summary>
+    private async Task AssertNewTaskGetsTheDataAsync(string name, string leader)
+    {
+        await _lab.ServeAsync(
+            leader, name, "1/1", "--network", "demo", "-p", "8081:80", "--secret", "key", "--config", "setting", "--stop-grace-period", "1s",
+            "busybox", "sh", "-c", "cat /run/secrets/key /setting >/var/www/index.html; exec httpd -f -p 80 -h /var/www");
+        await _lab.AnswerersAsync("http://10.77.0.13:8081/", 1);
+        Assert.That(await _lab.CurlAsync("http://10.77.0.13:8081/", 1), Is.EqualTo(["the secretthe config"]), name);
+        await RunAsync(leader, "service", "rm", name);
+    }
+
+    private async Task AssertSkewIsShownAsync()
+    {
+        Assert.That(await RunAsync("node3", "node", "ls"), Does.Contain("SWARMNET VERSION").And.Contain($"0.1.0+{release}"));
+        Assert.That((await _lab.SwarmAsync("node3", "doctor")).Output, Does.Contain("the nodes run different versions"));
+    }
+
+    /// <summary>The IDs and process IDs of the containers under load.</summary>
+    private async Task<string[]> TasksAsync()
+    {
+        List<string> tasks = [];
+        foreach (var host in s_hosts)
+        {
+            foreach (var service in (string[])["web", "client"])
+            {
+                foreach (var id in (await _lab.SwarmAsync(host, "ps", "-q", "--filter", $"name={service}")).Ok().Lines)
+                {
+                    tasks.Add($"{id} {await RunAsync(host, "container", "inspect", "--format", "{{.State.Pid}}", id)}");
+                }
+            }
+        }
+
+        return [.. tasks];
+    }
+
+    private string? NewestSnapshot(string manager) =>
+        Directory.GetFiles(Path.Combine(_lab.Folder, manager, "state", "swarm"), "*.snap", SearchOption.AllDirectories).Max(StringComparer.Ordinal);
+
+    private async Task RelabelAsync(string manager, string path, string round)
+    {
+        using var api = FaultClient.Client(_lab.Socket(manager));
+        var stored = JsonNode.Parse(await api.GetStringAsync($"http://swarm/v1.41/{path}"))!;
+        stored["Spec"]!["Labels"] = new JsonObject { ["round"] = round };
+        using var body = new StringContent(stored["Spec"]!.ToJsonString(), new MediaTypeHeaderValue("application/json"));
+        using var answer = await api.PostAsync($"http://swarm/v1.41/{path}/update?version={stored["Version"]!["Index"]}", body);
+        Assert.That(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+    }
+
+    private async Task CreateFileAsync(string manager, string kind, string name, string data) =>
+        (await CommandResult.RunAsync(LabHarness.Binary, ["-H", "unix://" + _lab.Socket(manager), kind, "create", name, "-"], input: data)).Ok();
+
+    private async Task<string> RunAsync(string host, params string[] arguments) => (await _lab.SwarmAsync(host, arguments)).Ok().Text;
+}
