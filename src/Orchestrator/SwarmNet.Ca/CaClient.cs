@@ -36,6 +36,7 @@ public sealed class CaClient(TimeProvider time, Random random)
             Csr = UnsafeByteOperations.UnsafeWrap(request.Pem),
             Token = token.ToString(),
             Availability = availability,
+            FeatureLevel = FeatureLevel.Current,
         };
         return await RequestAsync(managers, SwarmRoles.CA, root, own: null, request, message, cancellationToken);
     }

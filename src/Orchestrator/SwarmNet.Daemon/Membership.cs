@@ -179,6 +179,7 @@ internal sealed class Membership : IAsyncDisposable
             Labels = () => current.Labels,
             Routes = new RouteReport(RouteReport.ReadHost, TimeProvider.System).Current,
             EngineVersion = engine.Version,
+            DaemonVersion = EngineApi.ProductVersion.Current.Version,
             Plugins = engine.Plugins,
             PeerImages = images,
             Logger = loggers.CreateLogger<ContainerExecutor>(),

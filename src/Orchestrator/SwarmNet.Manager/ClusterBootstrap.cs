@@ -132,6 +132,7 @@ internal static class ClusterBootstrap
         },
         Role = NodeRole.Manager,
         Description = new NodeDescription { Routes = { options.Routes } },
+        JoinFeatureLevel = FeatureLevel.Current,
         Status = new NodeStatus { State = NodeState.Unknown },
         Certificate = certificate,
         ManagerStatus = ManagerStatusOf(options, identity),

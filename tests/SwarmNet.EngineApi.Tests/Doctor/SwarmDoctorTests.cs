@@ -88,7 +88,7 @@ internal sealed class SwarmDoctorTests
             {
                 if (n == 1)
                 {
-                    (answer["Now"], answer["Version"], answer["FreeBytes"]) = (DateTimeOffset.UtcNow.AddHours(1), "0.9.0", 500 << 20);
+                    (answer["Now"], answer["FreeBytes"]) = (DateTimeOffset.UtcNow.AddHours(1), 500 << 20);
                     answer["Lacks"] = JsonNode.Parse("""[null, {"Text": "no veth", "Cure": "modprobe"}]""");
                     answer["Collisions"] = JsonNode.Parse("""{"10.0.0.0/24": "a route", "10.0.2.0/24": "another", "10.0.3.0/24": "another"}""");
                     answer["Findings"] = new JsonArray(new JsonObject { ["Scope"] = "mesh", ["Object"] = "table", ["Difference"] = "was missing", ["Repaired"] = method == "POST" });
@@ -103,8 +103,7 @@ internal sealed class SwarmDoctorTests
             "error network n1: n1: mesh: table was missing",
             "error clock n1: n1: its clock is 3",
             "warning disk n1: n1: 500 MiB of 10240 MiB",
-            "warning route n1: n1: the subnet 10.0.2.0/24, which one of the next networks gets",
-            "warning version : the nodes run different versions: 0.9.0 on n1; 1.0.0 on n2 and n3");
+            "warning route n1: n1: the subnet 10.0.2.0/24, which one of the next networks gets");
         Assert.That((await swarm.ExamineAsync(repair: true)).Findings.Single(finding => finding.Repaired).Check, Is.EqualTo("network"));
     }
 

@@ -91,6 +91,7 @@ public sealed class TestManager : IAsyncDisposable
     {
         Id = id,
         Role = role,
+        JoinFeatureLevel = FeatureLevel.Current,
         Spec = new NodeSpec { Annotations = new Annotations(), DesiredRole = role, Membership = NodeMembership.Accepted },
         Certificate = new Certificate { Role = role, Status = new IssuanceStatus { State = IssuanceStatus.Types.State.IssuanceIssued } },
     };

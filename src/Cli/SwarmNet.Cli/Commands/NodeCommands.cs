@@ -104,8 +104,10 @@ internal static class NodeCommands
             root = info.At("Cluster", "TLSInfo").Exists ? info.At("Cluster", "TLSInfo").Raw() : "";
         }
 
+        // The table is Docker's, unless the nodes run different versions of SwarmNet.
+        var hasSkew = nodes.Select(node => node.Text("SwarmNet", "Version")).Where(version => version.Length > 0).Distinct().Count() > 1;
         ListFormat.Write(
-            invocation, ListFormat.Asked(invocation.Flags), Table,
+            invocation, ListFormat.Asked(invocation.Flags), hasSkew ? Table + "\t{{.SwarmNetVersion}}" : Table,
             new Dictionary<string, string>
             {
                 ["ID"] = "ID",
@@ -116,6 +118,7 @@ internal static class NodeCommands
                 ["ManagerStatus"] = "MANAGER STATUS",
                 ["EngineVersion"] = "ENGINE VERSION",
                 ["TLSStatus"] = "TLS STATUS",
+                ["SwarmNetVersion"] = "SWARMNET VERSION",
             },
             nodes.Select(node => Row(node, self, root)));
         return 0;
@@ -135,6 +138,8 @@ internal static class NodeCommands
                 : node.IsTrue("ManagerStatus", "Leader") ? "Leader" : GoText.Pretty(node.Text("ManagerStatus", "Reachability")),
             ["EngineVersion"] = node.Text("Description", "Engine", "EngineVersion"),
             ["TLSStatus"] = root.Length == 0 || !tls.Exists ? "Unknown" : tls.Raw() == root ? "Ready" : "Needs Rotation",
+            ["SwarmNetVersion"] = node.Text("SwarmNet", "Version"),
+            NotInJson = { "SwarmNetVersion" },
         };
     }
 

@@ -16,6 +16,9 @@ namespace SwarmNet.Agent.Doctor;
 /// <param name="Collisions">By subnet, the address or route of the host that overlaps it, in words.</param>
 public sealed record HostFacts(string Version, string Folder, long FreeBytes, long TotalBytes, IReadOnlyList<KernelLack> Lacks, IReadOnlyDictionary<string, string?> Collisions)
 {
+    /// <summary>Of a manager: the secrets and configs that have no data in its copy of the store.</summary>
+    public IReadOnlyList<string>? EmptyFiles { get; init; }
+
     /// <summary>Looks at this host. Kernel features are tried in a scratch namespace.</summary>
     /// <param name="version">Of the daemon.</param>
     /// <param name="folder">The state folder.</param>

@@ -46,6 +46,8 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
             AnswersProbes = true,
             IsShuttingDown = IsGoing,
             ScopesPorts = true,
+            FeatureLevel = FeatureLevel.Current,
+            DaemonVersion = Options.DaemonVersion,
             Routes = { Options.Routes() },
             Platform = new Platform { Architecture = Platforms.MachineArchitecture, Os = "linux" },
             Resources = new Resources { NanoCpus = Environment.ProcessorCount * 1_000_000_000L, MemoryBytes = MemoryBytes() },

@@ -26,6 +26,9 @@ public sealed record ContainerExecutorOptions
     /// <summary>What this node reports as engine version.</summary>
     public string EngineVersion { get; init; } = "";
 
+    /// <summary>The version of SwarmNet. It differs from the engine's where a Docker Engine runs the containers.</summary>
+    public string DaemonVersion { get; init; } = "";
+
     /// <summary>The engine's drivers, which services may ask for.</summary>
     public IReadOnlyList<PluginDescription> Plugins { get; init; } = [];
 

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using SwarmNet.Agent.Doctor;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Manager.Upgrades;
 
 namespace SwarmNet.EngineApi.Doctor;
 
@@ -51,7 +52,9 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
     {
         var question = await ReadAsync(request, DoctorJson.Default.FactsQuestion);
         var subnets = question.Subnets.Select(text => IPNetwork.TryParse(text, out var subnet) ? subnet : throw new ApiException(400, $"\"{text}\" is no subnet: 10.0.1.0/24 would be one")).ToList();
-        await WriteAsync(request, HostFacts.Read(engine.Version, engine.StateFolder, subnets, question.HasEncrypted ? probes.TunnelAddress.AddressFamily : null), DoctorJson.Default.HostFacts);
+        var facts = HostFacts.Read(engine.Version, engine.StateFolder, subnets, question.HasEncrypted ? probes.TunnelAddress.AddressFamily : null);
+        var empty = node.Manager is { } manager ? EmptyFiles.In(manager.Store.View).Take(UpgradeFindings.MaxFiles).ToList() : null;
+        await WriteAsync(request, facts with { EmptyFiles = empty }, DoctorJson.Default.HostFacts);
     }
 
     private ApiRoute OfNode(string method, string pattern, Func<ApiRequest, NodeProbes, Task> handler) => new(method, pattern, async request =>

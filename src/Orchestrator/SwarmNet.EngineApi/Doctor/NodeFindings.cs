@@ -20,8 +20,7 @@ internal static class NodeFindings
         .SelectMany(node => State(node).Concat(Host(node, subnets)).Concat(Networks(node, repair)).Concat(CertificateFindings.OfNode(node, now)).Distinct())
         .GroupBy(finding => finding with { Node = "" }, finding => finding.Node)
         .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Finding.Names(same)}: {same.Key.Text}" })
-        .Concat(Clocks(nodes))
-        .Concat(Versions(nodes));
+        .Concat(Clocks(nodes));
 
     private static IEnumerable<Finding> State(ExaminedNode node)
     {
@@ -123,16 +122,6 @@ internal static class NodeFindings
                     $"{clock.Name}: its clock is {Math.Abs(seconds):0.0} s {(seconds > 0 ? "ahead of" : "behind")} the others",
                     "synchronize the hosts' clocks: timedatectl set-ntp true");
             }
-        }
-    }
-
-    private static IEnumerable<Finding> Versions(IReadOnlyList<ExaminedNode> nodes)
-    {
-        var versions = nodes.Where(node => node.Facts is not null).ToLookup(node => node.Facts!.Version, node => node.Name);
-        if (versions.Count > 1)
-        {
-            var list = string.Join("; ", versions.Select(version => $"{version.Key[..Math.Min(version.Key.Length, 32)]} on {Finding.Names(version)}"));
-            yield return new(Finding.Warning, "version", "", $"the nodes run different versions: {list}", "upgrade the older ones, one at a time");
         }
     }
 }

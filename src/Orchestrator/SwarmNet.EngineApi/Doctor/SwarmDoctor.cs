@@ -35,7 +35,7 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         Finding[] findings =
         [
             .. SwarmFindings.Quorum(survey.Nodes, hasLeader), .. paths, .. NodeFindings.Of(survey.Nodes, subnets, repair, now),
-            .. SwarmFindings.Pools(view), .. CertificateFindings.OfRoot(view, now),
+            .. SwarmFindings.Pools(view), .. CertificateFindings.OfRoot(view, now), .. UpgradeFindings.Of(view, survey.Nodes, ownId),
         ];
         return new DoctorReport(
             survey.Nodes.Count(node => node.Silence is null), pairs, [.. findings.OrderBy(finding => (finding.Repaired, finding.Severity != Finding.Error)).Select(finding => finding.Printable())]);

@@ -42,12 +42,11 @@ internal static class SwarmFindings
     {
         foreach (var (network, used, left) in AddressSupply.Scarce(view))
         {
-            yield return new(
-                left > 0 ? Finding.Warning : Finding.Error,
-                "pool",
-                "",
-                $"network {network.Spec.Annotations.Name} has {left} of {used + left} addresses left",
-                "move services to another network, or create this one again with a larger --subnet");
+            if (AddressSupply.Remedy(view, network) is { } remedy)
+            {
+                var text = $"network {network.Spec.Annotations.Name} has {left} of {used + left} addresses left";
+                yield return new(left > 0 ? Finding.Warning : Finding.Error, "pool", "", text, remedy);
+            }
         }
 
         var enough = (AddressSupply.Overlays(view).Count() / 9) + 1;

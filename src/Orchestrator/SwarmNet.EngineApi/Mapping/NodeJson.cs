@@ -22,6 +22,14 @@ internal static class NodeJson
         json.StringIfAny("Message", node.Status?.Message);
         json.StringIfAny("Addr", node.Status?.Addr);
         json.WriteEndObject();
+        if (FeatureLevel.VersionOf(node) is { Length: > 0 } version)
+        {
+            json.WriteStartObject("SwarmNet");
+            json.WriteString("Version", version);
+            json.WriteNumber("FeatureLevel", FeatureLevel.Of(node));
+            json.WriteEndObject();
+        }
+
         if (node.ManagerStatus is { } manager)
         {
             json.WriteStartObject("ManagerStatus");

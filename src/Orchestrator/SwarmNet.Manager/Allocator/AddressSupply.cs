@@ -10,8 +10,39 @@ namespace SwarmNet.Manager.Allocator;
 /// <summary>What the allocator could still hand out, found by letting its pools do so. Of IPv4, which is what runs out. Pure.</summary>
 public static class AddressSupply
 {
-    /// <summary>What helps when a network has no address left.</summary>
-    internal const string FullCure = "scale down, remove nodes that are down for good, or move the services to a network with a larger --subnet";
+    private const string FreeAddresses = "scale down, remove nodes that are down for good";
+
+    /// <summary>
+    /// What helps when a network runs out of addresses, with commands that can be pasted. Null for an ingress network that will be
+    /// extended when it is full.
+    /// </summary>
+    public static string? Remedy(StoreView view, Network network)
+    {
+        var segments = SegmentsOf(view);
+        if (NetworkRules.IsIngress(network))
+        {
+            return IngressGrowth.Obstacle(view, network, segments);
+        }
+
+        var name = network.Spec.Annotations.Name;
+        var prefixLength = network.Ipam.Configs.Min(config => IPNetwork.Parse(config.Subnet).PrefixLength);
+        var subnet = segments.FindLarge(view, Math.Clamp(prefixLength - 4, 16, 24)) is { } free && free.PrefixLength < prefixLength
+            ? $"{free}" : "LARGER_SUBNET";
+        var larger = Enumerable.Range(2, int.MaxValue - 2).Select(n => $"{name}-{n}").First(next => view.Networks.FindByName(next) is null);
+        (bool IsSet, string Flag)[] flags =
+        [
+            (network.Spec.Attachable, " --attachable"), (network.Spec.Internal, " --internal"), (network.Spec.Ipv6Enabled, " --ipv6"),
+            (network.DriverState.Options.ContainsKey("encrypted"), " --opt encrypted"),
+        ];
+        var options = string.Concat(flags.Where(flag => flag.IsSet).Select(flag => flag.Flag));
+        return $"{FreeAddresses}, or move all of its services to a larger network: "
+            + $"`swarm network create -d overlay{options} --subnet {subnet} {larger}`, then for each "
+            + $"`swarm service update --network-rm {name} --network-add {larger} SERVICE`";
+    }
+
+    /// <summary>The short form of <see cref="Remedy"/> for a task's status; not for the ingress network.</summary>
+    internal static string FullCure(Network network) =>
+        $"{FreeAddresses}, or move the services to a larger network (`swarm why {network.Spec.Annotations.Name}` has the commands)";
 
     /// <summary>The overlay networks that have their subnets.</summary>
     public static IEnumerable<Network> Overlays(StoreView view) => view.Networks.All.Where(network => network is { DriverState.Name: "overlay", Ipam: not null });

@@ -1,6 +1,7 @@
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Allocator;
@@ -12,6 +13,9 @@ internal sealed partial class ClusterAllocator
 
     // Networks whose addresses the nodes choose: bridge, host, macvlan, ipvlan.
     private readonly HashSet<string> _nodeLocal = new(StringComparer.Ordinal);
+
+    // By network id, what Exhausted has answered for the batch that is being planned.
+    private readonly Dictionary<string, string> _shortages = new(StringComparer.Ordinal);
     private string? _ingressId;
 
     private static bool IsAllocated(Network network) => network.DriverState is not null;
@@ -39,7 +43,14 @@ internal sealed partial class ClusterAllocator
 
         if (_networks.TryGetValue(after.Id, out var known))
         {
-            known.Network = after;
+            if (known.Follow(after))
+            {
+                // Each node learns the new subnet from its own attachment.
+                _segments.Reserve(after.Ipam, after.DriverState);
+                _pendingNodes.UnionWith(_nodes.Keys);
+                RetryStuck();
+            }
+
             return;
         }
 
@@ -70,6 +81,51 @@ internal sealed partial class ClusterAllocator
         {
             _ingressId = null;
         }
+    }
+
+    /// <summary>
+    /// Why a network has no address to give, for an object that is then stuck. A full ingress network is extended instead where that is
+    /// possible, and the reason is empty.
+    /// </summary>
+    private string Exhausted(WriteBatch batch, StoreView view, Network network)
+    {
+        if (!_shortages.TryGetValue(network.Id, out var remedy))
+        {
+            _shortages[network.Id] = remedy = !IsIngress(network) ? AddressSupply.FullCure(network)
+                : TryGrow(batch, view, network) ? ""
+                : IngressGrowth.Obstacle(view, network, _segments) ?? "no VXLAN id is left to extend it with";
+        }
+
+        return remedy.Length == 0 ? "" : $"no free address in network {network.Spec.Annotations.Name}: {remedy}";
+    }
+
+    private bool TryGrow(WriteBatch batch, StoreView view, Network ingress)
+    {
+        if (IngressGrowth.TryGrow(view, ingress, _segments) is not { } grown)
+        {
+            return false;
+        }
+
+        batch.Add(
+            transaction =>
+            {
+                // An older node may have joined since the plan was made.
+                if (!ingress.Equals(transaction.View.Networks.Get(ingress.Id))
+                    || FeatureGate.Obstacle(transaction.View, ClusterFeature.LargerIngress) is not null)
+                {
+                    return false;
+                }
+
+                transaction.Update(grown.Clone());
+                return true;
+            },
+            () =>
+            {
+                _segments.Release(grown.Ipam, grown.DriverState);
+                _segments.Reserve(ingress.Ipam, ingress.DriverState);
+                RetryStuck();
+            });
+        return true;
     }
 
     private void PlanNetwork(WriteBatch batch, StoreView view, string id)

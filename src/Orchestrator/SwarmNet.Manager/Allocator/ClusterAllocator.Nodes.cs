@@ -10,6 +10,12 @@ internal sealed partial class ClusterAllocator
 
     private void ObserveNode(Node? before, Node? after)
     {
+        if (before is not null && (after is null || FeatureLevel.Of(before) != FeatureLevel.Of(after)))
+        {
+            // The ingress network may have been waiting for this node.
+            RetryStuck();
+        }
+
         if (after is null)
         {
             if (_nodes.Remove(before!.Id, out var gone))
@@ -42,7 +48,7 @@ internal sealed partial class ClusterAllocator
     /// <summary>Gives the node one (IPv4) address in each overlay network that it takes part in, and takes back the others.</summary>
     private void PlanNode(WriteBatch batch, StoreView view, string id)
     {
-        if (view.Nodes.Get(id) is null)
+        if (view.Nodes.Get(id) is not { } node)
         {
             return;
         }
@@ -63,11 +69,12 @@ internal sealed partial class ClusterAllocator
             }
             else
             {
+                Exhausted(batch, view, _networks[networkId].Network);
                 Stuck(_pendingNodes, id);
             }
         }
 
-        if (added.Count == 0 && use.Addresses.Keys.All(wanted.Contains))
+        if (added.Count == 0 && use.Addresses.Keys.All(wanted.Contains) && !node.Attachments.Any(IsOutdated))
         {
             return;
         }
@@ -95,6 +102,10 @@ internal sealed partial class ClusterAllocator
             {
                 node.Attachments.RemoveAt(i);
             }
+            else if (IsOutdated(node.Attachments[i]))
+            {
+                node.Attachments[i].Network = _networks[node.Attachments[i].Network.Id].Network.Clone();
+            }
         }
 
         foreach (var (networkId, address) in added)
@@ -105,6 +116,9 @@ internal sealed partial class ClusterAllocator
         transaction.Update(node);
         return true;
     }
+
+    private bool IsOutdated(NetworkAttachment attachment) =>
+        _networks.TryGetValue(attachment.Network.Id, out var known) && !Equals(known.Network.Ipam, attachment.Network.Ipam);
 
     private NodeUse UseOf(string nodeId)
     {

@@ -128,7 +128,7 @@ internal sealed partial class ClusterAllocator
                     if (network.TryAllocate(isIPv6) is not { } address)
                     {
                         Abort();
-                        Fail(id, $"no free address in network {network.Network.Spec.Annotations.Name} for the service: {AddressSupply.FullCure}");
+                        Fail(id, Exhausted(batch, view, network.Network));
                         Stuck(_pendingServices, id);
                         return;
                     }

@@ -119,7 +119,7 @@ internal sealed partial class ClusterAllocator
         List<NetworkAttachment> attachments = [];
         foreach (var wanted in networks)
         {
-            if (TryAttach(wanted, view.Networks.Get(wanted.Target), attachments) is { } error)
+            if (TryAttach(batch, view, wanted, attachments) is { } error)
             {
                 ReleaseAttachments(attachments);
                 Stuck(_pendingTasks, id);
@@ -170,9 +170,9 @@ internal sealed partial class ClusterAllocator
     }
 
     /// <summary>Adds an attachment with an address; the reason when there is none.</summary>
-    private string? TryAttach(NetworkAttachmentConfig wanted, Network? network, List<NetworkAttachment> attachments)
+    private string? TryAttach(WriteBatch batch, StoreView view, NetworkAttachmentConfig wanted, List<NetworkAttachment> attachments)
     {
-        if (network is null)
+        if (view.Networks.Get(wanted.Target) is not { } network)
         {
             return $"network {wanted.Target} not found";
         }
@@ -185,7 +185,7 @@ internal sealed partial class ClusterAllocator
             // Only who attaches a container by hand may ask for an address.
             if (addresses.TryAllocate(wanted.Addresses) is not { } allocated)
             {
-                return wanted.Addresses.Count == 0 ? $"no free address in network {network.Spec.Annotations.Name}: {AddressSupply.FullCure}"
+                return wanted.Addresses.Count == 0 ? Exhausted(batch, view, addresses.Network)
                     : $"address {string.Join(" or ", wanted.Addresses)} of network {network.Spec.Annotations.Name} is taken, or in none of its subnets";
             }
 

@@ -38,7 +38,7 @@ internal sealed partial class ClusterAllocator : IReconciler
         (SwarmTask before, SwarmTask after) => before.NodeId != after.NodeId || before.IsDead() != after.IsDead()
             || after.Status.State == TaskState.New || before.Status.State == TaskState.New,
         (SwarmTask, null) or (null, SwarmTask) => true,
-        (Node before, Node after) => !before.Attachments.Equals(after.Attachments),
+        (Node before, Node after) => !before.Attachments.Equals(after.Attachments) || FeatureLevel.Of(before) != FeatureLevel.Of(after),
         (Node, null) or (null, Node) => true,
         (Service, _) or (_, Service) or (Network, _) or (_, Network) => true,
 
@@ -99,6 +99,7 @@ internal sealed partial class ClusterAllocator : IReconciler
         }
 
         var batch = new WriteBatch();
+        _shortages.Clear();
         while (batch.Count < WriteBatch.Enough && HasPending)
         {
             if (Take(_pendingNetworks) is { } networkId)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using SwarmNet.Protocol;
 
@@ -8,10 +9,17 @@ internal sealed class NetworkAddresses
 {
     private readonly List<Subnet> _subnets = [];
 
-    public NetworkAddresses(Network network)
+    public NetworkAddresses(Network network) => Follow(network);
+
+    public Network Network { get; private set; }
+
+    /// <summary>Takes the network as it is stored now; true when it has got a subnet.</summary>
+    [MemberNotNull(nameof(Network))]
+    public bool Follow(Network network)
     {
         Network = network;
-        foreach (var config in network.Ipam.Configs)
+        var known = _subnets.Count;
+        foreach (var config in network.Ipam.Configs.Where(config => !_subnets.Exists(old => old.Prefix == IPNetwork.Parse(config.Subnet))))
         {
             var subnet = new Subnet(IPNetwork.Parse(config.Subnet), config.Range.Length > 0 ? IPNetwork.Parse(config.Range) : null);
             subnet.TryReserve(IPAddress.Parse(config.Gateway));
@@ -26,9 +34,9 @@ internal sealed class NetworkAddresses
 
             _subnets.Add(subnet);
         }
-    }
 
-    public Network Network { get; set; }
+        return _subnets.Count > known;
+    }
 
     /// <summary>Whether its endpoints have an IPv6 address beside the IPv4 one.</summary>
     public bool HasIPv6 => _subnets.Exists(static subnet => subnet.Prefix.IsIPv6());

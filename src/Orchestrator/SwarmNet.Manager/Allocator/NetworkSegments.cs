@@ -15,6 +15,9 @@ internal sealed class NetworkSegments
     private const uint FirstVni = 4096;
     private const uint LastVni = (1 << 24) - 1;
 
+    // So many free subnets are compared with the nodes' routes.
+    private const int MaxCandidates = 256;
+
     private readonly SubnetPool _subnets = new();
     private readonly SubnetPool _subnets6 = new();
     private readonly SerialPool _vnis = new(FirstVni, LastVni);
@@ -53,7 +56,7 @@ internal sealed class NetworkSegments
     public IEnumerable<IPNetwork> Choose(StoreView view, bool ipv6)
     {
         var (pools, size) = DefaultPools.Of(view.Cluster, ipv6);
-        var limits = ManagerExtension.All.Select(extension => extension.LimitSubnets(view)).OfType<SubnetLimits>().ToList();
+        var limits = LimitsOf(view);
         var barred = limits.SelectMany(limit => limit.Barred).Where(InPools).ToList();
         var avoided = limits.SelectMany(limit => limit.Avoided).Where(InPools).ToList();
 
@@ -68,6 +71,43 @@ internal sealed class NetworkSegments
 
         bool InPools(IPNetwork prefix) => pools.Any(pool => pool.Overlaps(prefix));
     }
+
+    /// <summary>
+    /// A free IPv4 subnet of this prefix length, or the largest below that size; null when the pools are used up. Nothing is taken.
+    /// It lies at the top of a pool, away from the subnets that networks get in turn and from those that clouds use by default.
+    /// </summary>
+    public IPNetwork? FindLarge(StoreView view, int prefixLength)
+    {
+        var (pools, smallest) = DefaultPools.Of(view.Cluster, ipv6: false);
+        var limits = LimitsOf(view);
+        var barred = limits.SelectMany(limit => limit.Barred).ToList();
+        var avoided = limits.SelectMany(limit => limit.Avoided).ToList();
+        for (var length = Math.Min(prefixLength, smallest); length <= smallest; length++)
+        {
+            var free = pools.SelectMany(pool => FromTheTop(pool, length))
+                .Where(subnet => _subnets.IsFree(subnet) && !barred.Exists(range => range.Overlaps(subnet)))
+                .Take(MaxCandidates).ToList();
+            if (free.Count > 0)
+            {
+                return free.MinBy(subnet => avoided.Count(route => route.Overlaps(subnet)));
+            }
+        }
+
+        return null;
+    }
+
+    private static IEnumerable<IPNetwork> FromTheTop(IPNetwork pool, int prefixLength)
+    {
+        var (first, last) = AddressNumber.Bounds(pool);
+        var size = UInt128.One << (32 - prefixLength);
+        for (var end = last + 1; end - first >= size; end -= size)
+        {
+            yield return new IPNetwork(AddressNumber.ToAddress(end - size, pool.BaseAddress.AddressFamily), prefixLength);
+        }
+    }
+
+    private static List<SubnetLimits> LimitsOf(StoreView view) =>
+        [.. ManagerExtension.All.Select(extension => extension.LimitSubnets(view)).OfType<SubnetLimits>()];
 
     private static List<IPNetwork> SubnetsOf(IPAMOptions ipam) => [.. ipam.Configs.Select(static config => IPNetwork.Parse(config.Subnet))];
 

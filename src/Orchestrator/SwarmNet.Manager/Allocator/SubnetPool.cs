@@ -14,6 +14,12 @@ internal sealed class SubnetPool
     public bool TryReserve(IPNetwork subnet)
     {
         var (first, last) = AddressNumber.Bounds(subnet);
+        return IsFree(subnet) && _lastByFirst.TryAdd(first, last);
+    }
+
+    public bool IsFree(IPNetwork subnet)
+    {
+        var (first, last) = AddressNumber.Bounds(subnet);
         foreach (var (takenFirst, takenLast) in _lastByFirst)
         {
             if (first <= takenLast && takenFirst <= last)
@@ -22,7 +28,6 @@ internal sealed class SubnetPool
             }
         }
 
-        _lastByFirst.Add(first, last);
         return true;
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using Grpc.Core;
 using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Certificates;
@@ -27,6 +28,12 @@ internal static class Joining
         if (RoleOf(token, transaction.View.Cluster!, transaction.Now.ToDateTimeOffset()) != node.Role)
         {
             throw Refusal();
+        }
+
+        // Clients repeat a request that failed for any other reason than an invalid argument.
+        if (FeatureGate.RefusalOfJoin(transaction.View, node.JoinFeatureLevel, node.Role) is { } tooOld)
+        {
+            throw new RpcException(new Status(StatusCode.InvalidArgument, tooOld));
         }
 
         foreach (var extension in ManagerExtension.All)

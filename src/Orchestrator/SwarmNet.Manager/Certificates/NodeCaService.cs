@@ -43,6 +43,7 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
         {
             Id = id,
             Role = role,
+            JoinFeatureLevel = request.FeatureLevel,
             Spec = new NodeSpec
             {
                 Annotations = new Annotations(),

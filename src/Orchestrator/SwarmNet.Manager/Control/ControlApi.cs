@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Upgrades;
 
 namespace SwarmNet.Manager.Control;
 
@@ -33,13 +34,15 @@ public sealed partial class ControlApi(ClusterStore store)
         }
     }
 
-    private Func<StoreTransaction, T> Admitted<T>(Func<StoreTransaction, T> change) => Admission is not { } admit ? change : transaction =>
+    private Func<StoreTransaction, T> Admitted<T>(Func<StoreTransaction, T> change) => transaction =>
     {
         var before = transaction.View;
         var value = change(transaction);
         foreach (var changed in transaction.Actions.Select(StoreObject.Target))
         {
-            admit(before, before.Get(changed!), transaction.View.Get(changed!));
+            var (stored, wanted) = (before.Get(changed!), transaction.View.Get(changed!));
+            Admission?.Invoke(before, stored, wanted);
+            FeatureGate.CheckChange(transaction.View, stored, wanted);
         }
 
         return value;

@@ -60,9 +60,11 @@ internal sealed class AssignmentSet(string nodeId)
     {
         var tasks = CompareTasks(view, out var secrets, out var configs);
         var changes = new List<AssignmentChange>();
+
+        // One that has lost its data is withheld, so that a task waits for it instead of starting with an empty file.
         foreach (var id in secrets.Where(id => !_secrets.Contains(id)))
         {
-            if (view.Secrets.Get(id) is { } secret)
+            if (view.Secrets.Get(id) is { Spec: not { Data.IsEmpty: true } } secret)
             {
                 _secrets.Add(id);
                 changes.Add(Update(new Assignment { Secret = secret }));
@@ -71,7 +73,7 @@ internal sealed class AssignmentSet(string nodeId)
 
         foreach (var id in configs.Where(id => !_configs.Contains(id)))
         {
-            if (view.Configs.Get(id) is { } config)
+            if (view.Configs.Get(id) is { Spec: not { Data.IsEmpty: true } } config)
             {
                 _configs.Add(id);
                 changes.Add(Update(new Assignment { Config = config }));

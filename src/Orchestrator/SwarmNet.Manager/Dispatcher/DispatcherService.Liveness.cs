@@ -1,6 +1,8 @@
+using Grpc.Core;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Dispatcher;
@@ -173,6 +175,27 @@ internal sealed partial class DispatcherService
         var outage = new NodeOutage { DownAt = transaction.Now, Evidence = evidence, AfterElection = session.IsExpected };
         SetState(transaction, session.NodeId, NodeState.Down, reason, outage);
         NodeDown(session.NodeId, reason);
+    }
+
+    /// <summary>The reason is also written into the status of a node that is down, where <c>why</c> and <c>doctor</c> show it.</summary>
+    private async Task RefuseIfTooOldAsync(string nodeId, NodeDescription? description, CancellationToken cancellationToken)
+    {
+        var view = _store.View;
+        if (view.Nodes.Get(nodeId) is not { } node || FeatureGate.RefusalOfSession(view, node, description) is not { } refusal)
+        {
+            return;
+        }
+
+        await _store.UpdateAsync(
+            transaction =>
+            {
+                if (transaction.View.Nodes.Get(nodeId) is { Status.State: NodeState.Down })
+                {
+                    SetState(transaction, nodeId, NodeState.Down, refusal);
+                }
+            },
+            cancellationToken);
+        throw new RpcException(new Status(StatusCode.InvalidArgument, refusal));
     }
 
     private Task MarkReadyAsync(string nodeId, NodeDescription? description, string address, CancellationToken cancellationToken) => _store.UpdateAsync(

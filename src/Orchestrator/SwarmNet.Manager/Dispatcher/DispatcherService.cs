@@ -93,6 +93,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
             throw new RpcException(new Status(StatusCode.InvalidArgument, $"the node's description has {size} bytes, at most {MaxDescriptionBytes} are stored: give it fewer or shorter labels"));
         }
 
+        await RefuseIfTooOldAsync(nodeId, request.Description, call.CancellationToken);
         var session = _sessions.Find(nodeId, request.SessionId)
             ?? _sessions.Register(nodeId, Identifiers.New(), Now, Grace(Period))
             ?? throw new RpcException(new Status(StatusCode.Unavailable, $"node {nodeId} exceeded rate limit count of registrations"));

@@ -1,6 +1,7 @@
 using System.Globalization;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Files;
@@ -15,10 +16,11 @@ internal static class FileVersions
     public static StoredFile Supersede(StoreTransaction transaction, StoredFile current, StoredFile next, IReadOnlySet<string> keep)
     {
         var view = transaction.View;
+        FeatureGate.Require(view, ClusterFeature.FileVersions);
         var old = current.With(lineage: new FileLineage { Predecessors = current.Lineage.Predecessors, FormerName = current.Annotations.Name });
         old.Annotations.Name = FreeName(view, current);
         Label(old);
-        transaction.Update(old.Value, isSpecified: true);
+        transaction.UpdateWithoutData(old, isSpecified: true);
 
         var moving = view.Services.All.Where(service => !keep.Contains(service.Id) && current.IsNamedBy(service.Spec.Task)).Select(service => service.Id);
         var made = next.With(lineage: new FileLineage { Predecessors = current.Number, Moving = { moving } });
@@ -69,7 +71,8 @@ internal static class FileVersions
             transaction.Update(service, isSpecified: true);
         }
 
-        transaction.Update(file.With(lineage: new FileLineage { Predecessors = file.Lineage.Predecessors, Moving = { file.Moving.Skip(done) } }).Value);
+        var lineage = new FileLineage { Predecessors = file.Lineage.Predecessors, Moving = { file.Moving.Skip(done) } };
+        transaction.UpdateWithoutData(file.With(lineage: lineage));
         return done < file.Moving.Count;
     }
 

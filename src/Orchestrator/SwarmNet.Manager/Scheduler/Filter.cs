@@ -1,4 +1,5 @@
 using SwarmNet.Manager.NewNodes;
+using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Scheduler;
@@ -26,6 +27,10 @@ internal sealed record Filter(
             task => task.Endpoint?.Spec?.Ports.Any(static port => port.IsScoped) == true ? node => node.Node.Description?.ScopesPorts == true : null,
             count => $"ports for chosen addresses or clients not supported on {Nodes(count)}",
             NodeRefusal.Scopes),
+        new(
+            task => LabelLevels.NeededBy(task) is { } label ? node => LabelLevels.Suits(label, node.Node) : null,
+            count => $"version too old for the service's labels on {Nodes(count)}",
+            NodeRefusal.Version),
         new(HostPorts, count => $"host-mode port already in use on {Nodes(count)}", NodeRefusal.Ports),
         new(task => task.Spec.Placement is { MaxReplicas: > 0 } ? node => IsBelowMaxReplicas(task, node) : null, _ => "max replicas per node limit exceed", NodeRefusal.Replicas),
         new(

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Upgrades;
 using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
 
@@ -81,6 +82,12 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
 
     public static IEnumerable<NodeRefusal> Scopes(SwarmTask _, NodeInfo node) =>
         [new("ports for chosen addresses or clients", $"engine {node.Node.Description?.Engine?.EngineVersion} would open them to all", "add a node that runs this version's daemon")];
+
+    public static IEnumerable<NodeRefusal> Version(SwarmTask task, NodeInfo node)
+    {
+        var label = LabelLevels.NeededBy(task)!;
+        return [new($"feature level {LabelLevels.Of(label)} for {label}", $"has level {FeatureLevel.Of(node.Node)}", "upgrade the node")];
+    }
 
     public static IEnumerable<NodeRefusal> Ports(SwarmTask task, NodeInfo node) =>
         from port in NodeInfo.HostPorts(task).Where(node.IsHostPortUsed)

@@ -19,7 +19,7 @@ public sealed partial class ClusterStore
             var before = view.Get(target);
             if (StoredFile.Of(target) is { Data.IsEmpty: true } logged && StoredFile.Of(before) is { } stored)
             {
-                // An update leaves the data out of the log.
+                // An update may leave the data out of the log.
                 target = logged.With(data: stored.Data).Value;
             }
 

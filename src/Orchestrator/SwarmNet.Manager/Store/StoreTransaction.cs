@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Manager.Files;
+using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Store;
@@ -66,7 +67,16 @@ public sealed class StoreTransaction
     /// </summary>
     /// <param name="value">The changed clone.</param>
     /// <param name="isSpecified">A client asked for it: who has read an earlier version is refused, even if the specification is the same.</param>
-    public void Update(IMessage value, bool isSpecified = false)
+    public void Update(IMessage value, bool isSpecified = false) => Update(value, isSpecified, logsData: true);
+
+    /// <summary>
+    /// Updates a secret or config without logging its data again, because two versions of a config do not fit one log entry. The data
+    /// is logged all the same while a manager would take its absence for empty data.
+    /// </summary>
+    internal void UpdateWithoutData(StoredFile file, bool isSpecified = false) =>
+        Update(file.Value, isSpecified, logsData: FeatureGate.Obstacle(View, ClusterFeature.FileVersions) is not null);
+
+    private void Update(IMessage value, bool isSpecified, bool logsData)
     {
         var before = View.Get(value) ?? throw StoreException.NotFound(value);
         if (ReferenceEquals(before, value))
@@ -88,9 +98,7 @@ public sealed class StoreTransaction
         meta.CreatedAt = StoreObject.Meta(before)?.CreatedAt;
         meta.UpdatedAt = Now;
         View = View.Set(value);
-
-        // The data of a secret or config never changes, and is not logged again: two versions of a config would not fit one entry.
-        Add(StoreAction.Types.Kind.Update, StoredFile.Of(value)?.With(data: ByteString.Empty).Value ?? value);
+        Add(StoreAction.Types.Kind.Update, logsData ? value : StoredFile.Of(value)!.With(data: ByteString.Empty).Value);
     }
 
     /// <summary>Removes the object with the id of <paramref name="value"/>. Throws <see cref="StoreException"/> when it is gone.</summary>

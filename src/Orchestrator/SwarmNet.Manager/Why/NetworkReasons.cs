@@ -23,9 +23,9 @@ internal sealed class NetworkReasons(StoreView view)
         {
             yield return Unallocated(network, name);
         }
-        else if (Free(network) <= 0)
+        else if (Free(network) <= 0 && AddressSupply.Remedy(view, network) is { } remedy)
         {
-            yield return new(name, $"every address of {Subnets(network)} is taken", AddressSupply.FullCure)
+            yield return new(name, $"every address of {Subnets(network)} is taken", remedy)
             {
                 Lines = [.. Holders(network).CountBy(holder => holder.Name).OrderByDescending(holder => holder.Value).Take(8).Select(holder => $"{holder.Key}: {holder.Value}")],
             };

@@ -3,6 +3,7 @@ using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 
@@ -28,7 +29,8 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
             .Where(task => !isGlobal || (view.Nodes.Get(task.NodeId) is { } node && GlobalPlanner.IsEligible(constraints, node)))
             .GroupBy(task => new SlotKey(service.Id, task.Slot, isGlobal ? task.NodeId : string.Empty))
             .Select(group => Slot.Of(group.Key, group)).Select(slot => slot.Live.LastOrDefault() ?? slot.Newest).ToList();
-        List<Reason> reasons = [.. OfUpdate(service), .. tasks.Of(newest, Stoppers(service).LastOrDefault()?.Failure)];
+        List<Reason> reasons =
+            [.. EmptyFiles.Of(view, service), .. OfUpdate(service), .. tasks.Of(newest, Stoppers(service).LastOrDefault()?.Failure)];
         if (isGlobal)
         {
             // Of its rules only the constraints decide where it has tasks.

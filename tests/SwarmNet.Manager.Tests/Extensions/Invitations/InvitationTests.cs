@@ -145,6 +145,7 @@ internal sealed class InvitationTests
     {
         using var channel = manager.Channel(null);
         var request = new IssueNodeCertificateRequest { Csr = ByteString.CopyFrom(CertificateSigningRequest.Create().Pem.Span), Token = token };
+        request.FeatureLevel = FeatureLevel.Current;
         try
         {
             return (await new NodeCA.NodeCAClient(channel).IssueNodeCertificateAsync(request, cancellationToken: cancellationToken)).NodeId;

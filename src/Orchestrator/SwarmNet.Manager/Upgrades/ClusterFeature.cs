@@ -1,0 +1,65 @@
+using Google.Protobuf;
+using Google.Protobuf.Collections;
+using SwarmNet.Manager.Allocator;
+using SwarmNet.Manager.Files;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Upgrades;
+
+/// <summary>Something that a stored object can use, and that nodes below a <see cref="FeatureLevel"/> would mishandle.</summary>
+/// <param name="Name">The feature in a sentence, such as "a root rotation".</param>
+/// <param name="Level">The level that has it.</param>
+/// <param name="Scope">The nodes that must have that level.</param>
+internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scope)
+{
+    /// <summary>The log entries of a new version leave out the data of the old one, which the first release takes for empty.</summary>
+    public static ClusterFeature FileVersions { get; } = new("a new version of a secret or config", FeatureLevel.Second, FeatureScope.Managers);
+
+    public static ClusterFeature Grants { get; } = new("an access grant", FeatureLevel.Second, FeatureScope.Managers);
+
+    public static ClusterFeature Invitations { get; } = new("a join token with limits", FeatureLevel.Second, FeatureScope.Managers);
+
+    public static ClusterFeature ExternalCa { get; } = new("an external CA", FeatureLevel.Second, FeatureScope.Managers);
+
+    public static ClusterFeature RootRotation { get; } = new("a root rotation", FeatureLevel.Second, FeatureScope.SwarmNetNodes);
+
+    public static ClusterFeature LargerIngress { get; } = new("an extended ingress network", FeatureLevel.Announced, FeatureScope.AllNodes);
+
+    /// <summary>The features that a stored object uses.</summary>
+    public static IEnumerable<ClusterFeature> UsedBy(IMessage? value) => value switch
+    {
+        Cluster cluster => Of(cluster),
+        Service service => OfLabels(service.Spec?.Annotations?.Labels).Concat(OfLabels(service.Spec?.Task?.Container?.Labels)),
+        Node node => OfLabels(node.Spec?.Annotations?.Labels),
+        Network network when IngressGrowth.HasGrown(network) => [LargerIngress],
+        _ when StoredFile.Of(value) is { } file && (file.IsSuperseded || file.Number > 1) => [FileVersions],
+        _ => [],
+    };
+
+    /// <summary>Whether a node of this level and role can be a member while the feature is in use.</summary>
+    public bool Admits(uint level, bool isManager) => level >= Level || Scope switch
+    {
+        FeatureScope.Managers => !isManager,
+        FeatureScope.SwarmNetNodes => level == FeatureLevel.DockerEngine,
+        _ => false,
+    };
+
+    private static IEnumerable<ClusterFeature> Of(Cluster cluster)
+    {
+        (bool IsUsed, ClusterFeature Feature)[] features =
+        [
+            (cluster.Grants.Count > 0, Grants),
+            (cluster.Invitations.Count > 0, Invitations),
+            (cluster.Spec?.CaConfig?.ExternalCas.Count > 0, ExternalCa),
+            (cluster.RootCa?.RootRotation is not null, RootRotation),
+        ];
+        return features.Where(entry => entry.IsUsed).Select(entry => entry.Feature).Concat(OfLabels(cluster.Spec?.Annotations?.Labels));
+    }
+
+    // Any manager can become the leader, and a leader ignores the labels that it does not know.
+    private static IEnumerable<ClusterFeature> OfLabels(MapField<string, string>? labels) =>
+        from name in labels?.Keys ?? []
+        let level = LabelLevels.Of(name)
+        where level > FeatureLevel.First
+        select new ClusterFeature($"the label {name}", level, FeatureScope.Managers);
+}

@@ -1,0 +1,48 @@
+namespace SwarmNet.Protocol;
+
+/// <summary>
+/// A number that says which features of a swarm a node understands. Each level includes the ones below it. A release raises the level
+/// when it stores or assigns something that the release before would mishandle.
+/// </summary>
+public static class FeatureLevel
+{
+    /// <summary>A Docker Engine, which understands SwarmKit's features only.</summary>
+    public const uint DockerEngine = 0;
+
+    /// <summary>The first release, commit a74896d.</summary>
+    public const uint First = 1;
+
+    /// <summary>The second release, commit 6700f8a.</summary>
+    public const uint Second = 2;
+
+    /// <summary>Release 0.2.0, the first that announces its level.</summary>
+    public const uint Announced = 3;
+
+    // Both releases that announce no level report this version.
+    private const string EarlyVersion = "0.1.0";
+
+    /// <summary>The level of this build.</summary>
+    public static uint Current => Announced;
+
+    /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
+    public static uint Of(Node node) => node.Description switch
+    {
+        { FeatureLevel: > 0 and var level } => level,
+
+        // Only the second release and later ones set this field.
+        { ScopesPorts: true } => Second,
+        { Engine.EngineVersion: not EarlyVersion } when node.ManagerStatus is null => DockerEngine,
+        { Engine: not null } => First,
+        _ => Math.Max(node.JoinFeatureLevel, First),
+    };
+
+    /// <summary>The SwarmNet version of a node, such as <c>0.2.0</c>; empty for a Docker Engine and before the first session.</summary>
+    public static string VersionOf(Node node) => node.Description is { DaemonVersion: { Length: > 0 and <= 64 } version } ? version
+        : node.Description?.Engine is null ? ""
+        : Of(node) switch
+        {
+            First => $"{EarlyVersion}+a74896d",
+            Second => $"{EarlyVersion}+6700f8a",
+            _ => "",
+        };
+}
