@@ -135,6 +135,14 @@ public sealed class NamespacedProcessTests
     [Test]
     public void TryOpen_of_no_process_is_null() => Assert.That(PidFd.TryOpen(int.MaxValue), Is.Null);
 
+    [Test]
+    public void TryOpen_of_an_id_that_a_thread_has_is_null()
+    {
+        var thread = Directory.GetDirectories("/proc/self/task").Select(path => int.Parse(Path.GetFileName(path)))
+            .First(id => id != Environment.ProcessId);
+        Assert.That(PidFd.TryOpen(thread), Is.Null);
+    }
+
     private static unsafe void SetHostName(ReadOnlySpan<byte> name)
     {
         fixed (byte* p = name)

@@ -42,7 +42,11 @@ public sealed class PidFd : IDisposable
     public static PidFd? TryOpen(int pid)
     {
         var fd = new FileDescriptor(pidfd_open(pid, 0));
-        return fd.IsInvalid && LinuxException.LastErrno is Errno.ESRCH or Errno.EINVAL ? null : new PidFd(pid, fd.OrThrow($"pidfd_open {pid}"));
+
+        // The id of a thread is refused with EINVAL or ENOENT, depending on the kernel.
+        return fd.IsInvalid && LinuxException.LastErrno is Errno.ESRCH or Errno.EINVAL or Errno.ENOENT
+            ? null
+            : new PidFd(pid, fd.OrThrow($"pidfd_open {pid}"));
     }
 
     /// <summary>Sends a signal (<c>SIGTERM</c> …; 0 only probes); false when the process has ended already.</summary>
