@@ -46,6 +46,27 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
     }
 
     [Test]
+    public async Task A_socket_that_was_connected_under_the_nf_tables_redirect_follows_the_resolver_to_its_new_port()
+    {
+        Net.ServeUdp(Net["client"], 40001, "old", "127.0.0.11");
+        Net.ServeUdp(Net["client"], 40003, "new", "127.0.0.11");
+        var server = new IPEndPoint(IPAddress.Parse("127.0.0.11"), 53);
+        using (DnsRedirect earlier = DnsRedirect.Open(Net["client"]))
+        {
+            earlier.Set(server.Address, 40001, 0);
+        }
+
+        using Socket connected = TestNet.OpenSocket(Net["client"], SocketType.Dgram);
+        connected.Connect(server);
+        Assert.That(await TestNet.AskUdp(connected), Does.StartWith("old"));
+
+        using DnsRedirect redirect = DnsRedirect.Open(Net["client"], Hooks);
+        redirect.Set(server.Address, 40003, 0);
+        Assert.That(await TestNet.AskUdp(connected), Does.StartWith("new"));
+        Assert.That(await TestNet.AskUdp(Net["client"], "127.0.0.11", 53), Does.StartWith("new"));
+    }
+
+    [Test]
     public void A_connection_whose_place_is_taken_is_shown_and_ended_all_the_same_and_a_place_is_free_after_a_close()
     {
         var vip = new IPEndPoint(IPAddress.Parse(Vip), 81);

@@ -304,6 +304,22 @@ public sealed class RoutingMeshTests
     }
 
     [Test]
+    public async Task A_table_of_another_version_is_replaced_with_its_ports_in_it()
+    {
+        _mesh.SetPorts(
+            [Tcp(8080, 11), new PublishedPort(ProtocolType.Tcp, 8081, [new PortBackend(Ip(12), 80) { TranslatesSource = true }])]);
+        _mesh.Dispose();
+        string version = _net.Exec("node", "nft list table ip swarmnet_mesh").Split(' ').Single(static word => word.Contains("_ing0"));
+        _net.Exec("node", $"nft rename chain ip swarmnet_mesh {version} v0_ing0");
+
+        _mesh = Open();
+        Assert.That(_net.Exec("node", "nft list table ip swarmnet_mesh"), Does.Contain(version).And.Not.Contain("v0_ing0"));
+        Assert.That(await TestNet.AskTcp(_net["stranger"], NodeIp, 8080), Is.EqualTo("t1 192.0.2.9"));
+        Assert.That(await TestNet.AskTcp(_net["stranger"], NodeIp, 8081), Is.EqualTo("t2 10.255.0.2"));
+        Assert.That(_mesh.Repair(inspectOnly: true), Is.Empty);
+    }
+
+    [Test]
     public void A_port_that_is_there_twice_is_refused()
         => Assert.That(() => _mesh.SetPorts([Tcp(8080, 11), Tcp(8080, 12), Udp(53, 11), Udp(53, 12)]),
             Throws.TypeOf<PortConflictException>().With.Message.EqualTo("Ports 8080/tcp, 53/udp are published twice."));

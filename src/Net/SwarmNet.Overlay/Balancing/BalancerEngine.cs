@@ -1,4 +1,5 @@
 using SwarmNet.Linux;
+using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
 
@@ -10,7 +11,8 @@ namespace SwarmNet.Overlay.Balancing;
 /// </summary>
 /// <remarks>
 /// The rules carry a version in the name of an empty chain: a table made by another version of this code is replaced, within
-/// one transaction, the first time something is applied.
+/// one transaction, the first time something is applied. The new table has the old one's frontends, so an upgrade drops no connection
+/// attempt.
 /// </remarks>
 internal sealed class BalancerEngine : IDisposable
 {
@@ -43,6 +45,11 @@ internal sealed class BalancerEngine : IDisposable
     /// transaction that changes the maps. With it every <see cref="Apply"/> goes through all frontends.
     /// </summary>
     public Action<NfTablesBatch, BalanceSets, MapsInUse?, MapsInUse>? Ask { get; init; }
+
+    /// <summary>
+    /// Encodes what else the owner keeps from a table of another version, which is still in the kernel when this is called.
+    /// </summary>
+    public Action<NfTablesBatch>? CarryOver { get; init; }
 
     /// <summary>What was last known to be in force.</summary>
     public IReadOnlyDictionary<ulong, FrontendState> Current => _current ?? [];
@@ -159,7 +166,8 @@ internal sealed class BalancerEngine : IDisposable
 
     private Dictionary<ulong, FrontendState> LoadOrCreate()
     {
-        if (Socket.FindChain(_table, _versionChain) is not null && _reader.Load() is { } loaded)
+        bool isCurrent = Socket.FindChain(_table, _versionChain) is not null;
+        if (_reader.Load() is { } loaded && (isCurrent || TryUpgrade(loaded)))
         {
             _remembersClients = loaded.Values.Any(static state => state.Walk.StickySeconds > 0);
             return loaded;
@@ -167,6 +175,25 @@ internal sealed class BalancerEngine : IDisposable
 
         Execute(batch => Create(batch, []));
         return [];
+    }
+
+    private bool TryUpgrade(Dictionary<ulong, FrontendState> frontends)
+    {
+        try
+        {
+            Execute(batch =>
+            {
+                Create(batch, frontends);
+                _sets.Append(batch, BalancePlanner.Diff(new Dictionary<ulong, FrontendState>(), frontends));
+                CarryOver?.Invoke(batch);
+            });
+            return true;
+        }
+        catch (NetlinkException)
+        {
+            // That version's elements do not fit these sets.
+            return false;
+        }
     }
 
     private void Create(NfTablesBatch batch, Dictionary<ulong, FrontendState> frontends)

@@ -18,7 +18,28 @@ public abstract class DnsRedirect : IDisposable
     /// <summary>Opens the redirection of a namespace. Nothing is changed until <see cref="Set"/>.</summary>
     /// <param name="ns">The clients' namespace; with <paramref name="hooks"/> it must stay open.</param>
     /// <param name="hooks">Null = by the table <c>ip swarmnet_dns</c>, which turns connection tracking on in the namespace.</param>
-    public static DnsRedirect Open(NetworkNamespace ns, SocketHooks? hooks = null) => hooks is null ? new NfTablesDnsRedirect(ns) : new SocketDnsRedirect(ns, hooks.Maps);
+    /// <remarks>A namespace that has that table keeps it: sockets that are connected to port 53 already depend on it.</remarks>
+    public static DnsRedirect Open(NetworkNamespace ns, SocketHooks? hooks = null)
+    {
+        if (hooks is null)
+        {
+            return new NfTablesDnsRedirect(ns);
+        }
+
+        var hasTable = NfTablesDnsRedirect.Exists(ns);
+        var sockets = new SocketDnsRedirect(ns, hooks.Maps);
+        if (!hasTable)
+        {
+            return sockets;
+        }
+
+        using (sockets)
+        {
+            sockets.Delete();
+        }
+
+        return new NfTablesDnsRedirect(ns);
+    }
 
     /// <summary>Redirects, in place of any earlier redirection.</summary>
     /// <param name="server">A loopback address, for example 127.0.0.11.</param>

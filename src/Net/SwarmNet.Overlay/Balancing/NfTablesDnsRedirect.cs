@@ -1,5 +1,6 @@
 using System.Net;
 using SwarmNet.Linux;
+using SwarmNet.Netlink;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
@@ -19,6 +20,20 @@ internal sealed class NfTablesDnsRedirect : DnsRedirect
     {
         _socket = NfTablesSocket.Open(ns);
         _table = new ManagedNfTable(_socket, _name, () => _wanted);
+    }
+
+    /// <summary>False also where the kernel has no nf_tables.</summary>
+    public static bool Exists(NetworkNamespace ns)
+    {
+        try
+        {
+            using var socket = NfTablesSocket.Open(ns);
+            return socket.FindTable(_name) is not null;
+        }
+        catch (Exception e) when (e is NetlinkException or LinuxException)
+        {
+            return false;
+        }
     }
 
     public override void Set(IPAddress server, ushort udpPort, ushort tcpPort, bool keepFlows = false)

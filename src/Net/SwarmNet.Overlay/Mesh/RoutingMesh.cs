@@ -60,6 +60,7 @@ public sealed class RoutingMesh : IDisposable
         _engine = new BalancerEngine(options.Namespace, _table, codec, version, (batch, sets) => MeshRules.Define(batch, _table, sets, codec, options))
         {
             Ask = (batch, sets, before, now) => MeshRules.Ask(batch, _table, sets, codec, options, before, now),
+            CarryOver = batch => _translated.Append(batch, [], TranslatedBackends.List(_engine!.Socket, _table)),
         };
         _offload = new FlowOffload(options, NfFamily.Ip, _engine.Socket);
         _screen = new PortScreen(_engine.Socket, NfFamily.Ip);
