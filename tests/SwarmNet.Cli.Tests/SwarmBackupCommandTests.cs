@@ -44,6 +44,17 @@ internal sealed class SwarmBackupCommandTests
     }
 
     [Test]
+    public void A_backup_of_a_newer_format_is_refused_with_both_versions()
+    {
+        var backup = Backup(false);
+        backup[8] = 7;
+        using var engine = new CannedEngine().On("GET /swarm/backup", backup, contentType: "application/octet-stream");
+        var result = new Cli("swarm").Run(engine, "backup", Path.Combine(_folder, "swarm.backup"));
+        Assert.That(result.Error, Does.StartWith("the daemon sent a backup of format 7, and this release can verify format 1"));
+        Assert.That(Directory.GetFiles(_folder), Is.Empty);
+    }
+
+    [Test]
     public void A_path_that_cannot_be_written_is_told()
     {
         using var engine = new CannedEngine().On("GET /swarm/backup", Backup(false), contentType: "application/octet-stream");

@@ -7,9 +7,30 @@ internal static class StateFolder
 
     /// <summary>
     /// Makes it where it is missing and takes it for this process, until the result is disposed or the process ends in whatever way. Throws <see cref="IOException"/>
-    /// when another has it.
+    /// when another has it, and <see cref="InvalidDataException"/>, before anything is changed, when it has a newer format.
     /// </summary>
     public static IDisposable Open(string folder)
+    {
+        StateFormat.Check(folder);
+        var held = Lock(folder);
+        try
+        {
+            // Again: another daemon may have had the folder until a moment ago.
+            if (!StateFormat.Check(folder))
+            {
+                StateFormat.Mark(folder);
+            }
+
+            return held;
+        }
+        catch
+        {
+            held.Dispose();
+            throw;
+        }
+    }
+
+    private static FileStream Lock(string folder)
     {
         // Volumes may hold programs that run with their owner's rights: nobody else of this host gets near them (CVE-2021-41091). Also where the folder is older.
         Directory.CreateDirectory(folder, OwnerOnly);

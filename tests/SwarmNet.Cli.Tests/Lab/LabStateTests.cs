@@ -48,6 +48,34 @@ public sealed class LabStateTests
         Assert.That(File.Exists(_paths.StateFile), Is.False);
     }
 
+    [Test]
+    public void A_record_of_format_1_opens_and_is_saved_in_the_current_format()
+    {
+        File.WriteAllText(_paths.StateFile, """
+            {"Name": "race", "Nodes": [{"Name": "node1", "Address": "10.77.0.11", "Address6": "fd77::11",
+              "Host": {"Pid": 7, "StartTicks": 8}, "Daemon": {"Pid": 9, "StartTicks": 10}}]}
+            """);
+        Assert.That(LabState.Load(_paths).Engine, Is.EqualTo(""));
+        LabState.Update(_paths, "node1", node => node.Daemon = default);
+        var saved = LabState.Load(_paths);
+        Assert.That((saved.Format, saved.Node("node1").Host), Is.EqualTo((3, new ProcessMark(7, 8))));
+    }
+
+    [Test]
+    public void A_record_of_a_newer_format_is_refused_and_stays()
+    {
+        const string Newer = """{"Format": 4, "Nodes": {}}""";
+        File.WriteAllText(_paths.StateFile, Newer);
+        const string Refusal = "has format 4, and this release reads formats up to 3";
+        Assert.That(() => LabState.Update(_paths, "node1", _ => { }), Throws.TypeOf<LabException>().With.Message.Contains(Refusal));
+        Assert.That(() => LabTeardown.DownAsync(_paths), Throws.TypeOf<LabException>().With.Message.Contains(Refusal));
+        Assert.That(File.ReadAllText(_paths.StateFile), Is.EqualTo(Newer));
+
+        using var list = new StringWriter();
+        LabView.List(list);
+        Assert.That(list.ToString(), Does.Contain("made by a newer release"));
+    }
+
     private static LabState New(int hosts) =>
         new() { Name = "race", Nodes = [.. Enumerable.Range(1, hosts).Select(host => new LabNode { Name = $"node{host}", Address = "", Address6 = "" })] };
 }

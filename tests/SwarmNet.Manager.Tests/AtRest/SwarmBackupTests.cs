@@ -76,6 +76,7 @@ public sealed class SwarmBackupTests
         Assert.That(Refusal(file[..^1]), Does.StartWith("The backup is cut short"));
         Assert.That(Refusal([.. file[..^1], (byte)~file[^1]]), Does.StartWith("The backup is damaged"));
         Assert.That(Refusal([.. file[..8], 2, .. file[9..]]), Does.StartWith("The backup was written in another format than version 1"));
+        Assert.That(Refusal([.. file[..8], 7, .. file[9..]]), Does.Contain("it has version 7").And.Contain("the release that wrote it"));
         Assert.That(Refusal(BackupCodec.Encode(_header, "state"u8, _unlock)), Does.StartWith("The backup is sealed"));
         Assert.That(Refusal(BackupCodec.Encode(_header, "state"u8, _unlock), UnlockKey.Create()), Does.StartWith("The unlock key does not open this backup"));
         Assert.That(Refusal(file), Does.StartWith("What the backup holds cannot be read"));

@@ -34,6 +34,13 @@ internal static class SwarmBackupCommands
     {
         var path = invocation.Args[0];
         var file = invocation.Context.Client.GetBytes("/swarm/backup");
+        if (BackupCodec.VersionOf(file) is > BackupCodec.FormatVersion and var version)
+        {
+            throw new CliException(
+                $"the daemon sent a backup of format {version}, and this release can verify format {BackupCodec.FormatVersion}: "
+                + "nothing was written, run the command with the daemon's release");
+        }
+
         if (!BackupCodec.IsWhole(file))
         {
             throw new CliException("what the daemon sent is not a whole backup: nothing was written, try again");

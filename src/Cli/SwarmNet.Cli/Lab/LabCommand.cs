@@ -61,7 +61,12 @@ internal static class LabCommand
 
         try
         {
-            return args[0] == LabHost.Verb ? LabHost.Run(args[1..]) : await RunAsync(args[0], args[1..], output).ConfigureAwait(false);
+            return args[0] switch
+            {
+                LabHost.Verb => LabHost.Run(args[1..]),
+                LabHost.UpgradeVerb when args is [_, var lab, var node] => LabHost.Upgrade(new LabPaths(lab), node),
+                _ => await RunAsync(args[0], args[1..], output).ConfigureAwait(false),
+            };
         }
         catch (LabException e)
         {
@@ -93,7 +98,10 @@ internal static class LabCommand
 
         if (verb == "down" && options.All)
         {
-            foreach (var lab in LabView.Names())
+            // Refuses a lab of a newer format before the first one is down.
+            var labs = LabView.Names().ToList();
+            labs.ForEach(lab => LabState.TryLoad(new LabPaths(lab)));
+            foreach (var lab in labs)
             {
                 await LabTeardown.DownAsync(new LabPaths(lab)).ConfigureAwait(false);
                 await output.WriteLineAsync($"lab \"{lab}\" is down").ConfigureAwait(false);

@@ -14,6 +14,9 @@ internal static class LabHost
     /// <summary>Hidden verb: <c>swarm lab host-init LAB NODE</c>, started in new namespaces. The lab's name on the command line lets <c>down</c> find a host that was never recorded.</summary>
     public const string Verb = "host-init";
 
+    /// <summary>Hidden verb: <c>swarm lab host-upgrade LAB NODE</c>, started in that host.</summary>
+    public const string UpgradeVerb = "host-upgrade";
+
     public static int Run(string[] args)
     {
         var paths = new LabPaths(args[0]);
@@ -28,6 +31,35 @@ internal static class LabHost
         SetHostname(node);
         MountTable.Mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC);
 
+        MountRun(paths);
+        foreach (var file in new[] { "hosts", "hostname", "resolv.conf" })
+        {
+            MountTable.Bind(Path.Combine(paths.NodeEtc(node), file), "/etc/" + file);
+        }
+
+        File.WriteAllText("/proc/sys/net/ipv4/ip_forward", "1");
+        File.WriteAllText(paths.NodeReady(node), "");
+        ReapForEver();
+        return 0;
+    }
+
+    /// <summary>
+    /// Gives a running host of lab format 1 its own <c>/run</c>. In this machine's, its next daemon would claim the machine's
+    /// <c>docker.sock</c> and talk to the machine's systemd.
+    /// </summary>
+    public static int Upgrade(LabPaths paths, string node)
+    {
+        if (!File.ReadAllText("/proc/1/cmdline").Contains($"\0{Verb}\0{paths.Lab}\0{node}\0", StringComparison.Ordinal))
+        {
+            throw new LabException($"swarm lab {UpgradeVerb} runs only inside {node}: use swarm lab start");
+        }
+
+        MountRun(paths);
+        return 0;
+    }
+
+    private static void MountRun(LabPaths paths)
+    {
         // Its own /run/docker.sock, among others. A lab that lies in /run stays in sight.
         Environment.CurrentDirectory = paths.Folder;
         MountTable.Mount("tmpfs", "/run", "tmpfs", MS_NOSUID | MS_NODEV);
@@ -38,15 +70,6 @@ internal static class LabHost
         }
 
         Environment.CurrentDirectory = "/";
-        foreach (var file in new[] { "hosts", "hostname", "resolv.conf" })
-        {
-            MountTable.Bind(Path.Combine(paths.NodeEtc(node), file), "/etc/" + file);
-        }
-
-        File.WriteAllText("/proc/sys/net/ipv4/ip_forward", "1");
-        File.WriteAllText(paths.NodeReady(node), "");
-        ReapForEver();
-        return 0;
     }
 
     private static unsafe void ReapForEver()

@@ -66,6 +66,12 @@ internal static class LabSetup
             throw new LabException($"the daemon of {host} runs already");
         }
 
+        // Only hosts that were booted in lab format 1 lack the file.
+        if (!File.Exists(paths.NodeConfiguration(host)))
+        {
+            await UpgradeHostAsync(paths, state, node).ConfigureAwait(false);
+        }
+
         await StartDaemonAsync(paths, state, node).ConfigureAwait(false);
     }
 
@@ -137,6 +143,27 @@ internal static class LabSetup
         {
             await LabDocker.StartAsync(paths, node).ConfigureAwait(false);
         }
+    }
+
+    private static async Task UpgradeHostAsync(LabPaths paths, LabState state, LabNode node)
+    {
+        var (program, arguments) = LabEnter.Self;
+        using var log = OpenLog(paths.NodeLog(node.Name));
+        using var process = await LabEnter.StartInHostAsync(node, new NamespacedProcessOptions
+        {
+            FileName = program,
+            Arguments = [.. arguments, "lab", LabHost.UpgradeVerb, paths.Lab, node.Name],
+            WorkingDirectory = "/",
+            StandardError = log,
+        }).ConfigureAwait(false);
+        var exit = process.WaitForExitAsync();
+        await WaitUntilAsync(() => exit.IsCompleted, $"{node.Name} is not upgraded").ConfigureAwait(false);
+        if ((await exit.ConfigureAwait(false)).ShellCode != 0)
+        {
+            throw new LabException($"{node.Name} could not be upgraded: {LastLine(paths.NodeLog(node.Name))}");
+        }
+
+        WriteEtc(paths, state, node);
     }
 
     private static async Task StartDaemonAsync(LabPaths paths, LabState state, LabNode node)

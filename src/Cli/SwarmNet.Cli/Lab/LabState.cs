@@ -46,10 +46,15 @@ internal readonly record struct ProcessMark(int Pid, long StartTicks)
 /// <summary>A lab as its folder records it. Several commands may change it at a time, each its own host: see <see cref="Update"/>.</summary>
 internal sealed record LabState
 {
+    /// <summary>The format that this release writes. Records of formats 1 and 2 have no <see cref="Format"/>.</summary>
+    public const int CurrentFormat = 3;
+
+    public int Format { get; init; }
+
     public required string Name { get; init; }
 
-    /// <summary>What runs containers, as the daemon's setting has it; empty for its default.</summary>
-    public string Engine { get; init; } = "";
+    /// <summary>What runs containers, as the daemon's setting has it; empty for its default, and in records of format 1.</summary>
+    public string Engine { get => field ?? ""; init; }
 
     /// <summary>The name of a <see cref="LabLayout"/>; null for the flat layout.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -65,11 +70,21 @@ internal sealed record LabState
     public LabNode Node(string name) => Nodes.Find(n => n.Name == name)
         ?? throw new LabException($"lab \"{Name}\" has no host \"{name}\": it has {string.Join(", ", Nodes.Select(n => n.Name))} and {LabPaths.Outside}");
 
+    /// <summary>Null without a readable record. Throws <see cref="LabException"/> for a record of a newer format.</summary>
     public static LabState? TryLoad(LabPaths paths)
     {
         try
         {
-            return JsonSerializer.Deserialize(File.ReadAllText(paths.StateFile), LabJson.Default.LabState);
+            // The version first: the rest of a newer record may have any shape.
+            var json = File.ReadAllText(paths.StateFile);
+            if (JsonSerializer.Deserialize(json, LabJson.Default.LabFormat) is { Format: > CurrentFormat and var format })
+            {
+                throw new LabException(
+                    $"lab \"{paths.Lab}\" has format {format}, and this release reads formats up to {CurrentFormat}. Nothing was changed. "
+                    + "Use the release that made the lab, or a later one.");
+            }
+
+            return JsonSerializer.Deserialize(json, LabJson.Default.LabState);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or JsonException)
         {
@@ -109,6 +124,9 @@ internal sealed record LabState
         if (Directory.Exists(paths.Folder))
         {
             using var turn = TakeTurn();
+
+            // A newer release may have made things that this one would leave behind.
+            _ = TryLoad(paths);
             File.Delete(paths.StateFile);
         }
     }
@@ -134,10 +152,13 @@ internal sealed record LabState
     private void Save(LabPaths paths)
     {
         var temporary = paths.StateFile + ".tmp";
-        File.WriteAllText(temporary, JsonSerializer.Serialize(this, LabJson.Default.LabState));
+        File.WriteAllText(temporary, JsonSerializer.Serialize(this with { Format = CurrentFormat }, LabJson.Default.LabState));
         File.Move(temporary, paths.StateFile, overwrite: true);
     }
 }
+
+/// <summary>The one field that every format of a lab's record keeps.</summary>
+internal sealed record LabFormat(int Format);
 
 /// <summary>A host as <c>lab status --format json</c> shows it.</summary>
 /// <param name="Name">Such as node1.</param>
@@ -157,6 +178,7 @@ internal sealed record LabHostStatus(string Name, string Address, string Address
 
 [JsonSourceGenerationOptions(WriteIndented = true)]
 [JsonSerializable(typeof(LabState))]
+[JsonSerializable(typeof(LabFormat))]
 [JsonSerializable(typeof(List<LabHostStatus>))]
 internal sealed partial class LabJson : JsonSerializerContext;
 

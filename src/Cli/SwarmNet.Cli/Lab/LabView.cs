@@ -14,8 +14,16 @@ internal static class LabView
         output.WriteLine("NAME                 HOSTS   RUNNING");
         foreach (var name in Names())
         {
-            var state = LabState.TryLoad(new LabPaths(name));
-            output.WriteLine($"{name,-20} {state?.Nodes.Count ?? 0,5}   {state?.Nodes.Count(n => n.Daemon.IsAlive) ?? 0,7}");
+            var paths = new LabPaths(name);
+            try
+            {
+                var state = LabState.TryLoad(paths);
+                output.WriteLine($"{name,-20} {state?.Nodes.Count ?? 0,5}   {state?.Nodes.Count(n => n.Daemon.IsAlive) ?? 0,7}");
+            }
+            catch (LabException)
+            {
+                output.WriteLine($"{name,-20} {"?",5}   {"?",7}   (made by a newer release)");
+            }
         }
     }
 

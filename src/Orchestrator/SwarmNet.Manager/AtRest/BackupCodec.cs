@@ -36,6 +36,10 @@ public static class BackupCodec
     public static bool IsSealed(ReadOnlySpan<byte> start) =>
         start.Length >= 16 && start.StartsWith(Magic) && BinaryPrimitives.ReadUInt32LittleEndian(start[12..]) == SealedFlag;
 
+    /// <summary>The format version of a backup that begins so; null when it is no backup. Every format keeps the first 12 bytes.</summary>
+    public static uint? VersionOf(ReadOnlySpan<byte> start) =>
+        start.Length >= 12 && start.StartsWith(Magic) ? BinaryPrimitives.ReadUInt32LittleEndian(start[8..]) : null;
+
     /// <summary>Whether the bytes are a backup from its beginning to its end, unchanged; no key is needed to tell.</summary>
     public static bool IsWhole(ReadOnlySpan<byte> file) => TryReadParts(file, out _, out _) == BackupStatus.Open;
 

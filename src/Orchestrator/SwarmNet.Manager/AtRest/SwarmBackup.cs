@@ -44,7 +44,7 @@ public sealed class SwarmBackup
         var status = BackupCodec.TryDecode(file, unlockKey, out var header, out var state);
         if (status != BackupStatus.Open)
         {
-            throw new BackupException(Refusal(status));
+            throw new BackupException(Refusal(status, file.Span));
         }
 
         var snapshot = Parse(state);
@@ -104,10 +104,12 @@ public sealed class SwarmBackup
         }
     }
 
-    private static string Refusal(BackupStatus status) => status switch
+    private static string Refusal(BackupStatus status, ReadOnlySpan<byte> file) => status switch
     {
         BackupStatus.NoBackup => "This is no backup of a swarm: give a file that \"swarm backup\" has written.",
-        BackupStatus.OtherVersion => $"The backup was written in another format than version {BackupCodec.FormatVersion}: restore it with the program version that wrote it.",
+        BackupStatus.OtherVersion =>
+            $"The backup was written in another format than version {BackupCodec.FormatVersion}, which this release reads: it has version "
+            + $"{BackupCodec.VersionOf(file)}. Nothing was changed. Restore it with the release that wrote it, or a later one.",
         BackupStatus.Truncated => "The backup is cut short: its end is missing. Copy it again, or use another one.",
         BackupStatus.Damaged => "The backup is damaged: it fails its checksum. Copy it again, or use another one.",
         BackupStatus.Locked => "The backup is sealed, as the swarm's managers were locked: give the unlock key that the swarm had when it was made.",
