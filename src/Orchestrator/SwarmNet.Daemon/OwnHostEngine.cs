@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
+using SwarmNet.Agent.Migration;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Networks;
@@ -40,20 +41,17 @@ internal sealed class OwnHostEngine : HostEngine
         var networks = NewNetworks(options, "networks", edge, loggers);
         try
         {
-            var containers = new ContainerEngine(
-                new ContainerEngineOptions
-                {
-                    StateFolder = options.DataRoot,
-                    RunFolder = options.ExecRoot,
-                    CgroupParent = options.CgroupParent,
-                    Hostname = options.Hostname,
-                    LogDriver = options.LogDriver,
-                    Ulimits = options.Ulimits,
-                },
-                images,
-                puller,
-                networks,
-                logger: loggers.CreateLogger<ContainerEngine>());
+            var engine = new ContainerEngineOptions
+            {
+                StateFolder = options.DataRoot,
+                RunFolder = options.ExecRoot,
+                CgroupParent = options.CgroupParent,
+                Hostname = options.Hostname,
+                LogDriver = options.LogDriver,
+                Ulimits = options.Ulimits,
+            };
+            Format1Migration.Run(engine, images, loggers.CreateLogger(typeof(Format1Migration)));
+            var containers = new ContainerEngine(engine, images, puller, networks, logger: loggers.CreateLogger<ContainerEngine>());
             return new OwnHostEngine(edge, images, puller, networks, containers);
         }
         catch

@@ -18,6 +18,8 @@ public static partial class SwarmDaemon
     public static async Task RunAsync(DaemonConfiguration configuration)
     {
         var options = Load(configuration);
+        using var deadline = StartupDeadline.Start(options, TimeProvider.System, StartupDeadline.Exit);
+        StateFormat.Check(options.DataRoot);
         RefuseMissing(options.Balancer);
         var current = new CurrentOptions(configuration, options);
         var hasStarted = false;
@@ -54,6 +56,7 @@ public static partial class SwarmDaemon
 
         using var host = builder.Build();
         await host.StartAsync();
+        deadline.Dispose();
         hasStarted = true;
         await host.WaitForShutdownAsync();
     }

@@ -62,15 +62,27 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     public static async Task<DockerContainers> OpenAsync(DockerEngineOptions options, ILogger<DockerContainers>? logger = null, CancellationToken cancellationToken = default)
     {
         var engine = new DockerContainers(options, logger);
+        var limit = options.Patience + options.OpenTimeout;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(limit);
         try
         {
-            engine.Info = await engine.WaitAsync(cancellationToken);
-            engine.NetworkSetup = await engine.ChooseSetupAsync(cancellationToken);
-            engine.ApiVersion = EngineMessage.Text((await engine._engine.AskAsync(HttpMethod.Get, "/version", cancellationToken))?[nameof(ApiVersion)]);
+            engine.Info = await engine.WaitAsync(timeout.Token);
+            engine.NetworkSetup = await engine.ChooseSetupAsync(timeout.Token);
+            engine.ApiVersion =
+                EngineMessage.Text((await engine._engine.AskAsync(HttpMethod.Get, "/version", timeout.Token))?[nameof(ApiVersion)]);
             var since = DateTimeOffset.UtcNow;
-            await engine.LookAtAllAsync(cancellationToken);
+            await engine.LookAtAllAsync(timeout.Token);
             engine._watching = engine.WatchAsync(since);
             return engine;
+        }
+        catch (OperationCanceledException e) when (timeout.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            await engine.DisposeAsync();
+            throw new ContainerException(
+                $"the Docker Engine at {options.Socket} has not answered within {limit.TotalSeconds:0} s: check its log, and restart it",
+                ContainerError.Unavailable,
+                e);
         }
         catch
         {

@@ -18,6 +18,11 @@ public sealed record DockerEngineOptions
     /// <summary>For how long an engine that does not answer is waited for at the start.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(45);
 
+    /// <summary>
+    /// How much longer than <see cref="Patience"/> the start may take: an engine may accept connections and never answer.
+    /// </summary>
+    internal TimeSpan OpenTimeout { get; init; } = TimeSpan.FromSeconds(120);
+
     /// <summary>The engine's configuration file, where it names none on its command line.</summary>
     public string ConfigurationFile { get; init; } = "/etc/docker/daemon.json";
 

@@ -1,6 +1,8 @@
 using System.Formats.Tar;
 using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Agent.Executor;
+using SwarmNet.Agent.Migration;
 using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine.Containers;
@@ -210,6 +212,7 @@ internal sealed class TestNode : IAsyncDisposable
             Hostname = "node-one",
             Shim = [TestShim.Program],
         };
+        Format1Migration.Run(options, _images, NullLogger.Instance);
         Engine = new ContainerEngine(change?.Invoke(options) ?? options, _images);
         await Engine.ResumeAsync(CancellationToken.None);
         _executor = new ContainerExecutor(

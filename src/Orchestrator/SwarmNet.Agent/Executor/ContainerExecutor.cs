@@ -70,13 +70,15 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
     /// <inheritdoc />
     public async Task RemoveLeftoversAsync(IReadOnlySet<string> taskIds, CancellationToken cancellationToken)
     {
-        foreach (var container in Engine.List().Where(c => c.Config.Owner.Length > 0 && !taskIds.Contains(c.Config.Owner)))
+        var leftovers = Engine.List().Where(c => c.Config.Owner.Length > 0 && !taskIds.Contains(c.Config.Owner));
+        await StartupCleanup.WaitAsync(leftovers.Select(c => (c.Id, RemoveAsync(c))), Time, Options.Logger, cancellationToken);
+        Dependencies.RemoveOthers(taskIds);
+
+        async Task RemoveAsync(ContainerRecord container)
         {
             await Engine.RemoveAsync(container.Id, force: true, cancellationToken);
             await Network.RemoveSandboxAsync(container.Config.Owner, cancellationToken);
         }
-
-        Dependencies.RemoveOthers(taskIds);
     }
 
     /// <summary>Lets go of the secrets' folder; containers go on running.</summary>

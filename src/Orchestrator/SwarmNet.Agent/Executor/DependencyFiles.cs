@@ -92,6 +92,15 @@ internal sealed class DependencyFiles
         }
     }
 
+    /// <summary>Gives a task the files that state format 1 kept under its container's id. Bind mounts of them follow the rename.</summary>
+    public void Adopt(string containerId, string taskId)
+    {
+        if (Directory.Exists(FolderOf(containerId)) && !Directory.Exists(FolderOf(taskId)))
+        {
+            Directory.Move(FolderOf(containerId), FolderOf(taskId));
+        }
+    }
+
     /// <summary>Removes the files of all tasks but the given ones.</summary>
     public void RemoveOthers(IReadOnlySet<string> taskIds)
     {

@@ -65,10 +65,24 @@ internal static class TaskContainer
     public static Sandbox SandboxOf(SwarmTask task, TaskSandbox sandbox) => new(sandbox.NamespacePath, sandbox.Addresses, sandbox.ResolvConf)
     {
         HostAddress = sandbox.HostAddress,
-        Endpoints = [.. task.Networks.Select(a => new ContainerEndpoint(
-            a.Network.Spec.Annotations.Name, a.Network.Id, sandbox.OwnAddresses.TryGetValue(a.Network.Id, out var own) ? [own] : [.. a.Addresses]) { Aliases = [.. a.Aliases] })],
-        Ports = [.. sandbox.Ports?.Ports.Select(p => new PortBinding((ushort)p.TargetPort, p.Protocol.ToString().ToLowerInvariant(), "", (ushort)p.PublishedPort)) ?? []],
+        Endpoints = EndpointsOf(task, sandbox.OwnAddresses),
+        Ports = PortsOf(sandbox.Ports?.Ports),
     };
+
+    /// <summary>A task's endpoints, with the addresses that its node chose, by network id, in place of the manager's.</summary>
+    public static IReadOnlyList<ContainerEndpoint> EndpointsOf(SwarmTask task, IReadOnlyDictionary<string, string>? ownAddresses = null) =>
+    [
+        .. task.Networks.Select(a => new ContainerEndpoint(
+            a.Network.Spec.Annotations.Name, a.Network.Id,
+            ownAddresses?.GetValueOrDefault(a.Network.Id) is { } own ? [own] : [.. a.Addresses])
+        {
+            Aliases = [.. a.Aliases],
+        }),
+    ];
+
+    public static IReadOnlyList<PortBinding> PortsOf(IEnumerable<PortConfig>? ports) =>
+        [.. ports?.Select(p =>
+            new PortBinding((ushort)p.TargetPort, p.Protocol.ToString().ToLowerInvariant(), "", (ushort)p.PublishedPort)) ?? []];
 
     private static void Expand(IDictionary<string, string>? values, TaskTemplate templates)
     {

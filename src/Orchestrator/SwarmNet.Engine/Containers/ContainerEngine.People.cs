@@ -213,7 +213,7 @@ public sealed partial class ContainerEngine
         await _networks.LeaveAsync(container.Id, cancellationToken);
         if (container.File is { StartedAt: not null, Config.Host.AutoRemove: true })
         {
-            await DeleteAsync(container);
+            await StartupCleanup.WaitAsync([(container.Id, DeleteAsync(container))], _time, _logger, cancellationToken);
         }
         else if (RestartDecision.AtStart(container.File))
         {

@@ -203,6 +203,14 @@ public sealed partial class ContainerEngine
             throw new ContainerException(ContainerProcess.GivenUp, ContainerError.NotStarted);
         }
 
+        if (container.File.IsFromFormat1)
+        {
+            // That bundle has other paths for secrets, and leaves it to the shim to fill volumes.
+            _maker.Remake(container);
+            container.EmptyIo();
+            container.Change(static file => file with { IsFromFormat1 = false });
+        }
+
         LoadAppArmor(container);
         VolumeMounts.Write(container, Volumes);
         _memoryVolumes.Hold(container, container.File.MountPoints);

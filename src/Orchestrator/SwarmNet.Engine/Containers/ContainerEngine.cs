@@ -106,14 +106,10 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     /// </summary>
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
-        foreach (var lost in _nameless)
-        {
-            await DeleteAsync(lost);
-        }
-
-        _nameless.Clear();
+        await StartupCleanup.WaitAsync(_nameless.Select(lost => (lost.Id, DeleteAsync(lost))), _time, _logger, cancellationToken);
+        _nameless.RemoveAll(lost => lost.Removal.Task.IsCompleted);
         TryRemove(_memoryVolumes.UnmountUnused);
-        var known = _containers.All.Select(c => c.Id).ToHashSet(StringComparer.Ordinal);
+        var known = _containers.All.Concat(_nameless).Select(c => c.Id).ToHashSet(StringComparer.Ordinal);
         foreach (var folder in Directory.GetDirectories(_maker.Folder).Where(f => !known.Contains(Path.GetFileName(f))))
         {
             TryRemove(() => FileTree.Remove(folder));
@@ -295,6 +291,9 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
             StartedAt = _time.GetUtcNow(),
             BootId = _bootId,
             Cgroup = Cgroups.PathOf(_options.CgroupParent, id),
+
+            // The script's lock is a folder.
+            IsFromFormat1 = Directory.Exists(Path.Combine(folder, "io", "lock")),
         });
     }
 

@@ -77,6 +77,13 @@ internal sealed record ContainerFile
 
     /// <summary>Somebody has stopped it: no policy starts it again before somebody else does.</summary>
     public bool IsStopped { get; init; }
+
+    /// <summary>
+    /// Its bundle, and its shim if it has one, are those of state format 1. That shim is a shell script which writes <c>io/pid</c> instead
+    /// of <c>io/started</c>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsFromFormat1 { get; init; }
 }
 
 /// <summary>Serializers made at build time.</summary>

@@ -129,7 +129,7 @@ internal sealed class ContainerMaker(ContainerEngineOptions options, ImageStore 
         File.WriteAllText(path, bundle.ToJsonString());
     }
 
-    private static int StopSignal(ContainerSpec spec, ImageConfig? config)
+    public static int StopSignal(ContainerSpec spec, ImageConfig? config)
     {
         var name = spec.StopSignal.Length > 0 ? spec.StopSignal : config?.StopSignal;
         return string.IsNullOrEmpty(name) ? SIGTERM

@@ -22,6 +22,7 @@ internal sealed class ContainerProcess : IDisposable
     private readonly TaskCompletionSource _hasShim = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly IDisposable _watch;
     private readonly Lock _ending = new();
+    private readonly string _startedName;
     private PidFd? _init;
     private PidFd? _shim;
     private bool _isGivenUp;
@@ -29,6 +30,7 @@ internal sealed class ContainerProcess : IDisposable
     private ContainerProcess(Container container, EventThread events, Action outputWritten)
     {
         (_container, _events) = (container, events);
+        _startedName = container.File.IsFromFormat1 ? "pid" : "started";
         _watch = events.WatchFolder(container.IoFolder, name => Changed(name, outputWritten));
         Ended = Task.Run(WaitForShimAsync);
     }
@@ -169,7 +171,7 @@ internal sealed class ContainerProcess : IDisposable
         {
             outputWritten();
         }
-        else if (name is "shim" or "started")
+        else if (name == "shim" || name == _startedName)
         {
             Look();
         }
@@ -187,7 +189,7 @@ internal sealed class ContainerProcess : IDisposable
 
             lock (_started)
             {
-                var path = Path.Combine(_container.IoFolder, "started");
+                var path = Path.Combine(_container.IoFolder, _startedName);
                 if (_init is null && File.Exists(path) && int.TryParse(File.ReadAllText(path), out var pid) && PidFd.TryOpen(pid) is { } init)
                 {
                     // The number may belong to somebody else by now: a container's process is in the container's cgroup.
@@ -234,7 +236,7 @@ internal sealed class ContainerProcess : IDisposable
         }
 
         // The first process may be too short for its pid to have been seen alive.
-        if (File.Exists(Path.Combine(_container.IoFolder, "started")))
+        if (File.Exists(Path.Combine(_container.IoFolder, _startedName)))
         {
             _started.TrySetResult();
         }
