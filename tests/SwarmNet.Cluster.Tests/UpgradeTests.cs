@@ -1,12 +1,14 @@
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>A host that is upgraded opens what the version before wrote. Each release leaves a recording (<c>tests/tools/record-state.sh</c>).</summary>
+/// <summary>A state folder of a build between formats 1 and 2 opens. Those of releases are in <see cref="RecordedReleaseTests"/>.</summary>
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable]
 public sealed class UpgradeTests
 {
-    private static IEnumerable<string> Recordings() => Directory.GetFiles(Path.Combine(TestContext.CurrentContext.TestDirectory, "State"), "*.tar.xz").Select(Path.GetFileName).OfType<string>();
+    private static IEnumerable<string> Recordings() =>
+        Directory.GetFiles(Path.Combine(TestContext.CurrentContext.TestDirectory, "State"), "0.*.tar.xz")
+            .Select(Path.GetFileName).OfType<string>();
 
     [TestCaseSource(nameof(Recordings))]
     public async Task What_a_release_wrote_is_opened_and_its_services_run_again(string recording)
@@ -31,6 +33,7 @@ public sealed class UpgradeTests
                 Assert.That(await SaidAsync("config", "inspect", "--pretty", "setting"), Does.Contain("a setting"));
                 Assert.That(await SaidAsync("network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", "demo"), Is.EqualTo("10.99.0.0/24"));
                 Assert.That(await File.ReadAllTextAsync(Path.Combine(state, "volumes", "data", "_data", "file")), Is.EqualTo("kept\n"));
+                Assert.That(Directory.GetFiles(state, "*.damaged", SearchOption.AllDirectories), Is.Empty);
             });
         }
         catch

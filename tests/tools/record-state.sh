@@ -1,24 +1,87 @@
 #!/bin/bash
-# Records what a release has written to disk, for the tests that later versions open it: record-state.sh SWARM VERSION. Once for each release, with its own program.
-set -eu
-swarm=$1 version=$2 lab=record-$$ work=$(mktemp -d)
+# Records what a release writes to disk, for the tests that later releases open it: record-state.sh SWARM NAME.
+# Run it once for each release, with that release's program. The archive State/release-NAME.tar.xz holds:
+#   state/        the state folder of a single manager whose containers were running
+#   swarm.backup  a backup of the same moment
+#   api/          what the release itself answered about every object
+set -euo pipefail
+swarm=$1 name=$2 lab=record work=$(mktemp -d)
 states=$(cd "$(dirname "$0")/../SwarmNet.Cluster.Tests/State" && pwd)
-trap '"$swarm" lab down --name $lab >/dev/null 2>&1; rm -rf "$work"' EXIT
-on() { "$swarm" lab exec --name $lab node1 -- swarm "$@"; }
+
+# Paths of the lab end up in the recording, so it lives in the default folder.
+unset SWARMNET_LABS
+node=/var/lib/swarmnet-labs/$lab/node1
 "$swarm" lab up --name $lab --nodes 1
-# Certificates that are good for as long as the root's.
+trap '"$swarm" lab down --name $lab >/dev/null 2>&1; rm -rf "$work"' EXIT
+on() { "$swarm" -H "unix://$node/run/swarm.sock" "$@"; }
+api() { curl -sSf --unix-socket "$node/run/swarm.sock" "http://engine/v1.41$1" "${@:2}"; }
+wait_for() {
+    for _ in $(seq 600); do "$@" && return; sleep 0.2; done
+    echo "timed out: $*" >&2
+    exit 1
+}
+has_logged() { [ "$(on service logs --raw web | grep -c 'a later secret')" = 2 ]; }
+is_running() { [ "$(on service ls --format '{{.Replicas}}')" = 2/2 ]; }
+has_snapshot() { find "$node/state/swarm/raft/snapshots" -name '*.snap' ! -name '0000000000000000.snap' | grep -q .; }
+
+# The certificates are valid for as long as the root is.
 on init --advertise-addr 10.77.0.11 --cert-expiry 175200h
-# The smallest image that can be: one program that waits.
-echo 'void _start(void) { for (;;) __asm__ volatile ("syscall" : : "a"(34) : "rcx", "r11", "memory"); }' | gcc -O2 -nostdlib -static -s -Wl,--build-id=none -x c - -o "$work/pause"
-tar cC "$work" pause | on import - pause
+
+# The smallest useful image: one program that prints the files that it is given, and then waits.
+gcc -Os -nostdlib -static -s -fno-stack-protector -Wl,--build-id=none -x c - -o "$work/show" <<'C'
+static long call(long number, long a, long b, long c) {
+    __asm__ volatile ("syscall" : "+a"(number) : "D"(a), "S"(b), "d"(c) : "rcx", "r11", "memory");
+    return number;
+}
+__attribute__((used)) static void run(long *stack) {
+    char text[256];
+    for (long i = 2; i <= stack[0]; i++) {
+        long count = call(0, call(2, stack[i], 0, 0), (long)text, sizeof text);
+        if (count > 0) call(1, 1, (long)text, count);
+    }
+    for (;;) call(34, 0, 0, 0);
+}
+__asm__(".text\n.globl _start\n_start: mov %rsp, %rdi\ncall run");
+C
+tar cC "$work" show | on import --change 'ENV FROM_IMAGE=1' - show
+on tag show show:second
+
+# These objects are in the Raft snapshot.
 echo "a secret" | on secret create key -
 echo "a setting" | on config create setting -
-on network create -d overlay --subnet 10.99.0.0/24 demo
-on service create --detach --no-resolve-image --name web --replicas 2 --network demo --secret key --config setting --publish 8080:80 --mount source=data,target=/data pause /pause
-until [ "$(on service ls --format '{{.Replicas}}')" = 2/2 ]; do sleep 0.2; done
+on network create -d overlay --subnet 10.99.0.0/24 --label kept=yes demo
+on update --snapshot-interval 2
+for number in 1 2 3; do on node update --label-add "step=$number" node1; done
+wait_for has_snapshot
+on update --snapshot-interval 10000
+
+# These are only in the log after it. So are changes of the labels of a secret and a config, whose entries need not repeat the data.
+echo "a later secret" | on secret create later -
+for object in secrets/key configs/setting; do
+    found=$(api "/$object")
+    api "/$object/update?version=$(jq .Version.Index <<<"$found")" -H 'Content-Type: application/json' \
+        -d "$(jq '.Spec | .Labels = {changed: "yes"}' <<<"$found")"
+done
+on service create --detach --no-resolve-image --name web --replicas 2 --network demo --secret key --secret later --config setting \
+    --publish 8080:80 --mount source=data,target=/data,volume-label=kept=yes --stop-grace-period 0s \
+    show /show /run/secrets/key /setting /run/secrets/later /data/file
+wait_for is_running
+wait_for has_logged
+echo "in a volume" >"$node/state/volumes/data/_data/file"
 on service update --detach --label-add recorded=yes web
-state=$(dirname "$("$swarm" lab status --name $lab --format json | jq -r '.[0].Socket')")/../state
-echo kept >"$state/volumes/data/_data/file"
+
+# The first release has no standalone containers and no local networks.
+if on --help | grep '^  run ' >/dev/null; then
+    on network create --subnet 10.98.0.0/24 local
+    on run --detach --name standalone --network local --restart always --stop-timeout 0 --volume data:/data show /show /data/file
+fi
+
+mkdir "$work/api"
+for kind in swarm nodes services secrets configs networks volumes images/json containers/json; do
+    api "/$kind" >"$work/api/${kind%/json}.json"
+done
+on backup "$work/swarm.backup"
 "$swarm" lab stop --name $lab node1
-tar cJC "$state" --sparse --exclude=rootfs --exclude=work . -f "$states/$version.tar.xz"
-ls -l "$states/$version.tar.xz"
+tar cJ --sparse --exclude='rootfs/*' --exclude='work/*' --exclude=io/control -f "$states/release-$name.tar.xz" \
+    -C "$node" state -C "$work" swarm.backup api
+ls -l "$states/release-$name.tar.xz"

@@ -1,0 +1,142 @@
+using System.Text.Json.Nodes;
+
+namespace SwarmNet.Cluster.Tests;
+
+/// <summary>
+/// The state folder and the backup that each release wrote (<c>tests/tools/record-state.sh</c>) open with all their content. The expected
+/// values are that release's own API answers.
+/// </summary>
+[Category("Kernel")]
+[Category("Slow")]
+[Parallelizable]
+public sealed class RecordedReleaseTests
+{
+    private const string RecordedLab = "/var/lib/swarmnet-labs/record";
+    private const string Dependencies = "a secret\na setting\na later secret";
+
+    private static readonly string[] _clusterObjects = ["swarm", "nodes", "services", "secrets", "configs", "networks"];
+
+    /// <summary>Fields that describe the running system rather than what is stored.</summary>
+    private static readonly string[] _volatile =
+        ["Version", "UpdatedAt", "State", "Status", "ManagerStatus", "Description", "NetworkSettings", "Containers", "Source"];
+
+    private static string Folder => Path.Combine(TestContext.CurrentContext.TestDirectory, "State");
+
+    private static IEnumerable<string> Releases() =>
+        Directory.GetFiles(Folder, "release-*.tar.xz").Select(file => Path.GetFileName(file)["release-".Length..^".tar.xz".Length]);
+
+    [Test]
+    public void Every_release_has_a_recording() => Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a" }));
+
+    [TestCaseSource(nameof(Releases))]
+    public async Task The_state_folder_and_the_backup_open_with_all_their_content(string release)
+    {
+        // The recordings are of the built-in engine: its images, containers and volumes are part of what has to open.
+        await using var lab = await LabHarness.UpAsync(1, release, engine: "own");
+        try
+        {
+            var host = Path.Combine(lab.Folder, "node1");
+            (await lab.LabAsync(30, "stop", "node1")).Ok();
+            await UnpackAsync(release, lab, host);
+            (await lab.LabAsync(90, "start", "node1")).Ok();
+
+            var recorded = Recorded(host, "containers").AsArray().ToDictionary(c => (string)c!["Id"]!, c => (string)c!["Names"]![0]!);
+            await AssertTasksSeeTheirDataAsync(lab, recorded.Keys);
+            await AssertSameAsync(lab, host, [.. _clusterObjects, "volumes", "images", "containers"]);
+            foreach (var (id, name) in recorded)
+            {
+                var expected = name == "/standalone" ? "in a volume" : Dependencies;
+                Assert.That((await lab.SwarmAsync("node1", ["logs", id])).Ok().Text, Does.StartWith(expected), $"the log of {name}");
+            }
+
+            if (recorded.ContainsValue("/standalone"))
+            {
+                await LabHarness.UntilAsync(
+                    async () => (await lab.SwarmAsync("node1", ["logs", "standalone"])).Text == "in a volume\nin a volume",
+                    "the standalone container is restarted by its policy");
+            }
+
+            Assert.That(Directory.GetFiles(Path.Combine(host, "state"), "*.damaged*", SearchOption.AllDirectories), Is.Empty);
+
+            (await lab.SwarmAsync("node1", ["leave", "--force"])).Ok();
+            (await lab.SwarmAsync("node1", ["restore", "--advertise-addr", "10.77.0.11", Path.Combine(host, "swarm.backup")])).Ok();
+            await AssertTasksSeeTheirDataAsync(lab, recorded.Keys);
+            await AssertSameAsync(lab, host, _clusterObjects);
+        }
+        catch
+        {
+            await lab.ReportAsync();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Puts the recording in the place of the host's state, with the paths of this lab in the place of the recorded one's.
+    /// </summary>
+    private static async Task UnpackAsync(string release, LabHarness lab, string host)
+    {
+        Directory.Delete(Path.Combine(host, "state"), recursive: true);
+        (await CommandResult.RunAsync("tar", ["xJf", Path.Combine(Folder, $"release-{release}.tar.xz"), "-C", host])).Ok();
+        foreach (var file in new[] { "api", "state/containers" }
+            .SelectMany(f => Directory.GetFiles(Path.Combine(host, f), "*.json", SearchOption.AllDirectories)))
+        {
+            var text = await File.ReadAllTextAsync(file);
+            await File.WriteAllTextAsync(
+                file, text.Replace(RecordedLab, lab.Folder).Replace("swarmnet-lab-record", $"swarmnet-lab-{lab.Name}"));
+        }
+    }
+
+    /// <summary>The service's program prints its secrets, its config and the volume's file.</summary>
+    private static async Task AssertTasksSeeTheirDataAsync(LabHarness lab, IReadOnlyCollection<string> recorded)
+    {
+        List<string> running = [];
+        await LabHarness.UntilAsync(
+            async () => (running =
+                [.. (await lab.SwarmAsync("node1", ["ps", "-q", "--no-trunc", "--filter", "name=web"])).Lines.Except(recorded)]).Count == 2,
+            "two new tasks run");
+        foreach (var id in running)
+        {
+            var log = "";
+            await LabHarness.UntilAsync(
+                async () => (log = (await lab.SwarmAsync("node1", ["logs", id])).Text).EndsWith("in a volume", StringComparison.Ordinal),
+                "the task has printed the volume's file");
+            Assert.That(log, Is.EqualTo(Dependencies + "\nin a volume"));
+        }
+    }
+
+    private static async Task AssertSameAsync(LabHarness lab, string host, IEnumerable<string> kinds)
+    {
+        List<string> differences = [];
+        foreach (var kind in kinds)
+        {
+            var path = kind switch { "images" => "images/json", "containers" => "containers/json?all=1", _ => kind };
+            var answer = await CommandResult.RunAsync(
+                "curl", ["-sSf", "--unix-socket", lab.Socket("node1"), $"http://engine/v1.41/{path}"]);
+            differences.AddRange(Differences(kind, Recorded(host, kind), JsonNode.Parse(answer.Ok().Text)));
+        }
+
+        Assert.That(differences, Is.Empty);
+    }
+
+    private static JsonNode Recorded(string host, string kind) =>
+        JsonNode.Parse(File.ReadAllText(Path.Combine(host, "api", kind + ".json")))!;
+
+    /// <summary>Every recorded value that is missing or different now. Later releases may add fields and objects.</summary>
+    private static IEnumerable<string> Differences(string path, JsonNode? recorded, JsonNode? now) => recorded switch
+    {
+        null => [],
+
+        // The predefined networks are not stored: their ids come from the state folder's path.
+        JsonObject network when (string?)network["Scope"] == "local" && (string?)network["Name"] is "bridge" or "host" or "none" => [],
+        JsonObject fields => fields
+            .Where(field => !_volatile.Contains(field.Key) || path.Contains(".Spec", StringComparison.Ordinal))
+            .SelectMany(field => Differences($"{path}.{field.Key}", field.Value, (now as JsonObject)?[field.Key])),
+        JsonArray items => items.SelectMany((item, index) => KeyOf(item) is { } key
+            ? Differences($"{path}[{key}]", item, (now as JsonArray)?.FirstOrDefault(other => KeyOf(other) == key))
+            : Differences($"{path}[{index}]", item, (now as JsonArray)?.ElementAtOrDefault(index))),
+        _ => JsonNode.DeepEquals(recorded, now) ? [] : [$"{path} was {recorded.ToJsonString()} and is {now?.ToJsonString() ?? "missing"}"],
+    };
+
+    private static string? KeyOf(JsonNode? item) =>
+        item is JsonObject fields ? (string?)(fields["ID"] ?? fields["Id"] ?? fields["Name"]) : null;
+}
