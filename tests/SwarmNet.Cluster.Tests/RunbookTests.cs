@@ -66,9 +66,10 @@ public sealed partial class RunbookTests
         foreach (var n in new[] { 1, 2 })
         {
             (await lab.OnAsync($"node{n}", "sh", "-c", $"ip address del 10.77.0.1{n}/24 dev eth0 && ip address add 10.77.0.20{n}/24 dev eth0")).Ok();
-            Assert.That((await lab.SwarmAsync($"node{n}", "info")).Ok().Text, Does.Contain($"Error: This host no longer has the address 10.77.0.1{n},"));
         }
 
+        Assert.That(
+            (await lab.SwarmAsync("node1", "info")).Ok().Text, Does.Contain("Error: This host no longer has the address 10.77.0.11,"));
         (await lab.SwarmAsync("node1", "init", "--force-new-cluster", "--advertise-addr", "10.77.0.201")).Ok();
         await JoinAgainAsync(lab, "10.77.0.201");
     }

@@ -53,6 +53,24 @@ public sealed class NodeAddressesTests
         Assert.That((result.Advertise.ToString(), result.Local.ToString()), Is.EqualTo(("192.0.2.77", "10.1.0.5")));
     }
 
+    [TestCase(
+        "", "192.0.2.77", "", "10.2.0.5", "192.0.2.77", "10.2.0.5", TestName = "behind NAT the route to the manager gives the source")]
+    [TestCase("eth1", "192.0.2.77", "", null, "192.0.2.77", "10.2.0.5", TestName = "behind NAT the listening address is the source")]
+    [TestCase("", "eth0", "192.0.2.77", null, "192.0.2.77", "10.1.0.5", TestName = "only the data path is translated")]
+    [TestCase("", "192.0.2.77", "eth1", null, "10.2.0.5", "10.2.0.5", TestName = "only the advertised address is translated")]
+    public void Keeps_the_tunnel_end_and_its_source_apart(
+        string listen, string advertise, string dataPath, string? toward, string end, string source)
+    {
+        var file = NodeAddresses.Resolve(listen, advertise, dataPath, TwoInterfaces, toward is null ? null : IPAddress.Parse(toward))
+            .ToFile(false);
+        Assert.That((file.DataPathAddr, file.LocalAddr), Is.EqualTo((end, source)));
+    }
+
+    [Test]
+    public void Refuses_a_data_path_address_of_a_family_that_the_host_lacks() => AssertRefused(
+        () => NodeAddresses.Resolve("", "eth0", "2001:db8::1", OneInterface),
+        "the data path address 2001:db8::1 is not on this system, which has no address of that family for NAT to translate");
+
     [TestCase("nosuchif", "advertise address must be a non-zero IP address or network interface (with optional port number)")]
     [TestCase("999.1.2.3", "advertise address must be a non-zero IP address or network interface (with optional port number)")]
     [TestCase("0.0.0.0", "advertise address must be a non-zero IP address or network interface (with optional port number)")]

@@ -57,7 +57,11 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
             (o, v) => o with { GenericResources = [.. o.GenericResources, Resource(v)] }) with { Flag = "node-generic-resource" },
         List("registry-mirrors", "list", "Mirrors of Docker Hub, which are tried first: https://HOST[:PORT]", (o, v) => o with { Registries = o.Registries.WithMirror(v) })
             with { Flag = "registry-mirror", IsReloadable = true },
-        Text("swarm-default-advertise-addr", "string", "Address or interface that init and join advertise when none is given", (o, v) => o with { AdvertiseAddr = v }),
+        Text(
+            "swarm-default-advertise-addr",
+            "string",
+            "Address or interface to advertise when init and join name none, or the host has lost theirs",
+            (o, v) => o with { AdvertiseAddr = v }),
         Switch("tls", "Encrypt TCP connections; implied by --tlsverify", (o, on) => o with { Tls = o.Tls with { IsOn = on } }),
         Text("tlscacert", "string", "CA certificates for verifying clients (default \"/etc/swarmnet/ca.pem\")", (o, v) => o with { Tls = o.Tls with { CaFile = v } }),
         Text("tlscert", "string", "TLS server certificate (default \"/etc/swarmnet/cert.pem\")", (o, v) => o with { Tls = o.Tls with { CertificateFile = v } }),

@@ -48,7 +48,12 @@ internal sealed class Founding(NodePlace place)
 
         if (request.AdvertiseAddr.Length > 0 || request.DataPathAddr.Length > 0)
         {
-            file = Resolve(request).ToFile(isManager: true);
+            var addresses = Resolve(request);
+            file = addresses.ToFile(isManager: true) with { HasMoved = addresses.AdvertiseText != file.AdvertiseAddr };
+        }
+        else
+        {
+            file = place.Follow(file, maySubstitute: true);
         }
 
         return ExplainAsync(async () =>
@@ -92,7 +97,7 @@ internal sealed class Founding(NodePlace place)
         }
         catch (TimeoutException)
         {
-            throw new ApiException(500, "the manager did not accept its own node in time: is the advertised address one of this host?");
+            throw new ApiException(500, "the manager did not accept its own node in time: see the daemon's log");
         }
     }
 

@@ -81,7 +81,7 @@ internal sealed partial class Joining(NodePlace place)
         {
             var certificate = await new CaClient(TimeProvider.System, new Random()).JoinAsync(request.RemoteAddrs, token, request.Availability, cancellationToken);
             var security = NodeSecurity.Create(place.Options.SwarmState, certificate);
-            var file = addresses.ToFile(certificate.Identity.NodeRole == NodeRole.Manager);
+            var file = addresses.ToFile(certificate.Identity.NodeRole == NodeRole.Manager) with { JoinAddrs = request.RemoteAddrs };
             if (file.IsManager)
             {
                 var manager = await place.Manager.OpenAsync(file, security, forceNewCluster: false, cancellationToken);

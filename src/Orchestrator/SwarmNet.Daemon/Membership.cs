@@ -36,7 +36,10 @@ internal sealed class Membership : IAsyncDisposable
     {
         (_engine, File, Security) = (engine, file, security);
         (_network, _gossip, _executor, _database, _worker, _session) = (network, gossip, executor, database, worker, session);
-        Probes = new NodeProbes(IPAddress.Parse(file.LocalAddr), IPEndPoint.Parse(file.AdvertiseAddr).Address, () => gossip.Node, TimeProvider.System);
+        Probes = new NodeProbes(IPAddress.Parse(file.LocalAddr), file.AdvertiseAddress, () => gossip.Node, TimeProvider.System)
+        {
+            AdvertisedTunnelAddress = IPAddress.Parse(file.DataPathAddr),
+        };
     }
 
     public MembershipFile File { get; private set; }
@@ -60,6 +63,7 @@ internal sealed class Membership : IAsyncDisposable
     /// <param name="file">Addresses.</param>
     /// <param name="security">The node's certificate.</param>
     /// <param name="managers">Managers to talk to, beside those known from before.</param>
+    /// <param name="otherHosts">Whom to gossip with when nobody else is known.</param>
     /// <param name="isJoining">Whether the first session decides over the join.</param>
     /// <param name="engine">Runs the tasks' containers.</param>
     /// <param name="loggers">Where the parts log.</param>
@@ -69,6 +73,7 @@ internal sealed class Membership : IAsyncDisposable
         MembershipFile file,
         NodeSecurity security,
         IReadOnlyList<string> managers,
+        Func<IEnumerable<IPAddress>> otherHosts,
         bool isJoining,
         HostEngine engine,
         ILoggerFactory loggers,
@@ -85,11 +90,14 @@ internal sealed class Membership : IAsyncDisposable
         try
         {
             var listen = file.ListenEndPoint;
-            var advertise = IPEndPoint.Parse(file.AdvertiseAddr).Address;
-            var network = Own(NewNetwork(current.AtStart, engine, IPAddress.Parse(file.LocalAddr), loggers));
-            var gossip = Own(new NodeGossip(network, GossipAddress(listen.Address, advertise), advertise, loggers));
+            var advertise = file.AdvertiseAddress;
+            var network =
+                Own(NewNetwork(current.AtStart, engine, IPAddress.Parse(file.LocalAddr), loggers, IPAddress.Parse(file.DataPathAddr)));
+            var gossip =
+                Own(new NodeGossip(network, GossipAddress(listen.Address, advertise), advertise, loggers) { FallbackSeeds = otherHosts });
             var images = engine.Images is { } exchange ? new PeerImages(exchange) : null;
             var executor = Own(NewExecutor(current, engine, network, loggers, images));
+            executor.MissingAddress = file.MissingAddress() ?? "";
             var database = Own(OpenTasks(current.AtStart, loggers));
             var worker = Own(new Worker(executor, database, logger: loggers.CreateLogger<Worker>())
             {
@@ -114,6 +122,9 @@ internal sealed class Membership : IAsyncDisposable
                 Security = security,
                 Host = worker,
                 Managers = managers,
+                OwnManager = (file.AdvertiseAddr, file.LocalManagerAddr),
+                JoinAddresses = file.JoinAddrs ?? [],
+                NewHosts = () => gossip.NewHosts,
                 Logs = new TaskLogs(engine.Containers),
                 Images = images,
                 TunnelSocket = EngineApiServer.TunnelSocketBeside(current.AtStart.Socket),
@@ -155,12 +166,14 @@ internal sealed class Membership : IAsyncDisposable
         await network.ResetAsync(cancellationToken);
     }
 
-    private static NodeNetwork NewNetwork(DaemonOptions options, HostEngine engine, IPAddress tunnelAddress, ILoggerFactory loggers) => new(
+    private static NodeNetwork NewNetwork(
+        DaemonOptions options, HostEngine engine, IPAddress tunnelAddress, ILoggerFactory loggers, IPAddress? advertised = null) => new(
         new NodeNetworkOptions
         {
             NamespaceDirectory = options.NamespaceFolder,
             MemoryDirectory = options.NetworkMemory,
             TunnelAddress = tunnelAddress,
+            AdvertisedTunnelAddress = advertised ?? tunnelAddress,
             LocalNetworks = () => engine.Networks,
             ContainerAddresses = () => engine.Containers.List().Where(c => c.IsRunning).SelectMany(c => c.Endpoints).Where(end => end is { Lease.IsLan: true, Addresses.Count: > 0 })
                 .Select(end => IPAddress.Parse(end.Addresses[0].Split('/')[0])),

@@ -12,13 +12,37 @@ internal sealed record MembershipFile
 {
     public required string ListenAddr { get; init; }
 
+    /// <summary>Where other nodes reach this node's manager; gossip uses the same address.</summary>
     public required string AdvertiseAddr { get; init; }
 
+    /// <summary>Where other nodes send tunnel packets.</summary>
     public required string DataPathAddr { get; init; }
 
+    /// <summary>The source address of this node's tunnel packets, which differs from <see cref="DataPathAddr"/> behind NAT.</summary>
     public required string LocalAddr { get; init; }
 
     public required bool IsManager { get; init; }
+
+    /// <summary>
+    /// Those of the addresses that the host itself must have. Null in a file of an earlier release: see <see cref="AddressFollower"/>.
+    /// </summary>
+    public IReadOnlyList<OwnAddress>? OwnAddresses { get; init; }
+
+    /// <summary>The managers as they were named at the join, perhaps by DNS names that still lead to them after a move.</summary>
+    public IReadOnlyList<string>? JoinAddrs { get; init; }
+
+    /// <summary>Whether this process has changed the advertised address, so that the other nodes do not know it yet.</summary>
+    [JsonIgnore]
+    public bool HasMoved { get; init; }
+
+    [JsonIgnore]
+    public IPAddress AdvertiseAddress => IPEndPoint.Parse(AdvertiseAddr).Address;
+
+    /// <summary>Where this host itself reaches its manager.</summary>
+    [JsonIgnore]
+    public string LocalManagerAddr => IPEndPoint.Parse(ListenAddr) is var listen && NodeAddresses.IsUnspecified(listen.Address)
+        ? new IPEndPoint(IPAddress.Loopback, listen.Port).ToString()
+        : ListenAddr;
 
     /// <summary>Where a manager listens. As in Docker 0.0.0.0 is every address of the host, of both families.</summary>
     [JsonIgnore]
@@ -39,13 +63,19 @@ internal sealed record MembershipFile
 
         try
         {
-            return JsonSerializer.Deserialize(File.ReadAllText(path), MembershipJson.Default.MembershipFile);
+            var file = JsonSerializer.Deserialize(File.ReadAllText(path), MembershipJson.Default.MembershipFile);
+            return file?.OwnAddresses?.Any(own => !IPAddress.TryParse(own?.Address, out _)) == true
+                ? throw new JsonException("OwnAddresses has something other than an IP address")
+                : file;
         }
         catch (JsonException e)
         {
             throw new InvalidDataException($"{path} is damaged ({e.Message}): restore it from a backup, or let this node leave by force (swarm leave --force) and join again", e);
         }
     }
+
+    /// <summary>The first of <see cref="OwnAddresses"/> that the host does not have now; null when it has all.</summary>
+    public string? MissingAddress() => OwnAddresses?.FirstOrDefault(own => !HostAddress.IsOwn(IPAddress.Parse(own.Address)))?.Address;
 
     public void Save(string swarmState)
     {

@@ -8,7 +8,10 @@ namespace SwarmNet.Daemon;
 /// Turns the address options of init and join into addresses, as Docker does (moby <c>daemon/cluster/listen_addr.go</c>): each may be
 /// an address or an interface's name, with a port; what is not given is found where there is no doubt, and refused where there is.
 /// </summary>
-internal sealed record NodeAddresses(IPAddress Listen, int ListenPort, IPAddress Advertise, int AdvertisePort, IPAddress DataPath, IPAddress Local)
+/// <remarks><see cref="Local"/> is the source address of tunnel packets, which NAT may translate to <see cref="DataPath"/>.</remarks>
+internal sealed record NodeAddresses(
+    IPAddress Listen, int ListenPort, IPAddress Advertise, int AdvertisePort, IPAddress DataPath, IPAddress Local,
+    IReadOnlyList<OwnAddress> Own)
 {
     public const int DefaultPort = 2377;
 
@@ -22,7 +25,8 @@ internal sealed record NodeAddresses(IPAddress Listen, int ListenPort, IPAddress
         ListenAddr = ListenText,
         AdvertiseAddr = AdvertiseText,
         DataPathAddr = DataPath.ToString(),
-        LocalAddr = (DataPath.Equals(Advertise) ? Local : DataPath).ToString(),
+        LocalAddr = Local.ToString(),
+        OwnAddresses = Own,
         IsManager = isManager,
     };
 
@@ -37,12 +41,50 @@ internal sealed record NodeAddresses(IPAddress Listen, int ListenPort, IPAddress
         var (listen, listenPort) = ResolveListen(listenAddr, host);
         var (advertise, advertisePort) = ResolveAdvertise(advertiseAddr, listen, listenPort, host, towardsManager);
         var dataPath = dataPathAddr.Length == 0 ? advertise : ResolveDataPath(dataPathAddr, host);
+
         // The tunnel's own end must be an address of this host even when the advertised one is translated on the way.
-        var local = host.Any(h => h.Address.Equals(advertise)) ? advertise
-            : !IsUnspecified(listen) ? listen
-            : TryTheOnlyAddress(host) ?? throw Invalid("must specify a listening address because the address to advertise is not recognized as a system address, and a system's IP address to use could not be uniquely identified");
-        return new NodeAddresses(listen, listenPort, advertise, advertisePort, dataPath, local);
+        IPAddress?[] locals =
+            [IfOwn(dataPath), IfOwn(advertise), IsUnspecified(listen) ? null : listen, towardsManager, TryTheOnlyAddress(host)];
+        var local = Array.Find(locals, address => address?.AddressFamily == dataPath.AddressFamily) ?? throw Invalid(
+            dataPath.Equals(advertise)
+            ? "must specify a listening address because the address to advertise is not recognized as a system address, "
+                + "and a system's IP address to use could not be uniquely identified"
+            : $"the data path address {dataPath} is not on this system, which has no address of that family for NAT to translate");
+
+        // An address that several options name follows the host only as far as the strictest of them allows.
+        (IPAddress Address, string Text)[] options = [(listen, listenAddr), (advertise, advertiseAddr), (dataPath, dataPathAddr)];
+        var own = new[] { local, IfOwn(advertise), IsUnspecified(listen) ? null : listen }.OfType<IPAddress>().Distinct()
+            .Select(address => new OwnAddress(address.ToString(), HostAddress.InterfaceOf(address, host), Strictest(address)));
+        return new NodeAddresses(listen, listenPort, advertise, advertisePort, dataPath, local, [.. own]);
+
+        AddressChoice Strictest(IPAddress address) => options.Where(option => option.Address.Equals(address))
+            .Select(option => ChoiceOf(option.Text)).Append(AddressChoice.Automatic).Min();
+
+        IPAddress? IfOwn(IPAddress address) => host.Any(h => h.Address.Equals(address)) ? address : null;
     }
+
+    /// <summary>The address of this host that a value of <c>--advertise-addr</c> names; null when it names none.</summary>
+    public static IPAddress? TryFindOwn(string advertiseAddr, IReadOnlyList<HostAddress> host)
+    {
+        try
+        {
+            var address = advertiseAddr.Length == 0
+                ? null
+                : ResolveAdvertise(advertiseAddr, IPAddress.Any, DefaultPort, host, null).Address;
+            return host.Any(h => h.Address.Equals(address)) ? address : null;
+        }
+        catch (ApiException)
+        {
+            return null;
+        }
+    }
+
+    public static bool IsUnspecified(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
+    private static AddressChoice ChoiceOf(string text) =>
+        text.Length == 0 ? AddressChoice.Automatic
+        : IPAddress.TryParse(SplitPort(text, "").Name, out _) ? AddressChoice.Fixed
+        : AddressChoice.Interface;
 
     private static (IPAddress Address, int Port) ResolveListen(string text, IReadOnlyList<HostAddress> host)
     {
@@ -151,8 +193,6 @@ internal sealed record NodeAddresses(IPAddress Listen, int ListenPort, IPAddress
     }
 
     private static string Format(IPAddress address, int port) => new IPEndPoint(address, port).ToString();
-
-    private static bool IsUnspecified(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     private static ApiException Invalid(string message) => new(400, message);
 }

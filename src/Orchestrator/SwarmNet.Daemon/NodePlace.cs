@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
@@ -21,6 +22,7 @@ internal sealed class NodePlace : IAsyncDisposable
     private readonly EventLog _events;
     private volatile Membership? _member;
     private volatile MembershipFile? _locked;
+    private volatile MembershipFile? _stalled;
     private volatile string _error = "";
 
     public NodePlace(CurrentOptions current, HostEngine engine, EventLog events, ILoggerFactory loggers)
@@ -53,6 +55,11 @@ internal sealed class NodePlace : IAsyncDisposable
     /// <summary>A membership that waits for its unlock key.</summary>
     public MembershipFile? Locked { get => _locked; set => _locked = value; }
 
+    /// <summary>
+    /// A membership that is moving to other addresses, or that could not be started while one of its addresses was missing.
+    /// </summary>
+    public MembershipFile? Stalled { get => _stalled; set => _stalled = value; }
+
     /// <summary>Why a membership cannot be taken up; empty otherwise.</summary>
     public string Error { get => _error; set => _error = value; }
 
@@ -82,6 +89,21 @@ internal sealed class NodePlace : IAsyncDisposable
     /// <summary>The addresses that a request asks for, by this host's own and the daemon's default. Throws as <see cref="NodeAddresses.Resolve"/>.</summary>
     public NodeAddresses Resolve(string listenAddr, string advertiseAddr, string dataPathAddr, IPAddress? towardsManager = null) => NodeAddresses.Resolve(
         listenAddr, advertiseAddr.Length > 0 ? advertiseAddr : Options.AdvertiseAddr, dataPathAddr, HostAddress.All(), towardsManager);
+
+    /// <summary>A membership with the addresses that this host has now; the same instance when nothing changes.</summary>
+    /// <param name="file">The membership.</param>
+    /// <param name="maySubstitute">Whether an address that is gone may be replaced by one of another interface.</param>
+    public MembershipFile Follow(MembershipFile file, bool maySubstitute)
+    {
+        var host = HostAddress.All();
+        var managers =
+            AgentSession.StoredManagers(Options.SwarmState).Select(peer => peer.Addr).Where(address => address != file.AdvertiseAddr);
+        return new AddressFollower(host, HostAddress.IsOwn)
+        {
+            TowardsManager = maySubstitute ? managers.Select(HostAddress.Toward).FirstOrDefault(address => address is not null) : null,
+            Configured = maySubstitute ? NodeAddresses.TryFindOwn(Options.AdvertiseAddr, host) : null,
+        }.Follow(file);
+    }
 
     /// <summary>Throws when this node is in a swarm, or may be soon.</summary>
     public void RefuseWhenTaken(bool isJoining)
@@ -118,7 +140,7 @@ internal sealed class NodePlace : IAsyncDisposable
             throw;
         }
 
-        (Member, Error) = (member, "");
+        (Member, Stalled, Error) = (member, null, "");
     }
 
     /// <summary>Stops the worker's half; containers and their networks go on.</summary>
@@ -163,7 +185,7 @@ internal sealed class NodePlace : IAsyncDisposable
             }
         }
 
-        (Locked, Error) = (null, "");
+        (Locked, Stalled, Error) = (null, null, "");
     }
 
     /// <summary>Begins the end: what waits gives up.</summary>
@@ -181,7 +203,15 @@ internal sealed class NodePlace : IAsyncDisposable
     private async Task<Membership> StartAsync(
         MembershipFile file, NodeSecurity security, IReadOnlyList<string> managers, bool isJoining, CancellationToken cancellationToken)
     {
-        var member = await Membership.StartAsync(Current, file, security, managers, isJoining, _engine, Loggers, cancellationToken);
+        // Only after a move: the manager of a backup that is restored elsewhere must not join the gossip of the swarm that still runs.
+        IEnumerable<IPAddress> OtherHosts() => (file.HasMoved ? Manager.Current?.Store.View.Nodes.All ?? [] : [])
+            .Where(node => node.Id != security.Certificate.Identity.NodeId)
+            .OrderBy(node => node.Status?.State == Protocol.NodeState.Down)
+            .Select(node => IPAddress.TryParse(node.Status?.Addr, out var address) ? address : null)
+            .OfType<IPAddress>();
+
+        var member =
+            await Membership.StartAsync(Current, file, security, managers, OtherHosts, isJoining, _engine, Loggers, cancellationToken);
         security.Changed += _ => Manager.Follow(security);
         member.Network.Repaired += finding => _events.Add(new EngineEvent(
             "network",

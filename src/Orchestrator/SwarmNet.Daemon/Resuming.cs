@@ -29,6 +29,7 @@ internal sealed partial class Resuming(NodePlace place)
             file = MembershipFile.Load(place.Options.SwarmState);
             if (file is not null)
             {
+                file = Follow(file);
                 await TakeUpAsync(file, unlockKey: null, cancellationToken);
             }
         }
@@ -39,8 +40,27 @@ internal sealed partial class Resuming(NodePlace place)
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            place.Error = e.Message;
-            LogFailed(e);
+            Fail(file, e);
+        }
+    }
+
+    /// <summary>
+    /// Starts the manager and the worker's half again with other addresses, as a restart of the daemon would. Tasks go on running.
+    /// </summary>
+    public async Task MoveAsync(MembershipFile before, MembershipFile after)
+    {
+        Record(before, after);
+        place.Stalled = after;
+        try
+        {
+            await place.PauseAsync();
+            await place.Manager.StopAsync();
+            await TakeUpAsync(after, place.Manager.UnlockKey, place.Stopping);
+            (place.Stalled, place.Error) = (null, "");
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            Fail(after, e);
         }
     }
 
@@ -53,6 +73,7 @@ internal sealed partial class Resuming(NodePlace place)
 
         try
         {
+            place.Locked = file = Follow(file);
             await TakeUpAsync(file, key, place.Stopping);
             place.Locked = null;
         }
@@ -64,10 +85,48 @@ internal sealed partial class Resuming(NodePlace place)
         {
             // The key was right, so what is wrong is something else.
             place.Locked = null;
-            place.Error = e.Message;
-            LogFailed(e);
+            Fail(file, e);
             throw new ApiException(500, $"swarm component could not be started: {e.Message}");
         }
+    }
+
+    private MembershipFile Follow(MembershipFile file)
+    {
+        var followed = place.Follow(file, maySubstitute: true);
+        Record(file, followed);
+        return followed;
+    }
+
+    private void Record(MembershipFile before, MembershipFile after)
+    {
+        if (ReferenceEquals(before, after))
+        {
+            return;
+        }
+
+        if ((before.AdvertiseAddr, before.LocalAddr) != (after.AdvertiseAddr, after.LocalAddr))
+        {
+            LogMoved(after.AdvertiseAddr, after.LocalAddr, before.AdvertiseAddr, before.LocalAddr);
+        }
+
+        try
+        {
+            after.Save(place.Options.SwarmState);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // A full disk must not keep the node from its swarm. The next start finds the addresses again.
+            LogNotSaved(e.Message);
+        }
+    }
+
+    /// <summary>When an address is missing, a manager cannot listen on it. It is tried again when the address is back.</summary>
+    private void Fail(MembershipFile? file, Exception error)
+    {
+        var missing = file?.MissingAddress();
+        place.Stalled = missing is null ? null : file;
+        place.Error = missing is null ? error.Message : $"{error.Message} {MembershipProblem.OfAddress(file!, missing)}";
+        LogFailed(error);
     }
 
     private async Task TakeUpAsync(MembershipFile file, UnlockKey? unlockKey, CancellationToken cancellationToken)
@@ -100,6 +159,13 @@ internal sealed partial class Resuming(NodePlace place)
 
     [LoggerMessage(5010, LogLevel.Error, "The membership in a swarm cannot be taken up")]
     private partial void LogFailed(Exception error);
+
+    [LoggerMessage(
+        5042, LogLevel.Warning, "This node now advertises {Advertised} and tunnels from {Local}, not {OldAdvertised} and {OldLocal}")]
+    private partial void LogMoved(string advertised, string local, string oldAdvertised, string oldLocal);
+
+    [LoggerMessage(5043, LogLevel.Warning, "This node's addresses could not be saved: {Reason}")]
+    private partial void LogNotSaved(string reason);
 
     [LoggerMessage(5017, LogLevel.Warning, "This node's manager is locked: it waits for \"swarm unlock\"")]
     private partial void LogLocked();

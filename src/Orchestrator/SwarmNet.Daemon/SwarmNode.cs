@@ -1,4 +1,3 @@
-using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Doctor;
@@ -23,11 +22,13 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
     private readonly Joining _joining;
     private readonly Resuming _resuming;
     private readonly Leaving _leaving;
+    private readonly Task _watching;
 
     public SwarmNode(CurrentOptions current, HostEngine engine, EventLog events, ILoggerFactory loggers)
     {
         _place = new NodePlace(current, engine, events, loggers);
         (_founding, _joining, _resuming, _leaving) = (new Founding(_place), new Joining(_place), new Resuming(_place), new Leaving(_place));
+        _watching = new AddressWatcher(_place, _resuming, TimeProvider.System).RunAsync();
     }
 
     public SwarmNodeStatus Status
@@ -47,8 +48,9 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
             }
 
             var error = _place.Error;
+            var isPending = _joining.IsUnderWay || (error.Length == 0 && _place.Stalled is not null);
             return new SwarmNodeStatus(
-                _joining.IsUnderWay ? LocalNodeState.Pending : error.Length > 0 ? LocalNodeState.Error : LocalNodeState.Inactive, "", "", error, []);
+                isPending ? LocalNodeState.Pending : error.Length > 0 ? LocalNodeState.Error : LocalNodeState.Inactive, "", "", error, []);
         }
     }
 
@@ -157,8 +159,9 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
     {
         await _place.CancelAsync();
         await _joining.EndAsync();
+        await _watching;
         await _place.DisposeAsync();
     }
 
-    private static string AddressOf(MembershipFile file) => IPEndPoint.Parse(file.AdvertiseAddr).Address.ToString();
+    private static string AddressOf(MembershipFile file) => file.AdvertiseAddress.ToString();
 }

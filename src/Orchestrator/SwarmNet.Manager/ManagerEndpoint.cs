@@ -164,6 +164,11 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         }
 
         var caller = ForwardedCall.Of(http);
+        if (_options.AdvertisedAddress is { } advertised && caller.Caller == _options.Certificate().Identity)
+        {
+            caller = caller with { Address = new IPEndPoint(advertised, caller.Address.Port) };
+        }
+
         if (isForwarded)
         {
             if (!IsManager(caller.Caller) || ForwardedCall.Parse(header) is not { } call)

@@ -21,6 +21,11 @@ public sealed class ManagerEndpointOptions
     /// <summary>This node's manager certificate; asked at every connection, so a renewal takes effect at once.</summary>
     public required Func<NodeCertificate> Certificate { get; init; }
 
+    /// <summary>
+    /// The address that calls of this manager's own node count as coming from: they arrive over loopback. Null keeps their source.
+    /// </summary>
+    internal IPAddress? AdvertisedAddress { get; init; }
+
     /// <summary>The way to the leader while it is another manager; null = there is none but this one.</summary>
     internal LeaderLink? Leader { get; init; }
 

@@ -105,6 +105,7 @@ public sealed partial class SwarmManager : IAsyncDisposable
             new ManagerEndpointOptions
             {
                 ListenEndPoint = listen,
+                AdvertisedAddress = IPEndPoint.TryParse(_options.AdvertiseAddr, out var advertised) ? advertised.Address : null,
                 Store = Store,
                 Certificate = () => Security.Certificate,
                 Leader = _link,

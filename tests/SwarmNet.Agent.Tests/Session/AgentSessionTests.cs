@@ -54,6 +54,46 @@ public sealed class AgentSessionTests
     }
 
     [Test]
+    public async Task A_manager_node_dials_its_own_manager_locally_and_a_worker_with_the_same_advertised_address_does_not(
+        CancellationToken cancellationToken)
+    {
+        // Nothing listens there, as at the public address of a host behind NAT without hairpinning.
+        const string Advertised = "127.0.0.1:1";
+        await using var manager = await TestManager.StartAsync();
+        await using var session = AgentSession.Start(Options(manager.Certificate));
+        await session.SessionEstablished.WaitAsync(cancellationToken);
+        Assert.That(Options(manager.Issue(SwarmRoles.Worker, "node1")).AddressOf(new Peer { Addr = Advertised }), Is.EqualTo(Advertised));
+
+        AgentSessionOptions Options(NodeCertificate certificate) => new()
+        {
+            StateDirectory = _state,
+            Security = NodeSecurity.Create(Path.Combine(_state, certificate.Identity.NodeId), certificate),
+            Host = new TestHost(),
+            Managers = [Advertised],
+            OwnManager = (Advertised, manager.Address),
+        };
+    }
+
+    [Test]
+    public async Task A_manager_that_has_moved_is_found_among_new_hosts_or_by_the_name_of_the_join(
+        [Values] bool isByName, CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync();
+        var port = manager.Endpoint.LocalEndPoint.Port;
+        await using var session = AgentSession.Start(new AgentSessionOptions
+        {
+            StateDirectory = _state,
+            Security = await SecurityAsync(manager, "node1"),
+            Host = new TestHost(),
+            Managers = [$"127.0.0.2:{port}"],
+            JoinAddresses = isByName ? [$"localhost:{port}"] : [],
+            NewHosts = () => isByName ? [] : [IPAddress.Parse("127.0.0.3"), IPAddress.Loopback],
+        });
+        await session.SessionEstablished.WaitAsync(cancellationToken);
+        Assert.That(AgentSession.StoredManagers(_state).Select(peer => peer.Addr), Is.EqualTo(new[] { manager.Address }));
+    }
+
+    [Test]
     public async Task Assignments_and_statuses_flow(CancellationToken cancellationToken)
     {
         await using var manager = await TestManager.StartAsync();

@@ -4,5 +4,6 @@ namespace SwarmNet.Cluster.Tests.Layouts;
 internal sealed record LayoutHost(string Name, string Address, string AdvertiseAddr, string? DataPathAddr)
 {
     /// <summary>The address flags of <c>swarm init</c> and <c>swarm join</c>.</summary>
-    public string[] Flags => ["--advertise-addr", AdvertiseAddr, .. DataPathAddr is null ? [] : (string[])["--data-path-addr", DataPathAddr]];
+    public string[] Flags =>
+        ["--advertise-addr", AdvertiseAddr, .. DataPathAddr is null ? [] : (string[])["--data-path-addr", DataPathAddr]];
 }

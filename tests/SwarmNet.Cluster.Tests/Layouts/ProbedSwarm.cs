@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace SwarmNet.Cluster.Tests.Layouts;
 
-/// <summary>Runs <c>probe.c</c> in a lab: as the global service <c>web</c> on the overlay network <c>net</c>, on the hosts and outside.</summary>
+/// <summary>
+/// Runs <c>probe.c</c> in a lab: as the global service <c>web</c> on the overlay network <c>net</c>, on the hosts and outside.
+/// </summary>
 internal sealed class ProbedSwarm(LabHarness lab)
 {
     /// <summary>Where the servers listen.</summary>
@@ -15,7 +17,8 @@ internal sealed class ProbedSwarm(LabHarness lab)
 
     /// <summary>A small and a large request of each protocol. The large datagram is fragmented on most paths.</summary>
     public static IEnumerable<string> Requests(string host, int port, string? source = null) =>
-        new[] { $"tcp/{host}/{port}/64", $"tcp/{host}/{port}/1000000", $"udp/{host}/{port}/64", $"udp/{host}/{port}/1380", $"udp/{host}/{port}/8000" }
+        new (string Protocol, int Bytes)[] { ("tcp", 64), ("tcp", 1_000_000), ("udp", 64), ("udp", 1380), ("udp", 8000) }
+            .Select(kind => $"{kind.Protocol}/{host}/{port}/{kind.Bytes}")
             .Select(request => source is null ? request : $"{request}/{source}");
 
     public async Task CompileAsync()
@@ -41,7 +44,9 @@ internal sealed class ProbedSwarm(LabHarness lab)
             "--mount", $"type=bind,src={Probe},dst=/bin/probe,readonly", "busybox", "probe", "serve", $"{Port}");
     }
 
-    /// <summary>Runs a command in the network namespace of a host, or <c>outside</c>. It costs far less than <c>swarm lab exec</c>.</summary>
+    /// <summary>
+    /// Runs a command in the network namespace of a host, or <c>outside</c>. It costs far less than <c>swarm lab exec</c>.
+    /// </summary>
     public Task<CommandResult> InNetworkAsync(string host, params string[] command)
     {
         using var state = JsonDocument.Parse(File.ReadAllText(Path.Combine(lab.Folder, "lab.json")));

@@ -29,6 +29,54 @@ public sealed class AdmissionTests
     }
 
     [Test]
+    public async Task A_node_whose_address_has_changed_or_come_back_is_checked_again_without_a_hold()
+    {
+        await using var manager = await TestManager.StartAsync(new ManualTime());
+        var node = TestManager.Node("moved");
+        (node.Description, node.Status) = (new() { AnswersProbes = true }, new() { State = NodeState.Ready, Addr = "192.0.2.1" });
+        Assert.That(AdmissionRules.AtSession(manager.Store.View, node, node.Description, "192.0.2.1"), Is.Null);
+        Assert.That(AdmissionRules.AtSession(manager.Store.View, node, node.Description, "192.0.2.2"), Is.EqualTo(new NodeAdmission()));
+        node.Admission = new() { IsHeld = true, LacksAddress = true, Fault = "gone" };
+        Assert.That(AdmissionRules.AtSession(manager.Store.View, node, node.Description, "192.0.2.1"), Is.EqualTo(new NodeAdmission()));
+        Assert.That(AdmissionRules.After(node.Admission, new NodeAdmission()), Is.EqualTo(node.Admission), "the verdict of an older check");
+    }
+
+    [Test]
+    public async Task A_node_without_its_address_is_held_only_while_another_can_take_its_tasks(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync(new ManualTime());
+        using var channel = await manager.AddNodeAsync("lost");
+        var request = new SessionRequest { Description = new NodeDescription { AnswersProbes = true, MissingAddress = "192.0.2.1" } };
+        using var session = new Protocol.Dispatcher.DispatcherClient(channel).Session(request, cancellationToken: cancellationToken);
+        var alone = (await session.ReadAsync(cancellationToken))!.Node;
+        Assert.That(alone.Admission.IsHeld, Is.False);
+        Assert.That(alone.Status.Message, Does.StartWith("its host no longer has the address 192.0.2.1"));
+
+        var time = new ManualTime();
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var running = new Admissions(manager.Store, () => null, time, NullLogger.Instance).RunAsync(term.Token);
+        var other = TestManager.Node("other");
+        (other.Description, other.Status) = (new(), new() { State = NodeState.Ready });
+        await manager.CreateAsync(other);
+        await UntilCutOffAsync(true);
+        Assert.That(Lost().Status.Message, Does.StartWith("this node gets no tasks: its host no longer has the address 192.0.2.1"));
+        await manager.UpdateAsync(manager.Store.View.Nodes.Get("other")!, node => node.Status.State = NodeState.Down);
+        await UntilCutOffAsync(false);
+        await term.CancelAsync();
+        await running;
+
+        Node Lost() => manager.Store.View.Nodes.Get("lost")!;
+
+        Task UntilCutOffAsync(bool expected) => Eventually.UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(5));
+                return AdmissionRules.IsCutOff(Lost()) == expected;
+            },
+            cancellationToken);
+    }
+
+    [Test]
     public async Task A_hold_lasts_until_the_cure_or_the_label_and_silence_or_doubt_hold_nobody(CancellationToken cancellationToken)
     {
         await using var manager = await TestManager.StartAsync(new ManualTime());

@@ -279,6 +279,21 @@ public sealed class RestartTests
             (TaskState.Rejected, "task rejected by constraint enforcer", "assigned node no longer meets constraints")));
     }
 
+    [Test]
+    public void A_node_that_has_lost_its_address_gets_no_tasks_and_loses_those_on_overlay_networks()
+    {
+        var (web, plain) = (_cluster.AddService(Specs.Replicated("front", 2, _cluster.AddNetwork("net"))), RunningService(2));
+        Assert.That(_cluster.View.TasksOfNode("n1").Select(task => task.ServiceId), Is.EquivalentTo(new[] { web, plain }));
+
+        _cluster.UpdateNode("n1", node => node.Admission = new NodeAdmission { IsHeld = true, LacksAddress = true, Fault = "gone" });
+        var later = _cluster.AddService(Specs.Replicated("later", 4));
+        _cluster.AdvanceUntil(() => _cluster.Running(web).Count(task => task.NodeId != "n1") == 2, TimeSpan.FromSeconds(10), "it moved");
+        Assert.That(_cluster.Running(later).Select(task => task.NodeId).ToList(), Has.Count.EqualTo(4).And.No.Member("n1"));
+        Assert.That(_cluster.Running(plain).Select(task => task.NodeId), Has.Member("n1"));
+        Assert.That(_cluster.View.TasksOfNode("n1").Single(task => task.ServiceId == web).Status.Err,
+            Is.EqualTo("assigned node has lost its address"));
+    }
+
     private string RunningService(ulong replicas, RestartPolicy? policy = null)
     {
         var id = _cluster.AddService(WithRestart(replicas, policy));

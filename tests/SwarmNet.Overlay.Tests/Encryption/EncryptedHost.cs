@@ -15,11 +15,12 @@ internal sealed class EncryptedHost : IDisposable
     private OverlayNetwork? _secret;
     private OverlayNetwork? _plain;
 
-    public EncryptedHost(EncryptionLab lab, int number)
+    public EncryptedHost(EncryptionLab lab, int number, bool isBehindNat = false)
     {
         _lab = lab;
         Number = number;
-        Namespace = lab.AddHost($"host{number}", Ip);
+        LocalIp = isBehindNat ? "192.168.0.2" : Ip;
+        Namespace = isBehindNat ? lab.AddHostBehindNat($"host{number}", Ip, LocalIp) : lab.AddHost($"host{number}", Ip);
         Task = lab.Net.Add($"task{number}");
         Encryption = Open();
     }
@@ -27,6 +28,9 @@ internal sealed class EncryptedHost : IDisposable
     public int Number { get; }
 
     public string Ip => $"10.99.0.{Number}";
+
+    /// <summary>Differs from <see cref="Ip"/> behind NAT.</summary>
+    public string LocalIp { get; }
 
     public NetworkNamespace Namespace { get; }
 
@@ -38,8 +42,12 @@ internal sealed class EncryptedHost : IDisposable
 
     public string PlainIp => $"10.0.2.{10 + Number}";
 
-    public TunnelEncryption Open() =>
-        TunnelEncryption.Open(new TunnelEncryptionOptions { LocalVtep = IPAddress.Parse(Ip), HostNamespace = Namespace });
+    public TunnelEncryption Open() => TunnelEncryption.Open(new TunnelEncryptionOptions
+    {
+        LocalVtep = IPAddress.Parse(LocalIp),
+        AdvertisedVtep = IPAddress.Parse(Ip),
+        HostNamespace = Namespace,
+    });
 
     /// <summary>A new process takes over.</summary>
     public void Restart()
@@ -108,7 +116,8 @@ internal sealed class EncryptedHost : IDisposable
         Subnet = IPv4Prefix.Parse($"{prefix}.0/24"),
         Gateway = IPAddress.Parse($"{prefix}.1"),
         Mtu = mtu,
-        LocalVtep = IPAddress.Parse(Ip),
+        LocalVtep = IPAddress.Parse(LocalIp),
+        OmitsUdpChecksum = vni == Secret,
         NamespacePath = Path.Combine(_lab.Net.Folder, $"host{Number}-{id}"),
         HostNamespace = Namespace,
     });

@@ -47,6 +47,15 @@ public sealed class EncryptedNetworkTests
     }
 
     [Test]
+    public async Task Tasks_talk_in_both_directions_across_one_to_one_NAT()
+    {
+        EncryptedHost[] hosts = _lab.AddReady(2, isLastBehindNat: true);
+        Assert.That(await TestNet.AskTcp(hosts[0].Task, hosts[1].SecretIp, 80), Is.EqualTo($"task2 {hosts[0].SecretIp}"));
+        Assert.That(await TestNet.AskTcp(hosts[1].Task, hosts[0].SecretIp, 80), Is.EqualTo($"task1 {hosts[1].SecretIp}"));
+        Assert.That(_lab.Tap.Drain().Clear, Is.Empty);
+    }
+
+    [Test]
     public async Task The_largest_packets_cross_in_one_piece()
     {
         EncryptedHost[] hosts = _lab.AddReady(2);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Linux;
+using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Kernel;
 
@@ -51,18 +52,45 @@ internal sealed class EncryptionLab : IDisposable
         return ns;
     }
 
-    public EncryptedHost Add(int number)
+    /// <summary>A namespace behind a router on the segment, which translates its own address 1:1 to one of 192.168.0.0/24.</summary>
+    public NetworkNamespace AddHostBehindNat(string name, string address, string privateAddress)
     {
-        var host = new EncryptedHost(this, number);
+        NetworkNamespace router = AddHost($"nat-{name}", address), ns = Net.Add(name);
+        IPAddress gateway = IPAddress.Parse("192.168.0.1"), inner = IPAddress.Parse(privateAddress);
+        router.SetSysctl("net.ipv4.ip_forward", "1");
+        using Rtnetlink outside = Rtnetlink.Open(router), inside = Rtnetlink.Open(ns);
+        outside.Execute(
+            new RtnetlinkBatch().AddLink(new VethSpec { Name = "lan", Up = true, Peer = new VethPeer { Name = "eth0", Namespace = ns } }));
+        outside.Execute(new RtnetlinkBatch()
+            .AddAddress(new AddressEntry { Link = outside.GetLink("lan").Index, Address = gateway, PrefixLength = 24 }));
+        int link = inside.GetLink("eth0").Index;
+        inside.Execute(new RtnetlinkBatch().SetUp(link)
+            .AddAddress(new AddressEntry { Link = link, Address = inner, PrefixLength = 24 })
+            .AddRoute(new RouteEntry { Destination = new IPNetwork(IPAddress.Any, 0), Gateway = gateway, Link = link }));
+
+        var table = new NfTable(NfFamily.Ip, "nat");
+        NfTablesBatch rules = new NfTablesBatch().ReplaceTable(table)
+            .AddBaseChain(table, "in", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
+            .AddBaseChain(table, "out", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat);
+        rules.AddRule(table, "in").InInterface("eth0").DestinationNatTo(inner);
+        rules.AddRule(table, "out").OutInterface("eth0").SourceNatTo(IPAddress.Parse(address));
+        using NfTablesSocket nft = NfTablesSocket.Open(router);
+        nft.Execute(rules);
+        return ns;
+    }
+
+    public EncryptedHost Add(int number, bool isBehindNat = false)
+    {
+        var host = new EncryptedHost(this, number, isBehindNat);
         _hosts.Add(host);
         Net.ServeTcp(host.Task, 80, $"task{number}");
         return host;
     }
 
     /// <summary>Two or more hosts with both networks and keys, that know each other.</summary>
-    public EncryptedHost[] AddReady(int count)
+    public EncryptedHost[] AddReady(int count, bool isLastBehindNat = false)
     {
-        EncryptedHost[] hosts = [.. Enumerable.Range(1, count).Select(Add)];
+        EncryptedHost[] hosts = [.. Enumerable.Range(1, count).Select(number => Add(number, isLastBehindNat && number == count))];
         foreach (EncryptedHost host in hosts)
         {
             host.Encryption.SetKeys(Keys(1));

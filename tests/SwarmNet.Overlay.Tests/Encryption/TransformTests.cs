@@ -47,6 +47,22 @@ public sealed class TransformTests
     }
 
     [Test]
+    public void Behind_NAT_states_name_the_local_address_and_have_the_SPIs_and_keys_that_the_peer_expects()
+    {
+        IPAddress advertised = IPAddress.Parse("203.0.113.2");
+        Entries<Transform> ours = Transforms.Wanted(_local, 4789, [Key(105)], [_peer], advertised);
+        Entries<Transform> theirs = Transforms.Wanted(_peer, 4789, [Key(105)], [advertised]);
+        XfrmStateSpec send = States(ours).Single(state => state.Source.Equals(_local));
+        XfrmStateSpec receive = States(ours).Single(state => state.Destination.Equals(_local));
+        Assert.That(Secret(send), Is.EqualTo(Secret(States(theirs).Single(state => state.Source.Equals(advertised)))));
+        Assert.That(Secret(receive), Is.EqualTo(Secret(States(theirs).Single(state => state.Destination.Equals(advertised)))));
+        Assert.That(Policy(ours).Templates.Single().Spi, Is.EqualTo(send.Spi));
+        Assert.That(Transforms.IsSpare(send, _local, [Key(105)], advertised));
+
+        static (uint, string) Secret(XfrmStateSpec state) => (state.Spi, Convert.ToHexString(state.Aead.Key.Span));
+    }
+
+    [Test]
     public void Without_keys_nothing_is_wanted() => Assert.That(Wanted([], _peer), Is.Empty);
 
     [Test]

@@ -36,4 +36,19 @@ public sealed class ProbeTunnelTests
 
         Assert.That(() => net.Exec("b", "ss -Huln"), Is.Empty.After(30_000, 10));
     }
+
+    [Test]
+    public void A_host_behind_NAT_hears_frames_for_its_advertised_address()
+    {
+        using var net = new TestNet();
+        net.Switch("switch", "eth0", ("a", "10.99.0.1/24"), ("b", "10.99.0.2/24"));
+        net.Exec("a", "nft \"add table t; add chain t c { type nat hook output priority -100; }\"");
+        net.Exec("a", "nft add rule t c ip daddr 10.99.0.22 dnat to 10.99.0.2");
+        IPAddress advertised = IPAddress.Parse("10.99.0.22");
+        using ProbeTunnel a = ProbeTunnel.Open(net["a"], IPAddress.Parse("10.99.0.1"), 4790);
+        using ProbeTunnel b = ProbeTunnel.Open(net["b"], IPAddress.Parse("10.99.0.2"), advertised, 4790);
+        using ProbeSocket sender = a.Listen(1), receiver = b.Listen(1);
+        sender.Send(7, advertised, receiver.Port, [1500]);
+        Assert.That(() => receiver.Collect(), Is.EqualTo(new[] { new HeardFrames(7, 1500, true) }).After(30_000, 10));
+    }
 }

@@ -65,7 +65,8 @@ internal sealed record LabState
     public int NumberOf(LabNode node) => Nodes.FindIndex(n => n.Name == node.Name) + 1;
 
     /// <summary>The address at which the other hosts reach a host.</summary>
-    public string AdvertiseAddressOf(LabNode node) => LabLayout.Named(Layout)?.AdvertiseAddressOf(NumberOf(node)).ToString() ?? node.Address;
+    public string AdvertiseAddressOf(LabNode node) =>
+        LabLayout.Named(Layout)?.AdvertiseAddressOf(NumberOf(node)).ToString() ?? node.Address;
 
     public LabNode Node(string name) => Nodes.Find(n => n.Name == name)
         ?? throw new LabException($"lab \"{Name}\" has no host \"{name}\": it has {string.Join(", ", Nodes.Select(n => n.Name))} and {LabPaths.Outside}");

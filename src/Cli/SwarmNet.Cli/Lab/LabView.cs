@@ -34,7 +34,8 @@ internal static class LabView
         if (json)
         {
             var hosts = state.Nodes.ConvertAll(node => new LabHostStatus(
-                node.Name, node.Address, node.Address6, DaemonOf(node), node.Daemon.IsAlive ? node.Daemon.Pid : null, paths.NodeSocket(node.Name))
+                node.Name, node.Address, node.Address6, DaemonOf(node), node.Daemon.IsAlive ? node.Daemon.Pid : null,
+                paths.NodeSocket(node.Name))
             {
                 AdvertiseAddr = state.AdvertiseAddressOf(node),
                 DataPathAddr = layout?.DataPathAddressOf(state.NumberOf(node))?.ToString(),
@@ -48,7 +49,8 @@ internal static class LabView
         {
             var pid = node.Daemon.IsAlive ? node.Daemon.Pid.ToString(null, null) : "-";
             var address6 = node.Address6.Length > 0 ? node.Address6 : "-";
-            output.WriteLine($"{node.Name,-10} {node.Address,-14} {address6,-12} {DaemonOf(node),-9} {pid,-9} unix://{paths.NodeSocket(node.Name)}");
+            output.WriteLine(
+                $"{node.Name,-10} {node.Address,-14} {address6,-12} {DaemonOf(node),-9} {pid,-9} unix://{paths.NodeSocket(node.Name)}");
         }
 
         var (outside, outside6) = layout is null ? (LabPaths.OutsideAddress, LabPaths.OutsideAddress6) : (layout.Outside.ToString(), "-");

@@ -23,25 +23,30 @@ internal static class Transforms
     /// <param name="port">UDP port of the tunnels.</param>
     /// <param name="keys">All are accepted, the first one is sent with; none = nothing is wanted.</param>
     /// <param name="peers">Tunnel ends of the other hosts.</param>
-    public static Entries<Transform> Wanted(IPAddress local, ushort port, IReadOnlyList<TunnelKey> keys, IEnumerable<IPAddress> peers)
+    /// <param name="advertised">This host's tunnel end as its peers see it; null = <paramref name="local"/>.</param>
+    public static Entries<Transform> Wanted(
+        IPAddress local, ushort port, IReadOnlyList<TunnelKey> keys, IEnumerable<IPAddress> peers, IPAddress? advertised = null)
     {
+        advertised ??= local;
         Entries<Transform> wanted = [];
         foreach (IPAddress peer in keys.Count == 0 ? [] : peers)
         {
-            wanted.UnionWith(keys.Select(key => new Transform(State(peer, local, key))));
-            wanted.Add(new(State(local, peer, keys[0])));
-            wanted.Add(new(null, Policy(local, peer, port, TunnelSpi.Of(local, peer, keys[0].Tag))));
+            wanted.UnionWith(keys.Select(key => new Transform(State(peer, local, key, TunnelSpi.Of(peer, advertised, key.Tag)))));
+            uint spi = TunnelSpi.Of(advertised, peer, keys[0].Tag);
+            wanted.Add(new(State(local, peer, keys[0], spi)));
+            wanted.Add(new(null, Policy(local, peer, port, spi)));
         }
 
         return wanted;
     }
 
     /// <summary>Whether this host could send with a state under one of the keys. To a peer it may stay though it is not needed, like the one that sent until the last rotation.</summary>
-    public static bool IsSpare(XfrmStateSpec state, IPAddress local, IReadOnlyList<TunnelKey> keys) => keys.Any(key => Transform.IsSame(state, State(local, state.Destination, key)));
+    public static bool IsSpare(XfrmStateSpec state, IPAddress local, IReadOnlyList<TunnelKey> keys, IPAddress? advertised = null) =>
+        keys.Any(key => Transform.IsSame(
+            state, State(local, state.Destination, key, TunnelSpi.Of(advertised ?? local, state.Destination, key.Tag))));
 
-    private static XfrmStateSpec State(IPAddress source, IPAddress destination, TunnelKey key)
+    private static XfrmStateSpec State(IPAddress source, IPAddress destination, TunnelKey key, uint spi)
     {
-        uint spi = TunnelSpi.Of(source, destination, key.Tag);
         byte[] material = new byte[TunnelKey.SecretLength + sizeof(uint)];
         key.Secret.CopyTo(material);
         // RFC 4106 §4: the salt follows the key. Docker: it is the SPI.

@@ -32,7 +32,13 @@ public sealed class TunnelEncryption : IDisposable
     {
         _options = options;
         _transforms = new TunnelTransforms(
-            options.LocalVtep, options.Port, () => TransformKernel.Ours(Socket().GetStates(), Socket().GetPolicies()), changes => Socket().Execute(TransformKernel.Encode(changes)));
+            options.LocalVtep,
+            options.Port,
+            () => TransformKernel.Ours(Socket().GetStates(), Socket().GetPolicies()),
+            changes => Socket().Execute(TransformKernel.Encode(changes)))
+        {
+            AdvertisedVtep = options.AdvertisedVtep,
+        };
         _guard = new ClearTextGuard(options.HostNamespace, options.Port, options.LocalVtep.AddressFamily);
     }
 

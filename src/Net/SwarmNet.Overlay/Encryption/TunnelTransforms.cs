@@ -21,6 +21,9 @@ internal sealed class TunnelTransforms(IPAddress localVtep, ushort port, Func<En
     // What the kernel has; null until all that was wanted of it is in force.
     private Entries<Transform>? _current;
 
+    /// <inheritdoc cref="TunnelEncryptionOptions.AdvertisedVtep"/>
+    public IPAddress? AdvertisedVtep { get; init; }
+
     /// <summary>Whether there is any protected network.</summary>
     public bool HasNetworks => _networks.Count > 0;
 
@@ -102,7 +105,8 @@ internal sealed class TunnelTransforms(IPAddress localVtep, ushort port, Func<En
 
         HashSet<IPAddress> peers = [.. _networks.Values.SelectMany(static vteps => vteps)];
         Entries<Transform> current = _current ?? load();
-        var table = new ManagedEntries<Transform>(() => Transforms.Wanted(localVtep, port, _keys, peers), () => current, execute)
+        var table = new ManagedEntries<Transform>(
+            () => Transforms.Wanted(localVtep, port, _keys, peers, AdvertisedVtep), () => current, execute)
         {
             Ignores = difference => difference.IsUnexpected && Stays(difference.Entry),
             Words = static difference => difference is { Observed.IsWorn: true, IsUnexpected: false }
@@ -123,7 +127,8 @@ internal sealed class TunnelTransforms(IPAddress localVtep, ushort port, Func<En
 
         // What is not needed may be spare, or of a network of an earlier process that is still to be taken up.
         bool Stays(Transform transform) => transform.State is { } state
-            ? (peers.Contains(state.Destination) && Transforms.IsSpare(state, localVtep, _keys)) || (!isComplete && !IsOver(state.Source) && !IsOver(state.Destination) && IsKeyed(state))
+            ? (peers.Contains(state.Destination) && Transforms.IsSpare(state, localVtep, _keys, AdvertisedVtep))
+                || (!isComplete && !IsOver(state.Source) && !IsOver(state.Destination) && IsKeyed(state))
             : !isComplete && !IsOver(transform.Policy!.Selector.Destination.BaseAddress);
         bool IsOver(IPAddress address) => peers.Contains(address) || _formerPeers.Contains(address);
         bool IsKeyed(XfrmStateSpec state) => _keys.Any(key => state.Aead.Key.Span.StartsWith(key.Secret));

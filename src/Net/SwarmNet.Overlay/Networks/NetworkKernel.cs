@@ -122,6 +122,7 @@ internal sealed class NetworkKernel(OverlayNetworkOptions options, NetworkNamesp
                 Vni = subnet.Vni,
                 Port = options.Port,
                 Local = options.LocalVtep,
+                UdpChecksum = options.OmitsUdpChecksum ? false : null,
                 Mtu = options.Mtu,
                 Learning = false,
                 Proxy = true,

@@ -40,6 +40,12 @@ public sealed record OverlayNetworkOptions
     /// <summary>This host's tunnel end: source address of the tunnel packets, IPv4 or IPv6.</summary>
     public required IPAddress LocalVtep { get; init; }
 
+    /// <summary>
+    /// Whether tunnel packets over IPv4 have a UDP checksum of zero. For encrypted networks: ESP authenticates their packets, and NAT
+    /// cannot correct a checksum inside ESP (RFC 3715 §2.1). It applies to tunnel devices that are made from now on. Default false.
+    /// </summary>
+    public bool OmitsUdpChecksum { get; init; }
+
     /// <summary>UDP port of the tunnel packets, the same on all hosts.</summary>
     public ushort Port { get; init; } = 4789;
 

@@ -29,12 +29,19 @@ public sealed class ProbeTunnel : IDisposable
     /// <param name="localVtep">This host's tunnel end.</param>
     /// <param name="port">UDP port of the tunnels.</param>
     /// <exception cref="NetlinkException">EADDRINUSE: another program has the port. EEXIST: there is one already. EOPNOTSUPP: the kernel has no VXLAN.</exception>
-    public static ProbeTunnel Open(NetworkNamespace? host, IPAddress localVtep, ushort port)
+    public static ProbeTunnel Open(NetworkNamespace? host, IPAddress localVtep, ushort port) => Open(host, localVtep, localVtep, port);
+
+    /// <summary>Makes it on a host behind 1:1 NAT. Throws as <see cref="Open(NetworkNamespace?, IPAddress, ushort)"/>.</summary>
+    /// <param name="host">Where tunnel packets leave and arrive; null = the namespace of this process.</param>
+    /// <param name="localVtep">The source address of this host's tunnel packets.</param>
+    /// <param name="advertisedVtep">The address that other hosts send to.</param>
+    /// <param name="port">UDP port of the tunnels.</param>
+    public static ProbeTunnel Open(NetworkNamespace? host, IPAddress localVtep, IPAddress advertisedVtep, ushort port)
     {
         var tunnel = new ProbeTunnel(NetworkNamespace.CreateUnpinned(), localVtep);
         try
         {
-            IPAddress inner = InnerAddress(localVtep);
+            IPAddress inner = InnerAddress(advertisedVtep);
             HostSysctl.TrySet(tunnel._namespace, "net.ipv6.conf.default.disable_ipv6", "1");
             using Rtnetlink outside = Rtnetlink.Open(host);
             outside.Execute(new RtnetlinkBatch().AddLink(new VxlanSpec

@@ -40,12 +40,16 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
     /// <summary>This node's tunnel end.</summary>
     public IPAddress TunnelAddress => tunnelAddress;
 
+    /// <inheritdoc cref="Network.NodeNetworkOptions.AdvertisedTunnelAddress"/>
+    public IPAddress AdvertisedTunnelAddress { get => field ?? tunnelAddress; init; }
+
     /// <summary>Begins to listen at the swarm's data path port. Throws <see cref="InvalidOperationException"/> when 64 surveys are under way.</summary>
     public ProbeEnd Open(ulong token, ushort port)
     {
         using var links = Rtnetlink.Open(host);
         var link = links.GetAddresses().FirstOrDefault(entry => entry.Address.Equals(tunnelAddress)) is { } address ? links.FindLink(address.Link) : null;
-        var end = new ProbeEnd($"{tunnelAddress}", $"{new IPEndPoint(advertise, GossipOptions.DefaultPort)}", link?.Name ?? "", link?.Mtu ?? 0, 0);
+        var end = new ProbeEnd(
+            $"{AdvertisedTunnelAddress}", $"{new IPEndPoint(advertise, GossipOptions.DefaultPort)}", link?.Name ?? "", link?.Mtu ?? 0, 0);
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -59,7 +63,7 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
             ProbeSocket? socket = null;
             try
             {
-                socket = (_tunnel ??= ProbeTunnel.Open(host, tunnelAddress, port)).Listen(token);
+                socket = (_tunnel ??= ProbeTunnel.Open(host, tunnelAddress, AdvertisedTunnelAddress, port)).Listen(token);
                 end = end with { InnerPort = socket.Port };
             }
             catch (NetlinkException e) when (e.Errno == Errno.EADDRINUSE)

@@ -26,6 +26,9 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
     /// <summary>The node leaves its swarm, or its host is being shut down: it says so when it describes itself, and somebody waits for its tasks' end.</summary>
     public bool IsGoing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>An address that the node needs and its host no longer has, for its description; empty when there is none.</summary>
+    public string MissingAddress { get; set; } = "";
+
     internal ContainerExecutorOptions Options { get; }
 
     internal IOwnedContainers Engine { get; }
@@ -45,6 +48,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
             GrantsHostAccess = true,
             AnswersProbes = true,
             IsShuttingDown = IsGoing,
+            MissingAddress = MissingAddress,
             ScopesPorts = true,
             FeatureLevel = FeatureLevel.Current,
             DaemonVersion = Options.DaemonVersion,

@@ -20,6 +20,8 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     private const string Subsystem = "networking:gossip";
     private const int MaxMembers = 10_000;
     private const int PollsPerAudit = 10;
+    private const int MaxNewHosts = 8;
+    private const int MaxFallbackSeeds = 8;
 
     /// <summary>Quick to suspect, slow to give up: the tasks of a daemon that is away for 12 s run on, and keep their names and routes.</summary>
     private static readonly GossipProfile _profile = GossipProfile.Fast with { ConfirmedSuspicion = TimeSpan.FromSeconds(13) };
@@ -43,9 +45,16 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     private Task _joining = Task.CompletedTask;
     private Task _answering = Task.CompletedTask;
     private Task? _running;
+    private volatile IReadOnlyList<IPAddress> _newHosts = [];
 
     /// <summary>This node in the pool; null before the first keys came.</summary>
     public GossipNode? Node => _db?.Node;
+
+    /// <summary>The addresses of the few members that have appeared last. A manager that has changed its address is among them.</summary>
+    public IReadOnlyList<IPAddress> NewHosts => _newHosts;
+
+    /// <summary>Hosts to join at the start when there is neither another manager nor a remembered member. None by default.</summary>
+    public Func<IEnumerable<IPAddress>> FallbackSeeds { get; init; } = static () => [];
 
     /// <summary>For the session, which fetches what the tables are compared with.</summary>
     public DigestExchange Digests { get; } = new();
@@ -216,6 +225,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                 if (!members.SetEquals(known) && members.Count > 0)
                 {
                     network.Resumption.RememberMembers([.. members]);
+                    _newHosts = [.. members.Except(known).Select(member => member.Address).Union(_newHosts).Take(MaxNewHosts)];
                     known = members;
                 }
 
@@ -264,6 +274,12 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             .Concat(network.Resumption.IsResuming ? network.Resumption.RememberedMembers : [])
             .Where(s => !s.Address.Equals(advertise))
             .ToHashSet();
+        if (seeds.Count == 0 && _running is null)
+        {
+            var hosts = FallbackSeeds().Where(host => !host.Equals(advertise)).Take(MaxFallbackSeeds);
+            seeds = [.. hosts.Select(host => new IPEndPoint(host, GossipOptions.DefaultPort))];
+        }
+
         if (seeds.Count == 0 || seeds.SetEquals(_seeds))
         {
             return;

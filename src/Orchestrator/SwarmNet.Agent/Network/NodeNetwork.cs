@@ -44,7 +44,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         var before = _memory.Node;
         var generation = Math.Max((ulong)time.GetUtcNow().ToUnixTimeMilliseconds(), before.Generation + 1);
         _memory.Save(before with { Generation = generation });
-        _security = new TunnelSecurity(options.TunnelAddress, edge) { Port = before.DataPort };
+        _security = new TunnelSecurity(options.TunnelAddress, options.AdvertisedTunnelAddress, edge) { Port = before.DataPort };
         _overlays = new OverlayNetworks(options, _gate, _security, edge, time, logger) { Generation = generation };
         _lans = new LanNetworks(options);
         _metrics = new TrafficMetrics(options.CountsPortBytes, time, logger);
@@ -172,7 +172,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     {
         using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
         _overlays.RefreshAll();
-        return new NetworkInventory(_options.TunnelAddress, _overlays, _lans, _sandboxes).List();
+        return new NetworkInventory(_options.AdvertisedTunnelAddress, _overlays, _lans, _sandboxes).List();
     }
 
     /// <summary>

@@ -17,6 +17,11 @@ public sealed record NodeNetworkOptions
     /// <summary>This node's end of the VXLAN tunnels: an address of this host.</summary>
     public required IPAddress TunnelAddress { get; init; }
 
+    /// <summary>
+    /// The address that other nodes send tunnel packets to, which differs behind 1:1 NAT. Default <see cref="TunnelAddress"/>.
+    /// </summary>
+    public IPAddress AdvertisedTunnelAddress { get => field ?? TunnelAddress; init; }
+
     /// <summary>The host's resolver configuration, of which tasks get search list, options and upstream servers. Default <c>/etc/resolv.conf</c>.</summary>
     public string ResolvConfPath { get; init; } = "/etc/resolv.conf";
 

@@ -205,10 +205,11 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 Mtu = parameters.Mtu,
                 Port = _security.Port,
                 LocalVtep = _options.TunnelAddress,
+                OmitsUdpChecksum = parameters.IsEncrypted,
                 NamespacePath = PathOf(parameters.Id),
             });
             _security.Mark(parameters, overlay);
-            state = new OverlayState(parameters, message.ToByteArray(), overlay, _options.TunnelAddress)
+            state = new OverlayState(parameters, message.ToByteArray(), overlay, _options.AdvertisedTunnelAddress)
             {
                 Remembered = remembered,
                 Told = new(parameters.Id, _edge.Resolver.Claim(parameters.Id)),
@@ -256,7 +257,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         }
 
         var network = Acquire(attachment.Network, OverlayState.NodeUser);
-        var id = EndpointKey.Of(Generation, network.Parameters.Id, $"{OverlayState.NodeUser} {_options.TunnelAddress}");
+        var id = EndpointKey.Of(Generation, network.Parameters.Id, $"{OverlayState.NodeUser} {_options.AdvertisedTunnelAddress}");
         if (network.Local.TryGetValue(id, out var present))
         {
             if (present.Address.Equals(address))
@@ -286,7 +287,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
         var id = network.Parameters.Id;
         var mac = OverlayNetwork.MacOf(endpoint.Address);
-        _tables.AnnouncePeer(id, endpoint.Id, new PeerEntry(endpoint.Address, endpoint.PrefixLength, mac, _options.TunnelAddress) { Address6 = endpoint.Address6 });
+        var peer =
+            new PeerEntry(endpoint.Address, endpoint.PrefixLength, mac, _options.AdvertisedTunnelAddress) { Address6 = endpoint.Address6 };
+        _tables.AnnouncePeer(id, endpoint.Id, peer);
         if (endpoint.Announced is { } service)
         {
             _tables.AnnounceEndpoint(id, service);
@@ -318,7 +321,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         try
         {
             var heard = _tables?.Read(network.Parameters.Id, whole) ?? new HeardRecords(whole);
-            var records = heard.IsWhole ? new NetworkRecords(network.Parameters, _options.TunnelAddress, network.Remembered) : network.Records;
+            var records = heard.IsWhole
+                ? new NetworkRecords(network.Parameters, _options.AdvertisedTunnelAddress, network.Remembered)
+                : network.Records;
             var change = records.Update(heard, network.Local.Values);
             network.Records = records;
             PutInForce(network, change);

@@ -10,7 +10,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Agent.Network;
 
 /// <summary>Who is heard in the tunnels of a node, and what is encrypted in them. Callers hold the gate.</summary>
-internal sealed class TunnelSecurity(IPAddress tunnelAddress, HostEdge edge) : IDisposable
+internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertised, HostEdge edge) : IDisposable
 {
     private const string EncryptionSubsystem = "networking:ipsec";
 
@@ -131,7 +131,8 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, HostEdge edge) : I
     private TunnelEncryption Encryption()
     {
         edge.Watch();
-        return _encryption ??= TunnelEncryption.Open(new TunnelEncryptionOptions { LocalVtep = tunnelAddress, Port = Port });
+        return _encryption ??= TunnelEncryption.Open(
+            new TunnelEncryptionOptions { LocalVtep = tunnelAddress, AdvertisedVtep = advertised, Port = Port });
     }
 
     private TunnelGuard Tunnels()

@@ -37,8 +37,9 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         _options = options;
         _logger = options.Loggers?.CreateLogger<AgentSession>() ?? (ILogger)NullLogger.Instance;
         _backoff = new SessionBackoff(options.Random);
-        _renewer = new CertificateRenewer(options.Security, _managers, options.Time, options.Random, _logger);
-        _tunnels = options.TunnelSocket is { } socket ? new TunnelOpener(socket, options.Security, _logger) : null;
+        _renewer = new CertificateRenewer(
+            options.Security, () => [.. _managers.All.Select(options.AddressOf)], options.Time, options.Random, _logger);
+        _tunnels = options.TunnelSocket is { } socket ? new TunnelOpener(socket, options, _logger) : null;
         var known = RemoteManagersFile.Load(options.StateDirectory, _logger);
         foreach (var peer in known.Concat(options.Managers.Where(address => known.All(peer => peer.Addr != address)).Select(address => new Peer { Addr = address })))
         {
@@ -46,7 +47,10 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         }
 
         _running = Task.WhenAll(
-            Task.Run(() => RunSessionsAsync(_stopping.Token)), Task.Run(() => RenewAsync(_stopping.Token)), _tunnels?.RunAsync(_stopping.Token) ?? Task.CompletedTask);
+            Task.Run(() => RunSessionsAsync(_stopping.Token)),
+            Task.Run(() => RenewAsync(_stopping.Token)),
+            new ManagerSearch(options, _managers, () => _isConnected, DescribeAgain, _logger).RunAsync(_stopping.Token),
+            _tunnels?.RunAsync(_stopping.Token) ?? Task.CompletedTask);
     }
 
     /// <summary>Completes with the first session message: the node has joined. Faults only while joining, when the manager's certificate is not good.</summary>
@@ -66,6 +70,10 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
 
     /// <summary>Begins; the first session is had later, see <see cref="SessionEstablished"/>.</summary>
     public static AgentSession Start(AgentSessionOptions options) => new(options);
+
+    /// <summary>The managers that an earlier session over this folder knew last.</summary>
+    public static IReadOnlyList<Peer> StoredManagers(string stateDirectory) =>
+        [.. RemoteManagersFile.Load(stateDirectory, NullLogger.Instance)];
 
     /// <inheritdoc/>
     public void Report(string taskId, TaskStatus status) => _statuses.Add(taskId, status);
@@ -121,8 +129,8 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         }
 
         var certificate = _options.Security.Certificate;
-        using var channel = SwarmTls.Channel(
-            peer?.Addr ?? throw new RpcException(new Status(StatusCode.Unavailable, "no manager is known")), SwarmRoles.Manager, certificate.Root, certificate);
+        var address = _options.AddressOf(peer ?? throw new RpcException(new Status(StatusCode.Unavailable, "no manager is known")));
+        using var channel = SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate);
         return await call(channel);
     }
 
@@ -163,7 +171,8 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         try
         {
             using var connection = new SessionConnection(
-                peer.Addr, _options.Security.Certificate, _options.Host, _statuses, _options.Logs, _options.Images, _options.Time, _logger, OnMessageAsync)
+                _options.AddressOf(peer), _options.Security.Certificate, _options.Host, _statuses, _options.Logs, _options.Images,
+                _options.Time, _logger, OnMessageAsync)
             {
                 Digests = _options.Digests,
                 Tunnels = _tunnels,

@@ -1,5 +1,7 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Session;
 
@@ -17,6 +19,22 @@ public sealed class AgentSessionOptions
 
     /// <summary>Addresses of managers to begin with, <c>host:port</c>, beside those in <c>state.json</c>. A manager's own agent names its own.</summary>
     public IReadOnlyList<string> Managers { get; init; } = [];
+
+    /// <summary>
+    /// The address that this node advertises, and the one on this host that is dialled instead while the node is a manager: behind NAT
+    /// without hairpinning a host cannot reach its own public address. Null dials every manager at its advertised address.
+    /// </summary>
+    public (string Advertised, string Local)? OwnManager { get; init; }
+
+    /// <summary>
+    /// The addresses or DNS names that the node joined with, <c>host:port</c>. They are tried while no known manager answers.
+    /// </summary>
+    public IReadOnlyList<string> JoinAddresses { get; init; } = [];
+
+    /// <summary>
+    /// A few hosts that have appeared lately. They are tried while no known manager answers, because one may have moved there.
+    /// </summary>
+    public Func<IReadOnlyList<IPAddress>>? NewHosts { get; init; }
 
     /// <summary>Where logs are read; null publishes nothing.</summary>
     public ILogSource? Logs { get; init; }
@@ -41,4 +59,11 @@ public sealed class AgentSessionOptions
 
     /// <summary>Where it logs.</summary>
     public ILoggerFactory? Loggers { get; init; }
+
+    /// <summary>
+    /// Where to dial a manager. A worker may share its advertised address with another node's manager, so the role counts.
+    /// </summary>
+    internal string AddressOf(Peer manager) =>
+        OwnManager is var (advertised, local) && Security.Certificate.Identity is { NodeRole: NodeRole.Manager } own
+        && (manager.NodeId.Length > 0 ? manager.NodeId == own.NodeId : manager.Addr == advertised) ? local : manager.Addr;
 }

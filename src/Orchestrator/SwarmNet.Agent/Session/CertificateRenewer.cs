@@ -5,7 +5,8 @@ using SwarmNet.Ca;
 namespace SwarmNet.Agent.Session;
 
 /// <summary>Keeps this node's certificate fresh: by its age, and when a manager asks for it.</summary>
-internal sealed partial class CertificateRenewer(NodeSecurity security, RemoteManagers managers, TimeProvider time, Random random, ILogger logger)
+internal sealed partial class CertificateRenewer(
+    NodeSecurity security, Func<IReadOnlyList<string>> managers, TimeProvider time, Random random, ILogger logger)
 {
     private static readonly TimeSpan s_askedPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_retryBase = TimeSpan.FromSeconds(5);
@@ -75,7 +76,7 @@ internal sealed partial class CertificateRenewer(NodeSecurity security, RemoteMa
         {
             try
             {
-                var addresses = managers.All.Select(peer => peer.Addr).ToList();
+                var addresses = managers();
                 var current = security.Certificate;
                 var renewed = addresses.Count > 0
                     ? await _client.RenewAsync(current, addresses, cancellationToken)

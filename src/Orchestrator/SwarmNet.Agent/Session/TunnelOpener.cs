@@ -8,7 +8,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Agent.Session;
 
 /// <summary>Calls back the managers that want this node's Engine API. Requests come with a session; the tunnels outlive it.</summary>
-internal sealed partial class TunnelOpener(string socketPath, NodeSecurity security, ILogger logger)
+internal sealed partial class TunnelOpener(string socketPath, AgentSessionOptions options, ILogger logger)
 {
     private const int MaxTunnels = 512;
 
@@ -45,8 +45,9 @@ internal sealed partial class TunnelOpener(string socketPath, NodeSecurity secur
             using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancellationToken);
             await using var api = new NetworkStream(socket);
-            var certificate = security.Certificate;
-            using var channel = SwarmTls.Channel(request.ManagerAddr, SwarmRoles.Manager, certificate.Root, certificate);
+            var certificate = options.Security.Certificate;
+            var address = options.AddressOf(new Peer { Addr = request.ManagerAddr });
+            using var channel = SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate);
             using var call = new Tunnel.TunnelClient(channel).Carry(cancellationToken: cancellationToken);
             await call.RequestStream.WriteAsync(new TunnelChunk { Id = request.Id }, cancellationToken);
             await TunnelPump.RunAsync(api, call.ResponseStream, call.RequestStream, cancellationToken);

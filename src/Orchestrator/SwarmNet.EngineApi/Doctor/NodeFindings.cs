@@ -37,13 +37,18 @@ internal static class NodeFindings
                 : new(Finding.Error, "node", node.Name, $"not examined: {silence}", "see that its daemon runs and reaches this manager's port and a leader, and ask again");
         }
 
-        if (node.Node.Admission is { IsHeld: true, Fault.Length: > 0 })
+        if (node.Node.Admission is { LacksAddress: true } admission)
+        {
+            yield return new(
+                Finding.Error, "address", node.Name, AdmissionRules.Message(admission), "see \"Moved addresses\" in the runbook");
+        }
+        else if (node.Node.Admission is { IsHeld: true, Fault.Length: > 0 })
         {
             yield return new(
                 Finding.Warning,
                 "admission",
                 node.Name,
-                "failed the check at its join, and gets no tasks that need overlay networks",
+                "failed the check at its join or at its new address, and gets no tasks that need overlay networks",
                 $"it is admitted by itself once it is cured; to admit it as it is: swarm node update --label-add {AdmissionRules.Label}=true NODE");
         }
 
@@ -52,7 +57,7 @@ internal static class NodeFindings
             yield return new(Finding.Error, "overlay", node.Name, end.Fault, end.Cure);
         }
 
-        if (node.End is { Device: "" })
+        if (node.End is { Device: "" } && node.Node.Admission is not { LacksAddress: true })
         {
             yield return new(
                 Finding.Error, "address", node.Name, $"no link has its data path address {node.End.Address}", "give it back to the host, or see \"Moved addresses\" in the runbook");

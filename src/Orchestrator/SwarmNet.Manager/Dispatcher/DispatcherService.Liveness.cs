@@ -209,7 +209,7 @@ internal sealed partial class DispatcherService
             var node = stored.Clone();
             node.Description = description ?? node.Description;
             NodeRoutes.Bound(node.Description);
-            node.Admission = AdmissionRules.AtSession(transaction.View, stored, node.Description);
+            node.Admission = AdmissionRules.AtSession(transaction.View, stored, node.Description, address);
             node.Status = new NodeStatus { State = NodeState.Ready, Addr = address, Message = AdmissionRules.Message(node.Admission) };
             node.Certificate?.PreviousDigest = Google.Protobuf.ByteString.Empty;
             NodeOutages.End(node, transaction.Now);

@@ -49,7 +49,10 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
             try
             {
                 var left = isNew ? Patience - time.GetElapsedTime(began) : Patience;
-                var verdict = AdmissionRules.IsOverruled(node) || left <= TimeSpan.Zero ? new NodeAdmission() : await TryAsync(node, isNew ? first : again, left, cancellationToken);
+                var verdict = node.Admission.LacksAddress
+                    ? AdmissionRules.OfMissingAddress(store.View, node, node.Description.MissingAddress)
+                    : AdmissionRules.IsOverruled(node) || left <= TimeSpan.Zero ? new NodeAdmission()
+                    : await TryAsync(node, isNew ? first : again, left, cancellationToken);
                 if (verdict is not null && !node.Admission.Equals(AdmissionRules.After(node.Admission, verdict)))
                 {
                     await store.UpdateAsync(transaction => Write(transaction, nodeId, verdict), cancellationToken);

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Scheduler;
 using SwarmNet.Manager.Store;
@@ -7,7 +8,8 @@ namespace SwarmNet.Manager.Orchestrators;
 
 /// <summary>
 /// Rejects tasks whose node, after a change of the node, no longer meets the constraints of their service or has too little for their
-/// reservations; the orchestrator then replaces them (SwarmKit <c>orchestrator/constraintenforcer</c>).
+/// reservations; the orchestrator then replaces them (SwarmKit <c>orchestrator/constraintenforcer</c>). So it does with tasks on
+/// overlay networks whose node has lost its address: the requests that are balanced to them would be lost.
 /// </summary>
 internal sealed class ConstraintEnforcer : IReconciler
 {
@@ -19,7 +21,8 @@ internal sealed class ConstraintEnforcer : IReconciler
     /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => change is { Before: Node before, After: Node after }
         && (!Equals(before.Spec, after.Spec) || !Equals(before.Description, after.Description)
-            || before.Role != after.Role || before.Status?.Addr != after.Status?.Addr);
+            || before.Role != after.Role || before.Status?.Addr != after.Status?.Addr
+            || AdmissionRules.IsCutOff(before) != AdmissionRules.IsCutOff(after));
 
     /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now)
@@ -66,6 +69,7 @@ internal sealed class ConstraintEnforcer : IReconciler
             var placement = (view.Services.Get(task.ServiceId)?.Spec.Task ?? task.Spec).Placement;
             var fits = Constraint.TryParse(placement?.Constraints ?? [], out var constraints, out _)
                 && Constraint.AllMatch(constraints, node)
+                && !IsStranded(task, node)
                 && HasRoom(resources, task);
             if (fits)
             {
@@ -77,6 +81,8 @@ internal sealed class ConstraintEnforcer : IReconciler
             }
         }
     }
+
+    private static bool IsStranded(SwarmTask task, Node node) => AdmissionRules.IsCutOff(node) && AdmissionRules.Concerns(task);
 
     private static bool HasRoom(NodeInfo resources, SwarmTask task) =>
         task.Spec.Resources?.Reservations is not { } wanted
@@ -94,7 +100,9 @@ internal sealed class ConstraintEnforcer : IReconciler
         var task = current.Clone();
         task.Status.State = TaskState.Rejected;
         task.Status.Message = "task rejected by constraint enforcer";
-        task.Status.Err = "assigned node no longer meets constraints";
+        task.Status.Err = transaction.View.Nodes.Get(nodeId) is { } node && IsStranded(task, node)
+            ? "assigned node has lost its address"
+            : "assigned node no longer meets constraints";
         task.Status.Timestamp = transaction.Now;
         transaction.Update(task);
         return true;

@@ -40,7 +40,8 @@ internal sealed record Filter(
     ];
 
     public static bool IsReady(Node node) =>
-        node.Status?.State == NodeState.Ready && (node.Spec?.Availability ?? NodeAvailability.Active) == NodeAvailability.Active && node.Description?.IsShuttingDown != true;
+        node.Status?.State == NodeState.Ready && (node.Spec?.Availability ?? NodeAvailability.Active) == NodeAvailability.Active
+        && node.Description?.IsShuttingDown != true && !AdmissionRules.IsCutOff(node);
 
     private static string Nodes(int count) => count == 1 ? "1 node" : $"{count} nodes";
 
