@@ -22,4 +22,31 @@ internal sealed class LabelFlagTests
         var labels = JsonNode.Parse(engine.Requests.Single(request => request.Method == "POST").Body)!["Labels"]!;
         Assert.That(((string?)labels["a"], (string?)labels["swarmnet.strategy"]), Is.EqualTo(("b", value)));
     }
+
+    [Test]
+    public void All_duration_flags_take_fractions_and_days_and_labels_get_a_form_that_earlier_releases_read()
+    {
+        using var engine = new CannedEngine().On("GET /swarm", """{"Version":{"Index":7},"Spec":{}}""");
+        new Cli().Run(engine, "update --cert-grace 1.5d --cert-expiry 90d".Split(' '));
+        var spec = JsonNode.Parse(engine.Requests.Single(request => request.Method == "POST").Body)!;
+        Assert.That((string?)spec["Labels"]!["swarmnet.cert-grace"], Is.EqualTo("36h"));
+        Assert.That((long?)spec["CAConfig"]!["NodeCertExpiry"], Is.EqualTo(90 * 86_400_000_000_000));
+    }
+
+    [Test]
+    public void An_empty_reach_does_not_remove_the_limit()
+    {
+        using var engine = new CannedEngine().On("GET /swarm", """{"Version":{"Index":7},"Spec":{"Labels":{"swarmnet.reach":"none"}}}""");
+        Assert.That(new Cli().Run(engine, "update", "--reach=").Error, Does.Contain("must be all, read or none"));
+    }
+
+    [Test]
+    public void An_unknown_node_label_gets_a_warning()
+    {
+        using var engine = new CannedEngine().On("GET /nodes/n1", """{"ID":"n1","Version":{"Index":7},"Spec":{}}""")
+            .On("POST /nodes/n1/update?version=7", "{}");
+        var result = new Cli().Run(engine, "node update --label-add swarmnet.admitt=true --label-add zone=a n1".Split(' '));
+        Assert.That((result.ExitCode, result.Error.Trim()), Is.EqualTo(
+            (0, "the label \"swarmnet.admitt\" is unknown and has no effect: did you mean \"swarmnet.admit\"?")));
+    }
 }

@@ -7,6 +7,17 @@ public class MeaningTests
 {
     private const string Own = "'com.docker.stack.namespace':'shop'";
 
+    [Test]
+    public void A_duration_key_writes_a_form_that_earlier_releases_read() => Assert.That(
+        Load("services: {a: {image: a, deploy: {x-drain-time: 1.5s, x-move-timeout: 90s}}}").ToStack().Services.Single().Labels,
+        Does.ContainKey("swarmnet.drain-time").WithValue("1500ms").And.ContainKey("swarmnet.move-timeout").WithValue("90s"));
+
+    [Test]
+    public void Empty_options_of_a_volume_are_none([Values("/a:/b:", "/a:/b:,")] string volume) => Assert.That(
+        Load($"services: {{a: {{image: a, volumes: ['{volume}']}}}}").ToStack().Services.Single()
+            .TaskTemplate!.ContainerSpec!.Mounts!.Single().Target,
+        Is.EqualTo("/b"));
+
     [TestCase("container", @"'Command':['/bin/sh','-c','echo \'$HOME\''],'Args':['serve','--port','80'],'Hostname':'web-{{.Task.Slot}}'")]
     [TestCase("container", "'Env':['A=1','B=x=y','SET=value','UNSET'],'Dir':'/srv','User':'1000:1000','Groups':['10','mail']")]
     [TestCase("container", Own + ",'swarmnet.devices':'/dev/fuse,/dev/sda:/dev/xvda:r','swarmnet.privileged':'true','swarmnet.pull-policy':'missing','tier':'front'")]

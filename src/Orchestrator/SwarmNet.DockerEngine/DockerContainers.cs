@@ -9,6 +9,7 @@ using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Networks;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 using Task = System.Threading.Tasks.Task;
 
@@ -119,7 +120,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
         try
         {
             // Without a tag the engine would pull all.
-            var image = hasDigest || name.LastIndexOf(':') > name.LastIndexOf('/') ? name : name + ":latest";
+            var image = hasDigest || ImageParts.Split(name).Tag is not null ? name : name + ":latest";
             var headers = registryAuth.Length > 0 ? new Dictionary<string, string> { ["X-Registry-Auth"] = registryAuth } : null;
             await _engine.CreateImageAsync("fromImage=" + Uri.EscapeDataString(image), headers, null, cancellationToken);
         }

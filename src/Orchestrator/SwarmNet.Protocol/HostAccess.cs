@@ -1,3 +1,5 @@
+using SwarmNet.Grammar.Labels;
+
 namespace SwarmNet.Protocol;
 
 /// <summary>
@@ -47,12 +49,7 @@ public sealed record HostAccess(bool IsPrivileged, IReadOnlyList<HostDevice> Dev
 
     /// <summary>Reads a label that is a switch; false when it is absent.</summary>
     /// <exception cref="FormatException">It is neither <c>true</c> nor <c>false</c>.</exception>
-    public static bool IsTrue(IDictionary<string, string> labels, string label) => labels.TryGetValue(label, out var value) && value switch
-    {
-        "true" => true,
-        "false" => false,
-        _ => throw new FormatException($"the label {label} must be true or false, not \"{value}\""),
-    };
+    public static bool IsTrue(IDictionary<string, string> labels, string label) => new BooleanLabel(label).Read(labels);
 
     /// <summary>The entries of <see cref="DevicesLabel"/>, unchecked; none when it is absent.</summary>
     public static string[] DeviceEntries(IDictionary<string, string> labels) =>

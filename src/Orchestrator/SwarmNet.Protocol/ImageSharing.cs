@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Protocol;
 
@@ -25,14 +26,13 @@ public static class ImageSharing
     /// <summary>A hash that is the same for all spellings of an image's name. It only tells whom to ask, and proves nothing.</summary>
     public static ulong KeyOf(string image)
     {
-        var parts = image.Split('@', 2);
-        var colon = parts[0].LastIndexOf(':');
-        var (repository, tag) = colon > parts[0].LastIndexOf('/') ? (parts[0][..colon], parts[0][colon..]) : (parts[0], ":latest");
+        var (repository, tag, digest) = ImageParts.Split(image);
         foreach (var prefix in (string[])["index.docker.io/", "docker.io/", "library/"])
         {
             repository = repository.StartsWith(prefix, StringComparison.Ordinal) ? repository[prefix.Length..] : repository;
         }
 
-        return BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(repository + (parts is [_, var digest] ? "@" + digest : tag))));
+        var name = digest is null ? $"{repository}:{tag ?? "latest"}" : $"{repository}@{digest}";
+        return BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Protocol;
@@ -205,7 +206,8 @@ public sealed record LogDriverOptions
         }
     }
 
-    private static bool Flag(string key, string value) => bool.TryParse(value, out var flag) ? flag : throw new FormatException($"{key} is true or false, not '{value}'");
+    private static bool Flag(string key, string value) =>
+        BooleanText.Parse(value.Trim().ToLowerInvariant()) ?? throw new FormatException($"{key} is true or false, not '{value}'");
 
     private static int Number(string key, string value) =>
         int.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : throw new FormatException($"{key} is a number, not '{value}'");

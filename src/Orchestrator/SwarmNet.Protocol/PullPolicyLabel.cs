@@ -1,4 +1,4 @@
-using SwarmNet.Protocol.Templates;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Protocol;
 
@@ -13,11 +13,11 @@ public static class PullPolicyLabel
 
     /// <summary>The policy of a container.</summary>
     /// <exception cref="FormatException">The label has another value.</exception>
-    public static PullPolicy Of(ContainerSpec container) => !container.Labels.TryGetValue(Name, out var value) ? PullPolicy.Default : value switch
+    public static PullPolicy Of(ContainerSpec container) => KnownLabels.PullPolicy.Read(container.Labels) switch
     {
         "always" => PullPolicy.Always,
         "missing" => PullPolicy.Missing,
         "never" => PullPolicy.Never,
-        _ => throw new FormatException($"the label {Name} is {TemplateText.Quote(value)}, where always, missing or never is expected"),
+        _ => PullPolicy.Default,
     };
 }

@@ -21,6 +21,14 @@ public sealed class EndpointPolicyTests
         }));
     }
 
+    [TestCase("1h30m", 5400)]
+    [TestCase("5d", 432_000)]
+    [TestCase("1.5s", 2)]
+    [TestCase("2147483647s", int.MaxValue)]
+    public void A_timeout_is_any_duration_in_whole_seconds(string text, int seconds) =>
+        Assert.That(
+            EndpointPolicy.Of(Task(("swarmnet.timeout.tcp", text))).Timeouts!.TcpEstablished, Is.EqualTo(TimeSpan.FromSeconds(seconds)));
+
     [Test]
     public void Without_labels_it_is_as_ever() => Assert.That(EndpointPolicy.Of(Task()), Is.EqualTo(EndpointPolicy.Stock));
 

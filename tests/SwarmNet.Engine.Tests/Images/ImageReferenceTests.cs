@@ -27,6 +27,8 @@ public class ImageReferenceTests
     [TestCase("a b", "invalid reference format")]
     [TestCase("-a", "invalid reference format")]
     [TestCase("a@sha256:12", "invalid reference format")]
+    [TestCase("a@md5:0123456789abcdef0123456789abcdef",
+        "invalid reference format: a digest must be sha256: and 64 lowercase hexadecimal digits")]
     [TestCase("Busybox:1", "invalid reference format: repository name (Busybox) must be lowercase")]
     public void What_is_no_name_is_refused_with_Dockers_words(string text, string error)
     {

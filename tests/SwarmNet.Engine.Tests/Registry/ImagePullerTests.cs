@@ -53,6 +53,20 @@ public sealed class ImagePullerTests : IDisposable
     }
 
     [Test]
+    public async Task A_registry_may_be_named_by_an_IPv6_address()
+    {
+        await new TestImage().File("hello", "1").PushAsync(_registry, "app", "1");
+
+        // The registry's IPv4 loopback address, mapped into IPv6.
+        var name = $"[::ffff:7f00:1]:{_registry.Port}/app:1";
+        Assert.That((await PullAsync(name)).Image.RepoTags, Is.EqualTo(new[] { name }));
+    }
+
+    [Test]
+    public void A_registry_that_is_no_address_is_refused([Values("[:::]/app", "localhost:65536/app")] string name) =>
+        Assert.That(() => PullAsync(name), Throws.TypeOf<ImageException>().With.Message.Contains("not a valid host and port"));
+
+    [Test]
     public async Task Of_an_image_for_several_machines_the_fitting_one_comes()
     {
         var digest = await TestImage.PushIndexAsync(

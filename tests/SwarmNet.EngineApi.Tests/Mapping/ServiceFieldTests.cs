@@ -220,6 +220,18 @@ internal sealed class ServiceFieldTests
         Assert.That(updated, Does.Contain("ov1 knows no options of a service: foo"));
     }
 
+    [TestCase("a", "swarmnet.afinity", "did you mean \\\"swarmnet.affinity")]
+    [TestCase("a", "swarmnet.strategy", "not of its containers")]
+    [TestCase("a@md5:0123456789abcdef0123456789abcdef", "other", "own engine cannot pull")]
+    public async Task What_will_not_work_is_stored_with_a_warning(string image, string label, string warning)
+    {
+        await using var engine = await TestEngine.StartManagerAsync(new StoreSnapshot { VersionIndex = 1 });
+        var spec = $$"""{"Name": "web", "TaskTemplate": {"ContainerSpec": {"Image": "{{image}}", "Labels": {"{{label}}": "x"} } } }""";
+        var (status, created, _) = await engine.SendAsync("POST", "/v1.43/services/create", spec);
+        Assert.That(status, Is.EqualTo(201), created);
+        Assert.That(created, Does.Contain(warning));
+    }
+
     [Test]
     public void The_API_has_a_name_for_every_other_field()
     {

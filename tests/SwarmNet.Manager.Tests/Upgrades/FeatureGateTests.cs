@@ -117,6 +117,25 @@ internal sealed class FeatureGateTests : WhyFixture
     }
 
     [Test]
+    public async Task A_duration_that_an_old_node_cannot_read_waits_for_its_upgrade()
+    {
+        Swarm.UpdateNode("n1", node => Releases.Run(node, 2));
+        Swarm.UpdateNode("n2", node => Releases.Run(node, 0));
+        Assert.That(await RefusalOf(() => Create("a", "1h30m")), Does.Contain("swarmnet.timeout.tcp=90m").And.Contain("n1 (level 2):"));
+        await Create("a", "90m");
+
+        Swarm.UpdateNode("n1", node => Releases.Run(node, 3));
+        await Create("b", "1h30m");
+
+        Task Create(string name, string timeout)
+        {
+            var spec = Specs.Replicated(name, 1);
+            spec.Annotations.Labels["swarmnet.timeout.tcp"] = timeout;
+            return Control.CreateServiceAsync(spec, default);
+        }
+    }
+
+    [Test]
     public async Task A_task_is_not_assigned_to_a_node_that_would_ignore_its_labels()
     {
         Swarm.UpdateNode("n1", node => Releases.Run(node, 1));

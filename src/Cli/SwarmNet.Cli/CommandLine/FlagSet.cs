@@ -1,6 +1,7 @@
 using System.Globalization;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Compose.Notation;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.CommandLine;
@@ -87,7 +88,7 @@ internal sealed class FlagSet
 
     public string Text(string name) => _values.TryGetValue(name, out var values) ? values[^1] : _byName[name].Default;
 
-    public bool IsSet(string name) => ParseBool(Text(name)) ?? false;
+    public bool IsSet(string name) => BooleanText.Parse(Text(name)) ?? false;
 
     public long Int(string name) => Text(name) is { Length: > 0 } text ? GoNumber.ParseInt(text) : 0;
 
@@ -98,13 +99,6 @@ internal sealed class FlagSet
     public TimeSpan Duration(string name) => Text(name) is { Length: > 0 } text ? TimeSpan.FromTicks(GoDuration.Parse(text) / TimeSpan.NanosecondsPerTick) : default;
 
     public IReadOnlyList<string> List(string name) => _values.TryGetValue(name, out var values) ? values : [];
-
-    public static bool? ParseBool(string text) => text switch
-    {
-        "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
-        "0" or "f" or "F" or "false" or "FALSE" or "False" => false,
-        _ => null,
-    };
 
     private void ParseLong(string arg, ReadOnlySpan<string> args, ref int i)
     {
@@ -217,7 +211,7 @@ internal sealed class FlagSet
     {
         switch (kind)
         {
-            case FlagKind.Bool when ParseBool(value) is null:
+            case FlagKind.Bool when BooleanText.Parse(value) is null:
                 throw new FormatException($"strconv.ParseBool: parsing {GoText.Quote(value)}: invalid syntax");
             case FlagKind.Int or FlagKind.Int64:
                 GoNumber.ParseInt(value);

@@ -54,9 +54,7 @@ internal static class ContainerFiles
         var query = new Query { ["container"] = invocation.Args[0] };
         if (invocation.Args.Count > 1)
         {
-            var image = invocation.Args[1];
-            var tag = ImageName.HasTag(image) ? image.LastIndexOf(':') : image.Length;
-            (query["repo"], query["tag"]) = (image[..tag], image[tag..].TrimStart(':'));
+            (query["repo"], query["tag"]) = ImageCommands.Split(invocation.Args[1]);
         }
 
         foreach (var (flag, name) in new[] { ("author", "author"), ("message", "comment") })

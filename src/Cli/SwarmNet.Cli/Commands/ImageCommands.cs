@@ -7,6 +7,7 @@ using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -122,7 +123,7 @@ internal static class ImageCommands
         .Replace("%40", "@", StringComparison.Ordinal);
 
     internal static (string Repository, string Tag) Split(string reference) =>
-        ImageName.HasTag(reference) ? (reference[..reference.LastIndexOf(':')], reference[(reference.LastIndexOf(':') + 1)..]) : (reference, "");
+        ImageParts.CutTag(reference) is (var repository, { } tag) ? (repository, tag) : (reference, "");
 
     private static int List(Invocation invocation)
     {

@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -13,7 +14,7 @@ internal static class ImagePin
     {
         var container = spec.TaskTemplate!.ContainerSpec!;
         var image = ImageName.WithTag(container.Image ?? "");
-        if (image.Contains('@', StringComparison.Ordinal) || !ImageName.IsValid(image))
+        if (image.Contains('@', StringComparison.Ordinal) || !ImageParts.IsPullable(image))
         {
             return null;
         }

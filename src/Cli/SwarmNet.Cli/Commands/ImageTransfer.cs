@@ -1,5 +1,6 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Grammar;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
@@ -35,7 +36,7 @@ internal static class ImageTransfer
     {
         var (name, isQuiet) = (invocation.Args[0], invocation.Flags.IsSet("quiet"));
         var isWhole = invocation.Flags.IsSet("all-tags");
-        if (isWhole && (ImageName.HasTag(name) || name.Contains('@', StringComparison.Ordinal)))
+        if (isWhole && ImageParts.Split(name) is not { Tag: null, Digest: null })
         {
             throw new CliException("tag can't be used with --all-tags/-a");
         }

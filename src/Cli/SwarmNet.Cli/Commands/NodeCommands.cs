@@ -4,6 +4,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Extensions;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -223,6 +224,7 @@ internal static class NodeCommands
 
             return true;
         });
+        LabelFlag.WarnOfNodeLabels(invocation, flags.List("label-add"));
         invocation.Out.WriteLine(invocation.Args[0]);
         drain?.Wait();
         return 0;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using SwarmNet.Cli.Client;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -9,10 +10,7 @@ internal static class RegistryAuth
     /// <summary>The header for an image's registry; empty when nothing is known of it.</summary>
     public static KeyValuePair<string, string>[] Headers(DockerConfig config, string image)
     {
-        var slash = image.IndexOf('/', StringComparison.Ordinal);
-        var first = slash > 0 ? image[..slash] : "";
-        var isHost = first == "localhost" || first.AsSpan().IndexOfAny('.', ':') >= 0;
-        return new CredentialStore(config).Find(CredentialStore.Key(isHost ? first : "")) is { } credentials
+        return new CredentialStore(config).Find(CredentialStore.Key(ImageParts.Split(image).Domain)) is { } credentials
             ? [new("X-Registry-Auth", Encode(JsonSerializer.SerializeToUtf8Bytes(credentials, EngineJson.Default.AuthConfig)))]
             : [];
     }

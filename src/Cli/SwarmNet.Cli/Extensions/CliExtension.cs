@@ -8,12 +8,6 @@ internal abstract partial class CliExtension
 {
     public static IReadOnlyList<CliExtension> All { get; } = Collect();
 
-    /// <summary>Of <c>service create</c> and <c>service update</c>.</summary>
-    public virtual IEnumerable<LabelFlag> ServiceFlags => [];
-
-    /// <summary>Of <c>init</c> and <c>update</c>.</summary>
-    public virtual IEnumerable<LabelFlag> SwarmFlags => [];
-
     /// <summary>Whether <see cref="Complete"/> keeps the address of a <c>--publish</c>, which is refused otherwise.</summary>
     public virtual bool KeepsHostIp => false;
 
@@ -62,9 +56,7 @@ internal abstract partial class CliExtension
         AddSchedules(all);
         AddRebalancing(all);
         AddStopping(all);
-        AddDeadNodes(all);
         AddInvitations(all);
-        AddSubnets(all);
         AddPortScopes(all);
         return all;
     }
@@ -77,11 +69,7 @@ internal abstract partial class CliExtension
 
     static partial void AddStopping(List<CliExtension> all);
 
-    static partial void AddDeadNodes(List<CliExtension> all);
-
     static partial void AddInvitations(List<CliExtension> all);
-
-    static partial void AddSubnets(List<CliExtension> all);
 
     static partial void AddPortScopes(List<CliExtension> all);
 }

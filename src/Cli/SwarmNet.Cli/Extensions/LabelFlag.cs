@@ -1,52 +1,60 @@
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Extensions;
 
-/// <summary>A flag <c>--NAME</c> that is the label <c>swarmnet.NAME</c> of a service or of the swarm. The manager judges its value; an empty one removes the label.</summary>
-/// <param name="Name">Without dashes.</param>
-/// <param name="TypeName">What help shows behind it.</param>
-/// <param name="Usage">Its help.</param>
-internal sealed record LabelFlag(string Name, string TypeName, string Usage)
+/// <summary>
+/// A flag <c>--NAME</c> that sets the label <c>swarmnet.NAME</c>. The manager checks its value; an empty one removes the label.
+/// </summary>
+/// <param name="Label">The label's definition.</param>
+internal sealed record LabelFlag(LabelDefinition Label)
 {
-    private static readonly LabelFlag s_strategy = new("strategy", "string", "How nodes are chosen for tasks (\"spread\", \"binpack\", \"random\")");
+    public static IEnumerable<LabelFlag> OfService => Of(LabelTargets.Service | LabelTargets.Container);
 
-    private static readonly LabelFlag s_certGrace = new("cert-grace", "duration", "How long a node's expired certificate is still renewed, 0 for not at all (default 30d)");
+    public static IEnumerable<LabelFlag> OfSwarm => Of(LabelTargets.Swarm);
 
-    private static readonly LabelFlag[] s_ofService =
-    [
-        s_strategy,
-        new("move-order", "string", "Order of tasks when their node is drained (\"start-first\", \"stop-first\") (default: the update order)"),
-        new("move-timeout", "duration", "How long the new task of a start-first move may take to run (default 5m)"),
-    ];
+    /// <summary>Without dashes.</summary>
+    public string Name => Label.Flag!;
 
-    public static IEnumerable<LabelFlag> OfService => s_ofService.Concat(CliExtension.All.SelectMany(extension => extension.ServiceFlags));
-
-    public static IEnumerable<LabelFlag> OfSwarm => CliExtension.All.SelectMany(extension => extension.SwarmFlags).Concat([s_strategy, s_certGrace]);
-
-    /// <summary>It is a label of the service's containers instead, so that a change replaces the tasks.</summary>
-    public bool IsOfContainer { get; init; }
+    private string Usage => Label.Help
+        + (Label is WordLabel { Words: var words } ? $" (\"{string.Join("\", \"", words)}\")" : "")
+        + (Label.Default is not { } text ? "" : Label.TypeName == "string" ? $" (default \"{text}\")" : $" (default {text})");
 
     public static void Declare(IEnumerable<LabelFlag> all, FlagSet flags)
     {
         foreach (var flag in all)
         {
-            flags.Add(flag.Name, "", FlagKind.Text, flag.TypeName, flag.Usage);
+            flags.Add(flag.Name, "", FlagKind.Text, flag.Label.TypeName, flag.Usage);
         }
     }
 
     /// <summary>The labels with those of the flags in them that were given.</summary>
     public static IDictionary<string, string>? Apply(IEnumerable<LabelFlag> all, FlagSet flags, IDictionary<string, string>? labels, bool ofContainer = false)
     {
-        foreach (var name in all.Where(flag => flag.IsOfContainer == ofContainer).Select(flag => flag.Name).Where(flags.Changed))
+        foreach (var flag in all.Where(flag => (flag.Label.Targets == LabelTargets.Container) == ofContainer && flags.Changed(flag.Name)))
         {
             labels ??= new Dictionary<string, string>();
-            labels.Remove("swarmnet." + name);
-            if (flags.Text(name) is { Length: > 0 } value)
+            labels.Remove(flag.Label.Name);
+            if (flags.Text(flag.Name) is { Length: > 0 } value)
             {
-                labels["swarmnet." + name] = value;
+                labels[flag.Label.Name] = flag.Label.Portable(value);
             }
         }
 
         return labels;
     }
+
+    /// <summary>Warns about node labels (<c>key=value</c>), because the API's answers for nodes have no <c>Warnings</c>.</summary>
+    public static void WarnOfNodeLabels(Invocation invocation, IEnumerable<string> labels)
+    {
+        var pairs = labels.Select(label => KeyValuePair.Create(KeyValue.Cut(label, out var value), value ?? ""));
+        foreach (var warning in LabelRegistry.Warnings(LabelTargets.Node, pairs))
+        {
+            invocation.Error.WriteLine(warning);
+        }
+    }
+
+    private static IEnumerable<LabelFlag> Of(LabelTargets targets) =>
+        KnownLabels.All.Where(label => label.Flag is not null && (label.Targets & targets) != 0).Select(label => new LabelFlag(label));
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Specs;
 
@@ -49,7 +50,7 @@ internal sealed class ContainerPorts
                 Bindings[key] = bindings = [];
             }
 
-            bindings.Add((JsonNode)new JsonObject { ["HostIp"] = spec.Ip, ["HostPort"] = host });
+            bindings.Add((JsonNode)new JsonObject { ["HostIp"] = spec.Address, ["HostPort"] = host });
         }
     }
 

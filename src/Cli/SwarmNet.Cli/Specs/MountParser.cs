@@ -2,6 +2,7 @@ using System.Globalization;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Compose.Notation;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Specs;
 
@@ -171,7 +172,7 @@ internal sealed class MountParser
     }
 
     private static bool? TrueOrAbsent(string key, string value) =>
-        FlagSet.ParseBool(value) ?? throw new FormatException($"invalid value for {key}: {value}") ? true : null;
+        BooleanText.Parse(value) ?? throw new FormatException($"invalid value for {key}: {value}") ? true : null;
 
     private static void Add(IDictionary<string, string> map, string pair) => map[KeyValue.Cut(pair, out var value)] = value ?? "";
 

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Extensions;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Specs;
 

@@ -10,7 +10,8 @@ internal static class SwarmSpec
     /// <summary>What init sends: only what was asked for, zero elsewhere.</summary>
     public static Spec New(FlagSet flags)
     {
-        if (flags.IsSet("force-new-cluster") && LabelFlag.OfSwarm.Select(flag => flag.Name).Concat(["reach", "allow-privileged"]).FirstOrDefault(flags.Changed) is { } setting)
+        if (flags.IsSet("force-new-cluster")
+            && LabelFlag.OfSwarm.Select(flag => flag.Name).Append("allow-privileged").FirstOrDefault(flags.Changed) is { } setting)
         {
             throw new CliException($"--force-new-cluster keeps the swarm's settings: change --{setting} afterwards, with 'swarm update'");
         }
@@ -49,9 +50,10 @@ internal static class SwarmSpec
             (spec.Labels ??= new Dictionary<string, string>())[Protocol.HostAccess.PolicyLabel] = flags.IsSet("allow-privileged") ? "true" : "false";
         }
 
-        if (flags.Changed("reach"))
+        // An unset shell variable must not remove the limit.
+        if (flags.Changed("reach") && flags.Text("reach").Length == 0)
         {
-            (spec.Labels ??= new Dictionary<string, string>())[Protocol.ReachPolicy.Label] = flags.Text("reach");
+            throw new CliException("--reach must be all, read or none");
         }
 
         spec.Labels = LabelFlag.Apply(LabelFlag.OfSwarm, flags, spec.Labels)!;

@@ -1,5 +1,5 @@
-using System.Globalization;
 using SwarmNet.Agent.Tasks;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Protocol;
 
@@ -22,8 +22,6 @@ public sealed record EndpointPolicy
 
     /// <summary>Service label: how long an idle UDP flow is kept.</summary>
     public const string UdpTimeoutLabel = "swarmnet.timeout.udp";
-
-    private const int MaxWeight = 256;
 
     /// <summary>As a stock engine's endpoint: one share, no affinity, and clients of published ports appear as the entry node.</summary>
     public static EndpointPolicy Stock { get; } = new();
@@ -50,8 +48,12 @@ public sealed record EndpointPolicy
             labels[name] = value;
         }
 
-        var affinityTimeout = Duration(labels, AffinityTimeoutLabel);
-        var timeouts = new FlowTimeouts { TcpEstablished = Duration(labels, TcpTimeoutLabel), Udp = Duration(labels, UdpTimeoutLabel) };
+        var affinityTimeout = Duration(labels, KnownLabels.AffinityTimeout);
+        var timeouts = new FlowTimeouts
+        {
+            TcpEstablished = Duration(labels, KnownLabels.TcpTimeout),
+            Udp = Duration(labels, KnownLabels.UdpTimeout),
+        };
         return new EndpointPolicy
         {
             Weight = WeightOf(labels),
@@ -60,31 +62,18 @@ public sealed record EndpointPolicy
         };
     }
 
-    private static bool IsSticky(Dictionary<string, string> labels) => labels.GetValueOrDefault(AffinityLabel, "none") switch
-    {
-        "none" => false,
-        "client-ip" => true,
-        var other => throw new TaskException($"label {AffinityLabel}={other} is not known: it must be \"client-ip\" or \"none\""),
-    };
+    private static bool IsSticky(Dictionary<string, string> labels) =>
+        KnownLabels.Affinity.Read(Checked(labels, KnownLabels.Affinity, "is not known: it must be \"client-ip\" or \"none\""))
+            == "client-ip";
 
-    private static int WeightOf(Dictionary<string, string> labels)
-    {
-        var text = labels.GetValueOrDefault(WeightLabel, "1");
-        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var weight) && weight <= MaxWeight
-            ? weight
-            : throw new TaskException($"label {WeightLabel}={text} must be a whole number from 0 to {MaxWeight}");
-    }
+    private static int WeightOf(Dictionary<string, string> labels) =>
+        KnownLabels.Weight.Read(Checked(labels, KnownLabels.Weight, $"must be {KnownLabels.Weight.Expected}"))!.Value;
 
-    private static TimeSpan? Duration(Dictionary<string, string> labels, string name)
-    {
-        if (!labels.TryGetValue(name, out var text))
-        {
-            return null;
-        }
+    private static TimeSpan? Duration(Dictionary<string, string> labels, DurationLabel label) =>
+        label.Read(Checked(labels, label, "must be a time such as 90s, 30m or 2h"));
 
-        var unit = text.Length > 0 ? text[^1] switch { 's' => 1, 'm' => 60, 'h' => 3600, _ => 0 } : 0;
-        return unit > 0 && int.TryParse(text.AsSpan(0, text.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count > 0 && count <= int.MaxValue / unit
-            ? TimeSpan.FromSeconds((double)count * unit)
-            : throw new TaskException($"label {name}={text} must be a time such as 90s, 30m or 2h");
-    }
+    // Managers refuse wrong values, but an earlier release may have stored one.
+    private static Dictionary<string, string> Checked(Dictionary<string, string> labels, LabelDefinition label, string complaint) =>
+        label.TextIn(labels) is { } text && !label.Accepts(text)
+            ? throw new TaskException($"label {label.Name}={text} {complaint}") : labels;
 }

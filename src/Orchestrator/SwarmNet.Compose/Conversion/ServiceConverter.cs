@@ -1,6 +1,7 @@
 using System.Globalization;
 using Docker.DotNet.Models;
 using SwarmNet.Compose.Schema;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Conversion;
 
@@ -21,11 +22,11 @@ internal static class ServiceConverter
 
         var labels = stack.Labels(deploy);
         labels[StackLabels.Image] = container.Image!;
-        foreach (var (option, label) in DeployWords.All)
+        foreach (var label in DeployWords.All)
         {
-            if (deploy[option].Text is { } value && !labels.TryAdd(label, value))
+            if (deploy[label.ComposeKey!] is { Text: { } value } option && !labels.TryAdd(label.Name, label.Portable(value)))
             {
-                throw deploy[option].Error($"the label {label} says the same: keep one of the two");
+                throw option.Error($"the label {label.Name} says the same: keep one of the two");
             }
         }
 
@@ -192,7 +193,8 @@ internal static class ServiceConverter
         .SelectMany(port =>
         {
             var hostIp = port["host_ip"].Text?.Trim('[', ']') ?? "";
-            var (first, count) = ShortForms.PortRange(port["published"].Text ?? "0")!.Value;
+            var range = PortRange.Parse(port["published"].Text ?? "0")!;
+            var (first, count) = ((int)range.First, (int)range.Count);
             stack.Sources.Spend(count * port.Node!.Weight, port.At);
             return Enumerable.Range(first, count).Select(published => (new PortConfig
             {

@@ -3,6 +3,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Compose.Loading;
 using SwarmNet.Compose.Schema;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Conversion;
 

@@ -1,4 +1,5 @@
 using SwarmNet.Compose.Schema;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Conversion;
 

@@ -12,7 +12,7 @@ internal static class ServiceExporter
     {
         var task = service.TaskTemplate ?? new();
         var dependencies = Dependencies(service, stack);
-        var words = DeployWords.All.Where(word => service.Labels?.TryGetValue(word.Label, out var value) == true && value.Length > 0).ToList();
+        var words = DeployWords.All.Where(word => word.TextIn(service.Labels) is { Length: > 0 }).ToList();
         return ContainerExporter.Export(task.ContainerSpec ?? new(), stack).With(
             ("depends_on", dependencies),
             ("logging", Map(("driver", Text(task.LogDriver?.Name)), ("options", Pairs(task.LogDriver?.Options)))),
@@ -25,7 +25,7 @@ internal static class ServiceExporter
                 ("replicas", Number(service.Mode?.Replicated?.Replicas ?? service.Mode?.ReplicatedJob?.TotalCompletions)),
                 ("x-max-concurrent", service.Mode?.ReplicatedJob is { } job && job.MaxConcurrent != job.TotalCompletions ? Number(job.MaxConcurrent) : null),
                 ("endpoint_mode", Text(service.EndpointSpec?.Mode, unless: "vip")),
-                ("labels", Pairs(service.Labels, [StackLabels.Namespace, StackLabels.Image, dependencies is null ? "" : StackLabels.DependsOn, .. words.Select(word => word.Label)])),
+                ("labels", Pairs(service.Labels, [StackLabels.Namespace, StackLabels.Image, dependencies is null ? "" : StackLabels.DependsOn, .. words.Select(word => word.Name)])),
                 ("update_config", Update(service.UpdateConfig)),
                 ("rollback_config", Update(service.RollbackConfig)),
                 ("restart_policy", Restart(task.RestartPolicy)),
@@ -34,7 +34,7 @@ internal static class ServiceExporter
                     ("constraints", Texts(task.Placement?.Constraints)),
                     ("preferences", List(task.Placement?.Preferences, preference => Map(("spread", Text(preference.Spread?.SpreadDescriptor))))),
                     ("max_replicas_per_node", Number(task.Placement?.MaxReplicas)))),
-                .. words.Select(word => (word.Option, Text(service.Labels![word.Label]))),
+                .. words.Select(word => (word.ComposeKey!, Text(word.TextIn(service.Labels)))),
             ])));
     }
 

@@ -1,5 +1,6 @@
 using SwarmNet.Compose.Schema;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Loading;
 

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using SwarmNet.Compose.Notation;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 using static SwarmNet.Compose.Schema.ValueShape;
 
 namespace SwarmNet.Compose.Schema;
@@ -46,7 +47,7 @@ internal static partial class ComposeSchema
         { "mode", OneOf("replicated", "global", "replicated-job", "global-job") },
         { "endpoint_mode", OneOf("vip", "dnsrr") },
         { "replicas x-max-concurrent", Count },
-        { string.Join(' ', DeployWords.All.Select(word => word.Option)), Text },
+        { string.Join(' ', DeployWords.All.Select(word => word.ComposeKey)), Text },
         { "labels", s_pairs },
         { "update_config rollback_config", s_update },
         { "resources", new ObjectShape { { "limits", new ObjectShape { { "cpus", Cpus }, { "memory", Size }, { "pids", Integer } } }, { "reservations", s_reservations } } },
@@ -92,7 +93,7 @@ internal static partial class ComposeSchema
     private static readonly Shape s_port = new ObjectShape
     {
         { "target!", Whole("a port from 1 to 65535", 1, ushort.MaxValue) },
-        { "published", Parsed("a port up to 65535, or a range like 8000-8010", isPlain: true, text => text.Length == 0 || ShortForms.PortRange(text) is not null ? text : null) },
+        { "published", Parsed("a port up to 65535, or a range like 8000-8010", isPlain: true, text => text.Length == 0 || PortRange.Parse(text) is not null ? text : null) },
         { "protocol", OneOf("tcp", "udp", "sctp") },
         { "mode", OneOf("ingress", "host") },
         { "name host_ip app_protocol", Text },

@@ -1,6 +1,7 @@
 using System.Collections;
 using SwarmNet.Compose.Loading;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Schema;
 

@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Net;
 using SwarmNet.Compose.Loading;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Schema;
 
@@ -19,44 +19,28 @@ internal static class ShortForms
             return [node];
         }
 
-        var slash = node.Text.Split('/', 2);
-        var parts = slash[0].Split(':');
-        var address = string.Join(':', parts.SkipLast(2)).Trim('[', ']');
-        var published = parts.Length > 1 ? parts[^2] : "";
-        var outer = PortRange(published);
-        if (PortRange(parts[^1]) is not { } inner || (published.Length > 0 && outer is null) || (address.Length > 0 && !IPAddress.TryParse(address, out _)))
+        var (address, published, target, protocol) = PortSpec.Split(node.Text);
+        var outer = PortRange.Parse(published);
+        if (PortRange.Parse(target) is not { } inner || (published.Length > 0 && outer is null)
+            || (address.Length > 0 && !IPAddress.TryParse(address, out _)))
         {
             throw Shape.Expected("[PUBLISHED:]TARGET[/PROTOCOL] with ports up to 65535, like 8080:80", node);
         }
 
-        return inner.Count > 1 && outer is not null && outer.Value.Count != inner.Count
+        return inner.Count > 1 && outer is not null && outer.Count != inner.Count
             ? throw Shape.Expected("two ranges of the same length", node)
-            : Enumerable.Range(0, inner.Count).Select(i => Node.Map(
+            : Enumerable.Range(0, (int)inner.Count).Select(i => Node.Map(
                 node.At,
                 ("target", node.Part($"{inner.First + i}")),
                 ("published", node.Part(inner.Count == 1 ? published : $"{outer?.First + i}")),
                 ("host_ip", node.Part(address)),
-                ("protocol", node.Part(slash.ElementAtOrDefault(1)))));
-    }
-
-    /// <summary><c>80</c> or <c>8000-8010</c>; null when it is neither.</summary>
-    public static (int First, int Count)? PortRange(string text)
-    {
-        var ends = text.Split('-', 2);
-        return ushort.TryParse(ends[0], NumberStyles.None, CultureInfo.InvariantCulture, out var first)
-            && ushort.TryParse(ends[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var last) && last >= first ? (first, last - first + 1) : null;
+                ("protocol", node.Part(protocol))));
     }
 
     /// <summary><c>[SOURCE:]TARGET[:OPTIONS]</c>; in both forms the source of a bind mount becomes absolute.</summary>
     public static Node Mount(Node node, Scope scope)
     {
-        node = node.Text?.Split(':') switch
-        {
-            null => node,
-            [{ Length: > 0 }] => Node.Map(node.At, ("type", node.Part("volume")), ("target", node)),
-            [{ Length: > 0 } source, { Length: > 0 } target, .. { Length: <= 1 } options] => Mount(node, source, target, options.FirstOrDefault() ?? ""),
-            _ => throw Shape.Expected("[SOURCE:]TARGET[:OPTIONS], like data:/var/lib/data:ro", node),
-        };
+        node = node.Text is null ? node : Mount(node, node.Text);
         return "bind".Equals(node["type"]?.Text, StringComparison.OrdinalIgnoreCase) && node["source"] is { Text: not (null or ['{', '{', ..]) } path && !scope.IsUnresolved(path)
             ? node.With(("source", path.Part(scope.Resolve(path.Text, path.At))))
             : node;
@@ -96,17 +80,26 @@ internal static class ShortForms
         node.At,
         ValueShape.TextOf(node).Split(['=', ':'], 2) is ["seccomp", not ("unconfined" or "builtin" or ['{', ..]) and var file] ? $"seccomp={scope.Resolve(file, node.At)}" : node.Text!);
 
-    private static Node Mount(Node node, string source, string target, string options)
+    private static Node Mount(Node node, string text)
     {
-        var mount = Node.Map(node.At, ("type", node.Part(source[0] is '/' or '.' or '~' ? "bind" : "volume")), ("source", node.Part(source)), ("target", node.Part(target)));
-        return options.Split(',', StringSplitOptions.RemoveEmptyEntries).Aggregate(mount, (before, option) => before.With(option switch
+        // A variable may have left the options empty.
+        if (!VolumeSpec.TryParse(text.Split(':') is [_, _, ""] ? text[..^1] : text, out var spec))
         {
-            "ro" => ("read_only", node.Part("true")),
-            "rw" => ("read_only", null),
-            "nocopy" => ("volume", Node.Map(node.At, ("nocopy", node.Part("true")))),
-            "cached" or "delegated" or "consistent" => ("consistency", node.Part(option)),
-            "z" or "Z" => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("selinux", node.Part(option)))),
-            "shared" or "slave" or "private" or "rshared" or "rslave" or "rprivate" => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("propagation", node.Part(option)))),
+            throw Shape.Expected("[SOURCE:]TARGET[:OPTIONS], like data:/var/lib/data:ro", node);
+        }
+
+        var type = node.Part(spec.Source is ['/' or '.' or '~', ..] ? "bind" : "volume");
+        var mount = Node.Map(node.At, ("type", type), ("source", node.Part(spec.Source)),
+            ("target", spec.Source is null ? node : node.Part(spec.Target)));
+        return spec.Options.Where(option => option.Length > 0)
+            .Aggregate(mount, (before, option) => before.With(VolumeSpec.KindOf(option) switch
+        {
+            VolumeOption.ReadOnly => ("read_only", node.Part("true")),
+            VolumeOption.ReadWrite => ("read_only", null),
+            VolumeOption.NoCopy => ("volume", Node.Map(node.At, ("nocopy", node.Part("true")))),
+            VolumeOption.Consistency => ("consistency", node.Part(option)),
+            VolumeOption.Relabel => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("selinux", node.Part(option)))),
+            VolumeOption.Propagation => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("propagation", node.Part(option)))),
             _ => throw new FormatException($"unknown option \"{option}\" in {node}: expected ro, rw, nocopy, z, Z, or a propagation like rslave"),
         }));
     }

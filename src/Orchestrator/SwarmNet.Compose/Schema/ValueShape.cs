@@ -2,6 +2,7 @@ using System.Globalization;
 using SwarmNet.Compose.Loading;
 using SwarmNet.Compose.Notation;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Schema;
 

@@ -1,4 +1,5 @@
 using SwarmNet.Compose.Schema;
+using SwarmNet.Grammar;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using SwarmNet.Grammar;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Images;
@@ -35,7 +36,8 @@ public sealed partial class ImageStore
         var names = new Dictionary<string, SortedSet<string>>(StringComparer.Ordinal);
         foreach (var reference in references)
         {
-            var isWhole = ImageReference.TryParse(reference, out var name, out _) && name.Digest is null && reference.LastIndexOf(':') <= reference.LastIndexOf('/');
+            var isWhole = ImageReference.TryParse(reference, out var name, out _)
+                && ImageParts.Split(reference) is { Tag: null, Digest: null };
             var prefix = name?.Repository + ":";
             var all = !isWhole ? [] : List().SelectMany(image => image.RepoTags.Where(tag => tag.StartsWith(prefix, StringComparison.Ordinal)).Select(tag => (image.Id, Tag: tag))).ToList();
             if (all.Count == 0)

@@ -18,7 +18,9 @@ internal sealed record RegistryEndpoint(Uri Root, RegistryCredentials? Credentia
             return [.. options.Mirrors.Select(m => new RegistryEndpoint(m, null, IsVerified: true)), new(new Uri($"https://{DockerHub}"), credentials, IsVerified: true)];
         }
 
-        var encrypted = new RegistryEndpoint(new Uri($"https://{domain}"), credentials, IsVerified: true);
+        var encrypted = Uri.TryCreate($"https://{domain}", UriKind.Absolute, out var root)
+            ? new RegistryEndpoint(root, credentials, IsVerified: true)
+            : throw new ImageException(ImageError.Invalid, $"the registry {domain} is not a valid host and port");
         return options.IsInsecure(domain)
             ? [encrypted with { IsVerified = false }, encrypted with { Root = new Uri($"http://{domain}"), IsVerified = false }]
             : [encrypted];

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
@@ -7,6 +6,7 @@ using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Grammar;
 using SwarmNet.Manager.Access;
 using SwarmNet.Protocol;
 
@@ -78,13 +78,9 @@ internal sealed class GrantRoutes(Func<ClusterAccess> cluster, TimeProvider time
         }
     }
 
-    private static Grant.Types.PortRange ParsePorts(string text)
-    {
-        var ends = Array.ConvertAll(text.Split('-', 2), end => ushort.TryParse(end, NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : 0u);
-        return ends[0] > 0 && ends[0] <= ends[^1]
-            ? new() { First = ends[0], Last = ends[^1] }
-            : throw new ApiException(400, $"\"{text}\" is neither a port nor a range of them: 8080 and 8000-8099 are");
-    }
+    private static Grant.Types.PortRange ParsePorts(string text) => PortRange.Parse(text) is { First: > 0 } range
+        ? new() { First = range.First, Last = range.Last }
+        : throw new ApiException(400, $"\"{text}\" is neither a port nor a range of them: 8080 and 8000-8099 are");
 
     private static void Write(Utf8JsonWriter json, Caller caller)
     {

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.EngineApi.Http;
 
@@ -40,13 +41,9 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
     /// <summary>A boolean parameter as Go's <c>strconv.ParseBool</c> takes it, false when empty. Throws <see cref="ApiException"/> for anything else.</summary>
     /// <param name="name">The parameter.</param>
     /// <param name="withCause">Some of Docker's refusals name the parser, others do not.</param>
-    public bool QueryBool(string name, bool withCause = true) => Query(name) switch
-    {
-        "" or "0" or "f" or "F" or "false" or "FALSE" or "False" => false,
-        "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
-        var word => throw new ApiException(
-            400, $"invalid value for {name}: {word}{(withCause ? $": strconv.ParseBool: parsing \"{word}\": invalid syntax" : "")}"),
-    };
+    public bool QueryBool(string name, bool withCause = true) => Query(name) is { Length: > 0 } word
+        && (BooleanText.Parse(word) ?? throw new ApiException(
+            400, $"invalid value for {name}: {word}{(withCause ? $": strconv.ParseBool: parsing \"{word}\": invalid syntax" : "")}"));
 
     /// <summary>The <c>filters</c> parameter.</summary>
     public ApiFilters Filters() => ApiFilters.Parse(Query("filters"));

@@ -1,11 +1,11 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.EngineApi.Json;
 
 /// <summary>Times and durations as Docker's API writes them: RFC 3339 with as many of nine decimals as are needed, and integer nanoseconds.</summary>
-internal static partial class GoTime
+internal static class GoTime
 {
     /// <summary>Go's zero time, also what an unset timestamp reads as.</summary>
     public const string Zero = "0001-01-01T00:00:00Z";
@@ -74,28 +74,11 @@ internal static partial class GoTime
     /// <summary>Reads Go's durations, for example <c>1h30m</c> or <c>1.5h</c>; false for anything else, and for more than a hundred years.</summary>
     public static bool TryParseDuration(string text, out TimeSpan duration)
     {
-        duration = default;
-        var parts = DurationGrammar().Match(text);
-        if (!parts.Success)
-        {
-            return false;
-        }
-
-        var seconds = parts.Groups["number"].Captures.Zip(parts.Groups["unit"].Captures, (number, unit) => double.Parse(number.Value, CultureInfo.InvariantCulture) * unit.Value switch
-        {
-            "h" => 3600,
-            "m" => 60,
-            "s" => 1,
-            "ms" => 1e-3,
-            "ns" => 1e-9,
-            _ => 1e-6,
-        }).Sum();
-        duration = seconds < 36525 * 86400.0 ? TimeSpan.FromSeconds(seconds) : default;
-        return seconds < 36525 * 86400.0;
+        // A sign, or "0" without a unit, makes it a Unix time.
+        var isValid = DurationText.TryParse(text, out duration) && text is not ("0" or ['+' or '-', ..]) && duration.Days < 36525;
+        duration = isValid ? duration : default;
+        return isValid;
     }
-
-    [GeneratedRegex(@"^(?:(?<number>[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?<unit>ns|us|µs|μs|ms|s|m|h))+\z", RegexOptions.CultureInvariant)]
-    private static partial Regex DurationGrammar();
 
     private static string Format(Timestamp time, bool trimmed)
     {

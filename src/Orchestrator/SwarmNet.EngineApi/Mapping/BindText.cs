@@ -1,3 +1,4 @@
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 using Propagation = SwarmNet.Protocol.Mount.Types.BindOptions.Types.MountPropagation;
 
@@ -9,39 +10,41 @@ internal static class BindText
     /// <summary>Reads one. Throws <see cref="ConversionException"/> with Docker's text.</summary>
     public static Mount Parse(string text)
     {
-        var parts = text.Split(':');
-        if (parts.Length is < 2 or > 3 || parts.Any(part => part.Length == 0))
+        if (!VolumeSpec.TryParse(text, out var spec) || spec.Source is null)
         {
             throw new ConversionException($"invalid volume specification: '{text}'");
         }
 
-        var isBind = parts[0].StartsWith('/');
-        if (!parts[1].StartsWith('/'))
+        var isBind = spec.Source.StartsWith('/');
+        if (!spec.Target.StartsWith('/'))
         {
-            throw new ConversionException($"invalid volume specification: '{text}': invalid mount config for type \"{(isBind ? "bind" : "volume")}\": invalid mount path: '{parts[1]}' mount path must be absolute");
+            throw new ConversionException(
+                $"invalid volume specification: '{text}': invalid mount config for type \"{(isBind ? "bind" : "volume")}\": "
+                + $"invalid mount path: '{spec.Target}' mount path must be absolute");
         }
 
-        var mount = new Mount { Type = isBind ? Mount.Types.MountType.Bind : Mount.Types.MountType.Volume, Source = parts[0], Target = parts[1] };
+        var type = isBind ? Mount.Types.MountType.Bind : Mount.Types.MountType.Volume;
+        var mount = new Mount { Type = type, Source = spec.Source, Target = spec.Target };
         if (isBind)
         {
             mount.BindOptions = new Mount.Types.BindOptions { CreateMountpoint = true };
         }
 
-        foreach (var option in parts.Length == 3 ? parts[2].Split(',') : [])
+        foreach (var option in spec.Options)
         {
-            switch (option)
+            switch (VolumeSpec.KindOf(option))
             {
-                case "ro":
+                case VolumeOption.ReadOnly:
                     mount.Readonly = true;
                     break;
 
                 // Labels of SELinux, and advice for virtual machines' file systems: nothing to do on this host.
-                case "rw" or "z" or "Z" or "cached" or "delegated" or "consistent":
+                case VolumeOption.ReadWrite or VolumeOption.Relabel or VolumeOption.Consistency:
                     break;
-                case "nocopy" when !isBind:
+                case VolumeOption.NoCopy when !isBind:
                     mount.VolumeOptions = new Mount.Types.VolumeOptions { Nocopy = true };
                     break;
-                case "private" or "rprivate" or "shared" or "rshared" or "slave" or "rslave" when isBind:
+                case VolumeOption.Propagation when isBind:
                     mount.BindOptions!.Propagation = Enum.Parse<Propagation>(option, ignoreCase: true);
                     break;
                 default:

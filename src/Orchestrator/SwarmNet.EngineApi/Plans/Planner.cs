@@ -158,7 +158,7 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
         }
 
         var spec = ServiceRoutes.ReadSpec(request, body);
-        step.Warnings.AddRange(ServiceRoutes.Warnings(spec));
+        step.Warnings.AddRange(ServiceWarnings.Of(spec));
         Resolve(spec);
         if (existing is null)
         {

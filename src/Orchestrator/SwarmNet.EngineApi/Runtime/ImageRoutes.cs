@@ -3,6 +3,7 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.EngineApi.Runtime;
 
@@ -182,10 +183,7 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
             return (null, null);
         }
 
-        var colon = repository.LastIndexOf(':');
-        return tag.Length == 0 && colon > repository.LastIndexOf('/')
-            ? (repository[..colon], repository[(colon + 1)..])
-            : (repository, tag.Length == 0 ? null : tag);
+        return tag.Length == 0 ? ImageParts.CutTag(repository) : (repository, tag);
     }
 
     // A pattern is a name, with or without tag, where * stands for anything but a slash.

@@ -5,6 +5,7 @@ using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.EngineApi.Runtime;
 
@@ -29,7 +30,7 @@ internal sealed class RegistryRoutes(ImagePuller? puller, ImageRoutes images)
     /// <summary>The name in a request, and whether it has neither tag nor digest: then all tags are meant here, unlike in Docker's commands.</summary>
     private static (ImageReference Name, bool IsWhole) Name(string image, string tag) => (
         Name(tag.Length == 0 ? image : image + (tag.StartsWith("sha256:", StringComparison.Ordinal) ? '@' : ':') + tag),
-        tag.Length == 0 && image.LastIndexOf(':') <= image.LastIndexOf('/'));
+        tag.Length == 0 && ImageParts.Split(image) is { Tag: null, Digest: null });
 
     private async Task PullAsync(ApiRequest request)
     {

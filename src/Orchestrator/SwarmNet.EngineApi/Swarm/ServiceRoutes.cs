@@ -63,7 +63,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         {
             json.WriteStartObject();
             json.WriteString("ID", service.Id);
-            json.StringListIfAny("Warnings", Warnings(spec));
+            json.StringListIfAny("Warnings", ServiceWarnings.Of(spec));
             json.WriteEndObject();
         });
     }
@@ -93,7 +93,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            if (Warnings(spec) is { Count: > 0 } warnings)
+            if (ServiceWarnings.Of(spec) is { Count: > 0 } warnings)
             {
                 json.StringList("Warnings", warnings);
             }
@@ -112,11 +112,6 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         await access.ControlFor(request).RemoveServiceAsync(ObjectLookup.Service(access.View, request["id"]).Id, request.Aborted);
         await request.WriteEmptyAsync(200);
     }
-
-    /// <summary>What clients give as a matter of course and no driver uses: Docker takes it too, but does not say so.</summary>
-    public static List<string> Warnings(ServiceSpec spec) =>
-        [.. spec.Task.Networks.Concat(spec.Networks).Where(network => network.DriverAttachmentOpts.Count > 0).Select(network =>
-            $"the driver of network {network.Target} knows no options of a service: {string.Join(", ", network.DriverAttachmentOpts.Keys.Order(StringComparer.Ordinal))}; give options to the network itself")];
 
     public static ServiceSpec ReadSpec(ApiRequest request, GoObject body)
     {

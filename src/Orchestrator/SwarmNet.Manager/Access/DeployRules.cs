@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Google.Protobuf;
+using SwarmNet.Grammar;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Store;
@@ -112,7 +113,7 @@ public sealed partial class DeployRules(Grant grant)
     /// <summary>An update keeps the credentials of whoever deployed before, and an engine shows them to the image's registry.</summary>
     private static string? OfCredentials(ServiceSpec? earlier, ContainerSpec container)
     {
-        static string Registry(string image) => image.Split('/') is [var host, _, ..] && (host.AsSpan().ContainsAny('.', ':') || host == "localhost" || host.Any(char.IsUpper)) ? host : "docker.io";
+        static string Registry(string image) => ImageParts.Split(image).Domain;
 
         // "e30=" is {}: a client that has none.
         return earlier?.Task.Container is { PullOptions.RegistryAuth: not ("" or "e30=") } had && had.PullOptions.Equals(container.PullOptions) && Registry(had.Image) != Registry(container.Image)

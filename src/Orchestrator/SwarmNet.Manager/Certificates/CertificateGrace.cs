@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using SwarmNet.Ca;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -16,8 +17,7 @@ internal static class CertificateGrace
     /// <summary>How long a certificate lasts that a manager has signed for itself: until there is a leader to sign one.</summary>
     private static readonly TimeSpan s_stopgap = TimeSpan.FromHours(1);
 
-    /// <exception cref="FormatException">The label is no time, or too long a one.</exception>
-    public static TimeSpan Of(ClusterSpec? spec) => LabelValue.Duration(spec?.Annotations?.Labels, Label, TimeSpan.FromDays(365)) ?? TimeSpan.FromDays(30);
+    public static TimeSpan Of(ClusterSpec? spec) => KnownLabels.CertGrace.ReadOrDefault(spec?.Annotations?.Labels)!.Value;
 
     /// <summary>Whether a certificate that ends at <paramref name="end"/> may be renewed without TLS taking it.</summary>
     public static bool Covers(ClusterSpec? spec, DateTimeOffset end, DateTimeOffset now) => Of(spec) is var grace && grace > TimeSpan.Zero && now - end <= grace;

@@ -1,7 +1,7 @@
 using SwarmNet.Ca;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Extensions;
-using SwarmNet.Manager.Scheduler;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Control;
@@ -11,7 +11,8 @@ internal static class ClusterValidator
 {
     private const int MaxExternalCas = 8;
 
-    public static void Check(ClusterSpec spec)
+    /// <summary>Checks a new swarm, or the successor of <paramref name="stored"/>.</summary>
+    public static void Check(ClusterSpec spec, ClusterSpec? stored = null)
     {
         if (spec.CaConfig?.NodeCertExpiry?.ToTimeSpan() < RootCa.MinNodeValidity)
         {
@@ -19,15 +20,14 @@ internal static class ClusterValidator
         }
 
         ServiceValidator.CheckNotNegative(spec.Dispatcher?.HeartbeatPeriod, "heartbeat time period cannot be a negative duration");
-        HostAccessPolicy.CheckCluster(spec);
-        Refuse.Unreadable(() => StrategyLabel.Check(spec.Annotations));
-        Refuse.Unreadable(() => CertificateGrace.Of(spec));
-        ManagerExtension.CheckAll(extension => extension.Check(spec));
-        if (ReachPolicy.Of(spec) is null)
+        if (ReachPolicy.Of(spec) is null
+            && spec.Annotations.Labels[ReachPolicy.Label] != stored?.Annotations?.Labels.GetValueOrDefault(ReachPolicy.Label))
         {
             throw Refuse.Invalid($"--reach (the swarm's label {ReachPolicy.Label}) must be all, read or none");
         }
 
+        LabelRules.Check(LabelTargets.Swarm, spec.Annotations?.Labels, stored?.Annotations?.Labels);
+        ManagerExtension.CheckAll(extension => extension.Check(spec));
         if (spec.CaConfig is { } ca)
         {
             if (ca.SigningCaKey.Length > 0 && ca.SigningCaCert.Length == 0)

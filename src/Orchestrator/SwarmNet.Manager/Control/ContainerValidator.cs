@@ -1,5 +1,6 @@
 using System.Net;
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
 
@@ -15,7 +16,7 @@ internal static class ContainerValidator
             throw Refuse.Invalid("ContainerSpec: image reference must be provided");
         }
 
-        if (!ImageReference.IsValid(container.Image))
+        if (!ImageParts.IsPullable(container.Image))
         {
             throw Refuse.Invalid($"ContainerSpec: {TemplateText.Quote(container.Image)} is not a valid repository/tag");
         }
@@ -26,24 +27,6 @@ internal static class ContainerValidator
         CheckNames(container);
         CheckHealth(container.Healthcheck);
         CheckTemplates(service, container);
-        CheckPullPolicy(service, container);
-    }
-
-    private static void CheckPullPolicy(Annotations service, ContainerSpec container)
-    {
-        if (service.Labels.ContainsKey(PullPolicyLabel.Name))
-        {
-            throw Refuse.Invalid($"{PullPolicyLabel.Name} is a label of the containers (--container-label), not of the service");
-        }
-
-        try
-        {
-            _ = PullPolicyLabel.Of(container);
-        }
-        catch (FormatException e)
-        {
-            throw Refuse.Invalid($"ContainerSpec: {e.Message}");
-        }
     }
 
     private static void CheckSeccomp(Privileges.Types.SeccompOpts? seccomp)

@@ -25,7 +25,7 @@ public sealed partial class ControlApi
     public async Task<Cluster> UpdateClusterAsync(
         string? id, ulong version, ClusterSpec spec, ClusterRotation rotation, CancellationToken cancellationToken)
     {
-        ClusterValidator.Check(spec);
+        ClusterValidator.Check(spec, store.View.Cluster?.Spec);
         spec = spec.Clone();
 
         // External CAs are asked outside the store's writer.

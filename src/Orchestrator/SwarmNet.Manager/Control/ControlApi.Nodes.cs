@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using SwarmNet.Manager.Extensions;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -16,7 +16,7 @@ public sealed partial class ControlApi
     /// </summary>
     public async Task<Node> UpdateNodeAsync(string id, ulong version, NodeSpec spec, CancellationToken cancellationToken)
     {
-        ManagerExtension.CheckAll(extension => extension.Check(spec));
+        LabelRules.Check(LabelTargets.Node, spec.Annotations?.Labels, store.View.Nodes.Get(id)?.Spec?.Annotations?.Labels);
         using var changes = store.Watch(change => change.Subject is null or Node);
         using var patience = new CancellationTokenSource(PromotionPatience, store.Time);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);

@@ -12,7 +12,7 @@ public sealed partial class ControlApi
     /// <summary>Creates a service; the stored object.</summary>
     public Task<Service> CreateServiceAsync(ServiceSpec spec, CancellationToken cancellationToken)
     {
-        spec = Completed(spec);
+        spec = Completed(spec, stored: null);
         return WriteAsync(
             transaction =>
             {
@@ -40,7 +40,7 @@ public sealed partial class ControlApi
     {
         if (rollback == RollbackMode.None)
         {
-            spec = Completed(spec);
+            spec = Completed(spec, store.View.Services.Get(id)?.Spec);
         }
 
         return WriteAsync(
@@ -86,9 +86,9 @@ public sealed partial class ControlApi
         },
         cancellationToken);
 
-    private static ServiceSpec Completed(ServiceSpec given)
+    private static ServiceSpec Completed(ServiceSpec given, ServiceSpec? stored)
     {
-        ServiceValidator.Check(given);
+        ServiceValidator.Check(given, stored);
         var spec = given.Clone();
         ManagerExtension.CheckAll(extension => extension.Complete(spec));
         return spec;

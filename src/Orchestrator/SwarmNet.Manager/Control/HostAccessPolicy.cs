@@ -15,19 +15,12 @@ internal static class HostAccessPolicy
 
     public static void CheckService(StoreView view, ServiceSpec spec)
     {
-        if (spec.Annotations.Labels.Keys.FirstOrDefault(label => label is HostAccess.PrivilegedLabel or HostAccess.DevicesLabel) is { } misplaced)
-        {
-            throw Refuse.Invalid($"{misplaced} is a label of the containers, not of the service: use --container-label, or 'labels' outside of 'deploy' in a Compose file");
-        }
-
-        CheckFormat(() => HostAccess.Of(spec.Task.Container));
+        Refuse.Unreadable(() => HostAccess.Of(spec.Task.Container));
         if (!Allows(view, spec))
         {
             throw Refuse.Precondition(Refusal);
         }
     }
-
-    public static void CheckCluster(ClusterSpec spec) => CheckFormat(() => spec.Annotations is { } given && HostAccess.IsTrue(given.Labels, HostAccess.PolicyLabel));
 
     /// <summary>Refuses to turn the policy off while it is in use: that would either stop services unasked, or claim what is not so.</summary>
     public static void CheckChange(StoreView view, ClusterSpec before, ClusterSpec after)
@@ -52,16 +45,4 @@ internal static class HostAccessPolicy
     // An update that is under way, or paused, has left tasks of the specification before.
     private static bool Uses(StoreView view, Service service) => HostAccess.IsAskedBy(service.Spec.Task)
         || view.TasksOfService(service.Id).Any(task => task.DesiredState <= TaskState.Complete && !task.IsFinished() && HostAccess.IsAskedBy(task.Spec));
-
-    private static void CheckFormat<T>(Func<T> read)
-    {
-        try
-        {
-            read();
-        }
-        catch (FormatException e)
-        {
-            throw Refuse.Invalid(e.Message);
-        }
-    }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Scheduler;
 using SwarmNet.Protocol;
@@ -17,7 +18,8 @@ internal static class ServiceValidator
     /// </summary>
     private const int MaxBytes = 512 << 10;
 
-    public static void Check(ServiceSpec spec)
+    /// <summary>Checks a new service, or the successor of <paramref name="stored"/>.</summary>
+    public static void Check(ServiceSpec spec, ServiceSpec? stored = null)
     {
         if (spec.CalculateSize() is > MaxBytes and var size)
         {
@@ -36,7 +38,8 @@ internal static class ServiceValidator
             UnsupportedOptions.Check(spec);
         }
 
-        Refuse.Unreadable(() => StrategyLabel.Check(spec.Annotations));
+        LabelRules.Check(LabelTargets.Service, spec.Annotations.Labels, stored?.Annotations?.Labels);
+        LabelRules.Check(LabelTargets.Container, spec.Task?.Container?.Labels, stored?.Task?.Container?.Labels);
         Refuse.Unreadable(() => Orchestrators.MoveLabels.Check(spec));
         ManagerExtension.CheckAll(extension => extension.Check(spec));
     }

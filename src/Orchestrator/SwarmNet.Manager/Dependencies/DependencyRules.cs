@@ -20,14 +20,9 @@ internal static class DependencyRules
         }
     }
 
-    /// <summary>Refuses a label that is malformed, misplaced or closes a cycle.</summary>
+    /// <summary>Refuses a label that is malformed or closes a cycle.</summary>
     public static void Check(StoreView view, ServiceSpec spec)
     {
-        if (spec.Task.Container?.Labels.ContainsKey(ServiceDependency.Label) == true)
-        {
-            throw Refuse.Invalid($"{ServiceDependency.Label} is a label of the service (--label, deploy.labels), not of its containers");
-        }
-
         try
         {
             _ = Parse(spec);

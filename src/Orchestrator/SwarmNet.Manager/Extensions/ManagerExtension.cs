@@ -30,18 +30,13 @@ internal abstract partial class ManagerExtension
     /// <summary>How long a task that is told to stop may take, by what its service asks for, until it gets its signal.</summary>
     public virtual TimeSpan TimeBeforeSignal(SwarmTask task) => TimeSpan.Zero;
 
-    /// <summary>Throws a <see cref="FormatException"/> or a refusal for labels of its own that make no sense.</summary>
+    /// <summary>Throws a <see cref="FormatException"/> or a refusal for what the registry of labels cannot check by itself.</summary>
     public virtual void Check(ServiceSpec spec)
     {
     }
 
     /// <inheritdoc cref="Check(ServiceSpec)"/>
     public virtual void Check(ClusterSpec spec)
-    {
-    }
-
-    /// <inheritdoc cref="Check(ServiceSpec)"/>
-    public virtual void Check(NodeSpec spec)
     {
     }
 

@@ -1,3 +1,4 @@
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Orchestrators;
@@ -8,13 +9,12 @@ internal static class MoveLabels
     public const string Order = "swarmnet.move-order";
     public const string Timeout = "swarmnet.move-timeout";
 
-    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(5);
-
-    /// <exception cref="FormatException">One has a wrong value, or could have no effect.</exception>
+    /// <exception cref="FormatException">One could have no effect.</exception>
     public static void Check(ServiceSpec spec)
     {
-        var order = LabelValue.Word(spec.Annotations?.Labels, Order, "start-first", "stop-first");
-        if ((ReadTimeout(spec) is not null ? Timeout : order == "start-first" ? Order : null) is { } label && spec.Replicated is null)
+        var order = spec.Annotations.Labels.GetValueOrDefault(Order);
+        var label = spec.Annotations.Labels.ContainsKey(Timeout) ? Timeout : order == "start-first" ? Order : null;
+        if (label is not null && spec.Replicated is null)
         {
             throw new FormatException($"the label {label} is for replicated services: the tasks of global services and of jobs are not moved");
         }
@@ -29,18 +29,5 @@ internal static class MoveLabels
     public static bool IsStopFirst(ServiceSpec spec) => spec.Annotations?.Labels.GetValueOrDefault(Order) == "stop-first";
 
     /// <summary>So long the new task may take to run.</summary>
-    public static TimeSpan TimeoutOf(ServiceSpec spec)
-    {
-        try
-        {
-            return ReadTimeout(spec) ?? DefaultTimeout;
-        }
-        catch (FormatException)
-        {
-            // Stored before anybody checked it.
-            return DefaultTimeout;
-        }
-    }
-
-    private static TimeSpan? ReadTimeout(ServiceSpec spec) => LabelValue.Duration(spec.Annotations?.Labels, Timeout, TimeSpan.FromDays(1));
+    public static TimeSpan TimeoutOf(ServiceSpec spec) => KnownLabels.MoveTimeout.ReadOrDefault(spec.Annotations?.Labels)!.Value;
 }

@@ -1,5 +1,4 @@
 using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Scheduler;
 
@@ -7,9 +6,6 @@ namespace SwarmNet.Manager.Scheduler;
 internal static class StrategyLabel
 {
     public const string Name = "swarmnet.strategy";
-
-    /// <exception cref="FormatException">It has another value.</exception>
-    public static void Check(Annotations? annotations) => LabelValue.Word(annotations?.Labels, Name, "spread", "binpack", "random");
 
     /// <summary>The service's, else the swarm's, else spread.</summary>
     public static Strategy Of(StoreView view, string serviceId) =>

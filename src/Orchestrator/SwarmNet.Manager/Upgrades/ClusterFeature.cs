@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Google.Protobuf.Collections;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Files;
 using SwarmNet.Protocol;
@@ -56,10 +57,21 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
         return features.Where(entry => entry.IsUsed).Select(entry => entry.Feature).Concat(OfLabels(cluster.Spec?.Annotations?.Labels));
     }
 
-    // Any manager can become the leader, and a leader ignores the labels that it does not know.
-    private static IEnumerable<ClusterFeature> OfLabels(MapField<string, string>? labels) =>
-        from name in labels?.Keys ?? []
-        let level = LabelLevels.Of(name)
-        where level > FeatureLevel.First
-        select new ClusterFeature($"the label {name}", level, FeatureScope.Managers);
+    private static IEnumerable<ClusterFeature> OfLabels(MapField<string, string>? labels)
+    {
+        foreach (var (name, text) in labels ?? [])
+        {
+            // Any manager can become the leader, and a leader ignores the labels that it does not know.
+            if (LabelLevels.Of(name) is > FeatureLevel.First and var level)
+            {
+                yield return new($"the label {name}", level, FeatureScope.Managers);
+            }
+
+            // A node fails a task with a duration that it cannot read.
+            if (LabelRegistry.Find(name)?.Portable(text) is { } portable && portable != text)
+            {
+                yield return new($"a newer spelling of {name}={portable}", FeatureLevel.Announced, FeatureScope.SwarmNetNodes);
+            }
+        }
+    }
 }

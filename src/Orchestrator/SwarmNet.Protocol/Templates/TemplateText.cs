@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Protocol.Templates;
 
@@ -7,36 +7,7 @@ namespace SwarmNet.Protocol.Templates;
 public static class TemplateText
 {
     /// <summary>strconv.Quote.</summary>
-    public static string Quote(string text)
-    {
-        var result = new StringBuilder(text.Length + 2).Append('"');
-        foreach (var c in text)
-        {
-            switch (c)
-            {
-                case '"' or '\\':
-                    result.Append('\\').Append(c);
-                    break;
-                case '\n':
-                    result.Append("\\n");
-                    break;
-                case '\t':
-                    result.Append("\\t");
-                    break;
-                case '\r':
-                    result.Append("\\r");
-                    break;
-                case < ' ' or '\x7f':
-                    result.Append("\\x").Append(((int)c).ToString("x2", CultureInfo.InvariantCulture));
-                    break;
-                default:
-                    result.Append(c);
-                    break;
-            }
-        }
-
-        return result.Append('"').ToString();
-    }
+    public static string Quote(string text) => QuotedText.Quote(text);
 
     /// <summary>A double as Go's %v prints it.</summary>
     public static string Float(double value)

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Extensions.Draining;
 using SwarmNet.Manager.Tests.Simulation;
 using SwarmNet.Protocol;
@@ -28,7 +29,7 @@ public sealed class DrainingTests
     {
         var spec = Specs.Replicated("web", 1);
         (ofContainer ? spec.Task.Container.Labels : spec.Annotations.Labels)[label] = value;
-        Assert.That(() => new DrainingExtension().Check(spec), Throws.TypeOf<FormatException>().With.Message.Contains(refusal));
+        Assert.That(() => ServiceValidator.Check(spec), Throws.TypeOf<ControlException>().With.Message.Contains(refusal));
     }
 
     [Test]

@@ -6,13 +6,10 @@ namespace SwarmNet.Cli.Commands.Flags;
 /// <summary>Flags of the swarm commands: names, defaults and help texts of Docker's CLI.</summary>
 internal static class SwarmFlags
 {
-    private const string ReachUsage = "What managers pass on to the containers of other nodes (\"all\", \"read\", \"none\") (default \"all\")";
-
     public static void Init(FlagSet flags)
     {
         flags.Add("advertise-addr", "", FlagKind.Text, "string", "Advertised address (format: \"<ip|interface>[:port]\")");
         flags.Bool("allow-privileged", "", "Allow services to be privileged and to have host devices");
-        flags.Add("reach", "", FlagKind.Text, "string", ReachUsage);
         LabelFlag.Declare(LabelFlag.OfSwarm, flags);
         flags.Bool("autolock", "", "Enable manager autolocking (requiring an unlock key to start a stopped manager)");
         flags.Add(
@@ -89,7 +86,6 @@ internal static class SwarmFlags
     public static void Update(FlagSet flags)
     {
         flags.Bool("allow-privileged", "", "Allow services to be privileged and to have host devices (true|false)");
-        flags.Add("reach", "", FlagKind.Text, "string", ReachUsage);
         LabelFlag.Declare(LabelFlag.OfSwarm, flags);
         flags.Bool("autolock", "", "Change manager autolocking setting (true|false)");
         flags.Add(

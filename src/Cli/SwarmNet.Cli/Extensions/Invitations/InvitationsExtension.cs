@@ -48,6 +48,7 @@ internal sealed class InvitationsExtension : CliExtension
             .With("Lifetime", flags.Changed("expires") ? flags.Duration("expires").Ticks * TimeSpan.NanosecondsPerTick : (long?)null)
             .With("Uses", flags.Changed("uses") ? flags.Int("uses") : (long?)null);
         var made = client.Post($"{InvitationCommands.Path}/{role}", limits);
+        LabelFlag.WarnOfNodeLabels(invocation, flags.List("label"));
         invocation.Out.WriteLine(flags.IsSet("quiet")
             ? made.Text("Token")
             : $"{SwarmCommands.JoinCommand(invocation, role, made.Text("Token"), address)}\n"

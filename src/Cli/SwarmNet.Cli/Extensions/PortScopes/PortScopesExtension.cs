@@ -8,12 +8,6 @@ namespace SwarmNet.Cli.Extensions.PortScopes;
 /// <summary>Published ports on chosen addresses and for chosen clients. The address in a <c>--publish</c> becomes an entry of the label.</summary>
 internal sealed class PortScopesExtension : CliExtension
 {
-    public override IEnumerable<LabelFlag> ServiceFlags =>
-    [
-        new("host-ip", "cidrs", "Publish ports only on the nodes' addresses in these ([PORT=]CIDR,...)"),
-        new("allow-from", "cidrs", "Open published ports only to these clients ([PORT=]CIDR,...)"),
-    ];
-
     public override bool KeepsHostIp => true;
 
     protected override void Complete(ServiceSpec spec, FlagSet flags)

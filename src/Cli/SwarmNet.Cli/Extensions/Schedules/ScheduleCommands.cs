@@ -16,14 +16,6 @@ internal sealed class ScheduleCommands : CliExtension
     private static readonly string[] s_columns = ["Run", "Due", "State", "Took", "Message"];
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
 
-    public override IEnumerable<LabelFlag> ServiceFlags =>
-    [
-        new("schedule", "string", "When a job runs (\"0 3 * * *\", \"@hourly\", \"@every 90m\")"),
-        new("schedule-keep", "uint", "Number of runs whose tasks and logs are kept (default 5)"),
-        new("schedule-overlap", "string", "Action on a run that is due while another runs (\"skip\", \"replace\", \"queue\") (default \"skip\")"),
-        new("timezone", "string", "Time zone of the schedule (default \"UTC\")"),
-    ];
-
     protected override Command Amend(string path, Command command) => path != "service" ? command : command.With(
         new Command
         {

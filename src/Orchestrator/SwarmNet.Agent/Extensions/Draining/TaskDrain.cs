@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 using SwarmNet.Protocol.Extensions.Draining;
 
@@ -13,7 +14,7 @@ internal sealed partial class TaskDrain(StoppingTask stopping)
     public static readonly TimeSpan ReceiptPatience = TimeSpan.FromSeconds(2);
 
     /// <summary>An idle connection that is kept alive looks like a slow request, and would hold up each task of an update for the whole time: so no more than Docker's fixed delay.</summary>
-    public static readonly TimeSpan DefaultDrainTime = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan DefaultDrainTime = KnownLabels.DrainTime.ReadOrDefault(null)!.Value;
 
     /// <summary>On a node that goes: with hooks and grace period of 10 s each that fits the minute which <c>swarm leave</c> has.</summary>
     public static readonly TimeSpan HurriedDrainTime = TimeSpan.FromSeconds(30);

@@ -9,12 +9,6 @@ namespace SwarmNet.Manager.Extensions.DeadNodes;
 internal sealed class DeadNodesExtension : ManagerExtension
 {
     /// <inheritdoc/>
-    public override void Check(ClusterSpec spec) => DeadNodeLabel.Check(spec.Annotations);
-
-    /// <inheritdoc/>
-    public override void Check(NodeSpec spec) => DeadNodeLabel.Check(spec.Annotations);
-
-    /// <inheritdoc/>
     public override IEnumerable<IReconciler> Reconcilers(Func<string> newId) => [new DeadNodeRemover()];
 
     /// <inheritdoc/>

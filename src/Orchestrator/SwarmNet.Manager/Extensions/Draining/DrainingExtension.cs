@@ -7,20 +7,7 @@ namespace SwarmNet.Manager.Extensions.Draining;
 /// <summary>Drain time and <c>pre_stop</c> are the nodes' work: a manager checks them, and allows for their time.</summary>
 internal sealed class DrainingExtension : ManagerExtension
 {
-    public override void Check(ServiceSpec spec)
-    {
-        DrainLabels.DrainTimeOf(spec.Annotations);
-        DrainLabels.HooksOf(spec.Task?.Container);
-        if (spec.Annotations?.Labels.ContainsKey(DrainLabels.PreStop) == true)
-        {
-            throw new FormatException($"{DrainLabels.PreStop} is a label of the containers: set it with --container-label");
-        }
-
-        if (spec.Task?.Container?.Labels.ContainsKey(DrainLabels.DrainTime) == true)
-        {
-            throw new FormatException($"{DrainLabels.DrainTime} is a label of the service: set it with --label");
-        }
-    }
+    public override void Check(ServiceSpec spec) => DrainLabels.HooksOf(spec.Task?.Container);
 
     public override TimeSpan TimeBeforeSignal(SwarmTask task)
     {

@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Ca;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -125,7 +126,6 @@ public static class InvitationBook
             throw Refuse.Invalid(mistake);
         }
 
-        var spec = new NodeSpec { Annotations = new Annotations { Labels = { labels } } };
-        ManagerExtension.CheckAll(extension => extension.Check(spec));
+        LabelRules.Check(LabelTargets.Node, labels);
     }
 }

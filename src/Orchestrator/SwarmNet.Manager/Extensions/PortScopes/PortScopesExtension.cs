@@ -17,12 +17,6 @@ internal sealed class PortScopesExtension : ManagerExtension
 
     public override void Complete(ServiceSpec spec)
     {
-        // There it would be ignored, and the port open.
-        if (new[] { HostIpLabel, AllowFromLabel }.FirstOrDefault(label => spec.Task.Container?.Labels.ContainsKey(label) == true) is { } misplaced)
-        {
-            throw Refuse.Invalid($"{misplaced} is a label of the service, not of its containers: use --label, or 'labels' under 'deploy' in a Compose file");
-        }
-
         IReadOnlyList<PortConfig> ports = spec.Endpoint?.Ports ?? [];
         var (hostIps, clients) = (new ScopeLabel(HostIpLabel, spec.Annotations, ports), new ScopeLabel(AllowFromLabel, spec.Annotations, ports));
         foreach (var port in ports)

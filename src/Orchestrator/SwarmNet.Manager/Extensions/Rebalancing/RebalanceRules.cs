@@ -18,13 +18,9 @@ internal static class RebalanceRules
     private const string OnJoin = "on-join";
     private const int MaxRequest = 100;
 
-    /// <exception cref="FormatException">The label has another value.</exception>
-    public static void Check(Annotations? annotations) => LabelValue.Word(annotations?.Labels, Mode, OnJoin, "off");
-
     /// <exception cref="FormatException">A label has a wrong value, or could have no effect.</exception>
     public static void Check(ServiceSpec spec)
     {
-        Check(spec.Annotations);
         var request = RequestOf(spec);
         if (request.Length > MaxRequest)
         {

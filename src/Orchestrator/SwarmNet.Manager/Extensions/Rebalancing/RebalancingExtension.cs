@@ -12,8 +12,6 @@ internal sealed class RebalancingExtension : ManagerExtension
 
     public override void Check(ServiceSpec spec) => RebalanceRules.Check(spec);
 
-    public override void Check(ClusterSpec spec) => RebalanceRules.Check(spec.Annotations);
-
     public override IEnumerable<IReconciler> Reconcilers(Func<string> newId) => [new Rebalancer()];
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now)

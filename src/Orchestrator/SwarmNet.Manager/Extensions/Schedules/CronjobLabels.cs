@@ -1,3 +1,4 @@
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Extensions.Schedules;
@@ -15,24 +16,17 @@ internal static class CronjobLabels
         || spec is { Task.Restart.Condition: RestartPolicy.Types.Condition.RestartOnNone }
             or { Task.Restart.Condition: RestartPolicy.Types.Condition.RestartOnFailure, Replicated.Replicas: 0 };
 
-    public static bool IsTrue(ServiceSpec spec, string name) => spec.Annotations.Labels.TryGetValue(name, out var text) && Parse(text) == true;
+    public static bool IsTrue(ServiceSpec spec, string name) =>
+        spec.Annotations.Labels.TryGetValue(name, out var text) && BooleanText.Parse(text) == true;
 
     public static void CheckBooleans(ServiceSpec spec)
     {
         foreach (var name in (string[])[Enable, SkipRunning])
         {
-            if (spec.Annotations.Labels.TryGetValue(name, out var text) && Parse(text) is null)
+            if (spec.Annotations.Labels.TryGetValue(name, out var text) && BooleanText.Parse(text) is null)
             {
                 throw LabelValue.Wrong(name, text, "true or false");
             }
         }
     }
-
-    // Go's strconv.ParseBool.
-    private static bool? Parse(string text) => text switch
-    {
-        "1" or "t" or "T" or "true" or "True" or "TRUE" => true,
-        "0" or "f" or "F" or "false" or "False" or "FALSE" => false,
-        _ => null,
-    };
 }

@@ -1,3 +1,4 @@
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Extensions.Schedules;
@@ -13,8 +14,6 @@ internal sealed record Schedule(Timetable? Times, Overlap Overlap, int Keep, Rep
     public const string OverlapLabel = "swarmnet.schedule-overlap";
     public const string KeepLabel = "swarmnet.schedule-keep";
 
-    private const int DefaultKeep = 5;
-    private const int MaxKeep = 50;
     private const int MaxReplicas = 10_000;
 
     /// <summary>Whether it runs by a schedule, readable or not. One that has done so and is disabled now waits, instead of running as any service would.</summary>
@@ -49,7 +48,7 @@ internal sealed record Schedule(Timetable? Times, Overlap Overlap, int Keep, Rep
     public static Schedule Read(ServiceSpec spec)
     {
         var (labels, isCronjob) = (spec.Annotations.Labels, IsCronjob(spec));
-        var overlap = LabelValue.Word(labels, OverlapLabel, "skip", "replace", "queue") switch
+        var overlap = KnownLabels.ScheduleOverlap.Read(labels) switch
         {
             "replace" => Overlap.Replace,
             "queue" => Overlap.Queue,
@@ -64,7 +63,7 @@ internal sealed record Schedule(Timetable? Times, Overlap Overlap, int Keep, Rep
             _ => null,
         };
         var times = IsEnabled(spec) ? Timetable.Read(labels, isCronjob ? CronjobLabels.Schedule : Label) : null;
-        return new(times, overlap, LabelValue.Count(labels, KeepLabel, 1, MaxKeep) ?? DefaultKeep, shape);
+        return new(times, overlap, KnownLabels.ScheduleKeep.Read(labels)!.Value, shape);
     }
 
     private static bool IsEnabled(ServiceSpec spec) => spec.Annotations?.Labels.ContainsKey(Label) == true || (IsCronjob(spec) && CronjobLabels.IsTrue(spec, CronjobLabels.Enable));

@@ -10,8 +10,6 @@ internal sealed class StoppingExtension : ManagerExtension
 {
     private const string Label = "swarmnet.stopped";
 
-    public override void Check(ServiceSpec spec) => LabelValue.Word(spec.Annotations.Labels, Label, "true", "false");
-
     public override bool Stops(ServiceSpec spec) => ValueIn(spec) == "true";
 
     public override void RemoveOperable(ServiceSpec spec) => spec.Annotations.Labels.Remove(Label);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Protocol.Extensions.Draining;
 
@@ -21,7 +22,7 @@ public static class DrainLabels
     private static readonly TimeSpan s_longest = TimeSpan.FromHours(1);
 
     /// <summary>At most an hour; null when the service does not say it.</summary>
-    public static TimeSpan? DrainTimeOf(Annotations? service) => LabelValue.Duration(service?.Labels, DrainTime, s_longest);
+    public static TimeSpan? DrainTimeOf(Annotations? service) => KnownLabels.DrainTime.Read(service?.Labels);
 
     /// <summary>How long all hooks together may take: the stop grace period, but 10 s at least and an hour at most.</summary>
     public static TimeSpan HookTimeOf(ContainerSpec container) =>

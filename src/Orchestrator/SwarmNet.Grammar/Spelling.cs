@@ -1,13 +1,16 @@
-namespace SwarmNet.Compose.Schema;
+namespace SwarmNet.Grammar;
 
 /// <summary>Finds the word that was meant.</summary>
-internal static class Spelling
+public static class Spelling
 {
     private const int MaxLength = 64;
     private const int MaxCandidates = 256;
 
     /// <summary><c>: did you mean "replicas"?</c>; null when no word is near.</summary>
-    public static string? Suggest(string word, IEnumerable<string> known)
+    public static string? Suggest(string word, IEnumerable<string> known) =>
+        Nearest(word, known) is { } nearest ? $": did you mean \"{nearest}\"?" : null;
+
+    internal static string? Nearest(string word, IEnumerable<string> known)
     {
         var most = Math.Max(1, word.Length / 3);
         return word.Length > MaxLength ? null : known.Take(MaxCandidates)
@@ -15,7 +18,7 @@ internal static class Spelling
             .Select(candidate => (Word: candidate, Edits: Distance(word.ToUpperInvariant(), candidate.ToUpperInvariant())))
             .Where(candidate => candidate.Edits <= most)
             .OrderBy(candidate => candidate.Edits)
-            .Select(candidate => $": did you mean \"{candidate.Word}\"?")
+            .Select(candidate => candidate.Word)
             .FirstOrDefault();
     }
 

@@ -1,0 +1,285 @@
+using static SwarmNet.Grammar.Labels.LabelTargets;
+
+namespace SwarmNet.Grammar.Labels;
+
+/// <summary>The definitions of all <c>swarmnet.*</c> labels. Those that code reads through their definition have a property.</summary>
+public static class KnownLabels
+{
+    /// <summary><c>swarmnet.affinity</c>.</summary>
+    public static WordLabel Affinity { get; } = new("swarmnet.affinity", "client-ip", "none")
+    {
+        Targets = Service | Container,
+        Help = "Whether connections from one client address always go to the same task",
+        Default = "none",
+    };
+
+    /// <summary><c>swarmnet.affinity.timeout</c>.</summary>
+    public static DurationLabel AffinityTimeout { get; } =
+        new("swarmnet.affinity.timeout", TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(int.MaxValue))
+        {
+            Targets = Service | Container,
+            Help = "How long a node remembers a client's task after its last new connection",
+            IsInSeconds = true,
+        };
+
+    /// <summary><c>swarmnet.weight</c>.</summary>
+    public static CountLabel Weight { get; } = new("swarmnet.weight", 0, 256)
+    {
+        Targets = Service | Container,
+        Help = "A task's share of new connections, 0 for none",
+        Default = "1",
+    };
+
+    /// <summary><c>swarmnet.timeout.tcp</c>.</summary>
+    public static DurationLabel TcpTimeout { get; } =
+        new("swarmnet.timeout.tcp", TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(int.MaxValue))
+        {
+            Targets = Service | Container,
+            Help = "How long an idle TCP connection is tracked",
+            IsInSeconds = true,
+        };
+
+    /// <summary><c>swarmnet.timeout.udp</c>.</summary>
+    public static DurationLabel UdpTimeout { get; } =
+        new("swarmnet.timeout.udp", TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(int.MaxValue))
+        {
+            Targets = Service | Container,
+            Help = "How long an idle UDP flow is tracked",
+            IsInSeconds = true,
+        };
+
+    /// <summary><c>swarmnet.drain-time</c>.</summary>
+    public static DurationLabel DrainTime { get; } = new("swarmnet.drain-time", TimeSpan.Zero, TimeSpan.FromHours(1))
+    {
+        Targets = Service,
+        Help = "Longest wait for a task's connections to end before it is stopped",
+        Default = "2s",
+        HasFlag = true,
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
+    /// <summary><c>swarmnet.schedule-overlap</c>.</summary>
+    public static WordLabel ScheduleOverlap { get; } = new("swarmnet.schedule-overlap", "skip", "replace", "queue")
+    {
+        Targets = Service,
+        Help = "Action on a run that is due while another runs",
+        Default = "skip",
+        HasFlag = true,
+        HasComposeKey = true,
+    };
+
+    /// <summary><c>swarmnet.schedule-keep</c>.</summary>
+    public static CountLabel ScheduleKeep { get; } = new("swarmnet.schedule-keep", 1, 50)
+    {
+        Targets = Service,
+        Help = "Number of runs whose tasks and logs are kept",
+        Default = "5",
+        HasFlag = true,
+        HasComposeKey = true,
+    };
+
+    /// <summary><c>swarmnet.move-timeout</c>.</summary>
+    public static DurationLabel MoveTimeout { get; } = new("swarmnet.move-timeout", TimeSpan.Zero, TimeSpan.FromDays(1))
+    {
+        Targets = Service,
+        Help = "How long the new task of a start-first move may take to run",
+        Default = "5m",
+        HasFlag = true,
+        HasComposeKey = true,
+    };
+
+    /// <summary><c>swarmnet.pull-policy</c>.</summary>
+    public static WordLabel PullPolicy { get; } = new("swarmnet.pull-policy", "always", "missing", "never")
+    {
+        Targets = Container,
+        Help = "When a node pulls the image",
+        MustBeInPlace = true,
+        SetBy = "`pull_policy`",
+    };
+
+    /// <summary><c>swarmnet.remove-dead-nodes</c>. Less than a minute would remove a node whose daemon restarts.</summary>
+    public static DurationLabel RemoveDeadNodes { get; } =
+        new("swarmnet.remove-dead-nodes", TimeSpan.FromMinutes(1), TimeSpan.FromDays(365))
+        {
+            Targets = Node | Swarm,
+            Help = "Remove workers that have been down for so long, such as 24h or 7d",
+            Default = "never",
+            AcceptsNever = true,
+            HasFlag = true,
+        };
+
+    /// <summary><c>swarmnet.cert-grace</c>.</summary>
+    public static DurationLabel CertGrace { get; } = new("swarmnet.cert-grace", TimeSpan.Zero, TimeSpan.FromDays(365))
+    {
+        Targets = Swarm,
+        Help = "How long a node's expired certificate is still renewed, 0 for not at all",
+        Default = "30d",
+        HasFlag = true,
+    };
+
+    /// <summary>All of them, related ones together.</summary>
+    public static IReadOnlyList<LabelDefinition> All { get; } =
+    [
+        Affinity,
+        AffinityTimeout,
+        Weight,
+        TcpTimeout,
+        UdpTimeout,
+        DrainTime,
+        new TextLabel("swarmnet.host-ip", "a list of [PORT=]ADDRESS[/LENGTH]", "cidrs")
+        {
+            Targets = Service,
+            Help = "Publish ports only on the nodes' addresses in these ([PORT=]CIDR,...)",
+            HasFlag = true,
+            HasComposeKey = true,
+            MustBeInPlace = true,
+            SetBy = "an address in `--publish` or `ports`",
+        },
+        new TextLabel("swarmnet.allow-from", "a list of [PORT=]ADDRESS[/LENGTH]", "cidrs")
+        {
+            Targets = Service,
+            Help = "Open published ports only to these clients ([PORT=]CIDR,...)",
+            HasFlag = true,
+            HasComposeKey = true,
+            MustBeInPlace = true,
+        },
+        new WordLabel("swarmnet.strategy", "spread", "binpack", "random")
+        {
+            Targets = Service | Swarm,
+            Help = "How nodes are chosen for tasks",
+            Default = "spread",
+            HasFlag = true,
+            HasComposeKey = true,
+        },
+        new TextLabel("swarmnet.schedule", "a cron expression, a descriptor such as @hourly, or @every DURATION")
+        {
+            Targets = Service,
+            Help = "When a job runs (\"0 3 * * *\", \"@hourly\", \"@every 90m\")",
+            HasFlag = true,
+            HasComposeKey = true,
+            MakePortable = PortableSchedule,
+        },
+        new TextLabel("swarmnet.timezone", "a name such as Europe/Berlin")
+        {
+            Targets = Service,
+            Help = "Time zone of the schedule",
+            Default = "UTC",
+            HasFlag = true,
+            HasComposeKey = true,
+        },
+        ScheduleOverlap,
+        ScheduleKeep,
+        new WordLabel("swarmnet.move-order", "start-first", "stop-first")
+        {
+            Targets = Service,
+            Help = "Order of tasks when their node is drained, if it is not the update order",
+            HasFlag = true,
+            HasComposeKey = true,
+        },
+        MoveTimeout,
+        new WordLabel("swarmnet.rebalance", "on-join", "off")
+        {
+            Targets = Service | Swarm,
+            Help = "Whether tasks move to a node that joins or comes back",
+            Default = "off",
+            HasFlag = true,
+            HasComposeKey = true,
+        },
+        new TextLabel("swarmnet.rebalance-now", "a text of at most 100 characters")
+        {
+            Targets = Service,
+            Help = "Each new value starts one rebalancing",
+            SetBy = "`service rebalance`",
+        },
+        new BooleanLabel("swarmnet.stopped")
+        {
+            Targets = Service,
+            Help = "Whether the service is stopped and has no tasks",
+            Default = "false",
+            SetBy = "`service stop`, `service start`",
+        },
+        new TextLabel("swarmnet.depends-on", "a list of SERVICE[:started|healthy|completed[:optional]]")
+        {
+            Targets = Service,
+            Help = "Services that the tasks of a new service wait for",
+            MustBeInPlace = true,
+            SetBy = "`depends_on`",
+        },
+        new TextLabel("swarmnet.pre-stop", "a shell command, a JSON list of arguments, or a JSON list of hooks")
+        {
+            Targets = Container,
+            Help = "Command to run in a task's container before its stop signal",
+            HasFlag = true,
+            MustBeInPlace = true,
+            SetBy = "`pre_stop`",
+        },
+        PullPolicy,
+        new BooleanLabel("swarmnet.privileged")
+        {
+            Targets = Container,
+            Help = "Whether the containers are privileged",
+            Default = "false",
+            MustBeInPlace = true,
+            SetBy = "`--privileged`, `privileged`",
+        },
+        new TextLabel("swarmnet.devices", "a list of HOST[:CONTAINER][:rwm]")
+        {
+            Targets = Container,
+            Help = "Host devices of the containers",
+            MustBeInPlace = true,
+            SetBy = "`--device`, `devices`",
+        },
+        new BooleanLabel("swarmnet.admit")
+        {
+            Targets = Node,
+            Help = "Whether the node gets tasks even though its overlay network check has failed",
+            Default = "false",
+        },
+        RemoveDeadNodes,
+        CertGrace,
+        new WordLabel("swarmnet.reach", "all", "read", "none")
+        {
+            Targets = Swarm,
+            Help = "What managers pass on to the containers of other nodes",
+            Default = "all",
+            HasFlag = true,
+        },
+        new BooleanLabel("swarmnet.allow-privileged")
+        {
+            Targets = Swarm,
+            Help = "Whether services may be privileged and have host devices",
+            Default = "false",
+            SetBy = "`--allow-privileged`",
+        },
+        new TextLabel("swarmnet.default-addr-pool-add", "a list of subnets", "cidrs")
+        {
+            Targets = Swarm,
+            Help = "Add default address pools, separated by commas",
+            HasFlag = true,
+        },
+        new TextLabel("swarmnet.reserved-subnets", "a list of subnets", "cidrs")
+        {
+            Targets = Swarm,
+            Help = "Ranges in which no network gets a subnet, separated by commas",
+            HasFlag = true,
+        },
+        Internal("swarmnet.stack.replicas", Service, "The number of replicas in the Compose file at the last deployment"),
+        Internal("swarmnet.version-of", Secret | Config, "The name that a superseded version had"),
+        Internal("swarmnet.version", Secret | Config, "The number of a superseded version"),
+        Internal("swarmnet.owner", Container, "The owner of a container in a Docker Engine"),
+        Internal("swarmnet.files", Container, "The folder with the files of a container in a Docker Engine"),
+        Internal("swarmnet.network", Container, "The network that a container in a Docker Engine asked for"),
+        Internal("swarmnet.pause", Container, "The pause container that holds the network namespace of this one"),
+        Internal("swarmnet.pause-for", Container, "The container whose network namespace this pause container holds"),
+    ];
+
+    private static TextLabel Internal(string name, LabelTargets targets, string help) =>
+        new(name, "a text") { Targets = targets, Help = help, IsInternal = true };
+
+    private static string PortableSchedule(string text) =>
+        text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is [.. var zone, "@every", var interval]
+        && new DurationLabel("", TimeSpan.FromSeconds(1), TimeSpan.MaxValue).Portable(interval) is var portable && portable != interval
+            ? string.Join(' ', [.. zone, "@every", portable])
+            : text;
+}
