@@ -9,8 +9,6 @@ namespace SwarmNet.Cli.Commands.Progress;
 /// </summary>
 internal sealed class DrainProgress
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
-
     private readonly CliContext _context;
     private readonly string _node;
     private readonly Names _names;
@@ -25,15 +23,10 @@ internal sealed class DrainProgress
 
     public void Wait()
     {
-        using var interrupt = new CancellationTokenSource();
-        using var registration = _context.CatchInterrupt(interrupt);
-        for (_context.Flush(); !Step(); _context.Flush())
+        _context.Flush();
+        if (!Convergence.Wait(_context, Step))
         {
-            if (interrupt.Token.WaitHandle.WaitOne(s_interval))
-            {
-                _context.Error.WriteLine($"Operation continuing in background.\nUse `{_context.ProgramName} node ps {_node}` to check progress.");
-                return;
-            }
+            _context.Error.WriteLine($"Operation continuing in background.\nUse `{_context.ProgramName} node ps {_node}` to check progress.");
         }
     }
 

@@ -16,23 +16,19 @@ internal static class RootRotation
     public static void Wait(CliContext context, bool quiet)
     {
         var display = new ProgressDisplay(context, quiet);
-        using var interrupt = new CancellationTokenSource();
-        using var registration = context.CatchInterrupt(interrupt);
         display.Show(Digest, "");
         display.Show(Certificates, "");
         display.Show(Roots, " ");
-        var done = false;
-        while (!done)
+        if (!Convergence.Wait(context, Step))
+        {
+            display.Message("Operation continuing in background.");
+            display.Message($"Use `{context.ProgramName} node ls` to check progress.");
+        }
+
+        bool Step()
         {
             var swarm = context.Client.Get("/swarm");
-            done = Show(display, swarm.At("TLSInfo"), [.. context.Client.Get("/nodes").Items()], swarm.IsTrue("RootRotationInProgress"));
-            display.Flush();
-            if (!done && interrupt.Token.WaitHandle.WaitOne(TimeSpan.FromMilliseconds(200)))
-            {
-                display.Message("Operation continuing in background.");
-                display.Message($"Use `{context.ProgramName} node ls` to check progress.");
-                return;
-            }
+            return Show(display, swarm.At("TLSInfo"), [.. context.Client.Get("/nodes").Items()], swarm.IsTrue("RootRotationInProgress"));
         }
     }
 

@@ -11,19 +11,13 @@ internal static class ServiceProgress
     /// <summary>Above this many tasks there are no lines of single tasks.</summary>
     public const int MaxBars = 20;
 
-    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_defaultMonitor = TimeSpan.FromSeconds(5);
 
     public static void Overall(ProgressDisplay display, long running, long wanted, bool rollback) =>
         display.Show("overall progress", $"{(rollback ? "rolling back update: " : "")}{running} out of {wanted} tasks");
 
-    public static int Wait(CliContext context, string service, bool quiet)
-    {
-        var display = new ProgressDisplay(context, quiet);
-        using var interrupt = new CancellationTokenSource();
-        using var registration = context.CatchInterrupt(interrupt);
-        return new Loop(context, display, service).Run(interrupt.Token);
-    }
+    public static int Wait(CliContext context, string service, bool quiet) =>
+        new Loop(context, new ProgressDisplay(context, quiet), service).Run();
 
     private sealed class Loop
     {
@@ -44,23 +38,12 @@ internal static class ServiceProgress
             _service = service;
         }
 
-        public int Run(CancellationToken interrupted)
+        public int Run()
         {
-            while (!Step())
+            if (!Convergence.Wait(_context, Step) && !_converged)
             {
-                _display.Flush();
-                if (!interrupted.WaitHandle.WaitOne(s_interval))
-                {
-                    continue;
-                }
-
-                if (!_converged)
-                {
-                    _display.Message("Operation continuing in background.");
-                    _display.Message($"Use `{_context.ProgramName} service ps {_service}` to check progress.");
-                }
-
-                break;
+                _display.Message("Operation continuing in background.");
+                _display.Message($"Use `{_context.ProgramName} service ps {_service}` to check progress.");
             }
 
             _display.Flush();

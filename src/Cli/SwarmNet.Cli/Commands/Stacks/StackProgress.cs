@@ -9,8 +9,6 @@ namespace SwarmNet.Cli.Commands.Stacks;
 /// <summary>Waits for all services of a deploy at once, and shows a line for each.</summary>
 internal static class StackProgress
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
-
     // Outlasts the election of a leader, or a restart of the daemon.
     private static readonly TimeSpan s_enginePatience = TimeSpan.FromSeconds(20);
 
@@ -27,10 +25,12 @@ internal static class StackProgress
         var judge = new StackJudge(serviceIds, changedIds);
         var display = new ProgressDisplay(context, quiet);
         var verdicts = new List<Verdict>();
-        using var interrupt = new CancellationTokenSource();
-        using var registration = context.CatchInterrupt(interrupt);
         var (start, startedAt, answered) = (context.Time.GetTimestamp(), context.Time.GetUtcNow(), TimeSpan.Zero);
-        do
+        return Convergence.Wait(context, Step)
+            ? Conclude(context, stack, verdicts)
+            : throw new CliException($"Interrupted. {GoesOn(context, stack)}", 130);
+
+        bool Step()
         {
             var elapsed = context.Time.GetElapsedTime(start);
             var isLate = elapsed >= timeout;
@@ -44,18 +44,12 @@ internal static class StackProgress
             }
             catch (Exception error) when (error is EngineException { Status: >= 500 } or EngineUnreachableException && !isLate && elapsed - answered < s_enginePatience)
             {
-                continue;
+                return false;
             }
 
             Show(context, display, verdicts.Where((verdict, i) => verdict.Text != shown.ElementAtOrDefault(i)?.Text));
-            if (isLate || StackJudge.IsOver(verdicts))
-            {
-                return Conclude(context, stack, verdicts);
-            }
+            return isLate || StackJudge.IsOver(verdicts);
         }
-        while (!interrupt.Token.WaitHandle.WaitOne(s_interval));
-
-        throw new CliException($"Interrupted. {GoesOn(context, stack)}", 130);
     }
 
     private static void Show(CliContext context, ProgressDisplay display, IEnumerable<Verdict> verdicts)
@@ -66,8 +60,6 @@ internal static class StackProgress
             var text = verdict.Text.ReplaceLineEndings(" ");
             display.Show(verdict.Name, context.OutputIsTerminal ? GoText.Ellipsis(text, Math.Max(context.Width - verdict.Name.Length - 4, 8)) : text);
         }
-
-        display.Flush();
     }
 
     private static int Conclude(CliContext context, string stack, List<Verdict> verdicts)
