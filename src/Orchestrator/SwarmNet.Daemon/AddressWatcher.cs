@@ -7,6 +7,9 @@ namespace SwarmNet.Daemon;
 /// </summary>
 internal sealed partial class AddressWatcher(NodePlace place, Resuming resuming, TimeProvider time)
 {
+    /// <summary>A substitute address may stay for good, and looking for the original lists every interface of the host.</summary>
+    private const int PeriodsPerReturn = 15;
+
     private static readonly TimeSpan _period = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -21,7 +24,7 @@ internal sealed partial class AddressWatcher(NodePlace place, Resuming resuming,
     /// <summary>Runs until the daemon stops.</summary>
     public async Task RunAsync()
     {
-        while (!place.Stopping.IsCancellationRequested)
+        for (var tick = 0; !place.Stopping.IsCancellationRequested; tick = (tick + 1) % PeriodsPerReturn)
         {
             try
             {
@@ -29,7 +32,7 @@ internal sealed partial class AddressWatcher(NodePlace place, Resuming resuming,
                 var member = place.Member;
                 _missingSince = (member?.File ?? place.Stalled)?.MissingAddress() is null ? null : _missingSince ?? time.GetTimestamp();
                 if (_missingSince is not null || place.Stalled is not null || member?.Executor.MissingAddress.Length > 0
-                    || member?.File.OwnAddresses?.Any(own => own.Original is not null) == true)
+                    || (tick == 0 && member?.File.OwnAddresses?.Any(own => own.Original is not null) == true))
                 {
                     await place.ChangeAsync(FollowAsync, place.Stopping);
                 }
