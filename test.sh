@@ -108,7 +108,7 @@ for project in tests/*.Tests; do
         *.Netlink.Tests | *.Overlay.Tests) guests=("$name" "${guests[@]}") ;;
         *.Agent.Tests) guests+=("$name") ;; # last: its containers wait for the native file
         *.Cluster.Tests) [ $quick = 1 ] || swarms+=("$name") ;;
-        *.Bpf.Tests | *.Dns.Tests | *.Docs.Tests | *.EngineApi.Tests | *.Linux.Tests) kernel+=("$name") ;;
+        *.Bpf.Tests | *.Compatibility.Tests | *.Dns.Tests | *.Docs.Tests | *.EngineApi.Tests | *.Linux.Tests) kernel+=("$name") ;;
         *) others+=("$name") ;;
     esac
 done

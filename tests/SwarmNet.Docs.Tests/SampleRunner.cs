@@ -10,13 +10,14 @@ internal static class SampleRunner
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(1);
 
-    internal static void Run(ReadmeSample sample)
+    /// <summary>Builds and runs a sample; with <paramref name="inGuest"/> in the virtual machine, whose kernel has ESP and IPVS.</summary>
+    internal static void Run(ReadmeSample sample, bool inGuest = false)
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("swarmnet-sample-");
         try
         {
             Build(sample, folder.FullName);
-            Run(sample, Path.Combine(folder.FullName, "Sample.dll"));
+            Run(sample, Path.Combine(folder.FullName, "Sample.dll"), inGuest);
         }
         finally
         {
@@ -25,13 +26,16 @@ internal static class SampleRunner
     }
 
     /// <summary>Runs what somebody else has built of a sample.</summary>
-    internal static void Run(ReadmeSample sample, string assembly)
+    internal static void Run(ReadmeSample sample, string assembly, bool inGuest = false)
     {
-        string printed = Command.Run(
-            sample.ToString(),
-            TimeLimit,
+        string[] command =
+        [
             "unshare", "--net", "--mount", "--propagation", "private", "--kill-child", "--fork",
-            "sh", "-c", "mount -t tmpfs tmpfs /run && mkdir /run/netns && ip link set lo up && exec dotnet \"$0\"", assembly);
+            "sh", "-c", "mount -t tmpfs tmpfs /run && mkdir /run/netns && ip link set lo up && exec dotnet \"$0\" </dev/null", assembly,
+        ];
+        string printed = inGuest
+            ? Command.Run(sample.ToString(), TimeLimit * 10, Path.Combine(Package.Repository, "tests/tools/vm-run.sh"), ["--", .. command])
+            : Command.Run(sample.ToString(), TimeLimit, command[0], command[1..]);
         if (sample.Output is { } expected)
         {
             AssertMatches(expected, printed);

@@ -6,7 +6,7 @@ using SwarmNet.Gossip.Wire;
 namespace SwarmNet.Gossip;
 
 /// <summary>A member of the pool, as of one moment. Immutable.</summary>
-public sealed record Member
+public sealed partial record Member
 {
     /// <summary>Of a name, in UTF-8.</summary>
     public const int MaxNameBytes = 255;
@@ -14,22 +14,34 @@ public sealed record Member
     /// <summary>Of <see cref="Meta"/>: memberlist's <c>MetaMaxSize</c>.</summary>
     public const int MaxMetaBytes = 512;
 
-    internal Member(ReadOnlySpan<byte> name) => (Name, Utf8Name, Key) = (Encoding.UTF8.GetString(name), name.ToArray(), KeyOf(name));
+    private readonly string _name;
+
+    internal Member(ReadOnlySpan<byte> name) => (_name, Utf8Name, Key) = (Encoding.UTF8.GetString(name), name.ToArray(), KeyOf(name));
 
     /// <summary>Unique in the pool.</summary>
-    public string Name { get; }
+    public string Name
+    {
+        get => _name;
+        [Obsolete(FromNode)]
+        init => (_name, Utf8Name, Key) = (value, Encoding.UTF8.GetBytes(value), KeyOf(Encoding.UTF8.GetBytes(value)));
+    }
 
     /// <summary>Where it listens, UDP and TCP.</summary>
-    public IPEndPoint EndPoint => Address.ToEndPoint();
+    public IPEndPoint EndPoint
+    {
+        get => Address.ToEndPoint();
+        [Obsolete(FromNode)]
+        init => Address = MemberAddress.From(value);
+    }
 
     /// <summary>What this node believes of it.</summary>
-    public MemberState State { get; internal init; }
+    public MemberState State { get; init; }
 
     /// <summary>Alive or suspect.</summary>
     public bool IsLive => State is MemberState.Alive or MemberState.Suspect;
 
     /// <summary>What the member describes itself with.</summary>
-    public ReadOnlyMemory<byte> Meta { get; internal init; }
+    public ReadOnlyMemory<byte> Meta { get; init; }
 
     /// <summary>Raised by the member to overrule what was said of it (SWIM, section 4.2).</summary>
     public uint Incarnation { get; internal init; }
@@ -41,9 +53,9 @@ public sealed record Member
     public GossipVersion DelegateVersion { get; internal init; }
 
     /// <summary>Stands for the name, and is its place on the ring. Two names with one key would be a conflict of names: one chance in 10^9 among 100,000.</summary>
-    internal ulong Key { get; }
+    internal ulong Key { get; private init; }
 
-    internal byte[] Utf8Name { get; }
+    internal byte[] Utf8Name { get; private init; }
 
     internal MemberAddress Address { get; init; }
 

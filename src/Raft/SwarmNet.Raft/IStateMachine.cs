@@ -5,7 +5,7 @@ namespace SwarmNet.Raft;
 /// member delays what is acknowledged and read here, not the cluster.
 /// A throw from any member is a broken invariant: the node stops.
 /// </summary>
-public interface IStateMachine
+public partial interface IStateMachine
 {
     /// <summary>Applies the committed command at <paramref name="index"/>. The bytes are valid until the call returns.</summary>
     void Apply(ulong index, ReadOnlySpan<byte> command);
@@ -14,11 +14,13 @@ public interface IStateMachine
     /// Takes hold of the whole state as of the last applied entry. What it returns writes that state, once, on another thread, while commands go on
     /// being applied: hold what is immutable, or a copy. The stream goes to the disk as it is written; it cannot seek.
     /// </summary>
-    Action<Stream> CaptureSnapshot();
+    /// <remarks>Implement this method. The default only serves state machines with the obsolete signature.</remarks>
+    new Action<Stream> CaptureSnapshot() => BufferedSnapshots.Capture(this);
 
     /// <summary>
     /// Replaces the whole state by a snapshot taken at <paramref name="index"/>. The stream comes from the disk as it is read; it cannot seek, and is
     /// valid until the call returns.
     /// </summary>
-    void RestoreSnapshot(ulong index, Stream snapshot);
+    /// <remarks>Implement this method. The default only serves state machines with the obsolete signature.</remarks>
+    void RestoreSnapshot(ulong index, Stream snapshot) => BufferedSnapshots.Restore(this, index, snapshot);
 }

@@ -14,7 +14,7 @@ internal sealed record Message(byte[] Bytes)
 
     public DnsResponseCode Code => new DnsReader(Bytes).Header.Code;
 
-    public DnsQuery AsQuery => DnsQuery.TryParse(Bytes, out var query) ? query : throw new InvalidDataException();
+    public ParsedQuery AsQuery => ParsedQuery.TryParse(Bytes, out var query) ? query : throw new InvalidDataException();
 
     public List<DnsRecord> Records
     {
@@ -38,7 +38,7 @@ internal sealed record Message(byte[] Bytes)
     {
         var writer = new DnsWriter();
         writer.TryAdd(DnsSection.Question, DnsName.Parse(name).Wire, type);
-        _ = dnssec && writer.TryAdd(DnsSection.Additional, [0], DnsType.OPT, DnsQuery.DnssecOk, dnsClass: (DnsClass)1232);
+        _ = dnssec && writer.TryAdd(DnsSection.Additional, [0], DnsType.OPT, ParsedQuery.DnssecOk, dnsClass: (DnsClass)1232);
         return new(writer.Finish(new(7, flags | DnsFlags.RecursionDesired)).ToArray());
     }
 

@@ -10,7 +10,7 @@ internal sealed class Question(DnsExchange exchange)
     public static IEqualityComparer<Question> Comparer { get; } = new ExchangeComparer();
 
     /// <summary>As it is passed on. AD is always asked for (RFC 6840 §5.7), and hidden from the clients that did not.</summary>
-    public DnsQuery Query => new()
+    public ParsedQuery Query => new()
     {
         Header = new(0, _kind.Flags | DnsFlags.AuthenticData),
         Name = _name,

@@ -14,7 +14,7 @@ internal sealed class UpstreamQuery
         var query = question.Query;
         writer.Reset();
         writer.TryAdd(DnsSection.Question, query.Name, query.Type, dnsClass: query.Class);
-        _ = hasEdns && writer.TryAdd(DnsSection.Additional, [0], DnsType.OPT, query.IsDnssecOk ? DnsQuery.DnssecOk : 0, dnsClass: (DnsClass)PayloadSize);
+        _ = hasEdns && writer.TryAdd(DnsSection.Additional, [0], DnsType.OPT, query.IsDnssecOk ? ParsedQuery.DnssecOk : 0, dnsClass: (DnsClass)PayloadSize);
 
         // To a server from before EDNS, AD is a bit that must be zero.
         Message = writer.Finish(new(id, query.Header.Flags & ~(hasEdns ? 0 : DnsFlags.AuthenticData))).ToArray();

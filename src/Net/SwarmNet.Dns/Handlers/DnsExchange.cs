@@ -94,7 +94,7 @@ public sealed class DnsExchange(ulong seed)
     /// <param name="transport">How.</param>
     /// <param name="payloadSize">The server's own limit for UDP.</param>
     /// <param name="cookie">For the answer; may be empty.</param>
-    internal void Begin(scoped in DnsQuery query, DnsPeer client, DnsTransport transport, ushort payloadSize, ReadOnlySpan<byte> cookie)
+    internal void Begin(scoped in ParsedQuery query, DnsPeer client, DnsTransport transport, ushort payloadSize, ReadOnlySpan<byte> cookie)
     {
         (_query, Client, Transport, Type, Class, IsDnssecOk) = (query.Header, client, transport, query.Type, query.Class, query.IsDnssecOk);
         (_nameLength, _optionsLength, _payloadSize) = (query.Name.Length, cookie.IsEmpty ? 0 : 4 + cookie.Length, query.HasEdns ? payloadSize : null);
@@ -115,7 +115,7 @@ public sealed class DnsExchange(ulong seed)
         if (_payloadSize is { } size)
         {
             _writer.Limit = ushort.MaxValue;
-            _writer.TryAdd(DnsSection.Additional, [0], DnsType.OPT, ((uint)Code >> 4 << 24) | (IsDnssecOk ? DnsQuery.DnssecOk : 0), _options.AsSpan(0, _optionsLength), (DnsClass)size);
+            _writer.TryAdd(DnsSection.Additional, [0], DnsType.OPT, ((uint)Code >> 4 << 24) | (IsDnssecOk ? ParsedQuery.DnssecOk : 0), _options.AsSpan(0, _optionsLength), (DnsClass)size);
         }
         else if ((int)Code > 0xf)
         {

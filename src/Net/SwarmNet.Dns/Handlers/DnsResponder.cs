@@ -47,7 +47,7 @@ public sealed class DnsResponder
     public ValueTask<ReadOnlyMemory<byte>> RespondAsync(
         ReadOnlySpan<byte> message, DnsPeer client, DnsTransport transport, IDnsHandler handler, DnsExchange exchange, CancellationToken cancellationToken = default)
     {
-        if (!DnsQuery.TryParse(message, out var query))
+        if (!ParsedQuery.TryParse(message, out var query))
         {
             DnsTelemetry.Dropped("no_query");
             return default;

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace SwarmNet.Dns;
 
 /// <summary>Serves a handler at one address and port over UDP and TCP, with the framework's sockets alone. For several addresses start several.</summary>
-public sealed class DnsServer : IAsyncDisposable
+public sealed partial class DnsServer : IAsyncDisposable
 {
     private const int ReceiveBufferBytes = 4 << 20;
     private static readonly TimeSpan s_acceptPause = TimeSpan.FromMilliseconds(100);
@@ -16,10 +16,10 @@ public sealed class DnsServer : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly PendingWork _pending = new();
 
-    private DnsServer(IPEndPoint endPoint, IDnsHandler handler, DnsResponder responder, CancellationToken stopping)
+    private DnsServer((Socket Udp, Socket Tcp) sockets, IDnsHandler handler, DnsResponder responder, CancellationToken stopping)
     {
         (_handler, _responder) = (handler, responder);
-        (_udp, _tcp) = Bind(endPoint);
+        (_udp, _tcp) = sockets;
         EndPoint = (IPEndPoint)_tcp.LocalEndPoint!;
         responder.Options.Logger.Listening(EndPoint);
         Completion = RunAsync(stopping);
@@ -41,8 +41,11 @@ public sealed class DnsServer : IAsyncDisposable
     /// <param name="stopping">Stops the server as disposing does.</param>
     /// <exception cref="SocketException">The address is in use, not this host's, or not permitted.</exception>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
-    public static DnsServer Start(IPEndPoint endPoint, IDnsHandler handler, DnsServerOptions? options = null, CancellationToken stopping = default) =>
-        new(endPoint, handler, new DnsResponder(options), stopping);
+    public static DnsServer Start(IPEndPoint endPoint, IDnsHandler handler, DnsServerOptions? options = null, CancellationToken stopping = default)
+    {
+        var responder = new DnsResponder(options);
+        return new(Bind(endPoint, (type, protocol) => new(endPoint.AddressFamily, type, protocol)), handler, responder, stopping);
+    }
 
     /// <summary>Cancels the handlers that are at work, and waits for <see cref="Completion"/>.</summary>
     public async ValueTask DisposeAsync()
@@ -51,11 +54,11 @@ public sealed class DnsServer : IAsyncDisposable
         await Completion.ConfigureAwait(false);
     }
 
-    private static (Socket Udp, Socket Tcp) Bind(IPEndPoint endPoint)
+    private static (Socket Udp, Socket Tcp) Bind(IPEndPoint endPoint, Func<SocketType, ProtocolType, Socket> open)
     {
         for (var attempt = 0; ; attempt++)
         {
-            var (udp, tcp) = (new Socket(endPoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp), new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp));
+            var (udp, tcp) = (open(SocketType.Dgram, ProtocolType.Udp), open(SocketType.Stream, ProtocolType.Tcp));
             try
             {
                 if (endPoint.Address.Equals(IPAddress.IPv6Any))

@@ -3,7 +3,7 @@ using static System.Buffers.Binary.BinaryPrimitives;
 namespace SwarmNet.Dns;
 
 /// <summary>The parts of a query that a server needs, as far as they could be read.</summary>
-internal ref struct DnsQuery
+internal ref struct ParsedQuery
 {
     public const uint DnssecOk = 0x8000;
 
@@ -24,10 +24,10 @@ internal ref struct DnsQuery
     public DnsResponseCode Code;
 
     /// <summary>False for what gets no answer: less than a header, and responses, with which two servers could keep each other busy for ever.</summary>
-    public static bool TryParse(ReadOnlySpan<byte> message, out DnsQuery query)
+    public static bool TryParse(ReadOnlySpan<byte> message, out ParsedQuery query)
     {
         var reader = new DnsReader(message);
-        query = new DnsQuery { Header = reader.Header };
+        query = new ParsedQuery { Header = reader.Header };
         if (message.Length < DnsHeader.Length || (reader.Header.Flags & DnsFlags.Response) != 0)
         {
             return false;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using SwarmNet.Gossip.Swim;
 using SwarmNet.Gossip.Wire;
@@ -15,7 +14,8 @@ internal sealed class CoreHost : ISwimTransport, IAsyncDisposable
     private const int MaxPacketsPerTick = 1024;
 
     private readonly Lock _lock = new();
-    private readonly long _start = Stopwatch.GetTimestamp();
+    private readonly TimeProvider _clock;
+    private readonly long _start;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PacketSocket _packets;
@@ -28,10 +28,11 @@ internal sealed class CoreHost : ISwimTransport, IAsyncDisposable
 
     public CoreHost(GossipOptions options)
     {
+        (_clock, _start) = (options.Clock, options.Clock.GetTimestamp());
         var (udp, tcp) = SocketHelper.Bind(new(options.BindAddress, options.Port));
         var address = MemberAddress.From(new(options.AdvertiseAddress ?? options.BindAddress, options.AdvertisePort ?? ((IPEndPoint)tcp.LocalEndPoint!).Port));
         (_packets, Streams) = (new(udp), new(tcp, this, options));
-        _core = new(new(options, new(options, address), this, new()));
+        _core = new(new(options, new(options, address), this, options.RandomSeed is { } seed ? new(seed) : new()));
         _early = new(_ => Enter().Dispose());
     }
 
@@ -44,7 +45,7 @@ internal sealed class CoreHost : ISwimTransport, IAsyncDisposable
     /// <summary>Immutable, so any thread may read it.</summary>
     public Layers Layers => _core.Context.Layers;
 
-    private TimeSpan Now => Stopwatch.GetElapsedTime(_start);
+    private TimeSpan Now => _clock.GetElapsedTime(_start);
 
     public void Start()
     {

@@ -3,10 +3,10 @@ using SwarmNet.Linux;
 namespace SwarmNet.Netlink.NfTables;
 
 /// <summary>
-/// All that a table holds, at one moment: read from the kernel by <see cref="Read"/>, or what a transaction would make of an empty
+/// All that a table holds, at one moment: read from the kernel by <see cref="NfTablesSocket.GetSnapshot"/>, or what a transaction would make of an empty
 /// kernel by <see cref="Of"/>. Compare the two to find what has drifted.
 /// </summary>
-public sealed class NfTableSnapshot
+public sealed partial class NfTableSnapshot
 {
     private const int MaxAttempts = 10;
 

@@ -9,13 +9,13 @@ namespace SwarmNet.Overlay.Balancing;
 /// Sends what clients of one namespace ask of a DNS server's port 53 to that server at other ports, so that port 53 itself stays
 /// free for the clients' own use. Thread-safe.
 /// </summary>
-public abstract class DnsRedirect : IDisposable
+public abstract partial class DnsRedirect : IDisposable
 {
     private protected DnsRedirect()
     {
     }
 
-    /// <summary>Opens the redirection of a namespace. Nothing is changed until <see cref="Set"/>.</summary>
+    /// <summary>Opens the redirection of a namespace. Nothing is changed until <see cref="Set(IPAddress, ushort, ushort, bool)"/>.</summary>
     /// <param name="ns">The clients' namespace; with <paramref name="hooks"/> it must stay open.</param>
     /// <param name="hooks">Null = by the table <c>ip swarmnet_dns</c>, which turns connection tracking on in the namespace.</param>
     /// <remarks>A namespace that has that table keeps it: sockets that are connected to port 53 already depend on it.</remarks>
@@ -50,7 +50,7 @@ public abstract class DnsRedirect : IDisposable
 
     /// <summary>Compares the kernel with what was last set, and puts right what somebody else changed.</summary>
     /// <param name="inspectOnly">Change nothing.</param>
-    /// <returns>What was different; empty when all was well, and before the first <see cref="Set"/>.</returns>
+    /// <returns>What was different; empty when all was well, and before the first <see cref="Set(IPAddress, ushort, ushort, bool)"/>.</returns>
     public abstract IReadOnlyList<Repair> Repair(bool inspectOnly = false);
 
     /// <summary>Ends the redirection; absence is not an error. A table goes with its namespace anyway; an entry of <see cref="SocketHooks"/> does not.</summary>

@@ -10,7 +10,9 @@ namespace SwarmNet.Overlay.Balancing;
 /// <summary>The redirection by address translation.</summary>
 internal sealed class NfTablesDnsRedirect : DnsRedirect
 {
-    private static readonly NfTable _name = new(NfFamily.Ip, "swarmnet_dns");
+    internal const string Table = "swarmnet_dns";
+
+    private static readonly NfTable _name = new(NfFamily.Ip, Table);
     private readonly Lock _lock = new();
     private readonly NfTablesSocket _socket;
     private readonly NfTablesBatch _wanted = new();

@@ -16,7 +16,7 @@ namespace SwarmNet.Overlay.Gateway;
 /// here; who has which is read from the links, so that a restarted process knows. They vanish with their namespaces. Turns on
 /// IPv4 forwarding. Thread-safe.
 /// </remarks>
-public sealed class HostGateway : IDisposable
+public sealed partial class HostGateway : IDisposable
 {
     /// <summary>Name of the nf_tables table (family ip). Only this table is ever touched.</summary>
     public const string TableName = "swarmnet_gateway";
@@ -128,7 +128,7 @@ public sealed class HostGateway : IDisposable
         }
     }
 
-    /// <summary>Compares what <see cref="Attach"/> made for a namespace with what is wanted, and puts differences right, a missing interface included.</summary>
+    /// <summary>Compares what <c>Attach</c> made for a namespace with what is wanted, and puts differences right, a missing interface included.</summary>
     /// <param name="target">The namespace.</param>
     /// <param name="interfaceName">Name of the interface there.</param>
     /// <param name="address">The address that it got.</param>
