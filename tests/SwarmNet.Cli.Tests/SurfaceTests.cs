@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Lab;
 using SwarmNet.Daemon;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -16,12 +17,7 @@ public sealed class SurfaceTests
     public void Daemon_settings_are_kept() => RecordedSurface.AssertKept("settings", DaemonSetting.All.Select(setting => setting.Key));
 
     [Test]
-    public void Labels_are_kept() => RecordedSurface.AssertKept(
-        "labels",
-        Directory.EnumerateFiles(Path.Combine(RecordedSurface.Repository, "src"), "*.cs", SearchOption.AllDirectories)
-            .Where(file => !Regex.IsMatch(file, @"/obj/|(Telemetry|Metrics\w*|TableAudit|ForwardedCaller)\.cs$"))
-            .SelectMany(file => Regex.Matches(File.ReadAllText(file), @"""(swarmnet\.[a-z][a-z.-]*[a-z])"""))
-            .Select(match => match.Groups[1].Value));
+    public void Labels_are_kept() => RecordedSurface.AssertKept("labels", KnownLabels.All.Select(label => label.Name));
 
     /// <summary>A whole-swarm test compares <c>packaging/metrics.txt</c> with what a daemon exports.</summary>
     [Test]
