@@ -91,6 +91,7 @@ public sealed unsafe partial class NetlinkSocket
                 if (errno == Errno.EMSGSIZE && !grown)
                 {
                     // What is sent at once (a transaction) must fit the send buffer whole.
+                    SetOption(_socket, SOL_SOCKET, SO_SNDBUF, bytes.Length);
                     SetOption(_socket, SOL_SOCKET, SO_SNDBUFFORCE, bytes.Length);
                     grown = true;
                 }

@@ -58,8 +58,9 @@ public sealed unsafe partial class NetlinkSocket : IDisposable
             SetOption(socket, SOL_NETLINK, NETLINK_GET_STRICT_CHK, 1);
         }
 
+        // Without the right to force them (in a user namespace) the most that net.core.wmem_max and rmem_max allow.
+        SetOption(socket, SOL_SOCKET, SO_SNDBUF, BufferBytes);
         SetOption(socket, SOL_SOCKET, SO_SNDBUFFORCE, BufferBytes);
-        // Without the right to force it (in a user namespace) the most that net.core.rmem_max allows.
         SetOption(socket, SOL_SOCKET, SO_RCVBUF, BufferBytes);
         SetOption(socket, SOL_SOCKET, SO_RCVBUFFORCE, BufferBytes);
         var timeout = new timeval { tv_sec = 10 };

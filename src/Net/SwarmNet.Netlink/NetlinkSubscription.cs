@@ -44,7 +44,11 @@ public sealed class NetlinkSubscription : IDisposable
         FileDescriptor socket = ns is null ? Create() : ns.Run(Create);
         try
         {
-            SetOption(socket, SOL_SOCKET, SO_RCVBUFFORCE, receiveBufferBytes, "set size of receive buffer");
+            // In a user namespace, such as an unprivileged LXC container, net.core.rmem_max is the limit.
+            if (setsockopt(socket.Number, SOL_SOCKET, SO_RCVBUFFORCE, &receiveBufferBytes, sizeof(int)) != 0)
+            {
+                SetOption(socket, SOL_SOCKET, SO_RCVBUF, receiveBufferBytes, "set size of receive buffer");
+            }
 
             // Without a port of its own a socket gets no notifications.
             var address = new sockaddr_nl { nl_family = (ushort)AF_NETLINK };

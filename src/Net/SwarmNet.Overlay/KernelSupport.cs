@@ -59,6 +59,11 @@ public static class KernelSupport
             return "the capabilities CAP_NET_ADMIN and CAP_SYS_ADMIN are missing: run as root, or in a container with --privileged";
         }
 
+        if (errno is Errno.EROFS && refusal.Message.Contains("/proc/sys/", StringComparison.Ordinal))
+        {
+            return "/proc/sys is read-only: mount it read-write, which in a container takes nesting (LXC) or --privileged (Docker)";
+        }
+
         if (errno is null || !IsUnsupported(errno.Value))
         {
             return null;

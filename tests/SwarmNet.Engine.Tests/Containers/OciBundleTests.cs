@@ -21,6 +21,15 @@ public class OciBundleTests
         () => Bundle(isCgroup2: true).ToJson(), Throws.TypeOf<ContainerException>().With.Message.StartsWith("memory swappiness needs version 1 control groups"));
 
     [Test]
+    public void Without_the_memory_cgroup_a_limit_is_refused_and_a_reservation_is_left_to_the_scheduler()
+    {
+        var bundle = Bundle(isCgroup2: false) with { HasMemoryCgroup = false };
+        Assert.That(bundle.ToJson, Throws.TypeOf<ContainerException>().With.Message.Contains("cgroup_enable=memory"));
+        bundle.Config.Resources.Limits.MemoryBytes = 0;
+        Assert.That(bundle.ToJson()["linux"]!["resources"]!["memory"], Is.Null);
+    }
+
+    [Test]
     public void Devices_can_be_allowed_by_their_numbers()
     {
         var bundle = Bundle(isCgroup2: false);

@@ -72,6 +72,8 @@ public sealed class ImpossibleNetworkTests
             Assert.That(KernelSupport.Explain(new NetlinkException("x", Errno.EINVAL), () => throw new InvalidOperationException()), Is.Null, "no reason to probe");
             Assert.That(KernelSupport.Explain(new NetlinkException("x", Errno.EPERM), () => []), Does.StartWith("the capabilities CAP_NET_ADMIN and CAP_SYS_ADMIN are missing"));
             Assert.That(KernelSupport.Explain(new LinuxException("unshare", Errno.EPERM), () => []), Is.Not.Null);
+            var readOnly = new LinuxException("write 1 to /proc/sys/net/ipv4/ip_forward", Errno.EROFS);
+            Assert.That(KernelSupport.Explain(readOnly, () => []), Does.StartWith("/proc/sys is read-only"));
         });
     }
 

@@ -26,8 +26,9 @@ public static class NfTablesProbe
             {
                 socket.Execute(Attempt(feature));
             }
-            catch (NetlinkException e) when (e.Errno != Errno.EPERM)
+            catch (NetlinkException e) when (e.Errno != Errno.EPERM || feature != NfFeature.Tables)
             {
+                // Whoever may make tables has the capability. The kernel may still refuse a feature in a user namespace.
                 failures[(int)feature] = e;
             }
         }

@@ -37,9 +37,9 @@ public sealed class ProbeSocket : IDisposable
         try
         {
             AttachFilter();
-            Set(SOL_SOCKET, SO_RCVBUFFORCE, QueueBytes);
+            SetQueue(SO_RCVBUFFORCE, SO_RCVBUF);
             // Frames for a host that does not answer ARP wait at this socket's cost.
-            Set(SOL_SOCKET, SO_SNDBUFFORCE, QueueBytes);
+            SetQueue(SO_SNDBUFFORCE, SO_SNDBUF);
             Set(IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE);
             _socket.Bind(new IPEndPoint(IPAddress.Any, 0));
         }
@@ -119,6 +119,19 @@ public sealed class ProbeSocket : IDisposable
     public void Dispose() => _socket.Dispose();
 
     private void Set(int level, int option, int value) => _socket.SetRawSocketOption(level, option, BitConverter.GetBytes(value));
+
+    /// <summary>In a user namespace the size cannot be forced beyond the host's limit.</summary>
+    private void SetQueue(int forced, int limited)
+    {
+        try
+        {
+            Set(SOL_SOCKET, forced, QueueBytes);
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.AccessDenied)
+        {
+            Set(SOL_SOCKET, limited, QueueBytes);
+        }
+    }
 
     /// <summary>The kernel drops what lacks the token, so a stranger cannot fill the queue. Classic BPF (<c>linux/filter.h</c>), from the UDP header on.</summary>
     private unsafe void AttachFilter()

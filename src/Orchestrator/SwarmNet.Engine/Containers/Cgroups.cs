@@ -3,10 +3,18 @@ namespace SwarmNet.Engine.Containers;
 /// <summary>The cgroups of containers, whichever hierarchy the host has; only to look and to clean up: the runtime makes them.</summary>
 internal static class Cgroups
 {
+    /// <summary>What to do when <see cref="HasMemory"/> is false.</summary>
+    public const string MemoryRemedy = "add cgroup_enable=memory to the kernel command line (cmdline.txt on a Raspberry Pi) and reboot";
+
     private const string Root = "/sys/fs/cgroup";
 
     /// <summary>Whether the host has only the version 2 hierarchy.</summary>
     public static bool IsVersion2 => File.Exists(Root + "/cgroup.controllers");
+
+    /// <summary>Whether memory can be limited. The kernel of Raspberry Pi OS starts with that controller disabled.</summary>
+    public static bool HasMemory => IsVersion2
+        ? Read(Root + "/cgroup.controllers").Split(' ').Contains("memory")
+        : File.Exists(Root + "/memory/memory.limit_in_bytes");
 
     /// <summary>Whether swap can be limited.</summary>
     public static bool HasSwapLimit => IsVersion2 || File.Exists(Root + "/memory/memory.memsw.limit_in_bytes");

@@ -184,6 +184,7 @@ internal sealed class ContainerMaker(ContainerEngineOptions options, ImageStore 
             WorkingFolder = view.Resolve(file.WorkingFolder),
             User = user,
             Mounts = mounts,
+            HasMemoryCgroup = Cgroups.HasMemory,
             HasSwapLimit = Cgroups.HasSwapLimit,
             IsCgroup2 = Cgroups.IsVersion2,
             Confinement = HostConfinement.Current,

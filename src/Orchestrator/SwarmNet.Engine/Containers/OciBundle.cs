@@ -33,6 +33,9 @@ internal sealed record OciBundle
 
     public required IReadOnlyList<OciMount> Mounts { get; init; }
 
+    /// <summary>Whether this kernel can limit memory.</summary>
+    public bool HasMemoryCgroup { get; init; } = true;
+
     /// <summary>Whether this kernel accounts for swap.</summary>
     public required bool HasSwapLimit { get; init; }
 
@@ -196,7 +199,8 @@ internal sealed record OciBundle
         var memory = new JsonObject();
         if (limits?.MemoryBytes > 0)
         {
-            memory["limit"] = limits.MemoryBytes;
+            memory["limit"] = HasMemoryCgroup ? limits.MemoryBytes
+                : throw new ContainerException($"a memory limit needs the memory cgroup, which this node lacks: {Cgroups.MemoryRemedy}");
             if (HasSwapLimit)
             {
                 // Docker: as much swap as memory unless the service says otherwise; the number is their sum.
@@ -220,7 +224,8 @@ internal sealed record OciBundle
                 : throw new ContainerException("memory swappiness needs version 1 control groups, and this node has version 2: do without it");
         }
 
-        if (memory.Count > 0)
+        // Without the controller a reservation still counts for scheduling.
+        if (memory.Count > 0 && HasMemoryCgroup)
         {
             resources["memory"] = memory;
         }
