@@ -21,6 +21,8 @@ install -D $packaged "$tree/usr/bin/swarm"
 install -D -m 644 packaging/swarm.service "$tree/lib/systemd/system/swarm.service"
 install -D -m 644 packaging/grafana-dashboard.json "$tree/usr/share/swarmnet/grafana-dashboard.json"
 install -D -m 644 packaging/swarm-ui.service "$tree/lib/systemd/system/swarm-ui.service"
+install -D -m 644 packaging/00-swarmnet.network "$tree/lib/systemd/network/00-swarmnet.network"
+install -D -m 644 packaging/networkmanager.conf "$tree/usr/lib/NetworkManager/conf.d/00-swarmnet.conf"
 install -D -m 644 packaging/daemon.json "$tree/etc/swarmnet/daemon.json"
 shell() { # shell NAME FILE: completion
     mkdir -p "$(dirname "$tree/$2")"

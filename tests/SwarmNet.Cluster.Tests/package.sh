@@ -23,6 +23,8 @@ until_ok serves
 [ "$(systemctl is-active swarm)" = active ]
 [ "$(systemctl is-enabled swarm)" = enabled ]
 [ "$(stat -c %G /run/swarmnet/swarm.sock)" = swarmnet ]
+[ -s /lib/systemd/network/00-swarmnet.network ]
+[ -s /usr/lib/NetworkManager/conf.d/00-swarmnet.conf ]
 man -w swarm-service-create >/dev/null
 swarm network create -d overlay demo >/dev/null
 swarm service update --detach --no-resolve-image --network-add demo --limit-memory 64m --stop-grace-period 1s web >/dev/null

@@ -54,6 +54,19 @@ internal sealed record VethPair
 
     public string PortName => PortOf(PortPrefix, Address);
 
+    /// <summary>
+    /// udev's MACAddressPolicy=persistent replaces a random address, possibly after the target has learnt it. It keeps one that was set
+    /// when the link was created (addr_assign_type NET_ADDR_SET; systemd, src/udev/net/link-config.c).
+    /// </summary>
+    private MacAddress PortMac
+    {
+        get
+        {
+            byte[] bytes = Address.GetAddressBytes();
+            return new MacAddress(0xfe, 0x42, bytes[0], bytes[1], bytes[2], bytes[3]);
+        }
+    }
+
     // Read back by a process that did not attach it.
     private string Alias => Address6 is null ? $"{Address}" : $"{Address} {Address6}";
 
@@ -106,7 +119,7 @@ internal sealed record VethPair
             {
                 // Of such a pair the kernel sees the carrier up to a second late (net/core/link_watch.c, linkwatch_urgent_event), and until then nothing
                 // passes. Another link uses up a number on one side.
-                portSide.Execute(new RtnetlinkBatch().DeleteLink(PortName).AddLink(new BridgeSpec { Name = PortName }));
+                portSide.Execute(new RtnetlinkBatch().DeleteLink(PortName).AddLink(new BridgeSpec { Name = PortName, Address = PortMac }));
                 (port, end) = Make(portSide, targetSide);
             }
         }
@@ -133,6 +146,7 @@ internal sealed record VethPair
         portSide.Execute(new RtnetlinkBatch().DeleteLink(PortName, ignoreMissing: true).AddLink(new VethSpec
         {
             Name = PortName,
+            Address = PortMac,
             Mtu = Mtu,
             Master = Bridge == 0 ? null : Bridge,
             Group = Group,

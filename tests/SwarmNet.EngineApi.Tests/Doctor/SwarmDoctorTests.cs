@@ -80,6 +80,22 @@ internal sealed class SwarmDoctorTests
     }
 
     [Test]
+    public async Task A_firewall_is_named_for_what_it_certainly_blocks_and_for_what_probes_found_closed() => Expect(
+        await new SimulatedSwarm(4)
+        {
+            IsOpen = port => port is not { EndPoint: "192.0.2.3:7946", IsUdp: true },
+            Edit = (n, _, answer) => answer["FirewallBlocks"] = JsonNode.Parse($$"""
+                [null,
+                 {"Chain": "chain c", "Traffic": "7946/udp", "Command": "open", "IsForwarded": false, "IsCertain": false},
+                 {"Chain": "chain c", "Traffic": "2377/tcp", "Command": "open", "IsForwarded": false,
+                  "IsCertain": {{(n == 3 ? "false" : "true")}}}]
+                """),
+        }.ExamineAsync(),
+        "error port n3: no pings of the gossip",
+        "warning firewall n1: n1: the chain c blocks 2377/tcp from other nodes",
+        "warning firewall n3: n3: the chain c may block 7946/udp from other nodes");
+
+    [Test]
     public async Task The_facts_of_a_host_are_judged_and_its_clock_by_the_majority()
     {
         var swarm = new SimulatedSwarm(3)

@@ -157,6 +157,27 @@ public sealed partial class HostGateway : IDisposable
         }
     }
 
+    /// <summary>Restores the host's routes to all that is attached. A network manager removes them from links that it takes over.</summary>
+    /// <returns>The routes that were missing.</returns>
+    public IReadOnlyList<Repair> RepairRoutes()
+    {
+        lock (_lock)
+        {
+            var repairs = new List<Repair>();
+            var routed = _links.GetRoutes().Select(route => (route.Link, route.Destination)).ToHashSet();
+            foreach (LinkEntry port in _links.GetLinks().Where(link => link.IsUp))
+            {
+                if (AddressOf(port)?.ToIPAddress() is { } address && !routed.Contains((port.Index, new IPNetwork(address, 32))))
+                {
+                    AddHostRoute(address, isOpen: port.Name == PortOf(address, isOpen: true));
+                    repairs.Add(new Repair($"route {address}/32 dev {port.Name}", "was missing"));
+                }
+            }
+
+            return repairs;
+        }
+    }
+
     /// <summary>Removes links and rules, and disposes this object.</summary>
     public void Delete()
     {

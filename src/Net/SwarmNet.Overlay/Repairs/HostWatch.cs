@@ -41,6 +41,11 @@ public sealed class HostWatch : IAsyncDisposable
     /// <summary>Raised when <c>changed</c> failed, or when there will be no more news; the passes go on.</summary>
     public event Action<Exception>? Failed;
 
+    /// <summary>
+    /// Raised for each change of a table, chain or rule that is not this package's, and when notifications were lost. Return quickly.
+    /// </summary>
+    public event Action? FirewallChanged;
+
     /// <summary>Whether there will be no more news: dispose it, and start another one.</summary>
     public bool HasEnded => _listening.IsCompleted;
 
@@ -55,6 +60,9 @@ public sealed class HostWatch : IAsyncDisposable
         watch._telling = Task.Run(watch.TellAsync);
         return watch;
     }
+
+    /// <summary>Whether a table of this name is one of this package's.</summary>
+    public static bool IsOurTable(string name) => name.StartsWith("swarmnet_", StringComparison.Ordinal);
 
     /// <summary>Ends it, after the call that runs.</summary>
     public async ValueTask DisposeAsync()
@@ -88,6 +96,12 @@ public sealed class HostWatch : IAsyncDisposable
             await foreach (NfTablesEvent change in _monitor.ReadAllAsync(_stop.Token).ConfigureAwait(false))
             {
                 string? table = TableOf(change);
+                NfTable? changed = change.Table?.Table ?? change.Chain?.Table ?? change.Rule?.Table;
+                if (table is null || (changed is { } other && !IsOurTable(other.Name)))
+                {
+                    FirewallChanged?.Invoke();
+                }
+
                 if (table == "")
                 {
                     continue;

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Agent.Network;
+using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Firewall;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Encryption;
@@ -19,6 +21,15 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     /// <summary>Of a manager: the secrets and configs that have no data in its copy of the store.</summary>
     public IReadOnlyList<string>? EmptyFiles { get; init; }
 
+    /// <summary>What its kernel lacks that only some services need; null from an earlier release.</summary>
+    public IReadOnlyList<KernelLack>? OptionalLacks { get; init; }
+
+    /// <summary>What its firewall blocks; null from an earlier release.</summary>
+    public IReadOnlyList<FirewallBlock>? FirewallBlocks { get; init; }
+
+    /// <summary>Why parts of its firewall could not be read; null from an earlier release.</summary>
+    public IReadOnlyList<string>? FirewallErrors { get; init; }
+
     /// <summary>Looks at this host. Kernel features are tried in a scratch namespace.</summary>
     /// <param name="version">Of the daemon.</param>
     /// <param name="folder">The state folder.</param>
@@ -27,6 +38,13 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     public static HostFacts Read(string version, string folder, IEnumerable<IPNetwork> subnets, AddressFamily? encrypted)
     {
         var lacks = KernelSupport.FindMissing().Select(Lack).ToList();
+        if (HasReadOnlySysctls())
+        {
+            lacks.Add(new KernelLack(
+                "its /proc/sys is read-only, so it cannot set up networks",
+                "mount it read-write, which in a container takes nesting (LXC) or --privileged (Docker)"));
+        }
+
         if (encrypted is { } family && EncryptionProbe.WhatIsMissing(family) is { } missing)
         {
             lacks.Add(new KernelLack($"it cannot run tasks on encrypted networks: {missing}", "use a kernel that has it"));
@@ -40,11 +58,39 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
         var addresses = host.GetAddresses().Where(address => address.Link != own).ToList();
         var collisions = subnets.Distinct().Select(subnet => KeyValuePair.Create($"{subnet}", HostRoutes.FindCollision(subnet, routes, addresses, links)));
         var disk = new DriveInfo(folder);
-        return new HostFacts(version, folder, disk.AvailableFreeSpace, disk.TotalSize, lacks, collisions.Where(collision => collision.Value is not null).ToDictionary());
+        var found = collisions.Where(collision => collision.Value is not null).ToDictionary();
+        return new HostFacts(version, folder, disk.AvailableFreeSpace, disk.TotalSize, lacks, found)
+        {
+            OptionalLacks = Cgroups.HasMemory ? [] : [new("it has no memory cgroup, so it cannot limit memory", Cgroups.MemoryRemedy)],
+        };
+    }
+
+    /// <summary>These facts, and what the host's firewall does with the swarm's traffic.</summary>
+    /// <param name="ports">What other nodes send: <c>2377/tcp</c>, <c>4789/udp</c>, <c>esp</c>.</param>
+    /// <param name="address">This node's data path address.</param>
+    /// <exception cref="ArgumentException">A port has another form.</exception>
+    public HostFacts WithFirewall(IEnumerable<string> ports, IPAddress address)
+    {
+        var parsed = ports.Select(port => HostPort.Parse(port) ?? throw new ArgumentException($"\"{port}\" is no port such as 2377/tcp"));
+        var (blocks, errors) = FirewallCheck.Run([.. parsed], address);
+        return this with { FirewallBlocks = blocks, FirewallErrors = errors };
     }
 
     internal static KernelLack Lack(KernelFeature feature) =>
         new($"its kernel has no {feature.Name} support ({feature.Config})", $"'modprobe {feature.Module}', or use a kernel that has it");
+
+    private static bool HasReadOnlySysctls()
+    {
+        try
+        {
+            File.OpenHandle("/proc/sys/net/ipv4/ip_forward", FileMode.Open, FileAccess.Write, FileShare.ReadWrite).Dispose();
+            return false;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return e.HResult == (int)Linux.Errno.EROFS;
+        }
+    }
 }
 
 /// <summary>Something that a kernel cannot do, and what to do about it.</summary>

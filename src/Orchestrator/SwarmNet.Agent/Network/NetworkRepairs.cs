@@ -86,8 +86,21 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
     {
         var findings = new List<NetworkFinding>();
         await _gate.RunAsync(() => ExamineHost(repair: true, findings, tables.Contains), cancellationToken).ConfigureAwait(false);
+        if (tables.Contains(HostEdge.HostRouting))
+        {
+            await _gate.RunAsync(() => RepairIngress(findings), cancellationToken).ConfigureAwait(false);
+        }
+
         RepairMetrics.Count(findings.Where(f => f.IsRepaired).Select(f => f.Repair));
         Report(findings);
+    }
+
+    private void RepairIngress(List<NetworkFinding> findings)
+    {
+        foreach (var network in _overlays.All.Where(n => n.Local.Values.Any(e => e.InterfaceName == OverlayNetworks.IngressInterface)))
+        {
+            ExamineNetwork(network.Parameters.Id, repair: true, findings, []);
+        }
     }
 
     private void Report(List<NetworkFinding> findings)

@@ -10,7 +10,7 @@ namespace SwarmNet.Engine.Networks;
 /// The tasks' way out where firewalld guards the host: it forwards nothing that comes from an interface without a zone. Those of the gateway are put into its zone
 /// <c>trusted</c>, by a name that stands for them all (firewalld.dbus(5)). Published ports need none: it lets pass what was translated.
 /// </summary>
-/// <remarks>Its rules are looked for in nf_tables, its default; with <c>FirewallBackend=iptables</c> the administrator has to do the same.</remarks>
+/// <remarks>Its rules are looked for in nf_tables, its default. With <c>FirewallBackend=iptables</c> it is any user of iptables.</remarks>
 internal static partial class Firewalld
 {
     private const string Service = "org.fedoraproject.FirewallD1";

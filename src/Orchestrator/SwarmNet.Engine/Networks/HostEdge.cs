@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Firewall;
 using SwarmNet.Engine.Names;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
@@ -18,13 +19,17 @@ namespace SwarmNet.Engine.Networks;
 /// </summary>
 public sealed partial class HostEdge : IAsyncDisposable
 {
+    /// <summary>Among the names of changed tables: addresses, routes or routing rules were removed from the host.</summary>
+    internal const string HostRouting = "host routing";
+
     // linux/net/ipv4/inet_connection_sock.c: the local port range ends at 60999; what we choose ourselves is above it.
     private const ushort FirstEphemeralPort = 61000;
 
     private readonly HostEdgeOptions _options;
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
-    private readonly RefreshLoop _guards;
+    private readonly RefreshLoop _firewalld;
+    private readonly HostFirewall _firewall;
     private readonly Dictionary<string, IReadOnlyList<PublishedPort>> _ports = new(StringComparer.Ordinal);
     private IReadOnlyList<PublishedPort> _meshPorts = [];
     private IReadOnlyList<GuardedPort> _notAnswered = [];
@@ -32,6 +37,7 @@ public sealed partial class HostEdge : IAsyncDisposable
     private RoutingMesh? _mesh;
     private IPv6Mesh? _mesh6;
     private HostWatch? _watch;
+    private RouteWatch? _routeWatch;
 
     /// <summary>Prepares it, and takes up a resolver process that runs; the host is not touched.</summary>
     public HostEdge(HostEdgeOptions options, ILogger<HostEdge> logger)
@@ -40,7 +46,8 @@ public sealed partial class HostEdge : IAsyncDisposable
         Resolver = new HostResolver(options.Resolver, logger);
 
         // Nothing waits for what they answer.
-        _guards = new RefreshLoop(AdmitAsync, TimeSpan.FromMilliseconds(10), logger);
+        _firewalld = new RefreshLoop((_, token) => Firewalld.AdmitAsync(logger, token), TimeSpan.FromMilliseconds(10), logger);
+        _firewall = new HostFirewall(options, logger);
     }
 
     /// <summary>Tables of the host's rules were changed, by whomever. Whoever listens looks after all of them; else what is here is put right.</summary>
@@ -66,9 +73,7 @@ public sealed partial class HostEdge : IAsyncDisposable
                 if (_gateway is null)
                 {
                     _gateway = HostGateway.Open(new HostGatewayOptions { Name = _options.GatewayBridge, Mtu = _options.Mtu ?? UplinkMtu(), Pools = _options.AddressPools, Taken = TakenSubnets() });
-
-                    // The watch may be older, and have found nothing to let through.
-                    _guards.Request(HostWatch.FilterTable);
+                    _firewall.Enable();
                 }
 
                 return _gateway;
@@ -94,8 +99,10 @@ public sealed partial class HostEdge : IAsyncDisposable
             ended = _watch;
             _watch = HostWatch.Start(null, ChangedAsync);
             _watch.Failed += LogFailed;
-            _guards.Request(HostWatch.FirewalldTable);
-            _guards.Request(HostWatch.FilterTable);
+            _watch.FirewallChanged += _firewall.Refresh;
+            _routeWatch ??= new RouteWatch(IsOurLink, RestoreRoutesAsync, _logger);
+            _firewalld.Request(HostWatch.FirewalldTable);
+            _firewall.Refresh();
         }
 
         if (ended is not null)
@@ -200,6 +207,7 @@ public sealed partial class HostEdge : IAsyncDisposable
             if (_gateway is { } gateway && concerns(HostGateway.TableName))
             {
                 examine("gateway", () => gateway.Repair(inspectOnly: !repair));
+                examine("gateway", () => repair && concerns(HostRouting) ? gateway.RepairRoutes() : []);
             }
 
             // The counters decide whether packets may take the flow table.
@@ -229,7 +237,7 @@ public sealed partial class HostEdge : IAsyncDisposable
             {
                 Gateway.Delete();
                 _gateway = null;
-                ForwardFilter.Withdraw(_options);
+                _firewall.Disable();
             }
         }
     }
@@ -242,7 +250,13 @@ public sealed partial class HostEdge : IAsyncDisposable
             await watch.DisposeAsync().ConfigureAwait(false);
         }
 
-        await _guards.DisposeAsync().ConfigureAwait(false);
+        if (_routeWatch is { } routeWatch)
+        {
+            await routeWatch.DisposeAsync().ConfigureAwait(false);
+        }
+
+        await _firewalld.DisposeAsync().ConfigureAwait(false);
+        await _firewall.DisposeAsync().ConfigureAwait(false);
         if (_mesh6 is { } mesh6)
         {
             await mesh6.DisposeAsync().ConfigureAwait(false);
@@ -261,31 +275,17 @@ public sealed partial class HostEdge : IAsyncDisposable
         return uplink?.Link is { } index && links.GetLinks().FirstOrDefault(link => link.Index == index) is { Mtu: <= ushort.MaxValue and var mtu } ? mtu : Ethernet;
     }
 
-    /// <summary>Has whoever guards this host let through what goes to and from containers.</summary>
-    private async Task AdmitAsync(string guard, CancellationToken cancellationToken)
-    {
-        if (guard == HostWatch.FirewalldTable)
-        {
-            await Firewalld.AdmitAsync(_logger, cancellationToken).ConfigureAwait(false);
-        }
-        else
-        {
-            lock (_lock)
-            {
-                // Without a way out there is nothing to let through; what is removed must not come back.
-                if (_gateway is not null)
-                {
-                    ForwardFilter.Admit(_options, _logger);
-                }
-            }
-        }
-    }
+    private bool IsOurLink(string name) => name.StartsWith(HostGateway.PortPrefix, StringComparison.Ordinal)
+        || name == _options.GatewayBridge || name == _options.IngressInterface;
+
+    private Task RestoreRoutesAsync(CancellationToken cancellationToken) =>
+        ChangedAsync(new HashSet<string> { HostRouting, HostGateway.TableName, RoutingMesh.TableName }, cancellationToken);
 
     private async Task ChangedAsync(IReadOnlySet<string> tables, CancellationToken cancellationToken)
     {
-        foreach (var guard in tables.Where(table => table is HostWatch.FirewalldTable or HostWatch.FilterTable))
+        if (tables.Contains(HostWatch.FirewalldTable))
         {
-            _guards.Request(guard);
+            _firewalld.Request(HostWatch.FirewalldTable);
         }
 
         if (TablesChanged is { } listener)

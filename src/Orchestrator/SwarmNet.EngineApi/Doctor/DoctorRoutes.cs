@@ -52,7 +52,13 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
     {
         var question = await ReadAsync(request, DoctorJson.Default.FactsQuestion);
         var subnets = question.Subnets.Select(text => IPNetwork.TryParse(text, out var subnet) ? subnet : throw new ApiException(400, $"\"{text}\" is no subnet: 10.0.1.0/24 would be one")).ToList();
+        if (question.Ports?.Count > FactsQuestion.MaxPorts)
+        {
+            throw new ApiException(400, $"a question names at most {FactsQuestion.MaxPorts} ports");
+        }
+
         var facts = HostFacts.Read(engine.Version, engine.StateFolder, subnets, question.HasEncrypted ? probes.TunnelAddress.AddressFamily : null);
+        facts = facts.WithFirewall(question.Ports ?? [], probes.TunnelAddress);
         var empty = node.Manager is { } manager ? EmptyFiles.In(manager.Store.View).Take(UpgradeFindings.MaxFiles).ToList() : null;
         await WriteAsync(request, facts with { EmptyFiles = empty }, DoctorJson.Default.HostFacts);
     }

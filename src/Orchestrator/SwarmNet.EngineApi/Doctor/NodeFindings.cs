@@ -87,6 +87,11 @@ internal static class NodeFindings
             yield return new(Finding.Error, "kernel", node.Name, lack.Text, lack.Cure);
         }
 
+        foreach (var lack in (facts.OptionalLacks ?? []).OfType<KernelLack>().Take(MaxItems))
+        {
+            yield return new(Finding.Warning, "kernel", node.Name, lack.Text, lack.Cure);
+        }
+
         // Of the subnets that no network has yet, the first.
         foreach (var (subnet, network) in subnets.Where(subnet => facts.Collisions.ContainsKey(subnet.Key)).DistinctBy(subnet => subnet.Value).Take(MaxItems))
         {

@@ -29,13 +29,16 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         // Now: a node whose broken paths make its later answers late has still shown them.
         var paths = PathFindings.Of(survey.Paths, survey.DataPort);
         var pairs = survey.Paths.Where(path => path.HasFrames).DistinctBy(path => (Math.Min(path.From.Number, path.To.Number), Math.Max(path.From.Number, path.To.Number))).Count();
-        await survey.ReadFactsAsync(new FactsQuestion([.. subnets.Keys], overlays.Exists(network => network.DriverState.Options.ContainsKey("encrypted"))), cancellationToken);
+        var hasEncrypted = overlays.Exists(network => network.DriverState.Options.ContainsKey("encrypted"));
+        var question = new FactsQuestion([.. subnets.Keys], hasEncrypted) { Ports = FirewallFindings.Ports(survey, hasEncrypted) };
+        await survey.ReadFactsAsync(question, cancellationToken);
         await survey.ExamineNetworksAsync(repair, cancellationToken);
         var now = time.GetUtcNow();
         Finding[] findings =
         [
             .. SwarmFindings.Quorum(survey.Nodes, hasLeader), .. paths, .. NodeFindings.Of(survey.Nodes, subnets, repair, now),
             .. SwarmFindings.Pools(view), .. CertificateFindings.OfRoot(view, now), .. UpgradeFindings.Of(view, survey.Nodes, ownId),
+            .. FirewallFindings.Of(survey),
         ];
         return new DoctorReport(
             survey.Nodes.Count(node => node.Silence is null), pairs, [.. findings.OrderBy(finding => (finding.Repaired, finding.Severity != Finding.Error)).Select(finding => finding.Printable())]);

@@ -1,0 +1,13 @@
+namespace SwarmNet.Engine.Firewall;
+
+/// <summary>Traffic that the host must forward for containers.</summary>
+/// <param name="Interface">A link of SwarmNet; a final <c>*</c> stands for any suffix.</param>
+/// <param name="IsFrom">Whether the traffic comes from that link rather than going to it.</param>
+internal sealed record ForwardRule(string Interface, bool IsFrom)
+{
+    /// <summary>Only replies, and connections to published ports.</summary>
+    public bool IsTracked { get; init; }
+
+    /// <summary>Whether the link carries IPv6 too.</summary>
+    public bool HasIPv6 { get; init; }
+}

@@ -1,0 +1,125 @@
+using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Networks;
+using SwarmNet.Netlink;
+using SwarmNet.Overlay.Gateway;
+
+namespace SwarmNet.Engine.Firewall;
+
+/// <summary>
+/// Keeps accept rules for container traffic in the host's firewalls: after the administrator's specific rules, which stay in force, and
+/// before a default that denies. Thread-safe.
+/// </summary>
+internal sealed partial class HostFirewall : IAsyncDisposable
+{
+    private const string Poll = "firewall poll";
+
+    // For iptables-legacy, which sends no notifications, and after a failure.
+    private static readonly TimeSpan _pollPeriod = TimeSpan.FromSeconds(5);
+
+    private readonly IReadOnlyList<ForwardRule> _rules;
+    private readonly ILogger _logger;
+    private readonly Lock _lock = new();
+    private readonly RefreshLoop _loop;
+    private readonly Timer _poll;
+    private volatile bool _isEnabled;
+    private List<string> _reported = [];
+
+    public HostFirewall(HostEdgeOptions options, ILogger logger)
+    {
+        (_rules, _logger) = (RulesOf(options), logger);
+        _loop = new RefreshLoop(RefreshAsync, TimeSpan.FromMilliseconds(20), logger);
+        _poll = new Timer(_ => _loop.Request(Poll), null, Timeout.Infinite, Timeout.Infinite);
+    }
+
+    /// <summary>What the host must forward. The mesh's own table limits the ingress link to published ports.</summary>
+    public static IReadOnlyList<ForwardRule> RulesOf(HostEdgeOptions options) =>
+    [
+        new(HostGateway.PortPrefix + "*", IsFrom: true),
+        new(HostGateway.PortPrefix + "*", IsFrom: false) { IsTracked = true },
+        new(options.IngressInterface, IsFrom: true) { HasIPv6 = true },
+        new(options.IngressInterface, IsFrom: false) { HasIPv6 = true },
+    ];
+
+    /// <summary>Adds the rules in the background, and keeps them from now on.</summary>
+    public void Enable()
+    {
+        _isEnabled = true;
+        _poll.Change(_pollPeriod, _pollPeriod);
+        Refresh();
+    }
+
+    /// <summary>Has the rules checked in the background, if they are enabled.</summary>
+    public void Refresh() => _loop.Request("firewall");
+
+    /// <summary>Removes the rules, also those of an earlier process.</summary>
+    public void Disable()
+    {
+        lock (_lock)
+        {
+            _isEnabled = false;
+            _poll.Change(Timeout.Infinite, Timeout.Infinite);
+            Apply([]);
+        }
+    }
+
+    /// <summary>The rules stay.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _poll.DisposeAsync().ConfigureAwait(false);
+        await _loop.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private Task RefreshAsync(string reason, CancellationToken cancellationToken)
+    {
+        lock (_lock)
+        {
+            if (_isEnabled && (reason != Poll || _reported.Count > 0 || FirewallSnapshot.HasLegacy))
+            {
+                Apply(_rules);
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    /// <summary>A table that fails does not affect the others. The next poll tries it again, and an error is logged once.</summary>
+    private void Apply(IReadOnlyList<ForwardRule> rules)
+    {
+        List<string> errors = [];
+        Try(() =>
+        {
+            using var snapshot = FirewallSnapshot.Read(_rules);
+            errors.AddRange(snapshot.Errors);
+            foreach (var firewall in snapshot.Firewalls)
+            {
+                Try(() =>
+                {
+                    if (firewall.SetRules(rules))
+                    {
+                        LogUpdated(firewall.Name);
+                    }
+                });
+            }
+        });
+        errors.Except(_reported).ToList().ForEach(LogFailed);
+        _reported = errors;
+
+        void Try(Action step)
+        {
+            try
+            {
+                step();
+            }
+            catch (Exception e) when (e is IOException or NetlinkException)
+            {
+                errors.Add(e.Message);
+            }
+        }
+    }
+
+    [LoggerMessage(3044, LogLevel.Warning, "The firewall was not updated, and may block egress and published ports: {Reason}")]
+    private partial void LogFailed(string reason);
+
+    [LoggerMessage(3060, LogLevel.Information, "Updated the rules for container traffic in {Firewall}")]
+    private partial void LogUpdated(string firewall);
+}

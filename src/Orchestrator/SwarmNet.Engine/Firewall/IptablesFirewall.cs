@@ -1,0 +1,92 @@
+using SwarmNet.Overlay.Gateway;
+
+namespace SwarmNet.Engine.Firewall;
+
+/// <summary>
+/// The <c>filter</c> table of one family and backend of iptables. Our rules have no chain of their own: a jump that comes back between
+/// the <c>iptables -F</c> and the <c>iptables -X</c> of a firewall script would make the script fail.
+/// </summary>
+internal sealed class IptablesFirewall : IFirewall
+{
+    private const string Forward = "FORWARD";
+
+    // Docker Engine drops here what goes to any of its bridges, whatever their names.
+    private const string DockerBridges = "DOCKER-ISOLATION-STAGE-2";
+    private const string FromContainers = $"-i {HostGateway.PortPrefix}+";
+    private const string ToDockerBridges = $"{FromContainers} -j {DockerBridges}";
+    private const string ToDocker0 = $"{FromContainers} -o docker0 -j RETURN";
+
+    // Earlier releases added it. It kept tasks from an uplink with a name such as br-lan.
+    private const string Obsolete = $"{FromContainers} -o br-+ -j RETURN";
+
+    private readonly bool _isIPv6;
+
+    /// <summary>Reads the table.</summary>
+    /// <param name="program">See <see cref="IptablesProgram.Find"/>.</param>
+    /// <param name="ipv6">Its family.</param>
+    /// <param name="known">The rules that SwarmNet adds.</param>
+    /// <exception cref="IOException">The program cannot list it.</exception>
+    public IptablesFirewall(string program, bool ipv6, IReadOnlyList<ForwardRule> known)
+    {
+        (Name, _isIPv6) = (program, ipv6);
+        HashSet<string> ours = [ToDockerBridges, ToDocker0, Obsolete, .. known.Select(Accept)];
+        Table = IptablesParser.Parse(IptablesProgram.Run(program, ["-w", "5", "-S"]), ours.Contains);
+        if (!Table.HasChain(Forward))
+        {
+            throw new IOException($"{program} does not list the chain {Forward}");
+        }
+    }
+
+    public string Name { get; }
+
+    public FilterTable Table { get; }
+
+    public IReadOnlyList<string> InputChains { get; } = ["INPUT"];
+
+    public IReadOnlyList<string> ForwardChains { get; } = [Forward];
+
+    public bool Filters(bool ipv6) => ipv6 == _isIPv6;
+
+    public bool SetRules(IReadOnlyList<ForwardRule> rules)
+    {
+        // What Docker's own rules have not accepted before ours is a port that its containers have not published.
+        string[] docker = _isIPv6 || rules.Count == 0 ? [] : Table.HasChain(DockerBridges) ? [ToDockerBridges, ToDocker0] : [ToDocker0];
+        string[] wanted = [.. docker, .. rules.Where(rule => rule.HasIPv6 || !_isIPv6).Select(Accept)];
+        var place = Table.Place(Forward);
+        if (Table.HasInPlace([place], wanted))
+        {
+            return false;
+        }
+
+        string[] script =
+        [
+            "*filter",
+            .. Table.OurRules.Select(old => $"-D {old.Chain} {old.Rule.Text}"),
+            .. wanted.Select((text, i) => $"-I {place.Chain} {place.Index + i + 1} {text}"),
+            "COMMIT\n",
+        ];
+        IptablesProgram.Run(Name + "-restore", ["-w", "5", "--noflush"], string.Join('\n', script));
+        return true;
+    }
+
+    // The comment tells the administrator's rule from ours, which we would move back.
+    public string CommandFor(string chain, ForwardRule rule) => $"{Name} -I {chain} {Match(rule)} -m comment --comment swarm -j ACCEPT";
+
+    public string CommandFor(string chain, HostPort port) => (HasUfw(chain), port.IsEsp) switch
+    {
+        (true, true) => "ufw allow proto esp from any to any",
+        (true, false) => $"ufw allow {port}",
+        (false, true) => $"{Name} -I {chain} -p esp -j ACCEPT",
+        (false, false) => $"{Name} -I {chain} -p {port.Protocol} --dport {port.Number} -j ACCEPT",
+    };
+
+    // A disabled ufw leaves its chains behind, empty.
+    private bool HasUfw(string chain) => Table.ForeignRules(chain).Exists(rule =>
+        rule.Target is "ufw-before-input" or "ufw6-before-input" && Table.ForeignRules(rule.Target).Count > 0);
+
+    private static string Accept(ForwardRule rule) => $"{Match(rule)} -j ACCEPT";
+
+    private static string Match(ForwardRule rule) =>
+        $"{(rule.IsFrom ? "-i" : "-o")} {rule.Interface.Replace('*', '+')}"
+        + (rule.IsTracked ? " -m conntrack --ctstate RELATED,ESTABLISHED,DNAT" : "");
+}

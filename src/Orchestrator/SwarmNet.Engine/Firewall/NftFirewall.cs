@@ -1,0 +1,116 @@
+using SwarmNet.Netlink.Conntrack;
+using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Repairs;
+
+namespace SwarmNet.Engine.Firewall;
+
+/// <summary>
+/// An nftables table of another program or of the administrator. An accept in one table cannot overrule a drop in another, so our rules
+/// go into each of its forward chains that denies by default.
+/// </summary>
+internal sealed class NftFirewall : IFirewall
+{
+    private const string CommentPrefix = "SwarmNet: ";
+
+    private readonly NfTablesSocket _socket;
+    private readonly NfTable _table;
+    private readonly bool _mayEdit;
+    private readonly Dictionary<string, IReadOnlyList<NfElement>> _elements = [];
+    private readonly Dictionary<string, bool> _intervals = [];
+
+    /// <summary>Reads the table's rules. The socket must stay open while this is used.</summary>
+    public NftFirewall(NfTablesSocket socket, NfTableEntry entry, IReadOnlyList<NfChainEntry> chains)
+    {
+        (_socket, _table) = (socket, entry.Table);
+        var entries = socket.GetRules(_table);
+        var reader = new NftRuleReader(ElementsOf, IsInterval);
+        var rules = entries.ToLookup(rule => rule.Chain);
+        Table = new FilterTable(
+            chains.ToDictionary(chain => chain.Name, chain => rules[chain.Name].SelectMany(Read).ToList()),
+            chains.Where(chain => chain.Base?.Policy == NfVerdict.Drop).Select(chain => chain.Name).ToHashSet());
+        InputChains = [.. chains.Where(chain => chain.Base?.Hook == NfHook.Input).Select(chain => chain.Name)];
+        ForwardChains = [.. chains.Where(chain => chain.Base?.Hook == NfHook.Forward).Select(chain => chain.Name)];
+
+        // iptables refuses to work with a table that has native conntrack expressions, as our rules do.
+        var isOfIptables = entries.Any(rule => rule.Expressions.Any(part => part is NfExpression.Unknown { Name: "match" or "target" }))
+            || (_table is { Family: not NfFamily.Inet, Name: "mangle" or "security" } && ForwardChains.Contains("FORWARD"));
+        _mayEdit = !isOfIptables && !IsFirewalld && !entry.Flags.HasFlag(NfTableFlags.Owner);
+
+        IEnumerable<FilterRule> Read(NfRuleEntry rule) => reader.Read(rule).Select(read => read with
+        {
+            Handle = rule.Handle,
+            Text = rule.Comment ?? "",
+            IsOurs = rule.Comment?.StartsWith(CommentPrefix, StringComparison.Ordinal) == true,
+        });
+    }
+
+    public string Name => $"nftables table {TableName}";
+
+    public FilterTable Table { get; }
+
+    public IReadOnlyList<string> InputChains { get; }
+
+    public IReadOnlyList<string> ForwardChains { get; }
+
+    private bool IsFirewalld => _table.Name == HostWatch.FirewalldTable;
+
+    private string TableName => $"{_table.Family switch { NfFamily.Ip => "ip", NfFamily.Ip6 => "ip6", _ => "inet" }} {_table.Name}";
+
+    public bool Filters(bool ipv6) => _table.Family != (ipv6 ? NfFamily.Ip : NfFamily.Ip6);
+
+    public bool SetRules(IReadOnlyList<ForwardRule> rules)
+    {
+        var wanted = rules.Where(rule => rule.HasIPv6 || Filters(ipv6: false)).SelectMany(Expand).ToList();
+        var places = ForwardChains.Select(Table.Place).Where(place => _mayEdit && place.DeniesByDefault && wanted.Count > 0).ToList();
+        if (Table.HasInPlace(places, [.. wanted.Select(rule => rule.Comment)]))
+        {
+            return false;
+        }
+
+        var batch = new NfTablesBatch();
+        foreach (var (chain, old) in Table.OurRules.DistinctBy(old => old.Rule.Handle))
+        {
+            batch.DeleteRule(_table, chain, old.Handle);
+        }
+
+        foreach (var (place, (rule, isDnat, comment)) in places.SelectMany(place => wanted.Select(rule => (place, rule))))
+        {
+            var added = Table.ForeignRules(place.Chain).ElementAtOrDefault(place.Index) is { } next
+                ? batch.InsertRuleBefore(_table, place.Chain, next.Handle)
+                : batch.AddRule(_table, place.Chain);
+            added = rule.IsFrom ? added.InInterface(rule.Interface) : added.OutInterface(rule.Interface);
+            added = isDnat ? added.ConntrackStatus(ConntrackStatus.DestinationNat)
+                : rule.IsTracked ? added.ConntrackState(NfCtState.Established | NfCtState.Related)
+                : added;
+            added.Accept(comment);
+        }
+
+        _socket.Execute(batch);
+        return true;
+    }
+
+    public string CommandFor(string chain, ForwardRule rule) => IsFirewalld
+        ? $"firewall-cmd --permanent --zone=trusted --add-interface={rule.Interface.Replace('*', '+')}; firewall-cmd --reload"
+        : string.Join("; ", Expand(rule).Select(one => Insert(
+            chain,
+            $"{(rule.IsFrom ? "iifname" : "oifname")} \"{rule.Interface}\""
+            + (one.IsDnat ? " ct status dnat" : rule.IsTracked ? " ct state established,related" : ""))));
+
+    public string CommandFor(string chain, HostPort port) => IsFirewalld
+        ? $"firewall-cmd --permanent --add-{(port.IsEsp ? "protocol" : "port")}={port}; firewall-cmd --reload"
+        : Insert(chain, port.IsEsp ? "meta l4proto esp" : $"{port.Protocol} dport {port.Number}");
+
+    /// <summary>nftables has no "or" between conntrack state and status, so a tracked rule becomes two.</summary>
+    private static (ForwardRule Rule, bool IsDnat, string Comment)[] Expand(ForwardRule rule) => rule.IsTracked
+        ? [(rule, false, $"{CommentPrefix}replies to {rule.Interface}"), (rule, true, $"{CommentPrefix}published on {rule.Interface}")]
+        : [(rule, false, $"{CommentPrefix}{(rule.IsFrom ? "from" : "to")} {rule.Interface}")];
+
+    private string Insert(string chain, string match) => $"nft 'insert rule {TableName} {chain} {match} accept'";
+
+    private IReadOnlyList<NfElement> ElementsOf(string set) =>
+        _elements.TryGetValue(set, out var known) ? known : _elements[set] = _socket.GetElements(_table, set);
+
+    private bool IsInterval(string set) => _intervals.TryGetValue(set, out var known)
+        ? known
+        : _intervals[set] = _socket.FindSet(_table, set)?.Set.Flags.HasFlag(NfSetFlags.Interval) == true;
+}

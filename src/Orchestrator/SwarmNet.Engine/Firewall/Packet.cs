@@ -1,0 +1,31 @@
+namespace SwarmNet.Engine.Firewall;
+
+/// <summary>A kind of packet that firewall rules are evaluated for. Its addresses and marks are unknown.</summary>
+/// <param name="In">The link that it arrives on.</param>
+/// <param name="Out">The link that it is forwarded to; the default value for a packet to the host itself.</param>
+internal sealed record Packet(PacketLink In, PacketLink Out)
+{
+    public const byte Tcp = 6;
+    public const byte Udp = 17;
+    public const byte Esp = 50;
+
+    public bool IsIPv6 { get; init; }
+
+    /// <summary>IP protocol number.</summary>
+    public byte Protocol { get; init; } = Tcp;
+
+    /// <summary>Null when it can be any port.</summary>
+    public ushort? SourcePort { get; init; }
+
+    /// <summary>Null when it can be any port.</summary>
+    public ushort? DestinationPort { get; init; }
+
+    /// <summary>Whether its conntrack state is ESTABLISHED rather than NEW.</summary>
+    public bool IsEstablished { get; init; }
+
+    /// <summary>Whether its connection went through DNAT.</summary>
+    public bool IsDnat { get; init; }
+}
+
+/// <summary>A link, which rules match by name or by index.</summary>
+internal readonly record struct PacketLink(string? Name, int Index);
