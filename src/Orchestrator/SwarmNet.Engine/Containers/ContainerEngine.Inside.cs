@@ -69,7 +69,7 @@ public sealed partial class ContainerEngine
 
         var path = await WriteExecAsync(container, $"exec-{Guid.NewGuid():N}.json", request.Command, Change, cancellationToken);
         var terminalSocket = request.HasTerminal ? Path.Combine(_options.RunFolder, $"tty-{Guid.NewGuid().ToString("N")[..12]}") : null;
-        return await ContainerExec.StartAsync(Runtime(), container.Id, path, terminalSocket, cancellationToken);
+        return await ContainerExec.StartAsync(Runtime(), container, path, terminalSocket, cancellationToken);
 
         void Change(JsonObject process)
         {
@@ -131,6 +131,6 @@ public sealed partial class ContainerEngine
     private async Task<(int ExitCode, string Output)> ProbeAsync(Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
         var path = await WriteExecAsync(container, "health.json", command, static _ => { }, cancellationToken);
-        return await Runtime().RunAsync(["exec", "--process", path, container.Id], cancellationToken);
+        return await Runtime().RunAsync(["exec", "--process", path, container.Id], cancellationToken, container.File.Config.Spec.OomScoreAdj);
     }
 }

@@ -293,6 +293,7 @@ public sealed partial class ContainerEngine
         {
             Supervise(container, ContainerProcess.Adopt(container, _events, log.Notify));
             container.IsPaused = Cgroups.IsFrozen(file.Cgroup);
+            OomScore.Repair(file.Cgroup, file.Config.Spec.OomScoreAdj);
             WatchHealth(container);
             log.Notify();
         }

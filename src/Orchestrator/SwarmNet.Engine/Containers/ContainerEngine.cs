@@ -55,7 +55,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         _networks = networks ?? new PlainNetworks(options.RunFolder);
         Volumes = new VolumeStore(Path.Combine(options.StateFolder, "volumes"), _time, _logger);
         _memoryVolumes = new MemoryVolumes(Volumes);
-        _maker = new ContainerMaker(options, images, Volumes, _containers, _time);
+        _maker = new ContainerMaker(options, images, Volumes, _containers, () => Runtime().Features(), _time);
         foreach (var folder in new[] { _maker.Folder, options.RunFolder, OciRuntime.RootFolder(options) })
         {
             Directory.CreateDirectory(folder);

@@ -41,11 +41,12 @@ internal sealed class ContainerExec : IAttachedProcess
 
     /// <summary>Starts a process.</summary>
     /// <param name="runtime">The OCI runtime.</param>
-    /// <param name="containerId">Where.</param>
+    /// <param name="container">Where.</param>
     /// <param name="file">The runtime's description of it, in a folder that is ours alone; deleted.</param>
     /// <param name="terminalSocket">Path of a socket, of at most 107 bytes, if it is to have a terminal.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public static async Task<ContainerExec> StartAsync(OciRuntime runtime, string containerId, string file, string? terminalSocket, CancellationToken cancellationToken)
+    public static async Task<ContainerExec> StartAsync(
+        OciRuntime runtime, Container container, string file, string? terminalSocket, CancellationToken cancellationToken)
     {
         using var listener = terminalSocket is null ? null : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener?.Bind(new UnixDomainSocketEndPoint(terminalSocket!));
@@ -61,7 +62,8 @@ internal sealed class ContainerExec : IAttachedProcess
 
         string[] terminal = terminalSocket is null ? [] : ["--tty", "--console-socket", terminalSocket, .. isDetached ? ["--detach"] : Array.Empty<string>()];
         var pidFile = file + ".pid";
-        var exec = new ContainerExec(runtime.Start(["exec", "--pid-file", pidFile, .. terminal, "--process", file, containerId]), isDetached);
+        string[] arguments = ["exec", "--pid-file", pidFile, .. terminal, "--process", file, container.Id];
+        var exec = new ContainerExec(runtime.Start(arguments, container.File.Config.Spec.OomScoreAdj), isDetached);
         try
         {
             while (!File.Exists(pidFile) && !exec._runtime.HasExited)

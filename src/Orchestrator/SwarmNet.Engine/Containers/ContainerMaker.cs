@@ -10,7 +10,13 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>Makes containers: their folders, their mounts, and the bundles that the OCI runtime takes. Nothing runs here.</summary>
-internal sealed class ContainerMaker(ContainerEngineOptions options, ImageStore images, VolumeStore volumes, ContainerTable containers, TimeProvider time)
+internal sealed class ContainerMaker(
+    ContainerEngineOptions options,
+    ImageStore images,
+    VolumeStore volumes,
+    ContainerTable containers,
+    Func<RuntimeFeatures> runtime,
+    TimeProvider time)
 {
     public string Folder { get; } = Path.Combine(options.StateFolder, "containers");
 
@@ -126,6 +132,15 @@ internal sealed class ContainerMaker(ContainerEngineOptions options, ImageStore 
             namespaces.Add((JsonNode)new JsonObject { ["type"] = "network", ["path"] = container.File.NetworkNamespace });
         }
 
+        // Earlier releases wrote "rro" alone, which leaves the mount writable with a runtime that does not know it.
+        foreach (var options in bundle["mounts"]!.AsArray().Select(mount => mount!["options"]!.AsArray()))
+        {
+            if (options.Any(option => (string?)option == "rro") && !options.Any(option => (string?)option == "ro"))
+            {
+                options.Add((JsonNode)"ro");
+            }
+        }
+
         File.WriteAllText(path, bundle.ToJsonString());
     }
 
@@ -158,7 +173,8 @@ internal sealed class ContainerMaker(ContainerEngineOptions options, ImageStore 
     private void MakeBundle(Container container, LayerView view, ImageConfig? defaults)
     {
         var (config, file) = (container.File.Config, container.File);
-        var plan = MountPlan.Make(container, defaults, view, volumes);
+        var features = runtime();
+        var plan = MountPlan.Make(container, defaults, view, volumes, features);
         container.Change(file => file with { Subpaths = plan.Subpaths, MountPoints = plan.Points });
         var mounts = plan.Mounts;
         var user = ContainerUser.Resolve(view, file.User, config.Spec.Groups);
@@ -191,7 +207,9 @@ internal sealed class ContainerMaker(ContainerEngineOptions options, ImageStore 
             Devices = [.. config.Host.Devices.SelectMany(OciDevice.Find).UnionBy(config.Host.Privileged ? OciDevice.All() : [], device => device.Path)],
             DefaultUlimits = options.Ulimits,
         };
+        var document = bundle.ToJson();
+        features.Check(document);
         File.WriteAllText(Path.Combine(container.Folder, "process.json"), bundle.Process([]).ToJsonString());
-        File.WriteAllText(Path.Combine(container.Folder, "config.json"), bundle.ToJson().ToJsonString());
+        File.WriteAllText(Path.Combine(container.Folder, "config.json"), document.ToJsonString());
     }
 }

@@ -16,11 +16,12 @@ internal sealed class MountPlan
     private readonly Container _container;
     private readonly VolumeStore _volumes;
     private readonly LayerView _image;
+    private readonly RuntimeFeatures _runtime;
     private readonly List<string> _subpaths = [];
 
-    private MountPlan(Container container, VolumeStore volumes, LayerView image)
+    private MountPlan(Container container, VolumeStore volumes, LayerView image, RuntimeFeatures runtime)
     {
-        (_container, _volumes, _image) = (container, volumes, image);
+        (_container, _volumes, _image, _runtime) = (container, volumes, image, runtime);
         _system = System(container.File.Config.Host);
     }
 
@@ -50,9 +51,9 @@ internal sealed class MountPlan
 
     /// <summary>Plans the mounts and makes the volumes, empty ones with what the image has in their place.</summary>
     /// <exception cref="ContainerException">A mount that cannot be made.</exception>
-    public static MountPlan Make(Container container, ImageConfig? config, LayerView image, VolumeStore volumes)
+    public static MountPlan Make(Container container, ImageConfig? config, LayerView image, VolumeStore volumes, RuntimeFeatures runtime)
     {
-        var plan = new MountPlan(container, volumes, image);
+        var plan = new MountPlan(container, volumes, image, runtime);
         var spec = container.File.Config.Spec;
         foreach (var name in new[] { "resolv.conf", "hostname", "hosts" })
         {
@@ -130,20 +131,27 @@ internal sealed class MountPlan
         _points.Add(new MountPoint("bind", target, source) { IsReadOnly = mount.Readonly, Propagation = propagation });
     }
 
-    /// <summary>Docker: what is mounted below a read-only bind mount is read-only too where the kernel can do that, unless it is asked for otherwise.</summary>
-    private static string[] ReadOnly(Mount mount, string source)
+    /// <summary>
+    /// As in Docker, mounts below a read-only mount are read-only too where the kernel and the runtime can do that, unless the mount says
+    /// otherwise. "ro" is always sent, because runtimes ignore an option that they do not know.
+    /// </summary>
+    private string[] ReadOnly(Mount mount, string source)
     {
-        var canAll = OperatingSystem.IsOSPlatformVersionAtLeast("Linux", 5, 12);
+        var obstacle = !OperatingSystem.IsOSPlatformVersionAtLeast("Linux", 5, 12)
+            ? $"kernel ({Environment.OSVersion.Version}) cannot make mounts read-only recursively, which needs 5.12"
+            : !_runtime.HasRecursiveReadOnly
+                ? $"OCI runtime ({_runtime.Name}) cannot make mounts read-only recursively: install crun 1.4, runc 1.1 or later"
+                : null;
         return (mount.Readonly, mount.BindOptions) switch
         {
             (false, _) => [],
 
             // Nothing is below a file, and for "rro" crun would open a socket or a device as a folder.
             _ when File.Exists(source) => ["ro"],
-            (_, { ReadonlyForceRecursive: true }) when !canAll => throw new ContainerException(
-                $"mount {mount.Target}: this node's kernel ({Environment.OSVersion.Version}) cannot make mounts read-only recursively, which needs 5.12"),
+            (_, { ReadonlyForceRecursive: true }) when obstacle is not null =>
+                throw new ContainerException($"mount {mount.Target}: this node's {obstacle}"),
             (_, { ReadonlyNonrecursive: true } or { Nonrecursive: true }) => ["ro"],
-            _ => [canAll ? "rro" : "ro"],
+            _ => obstacle is null ? ["ro", "rro"] : ["ro"],
         };
     }
 
@@ -166,7 +174,7 @@ internal sealed class MountPlan
         var folder = options.Nocopy ? null : _image.FindFolder(target);
         var volume = _volumes.Ensure(
             name, options.Labels.ToDictionary(), isAnonymous ? _container.Id : "", folder is null ? null : data => Fill(folder, data), options.DriverConfig?.Options.ToDictionary());
-        _mounts.Add(new OciMount(target, "bind", Part(volume, options.Subpath), ["rbind", "rprivate", .. mount.Readonly ? ["ro"] : Array.Empty<string>()]));
+        _mounts.Add(new OciMount(target, "bind", Part(volume, options.Subpath), ["rbind", "rprivate", .. ReadOnly(mount, volume.Path)]));
         _points.Add(new MountPoint("volume", target, volume.Path, name) { IsReadOnly = mount.Readonly, Propagation = "rprivate" });
     }
 

@@ -99,12 +99,8 @@ internal sealed record OciBundle
             {
                 ["type"] = "RLIMIT_" + u.Name.ToUpperInvariant(), ["soft"] = (ulong)u.Soft, ["hard"] = (ulong)u.Hard,
             })]),
+            ["oomScoreAdj"] = Spec.OomScoreAdj,
         };
-        if (Spec.OomScoreAdj != 0)
-        {
-            process["oomScoreAdj"] = Spec.OomScoreAdj;
-        }
-
         if (!Host.Privileged && Confinement.AppArmorOf(Spec.Privileges) is { } profile)
         {
             process["apparmorProfile"] = profile;
@@ -153,6 +149,12 @@ internal sealed record OciBundle
         }
 
         var sysctls = new JsonObject();
+        if (Host.Domainname.Length > 0 && Host.UTSMode != "host")
+        {
+            // crun before 1.7 and runc before 1.2 ignore the field "domainname".
+            sysctls["kernel.domainname"] = Host.Domainname;
+        }
+
         foreach (var (name, value) in Spec.Sysctls)
         {
             sysctls[name] = value;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 
 namespace SwarmNet.Engine.Containers;
@@ -6,6 +7,11 @@ namespace SwarmNet.Engine.Containers;
 internal sealed class OciRuntime
 {
     private const string Wrapper = "umount -l /sys/fs/cgroup/unified && mount -t tmpfs cgroup /sys/fs/cgroup/unified; exec \"$@\"";
+
+    private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _asking = new();
+    private (DateTime Written, RuntimeFeatures Features)? _known;
 
     private OciRuntime(string path, string root)
     {
@@ -55,19 +61,37 @@ internal sealed class OciRuntime
     public static IReadOnlyList<string> GlobalArguments(string path, string root) =>
         System.IO.Path.GetFileName(path).StartsWith("crun", StringComparison.Ordinal) ? ["--root", root, "--cgroup-manager=cgroupfs"] : ["--root", root];
 
-    /// <summary>Starts a command of the runtime with its standard streams piped.</summary>
-    public Process Start(IEnumerable<string> arguments)
+    /// <summary>What the runtime supports. It is asked again when its file has changed. Blocks.</summary>
+    /// <exception cref="ContainerException">It cannot be run, or does not answer.</exception>
+    public RuntimeFeatures Features()
+    {
+        lock (_asking)
+        {
+            var written = File.GetLastWriteTimeUtc(File.Exists(Path) ? File.ResolveLinkTarget(Path, true)?.FullName ?? Path : Path);
+            if (_known?.Written != written)
+            {
+                _known = (written, RuntimeFeatures.Parse(Ask("--version", isRequired: true), Ask("features", isRequired: false)));
+            }
+
+            return _known.Value.Features;
+        }
+    }
+
+    /// <summary>Starts a command of the runtime with its standard streams piped, and with an OOM score if one is given.</summary>
+    public Process Start(IEnumerable<string> arguments, long? oomScore = null)
     {
         string[] wrapper = MustNotSeeUnified ? ["unshare", "-m", "--propagation", "slave", "/bin/sh", "-c", Wrapper, "runtime"] : [];
-        string[] command = [.. wrapper, Path, .. GlobalArguments(Path, Root), .. arguments];
+        string[] scoring = oomScore is { } score ? OomScore.CommandPrefix(score) : [];
+        string[] command = [.. scoring, .. wrapper, Path, .. GlobalArguments(Path, Root), .. arguments];
         var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
         return Process.Start(start)!;
     }
 
     /// <summary>Runs a command of the runtime to its end: exit code and what it wrote, at most 4 KiB of it.</summary>
-    public async Task<(int ExitCode, string Output)> RunAsync(IEnumerable<string> arguments, CancellationToken cancellationToken)
+    public async Task<(int ExitCode, string Output)> RunAsync(
+        IEnumerable<string> arguments, CancellationToken cancellationToken, long? oomScore = null)
     {
-        using var process = Start(arguments);
+        using var process = Start(arguments, oomScore);
         process.StandardInput.Close();
         try
         {
@@ -81,6 +105,32 @@ internal sealed class OciRuntime
             process.Kill(entireProcessTree: true);
             throw;
         }
+    }
+
+    /// <summary>The standard output of a command; empty when the runtime does not have an optional one.</summary>
+    private string Ask(string command, bool isRequired)
+    {
+        try
+        {
+            using var process = Process.Start(new ProcessStartInfo(Path, [command]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+
+            // Read after its end: the answers are a few KiB, which the pipes hold.
+            if (!process.WaitForExit(s_askTimeout))
+            {
+                process.Kill(entireProcessTree: true);
+                throw Broken($"no answer within {s_askTimeout.TotalSeconds} s");
+            }
+
+            return process.ExitCode == 0 ? process.StandardOutput.ReadToEnd()
+                : isRequired ? throw Broken($"exit code {process.ExitCode}: {process.StandardError.ReadToEnd().Trim()}")
+                : "";
+        }
+        catch (Win32Exception e)
+        {
+            throw Broken(e.Message);
+        }
+
+        ContainerException Broken(string reason) => new($"the OCI runtime does not work, install it again: {Path} {command}: {reason}");
     }
 
     private static async Task<string> ReadAsync(StreamReader reader, CancellationToken cancellationToken)

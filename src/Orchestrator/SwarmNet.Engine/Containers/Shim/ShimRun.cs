@@ -71,6 +71,9 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
 
     private int RunRuntime(IReadOnlyList<string> arguments, FileDescriptor? input, FileDescriptor? output, FileDescriptor? error)
     {
+        // The runtime and the container inherit the neutral score. The shim keeps the daemon's protection.
+        var protection = OomScore.Own;
+        OomScore.Own = 0;
         var pid = NamespacedProcess.StartHere(new NamespacedProcessOptions
         {
             FileName = order.Runtime,
@@ -79,6 +82,7 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
             StandardOutput = output,
             StandardError = error,
         });
+        OomScore.Own = protection;
         int status;
         while (waitpid(pid, &status, 0) != pid)
         {
