@@ -10,7 +10,7 @@ public sealed class DaemonSettingsTests
     private const string DockerSocket = "/var/run/docker.sock";
 
     [Test]
-    public async Task Limits_reach_containers_metrics_are_served_and_the_stock_client_finds_the_engine_as_long_as_it_runs()
+    public async Task Limits_reach_containers_metrics_are_served_and_the_stock_client_finds_the_engine()
     {
         // Both are the own engine's alone: a Docker engine has that socket itself, and beside one the setting is refused.
         await using var lab = await LabHarness.SwarmAsync(1, "settings", engine: "own");
@@ -18,7 +18,6 @@ public sealed class DaemonSettingsTests
             Path.Combine(lab.Folder, "node1", "etc", "daemon.json"), """{"default-ulimits": {"nofile": {"Name": "nofile", "Soft": 100, "Hard": 200}}, "metrics-addr": ":9323"}""");
         Assert.That((await lab.OnAsync("node1", "readlink", DockerSocket)).Ok().Text, Is.EqualTo(lab.Socket("node1")));
         (await lab.LabAsync(30, "stop", "node1")).Ok();
-        Assert.That((await lab.OnAsync("node1", "ls", "-l", DockerSocket)).ExitCode, Is.Not.Zero);
         (await lab.LabAsync(30, "start", "node1")).Ok();
 
         // Without a word of where the engine is.

@@ -6,7 +6,7 @@ manual=$(realpath "$1") package=$(realpath "$2") newer=$(realpath "$3") hub=$4
 trap 'echo "FAILED at: $BASH_COMMAND"; ip -br link; journalctl -u swarm --no-pager | tail -n 40; swarm service ps --no-trunc web || true' ERR
 until_ok() { local end=$((SECONDS + 60)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 0.2; done; }
 serves() { [ "$(swarm service ls --format '{{.Name}} {{.Replicas}}' 2>/dev/null)" = "web 2/2" ]; }
-containers() { swarm ps -q --no-trunc | sort | while read -r id; do swarm inspect --format '{{.Id}} {{.State.Pid}}' "$id"; done; }
+containers() { swarm ps -q --no-trunc --filter name=web | sort | while read -r id; do swarm inspect --format '{{.Id}} {{.State.Pid}}' "$id"; done; }
 ip link add eth0 type veth peer name other
 ip addr add 192.0.2.11/24 dev eth0
 ip link set eth0 up; ip link set other up; ip link set lo up
@@ -26,6 +26,10 @@ until_ok serves
 [ -s /lib/systemd/network/00-swarmnet.network ]
 [ -s /usr/lib/NetworkManager/conf.d/00-swarmnet.conf ]
 man -w swarm-service-create >/dev/null
+# What a container with the socket mounted gets from it.
+watcher=$(swarm run -d --network none --stop-signal KILL -v /var/run/docker.sock:/docker.sock:ro nginx)
+mounted=/proc/$(swarm inspect --format '{{.State.Pid}}' "$watcher")/root/docker.sock socket=$(stat -c %i /run/swarmnet/swarm.sock)
+pings() { [ "$(curl -sS -m 60 --unix-socket "$mounted" http://engine/_ping)" = OK ]; }
 swarm network create -d overlay demo >/dev/null
 swarm service update --detach --no-resolve-image --network-add demo --limit-memory 64m --stop-grace-period 1s web >/dev/null
 limited() { [ "$(swarm service inspect --format '{{.UpdateStatus.State}}' web)" = completed ]; }
@@ -59,6 +63,16 @@ systemctl reload swarm
 kill -9 "$(systemctl show -P MainPID swarm)"
 until_ok serves
 [ "$(containers)" = "$before" ]
+pings
+
+echo "# a stopped daemon's socket stays: connections wait for the next daemon, and the host's commands say that there is none"
+systemctl stop swarm
+systemctl is-active --quiet 'swarmnet-sockets-*.scope'
+pings &
+waiting=$!
+{ swarm ps 2>&1 || true; } | grep "Is the daemon running?"
+systemctl start swarm
+wait $waiting
 
 echo "# neither does an upgrade"
 echo '{"labels": ["kept=yes"]}' >/etc/swarmnet/daemon.json
@@ -66,6 +80,8 @@ dpkg -i "$newer"
 until_ok serves
 [ "$(containers)" = "$before" ]
 [ "$(swarm info --format '{{.Labels}}')" = "[kept=yes]" ]
+pings
+[ "$(stat -c %i /run/swarmnet/swarm.sock)" = "$socket" ]
 
 echo "# remove: nothing runs, nothing is lost"
 # As a socket that still closes does, this keeps the kernel from ending a task's namespace.
@@ -76,6 +92,8 @@ for pid in $(cut -d' ' -f2 <<<"$before"); do [ ! -e "/proc/$pid" ]; done
 [ "$(ip -br link | grep -cvE '^(lo|eth0|other|tunl0|gre0|gretap0|erspan0|sit0|ip6tnl0|ip6gre0|ip_vti0|ip6_vti0)[@ ]')" = 0 ]
 [ -z "$(nft list tables 2>/dev/null)" ]
 [ -z "$(mount | sed -n '\:/run/swarmnet/:p')" ]
+[ -z "$(find /run/swarmnet /run/docker.sock -maxdepth 1 '(' -type s -o -type l ')' 2>/dev/null)" ]
+[ -z "$(pgrep -f 'socket-keepe[r]')" ]
 exec 9<&-
 dpkg -i "$package"
 until_ok serves

@@ -12,8 +12,8 @@ public sealed class AbiTests
     public void Our_bindings_agree_with_the_headers()
     {
         var abi = new CHeaderAssertions(
-            "dirent.h", "linux/netlink.h", "linux/nsfs.h", "linux/stat.h", "net/if.h", "signal.h", "spawn.h", "sys/inotify.h", "sys/prctl.h", "sys/socket.h", "sys/syscall.h", "sys/time.h",
-            "sys/wait.h", "time.h", "unistd.h");
+            "dirent.h", "linux/mount.h", "linux/netlink.h", "linux/nsfs.h", "linux/stat.h", "net/if.h", "signal.h", "spawn.h",
+            "sys/inotify.h", "sys/prctl.h", "sys/socket.h", "sys/syscall.h", "sys/time.h", "sys/wait.h", "time.h", "unistd.h");
         abi.Constants(typeof(LibCExtras), static name => !name.StartsWith("sizeof_", StringComparison.Ordinal)
             && !name.StartsWith("offsetof_", StringComparison.Ordinal) && name is not "libc");
         abi.Equal($"sizeof(posix_spawnattr_t) <= {sizeof_posix_spawn_block}", 1);

@@ -1,5 +1,9 @@
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.Engine.Containers.Shim;
 using SwarmNet.Engine.Names;
 
-// The process beside a container and the resolver, which this program is too: one file is all there is.
-return ContainerShim.IsAsked(args) ? ContainerShim.Run(args) : ResolverProcess.IsAsked(args) ? ResolverProcess.Run(args) : await SwarmNet.Cli.SwarmCli.RunAsync(args);
+// This program is also each container's shim, the resolver and the socket keeper: one file is all there is.
+return ContainerShim.IsAsked(args) ? ContainerShim.Run(args)
+    : ResolverProcess.IsAsked(args) ? ResolverProcess.Run(args)
+    : SocketKeeper.IsAsked(args) ? SocketKeeper.Run(args)
+    : await SwarmNet.Cli.SwarmCli.RunAsync(args);

@@ -133,6 +133,18 @@ public static unsafe partial class LibCExtras
     public static int pidfd_send_signal(int pidfd, int sig, void* info, uint flags) =>
         (int)LibC.syscall(SYS_pidfd_send_signal, pidfd, sig, info, flags);
 
+    // linux/mount.h
+    public const int SYS_open_tree = 428;
+    public const int SYS_move_mount = 429;
+    public const uint OPEN_TREE_CLONE = 1;
+    public const uint MOVE_MOUNT_F_EMPTY_PATH = 0x4;
+    public const uint MOVE_MOUNT_T_SYMLINKS = 0x10;
+
+    public static int open_tree(int dirfd, byte* path, uint flags) => (int)LibC.syscall(SYS_open_tree, dirfd, path, flags);
+
+    public static int move_mount(int from_dirfd, byte* from_path, int to_dirfd, byte* to_path, uint flags) =>
+        (int)LibC.syscall(SYS_move_mount, from_dirfd, from_path, to_dirfd, to_path, flags);
+
     // sys/sysmacros.h
     public static ulong makedev(uint major, uint minor) =>
         (minor & 0xff) | ((major & 0xfff) << 8) | ((ulong)(minor & ~0xffu) << 12) | ((ulong)(major & ~0xfffu) << 32);

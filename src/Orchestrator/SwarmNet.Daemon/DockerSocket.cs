@@ -1,4 +1,4 @@
-using System.Net.Sockets;
+using SwarmNet.Daemon.Sockets;
 
 namespace SwarmNet.Daemon;
 
@@ -13,7 +13,7 @@ internal static class DockerSocket
     /// <summary>Makes the link; false when another engine answers there, or the place cannot be written.</summary>
     public static bool TryClaim(string path, string socket)
     {
-        if (IsAnswered(path))
+        if (ApiSockets.IsServed(path))
         {
             return new FileInfo(path).LinkTarget == socket;
         }
@@ -31,7 +31,7 @@ internal static class DockerSocket
     }
 
     /// <summary>Whether an engine other than a daemon of ours answers there.</summary>
-    public static bool HasOtherEngine(string path) => new FileInfo(path).LinkTarget is null && IsAnswered(path);
+    public static bool HasOtherEngine(string path) => new FileInfo(path).LinkTarget is null && ApiSockets.IsServed(path);
 
     /// <summary>Removes the link if it is still ours.</summary>
     public static void Release(string path, string socket)
@@ -39,20 +39,6 @@ internal static class DockerSocket
         if (new FileInfo(path).LinkTarget == socket)
         {
             File.Delete(path);
-        }
-    }
-
-    private static bool IsAnswered(string path)
-    {
-        using var probe = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            probe.Connect(new UnixDomainSocketEndPoint(path));
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
         }
     }
 }

@@ -1,9 +1,11 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
+using SwarmNet.Linux;
 using SwarmNet.Manager;
 using SwarmNet.Protocol;
 
@@ -13,10 +15,12 @@ namespace SwarmNet.Daemon;
 internal sealed partial class EngineService(CurrentOptions current, ILoggerFactory loggers, ILogger<EngineService> logger) : IHostedService, IAsyncDisposable
 {
     private readonly Stack<object> _parts = new();
-    private bool _hasDockerSocket;
 
     /// <summary>Null before the start.</summary>
     public SwarmNode? Node { get; private set; }
+
+    /// <summary>Whether the sockets outlive this object, which takes a program that can run as a <see cref="SocketKeeper"/>.</summary>
+    public bool KeepsSockets { get; init; }
 
     private DaemonOptions Options => current.AtStart;
 
@@ -25,7 +29,13 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         Own(StateFolder.Open(Options.DataRoot));
         Directory.CreateDirectory(Options.ExecRoot);
 
+        // Before any container starts: it may mount them. Clients wait in the backlog until the API is served.
+        var group = SocketGroup.Find(Options.Group, File.Exists("/etc/group") ? File.ReadLines("/etc/group") : []);
+        var sockets = Own(ApiSockets.Open(Options, group));
+        var hasDockerSocket = LinkDockerSocket();
+
         var engine = Own(await HostEngine.OpenAsync(current, loggers, cancellationToken));
+        MountedSockets.Refresh(sockets.Handles.Keys, engine.Containers.List(), logger);
         var events = new EventLog();
         await engine.ResumeAsync(events, cancellationToken);
         var node = Node = Own(new SwarmNode(current, engine, events, loggers));
@@ -52,7 +62,8 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
                 Listeners = [.. Options.Hosts.Select(host => new ApiListener(host.EndPoint, host.IsTcp ? tls : null))],
                 AccessAddr = Options.AccessAddr,
                 AccessNames = Options.AccessNames,
-                SocketGroup = SocketGroup.Find(Options.Group, File.Exists("/etc/group") ? File.ReadLines("/etc/group") : []),
+                BoundSockets = sockets.Handles,
+                DrainTimeout = TimeSpan.FromSeconds(1),
                 Node = node,
                 Engine = description,
                 Events = events,
@@ -60,8 +71,8 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
                 Loggers = loggers,
             }),
             cancellationToken));
-        _hasDockerSocket = Options.HasDockerSocket && DockerSocket.TryClaim(DockerSocket.DefaultPath, Options.Socket);
-        LogReady(string.Join(", ", [Options.Socket, .. Options.Hosts.Select(host => host.Text), .. _hasDockerSocket ? [DockerSocket.DefaultPath] : Array.Empty<string>()]));
+        await KeepAsync(sockets);
+        LogReady(string.Join(", ", [Options.Socket, .. Options.Hosts.Select(host => host.Text), .. hasDockerSocket ? [DockerSocket.DefaultPath] : Array.Empty<string>()]));
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)
@@ -72,12 +83,6 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
 
     public async ValueTask DisposeAsync()
     {
-        if (_hasDockerSocket)
-        {
-            _hasDockerSocket = false;
-            DockerSocket.Release(DockerSocket.DefaultPath, Options.Socket);
-        }
-
         while (_parts.TryPop(out var part))
         {
             if (part is IAsyncDisposable slow)
@@ -96,6 +101,33 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
     {
         _parts.Push(part);
         return part;
+    }
+
+    private bool LinkDockerSocket()
+    {
+        if (Options is { HasDockerSocket: true, Engine: not EngineKind.Docker })
+        {
+            return DockerSocket.TryClaim(DockerSocket.DefaultPath, Options.Socket);
+        }
+
+        // The last daemon may have had other settings.
+        DockerSocket.Release(DockerSocket.DefaultPath, Options.Socket);
+        return false;
+    }
+
+    private async Task KeepAsync(ApiSockets sockets)
+    {
+        try
+        {
+            if (KeepsSockets)
+            {
+                await sockets.KeepAsync(control => SocketKeeper.StartAsync(control, Options.CgroupParent, logger));
+            }
+        }
+        catch (Exception e) when (e is IOException or LinuxException)
+        {
+            LogNotKept(e.Message);
+        }
     }
 
     private EngineInfo Describe()
@@ -137,4 +169,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
 
     [LoggerMessage(5001, LogLevel.Information, "Stopping; containers go on running")]
     private partial void LogStopping();
+
+    [LoggerMessage(5073, LogLevel.Warning, "Connections to the API will fail during the next restart instead of waiting: {Reason}")]
+    private partial void LogNotKept(string reason);
 }

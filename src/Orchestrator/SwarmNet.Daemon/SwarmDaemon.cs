@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
 
@@ -44,7 +45,11 @@ public static partial class SwarmDaemon
             .AddSystemd()
             .Configure<ConsoleLifetimeOptions>(console => console.SuppressStatusMessages = true)
             .AddSingleton(current)
-            .AddSingleton<EngineService>()
+            .AddSingleton(services => new EngineService(
+                current, services.GetRequiredService<ILoggerFactory>(), services.GetRequiredService<ILogger<EngineService>>())
+            {
+                KeepsSockets = true,
+            })
             .AddHostedService(services => services.GetRequiredService<EngineService>())
             .AddHostedService<MemoryTrimService>()
             .AddHostedService<ReloadService>();
@@ -62,13 +67,14 @@ public static partial class SwarmDaemon
     }
 
     /// <summary>
-    /// For a host whose daemon is stopped and stays so: ends its containers and removes their networks. Its place in the swarm, its images and named volumes stay for
+    /// For a host whose daemon is stopped and stays so: ends its containers and removes their networks and the API's sockets. Its place in the swarm, its images and named volumes stay for
     /// the next start. Throws as <see cref="RunAsync"/>.
     /// </summary>
     public static async Task WithdrawAsync(DaemonConfiguration configuration, CancellationToken cancellationToken)
     {
         var options = Load(configuration);
         using var state = StateFolder.Open(options.DataRoot);
+        ApiSockets.Withdraw(options);
         var current = new CurrentOptions(configuration, options);
         await using var engine = await HostEngine.OpenAsync(current, NullLoggerFactory.Instance, cancellationToken);
         await Membership.WithdrawAsync(current, engine, NullLoggerFactory.Instance, cancellationToken);

@@ -52,6 +52,12 @@ internal static class ContainerAnswer
             State = Is(state["Restarting"]) ? ContainerState.Restarting : Is(state["Paused"]) ? ContainerState.Paused : isRunning ? ContainerState.Running
                 : started is null ? ContainerState.Created : ContainerState.Exited,
             Pid = state["Pid"]?.GetValue<int>() ?? 0,
+            MountPoints = [.. (json["Mounts"] as JsonArray ?? []).OfType<JsonObject>().Select(mount =>
+                new MountPoint(Text(mount["Type"]), Text(mount["Destination"]), Text(mount["Source"]), Text(mount["Name"]))
+                {
+                    IsReadOnly = !Is(mount["RW"]),
+                    Propagation = Text(mount["Propagation"]),
+                })],
             ExitCode = state["ExitCode"]?.GetValue<int>() ?? 0,
             Error = Text(state["Error"]),
             IsOutOfMemory = Is(state["OOMKilled"]),

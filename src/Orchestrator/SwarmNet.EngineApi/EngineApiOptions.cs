@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Engine.Containers;
@@ -20,6 +21,15 @@ public sealed record EngineApiOptions
 
     /// <summary>Further addresses.</summary>
     public IReadOnlyList<ApiListener> Listeners { get; init; } = [];
+
+    /// <summary>
+    /// Unix sockets that the caller has bound, by path. The server accepts on these instead of binding the paths, and it leaves the
+    /// descriptors open and the files as they are. They must stay open until the server is disposed.
+    /// </summary>
+    public IReadOnlyDictionary<string, SafeHandle> BoundSockets { get; init; } = new Dictionary<string, SafeHandle>();
+
+    /// <summary>How long open requests may go on when the server stops; zero cuts them off at once.</summary>
+    public TimeSpan DrainTimeout { get; init; }
 
     /// <summary>Where a manager answers those who have a grant, and nobody else, over TLS; null = nowhere.</summary>
     public IPEndPoint? AccessAddr { get; init; }

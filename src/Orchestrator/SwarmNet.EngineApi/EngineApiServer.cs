@@ -1,5 +1,7 @@
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -48,6 +50,8 @@ public sealed class EngineApiServer : IAsyncDisposable
         this.sockets = sockets;
     }
 
+    private TimeSpan DrainTimeout { get; init; }
+
     /// <summary>Starts to serve. Throws <see cref="IOException"/> when another process serves one of the addresses.</summary>
     public static async Task<EngineApiServer> StartAsync(EngineApiOptions options, CancellationToken cancellationToken = default) =>
         await StartAsync(options, () => ClusterAccess.Of(options.Node), cancellationToken);
@@ -59,6 +63,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         var ofTunnels = new ApiListener(new UnixDomainSocketEndPoint(TunnelSocketBeside(options.SocketPath)), null);
         ApiListener[] listeners = [new ApiListener(new UnixDomainSocketEndPoint(options.SocketPath), null), ofTunnels, .. options.Listeners];
         var sockets = listeners.Select(listener => listener.EndPoint).OfType<UnixDomainSocketEndPoint>().Select(socket => socket.ToString()).ToList();
+        sockets.RemoveAll(options.BoundSockets.ContainsKey);
         sockets.ForEach(ReplaceStaleSocket);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(options.Loggers);
@@ -75,7 +80,7 @@ public sealed class EngineApiServer : IAsyncDisposable
 
             foreach (var listener in listeners)
             {
-                kestrel.Listen(listener.EndPoint, listen =>
+                kestrel.Listen(EndPointOf(listener, options), listen =>
                 {
                     listen.Protocols = HttpProtocols.Http1;
                     HalfClose.Use(listen);
@@ -119,19 +124,21 @@ public sealed class EngineApiServer : IAsyncDisposable
 
         var stopping = new CancellationTokenSource();
         var pump = new StoreEventPump(() => Quietly(cluster)?.Store, options.Events, options.Time);
-        return new EngineApiServer(application, pump.RunAsync(stopping.Token), stopping, sockets, tunnel);
+        return new EngineApiServer(application, pump.RunAsync(stopping.Token), stopping, sockets, tunnel)
+        {
+            DrainTimeout = options.DrainTimeout,
+        };
     }
 
     /// <summary>The socket, beside the API's own, at which managers' tunnels end. It serves only what managers may ask of a node.</summary>
     public static string TunnelSocketBeside(string socketPath) => Path.ChangeExtension(socketPath, "node");
 
-    /// <summary>Stops: open requests are cut off, the sockets are removed.</summary>
+    /// <summary>Stops: open requests are cut off after the drain timeout, and the sockets that it bound are removed.</summary>
     public async ValueTask DisposeAsync()
     {
         await stopping.CancelAsync();
-        using var now = new CancellationTokenSource();
-        await now.CancelAsync();
-        await application.StopAsync(now.Token);
+        using var drained = new CancellationTokenSource(DrainTimeout);
+        await application.StopAsync(drained.Token);
         await application.DisposeAsync();
         await events;
         stopping.Dispose();
@@ -203,6 +210,11 @@ public sealed class EngineApiServer : IAsyncDisposable
             return null;
         }
     }
+
+    private static EndPoint EndPointOf(ApiListener listener, EngineApiOptions options) =>
+        listener.EndPoint is UnixDomainSocketEndPoint unix && options.BoundSockets.TryGetValue(unix.ToString(), out var bound)
+            ? new FileHandleEndPoint((ulong)bound.DangerousGetHandle(), FileHandleType.Auto)
+            : listener.EndPoint;
 
     private static void ReplaceStaleSocket(string path)
     {

@@ -242,7 +242,9 @@ internal sealed class EngineClient : IDisposable
 
     private EngineUnreachableException Unreachable(HttpMethod method, string target, HttpRequestException error)
     {
-        if (error.InnerException is not SocketException { SocketErrorCode: var code })
+        // A connection that waited for a daemon which never came is reset when the socket keeper ends.
+        var isUnanswered = _host.Scheme == "unix" && target == "/_ping" && error.InnerException is IOException;
+        if ((isUnanswered ? error.GetBaseException() : error.InnerException) is not SocketException { SocketErrorCode: var code })
         {
             return new($"error during connect: {method} {_host}{target}: {(error.InnerException ?? error).Message}", error);
         }

@@ -73,15 +73,11 @@ internal sealed record EngineHost(string Scheme, string Address, int Port)
     /// <summary>Connects: a <see cref="NetworkStream"/>, or an <see cref="SslStream"/> above one.</summary>
     public Stream Connect()
     {
-        var socket = Scheme == "unix" ? new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
+        var socket = Scheme == "unix" ? DaemonSocket.Connect(Address, DaemonSocket.RestartTimeout)
             : new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            if (Scheme == "unix")
-            {
-                socket.Connect(new UnixDomainSocketEndPoint(Address));
-            }
-            else
+            if (Scheme != "unix")
             {
                 socket.Connect(Address, Port);
             }

@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using SwarmNet.Cli.Client;
 using SwarmNet.Linux;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
@@ -169,7 +170,6 @@ internal static class LabSetup
     private static async Task StartDaemonAsync(LabPaths paths, LabState state, LabNode node)
     {
         var (program, arguments) = LabEnter.Self;
-        File.Delete(paths.NodeSocket(node.Name));
         using var nothing = File.OpenHandle("/dev/null");
         using var log = OpenLog(paths.NodeLog(node.Name));
         using var process = await LabEnter.StartInHostAsync(node, new NamespacedProcessOptions
@@ -242,15 +242,9 @@ internal static class LabSetup
 
     private static bool Answers(string socket)
     {
-        if (!File.Exists(socket))
-        {
-            return false;
-        }
-
-        using var probe = new System.Net.Sockets.Socket(System.Net.Sockets.AddressFamily.Unix, System.Net.Sockets.SocketType.Stream, System.Net.Sockets.ProtocolType.Unspecified);
         try
         {
-            probe.Connect(new System.Net.Sockets.UnixDomainSocketEndPoint(socket));
+            DaemonSocket.Ping(socket, TimeSpan.FromSeconds(1));
             return true;
         }
         catch (System.Net.Sockets.SocketException)

@@ -1,7 +1,8 @@
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
@@ -43,13 +44,11 @@ internal static class ShutdownFlag
     {
         try
         {
-            using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-            socket.Connect(new UnixDomainSocketEndPoint(path));
-
-            // struct ucred: pid, uid, gid.
-            Span<int> peer = stackalloc int[3];
-            socket.GetRawSocketOption(SOL_SOCKET, SO_PEERCRED, MemoryMarshal.AsBytes(peer));
-            return peer[0] > 0 ? PidFd.Open(peer[0]) : throw new CliException($"the daemon at {path} is no process that can be seen from here: run this on its host");
+            // A daemon that is still starting has the socket, but no handler for the signal yet.
+            DaemonSocket.Ping(path, TimeSpan.FromSeconds(60));
+            using var socket = DaemonSocket.Connect(path, TimeSpan.Zero);
+            return SocketKeeper.ListenerOf(socket) is > 0 and var pid ? PidFd.Open(pid)
+                : throw new CliException($"the daemon at {path} is no process that can be seen from here: run this on its host");
         }
         catch (SocketException e)
         {
