@@ -8,6 +8,9 @@ public sealed class MountedSocketTests
 {
     private const string Mount = "type=bind,source=/var/run/docker.sock,target=/var/run/docker.sock,readonly";
 
+    // Traefik needs no library, but it names a dynamic loader, which the busybox image lacks.
+    private const string Loader = "/lib64/ld-linux-x86-64.so.2";
+
     [Test]
     public async Task A_mounted_socket_works_after_every_kind_of_restart_and_nothing_is_left_after_a_withdrawal()
     {
@@ -41,7 +44,8 @@ public sealed class MountedSocketTests
         var host = Path.Combine(lab.Folder, "node1");
         string[] daemon =
         [
-            LabHarness.Binary, "daemon", "--data-root", $"{host}/state", "--exec-root", $"{host}/run", "--config-file", $"{host}/etc/daemon.json",
+            LabHarness.Binary, "daemon", "--data-root", $"{host}/state", "--exec-root", $"{host}/run",
+            "--config-file", $"{host}/etc/daemon.json",
         ];
         Assert.That((await lab.OnAsync("node1", [.. daemon, "--shutdown"])).Error, Does.Contain("no daemon answers"));
         (await lab.OnAsync("node1", [.. daemon, "--withdraw"])).Ok();
@@ -67,6 +71,7 @@ public sealed class MountedSocketTests
         (await lab.SwarmAsync("node1", "network", "create", "-d", "overlay", "proxy")).Ok();
         await lab.ServeAsync(
             "node1", "traefik", "1/1", "--network", "proxy", "-p", "8000:80", "--mount", Mount,
+            "--mount", $"type=bind,source={Loader},target={Loader},readonly",
             "--mount", $"type=bind,source={traefik},target=/traefik,readonly", "busybox", "/traefik", "--entrypoints.web.address=:80",
             "--providers.swarm.exposedByDefault=false", "--providers.swarm.refreshSeconds=1", "--global.checkNewVersion=false");
         await RouteAsync("before");
@@ -88,13 +93,12 @@ public sealed class MountedSocketTests
                 "--label", $"traefik.http.routers.{name}.rule=Host(`{name}.test`)",
                 "--label", $"traefik.http.services.{name}.loadbalancer.server.port=80",
                 "busybox", "sh", "-c", $"echo {name} >/var/www/index.html; exec httpd -f -h /var/www");
-            await LabHarness.UntilAsync(
-                async () => (await lab.OnAsync("outside", "curl", "-s", "-m", "5", "-H", $"Host: {name}.test", "http://10.77.0.11:8000")).Text == name,
-                $"Traefik routes {name}");
+            string[] curl = ["curl", "-s", "-m", "5", "-H", $"Host: {name}.test", "http://10.77.0.11:8000"];
+            await LabHarness.UntilAsync(async () => (await lab.OnAsync("outside", curl)).Text == name, $"Traefik routes {name}");
         }
     }
 
-    /// <summary>The statically linked program, installed once below <c>artifacts</c>.</summary>
+    /// <summary>The program, installed once below <c>artifacts</c>.</summary>
     private static async Task<string> TraefikAsync()
     {
         var folder = Path.Combine(LabHarness.Repository, "artifacts", "traefik");

@@ -6,7 +6,7 @@ manual=$(realpath "$1") package=$(realpath "$2") newer=$(realpath "$3") hub=$4
 trap 'echo "FAILED at: $BASH_COMMAND"; ip -br link; journalctl -u swarm --no-pager | tail -n 40; swarm service ps --no-trunc web || true' ERR
 until_ok() { local end=$((SECONDS + 60)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 0.2; done; }
 serves() { [ "$(swarm service ls --format '{{.Name}} {{.Replicas}}' 2>/dev/null)" = "web 2/2" ]; }
-containers() { swarm ps -q --no-trunc --filter name=web | sort | while read -r id; do swarm inspect --format '{{.Id}} {{.State.Pid}}' "$id"; done; }
+containers() { swarm ps -q --no-trunc -f name=web | sort | while read -r id; do swarm inspect --format '{{.Id}} {{.State.Pid}}' "$id"; done; }
 ip link add eth0 type veth peer name other
 ip addr add 192.0.2.11/24 dev eth0
 ip link set eth0 up; ip link set other up; ip link set lo up
@@ -27,7 +27,7 @@ until_ok serves
 [ -s /usr/lib/NetworkManager/conf.d/00-swarmnet.conf ]
 man -w swarm-service-create >/dev/null
 # What a container with the socket mounted gets from it.
-watcher=$(swarm run -d --network none --stop-signal KILL -v /var/run/docker.sock:/docker.sock:ro nginx)
+watcher=$(swarm run -d --name watcher --network none --stop-signal KILL -v /var/run/docker.sock:/docker.sock:ro nginx)
 mounted=/proc/$(swarm inspect --format '{{.State.Pid}}' "$watcher")/root/docker.sock socket=$(stat -c %i /run/swarmnet/swarm.sock)
 pings() { [ "$(curl -sS -m 60 --unix-socket "$mounted" http://engine/_ping)" = OK ]; }
 swarm network create -d overlay demo >/dev/null

@@ -72,7 +72,8 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             }),
             cancellationToken));
         await KeepAsync(sockets);
-        LogReady(string.Join(", ", [Options.Socket, .. Options.Hosts.Select(host => host.Text), .. hasDockerSocket ? [DockerSocket.DefaultPath] : Array.Empty<string>()]));
+        string[] link = hasDockerSocket ? [DockerSocket.DefaultPath] : [];
+        LogReady(string.Join(", ", [Options.Socket, .. Options.Hosts.Select(host => host.Text), .. link]));
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)

@@ -67,8 +67,8 @@ public static partial class SwarmDaemon
     }
 
     /// <summary>
-    /// For a host whose daemon is stopped and stays so: ends its containers and removes their networks and the API's sockets. Its place in the swarm, its images and named volumes stay for
-    /// the next start. Throws as <see cref="RunAsync"/>.
+    /// For a host whose daemon is stopped and stays so: ends its containers and removes their networks and the API's sockets. Its place in
+    /// the swarm, its images and named volumes stay for the next start. Throws as <see cref="RunAsync"/>.
     /// </summary>
     public static async Task WithdrawAsync(DaemonConfiguration configuration, CancellationToken cancellationToken)
     {

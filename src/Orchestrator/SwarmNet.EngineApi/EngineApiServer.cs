@@ -84,6 +84,7 @@ public sealed class EngineApiServer : IAsyncDisposable
                 {
                     listen.Protocols = HttpProtocols.Http1;
                     HalfClose.Use(listen);
+                    FirstRequestGrace.Use(listen, options.DrainTimeout / 2);
                     if (listener == ofTunnels)
                     {
                         ReachTable.Use(listen);

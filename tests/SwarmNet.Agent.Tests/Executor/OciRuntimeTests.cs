@@ -59,7 +59,8 @@ public class OciRuntimeTests
     public async Task What_is_mounted_below_a_read_only_volume_is_read_only()
     {
         await using var node = await TestNode.StartAsync();
-        var below = Directory.CreateDirectory(Path.Combine(node.Engine.Volumes.Ensure("data", new Dictionary<string, string>(), "", null).Path, "below"));
+        var data = node.Engine.Volumes.Ensure("data", new Dictionary<string, string>(), "", null);
+        var below = Directory.CreateDirectory(Path.Combine(data.Path, "below"));
         MountTable.Mount("tmpfs", below.FullName, "tmpfs");
         try
         {
@@ -100,7 +101,8 @@ public class OciRuntimeTests
 
     /// <summary>The daemon's score is positive here: it is inherited like a negative one, and takes no CAP_SYS_RESOURCE.</summary>
     [Test]
-    public async Task No_process_of_a_container_inherits_the_daemons_OOM_score([Values("crun", "runc")] string runtime, [Values(0, 700)] int score)
+    public async Task No_process_of_a_container_inherits_the_daemons_OOM_score(
+        [Values("crun", "runc")] string runtime, [Values(0, 700)] int score)
     {
         var before = await File.ReadAllTextAsync(OwnScore);
         await File.WriteAllTextAsync(OwnScore, "300");

@@ -24,7 +24,8 @@ public class RuntimeFeaturesTests
     [TestCase("runc version 1.1.5\n", """{"linux":{"seccomp":{"enabled":false}}}""", """{"seccomp":{}}""", "built without seccomp")]
     [TestCase("crun version 1.8.1\n+SECCOMP +YAJL\n", "", "{}", "built without libcap")]
     [TestCase("crun version 0.17" + Full, "", """{"seccomp":{"defaultErrnoRet":38}}""", "install crun 0.19")]
-    public void Confinement_that_the_runtime_would_ignore_is_refused(string version, string features, string linux, string expected) => Assert.That(
+    public void Confinement_that_the_runtime_would_ignore_is_refused(
+        string version, string features, string linux, string expected) => Assert.That(
         () => RuntimeFeatures.Parse(version, features).Check(Bundle(linux)),
         Throws.TypeOf<ContainerException>().With.Message.Contain(expected).And.Message.Contain(version.Split('\n')[0]));
 

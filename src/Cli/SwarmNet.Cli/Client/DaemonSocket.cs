@@ -3,7 +3,7 @@ using SwarmNet.Daemon.Sockets;
 
 namespace SwarmNet.Cli.Client;
 
-/// <summary>Connects to an engine's unix socket, which a <see cref="SocketKeeper"/> keeps open for a while after its daemon has ended.</summary>
+/// <summary>Connects to an engine's unix socket, which a <see cref="SocketKeeper"/> may hold while no daemon runs.</summary>
 internal static class DaemonSocket
 {
     private const int PauseMs = 200;

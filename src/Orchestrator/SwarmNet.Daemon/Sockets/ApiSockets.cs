@@ -14,7 +14,8 @@ internal sealed class ApiSockets : IDisposable
 {
     // The owner that chown(2) leaves as it is.
     private const uint KeepOwner = uint.MaxValue;
-    private const UnixFileMode OwnerAndGroup = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
+    private const UnixFileMode OwnerAndGroup =
+        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
 
     private readonly DaemonOptions _options;
     private readonly List<ListeningSocket> _sockets;

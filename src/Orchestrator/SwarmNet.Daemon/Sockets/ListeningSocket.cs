@@ -27,7 +27,7 @@ internal sealed record ListeningSocket(string Path, ulong Inode, FileDescriptor 
         {
             if (bind(opened.Number, (sockaddr*)name, address.Size) != 0)
             {
-                throw new IOException($"cannot listen on {path} ({LinuxException.LastErrno}): check that its folder exists and is writable");
+                throw new IOException($"cannot listen on {path} ({LinuxException.LastErrno}): its folder must exist and be writable");
             }
         }
 

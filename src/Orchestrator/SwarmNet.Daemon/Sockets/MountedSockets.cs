@@ -44,7 +44,9 @@ internal static partial class MountedSockets
     {
         using CString name = new(path);
         statx status;
-        return statx(AT_FDCWD, name, 0, STATX_BASIC_STATS, &status) == 0 ? (status.stx_dev_major, status.stx_dev_minor, status.stx_ino) : null;
+        return statx(AT_FDCWD, name, 0, STATX_BASIC_STATS, &status) == 0
+            ? (status.stx_dev_major, status.stx_dev_minor, status.stx_ino)
+            : null;
     }
 
     [LoggerMessage(5071, LogLevel.Information, "Container {Container}: the API's new socket is mounted at {Destination}")]

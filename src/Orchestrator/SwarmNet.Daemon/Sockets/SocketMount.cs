@@ -70,7 +70,8 @@ internal static unsafe class SocketMount
             return errno;
         }
 
-        var isSame = found.stx_ino == wanted.stx_ino && found.stx_dev_major == wanted.stx_dev_major && found.stx_dev_minor == wanted.stx_dev_minor;
+        var isSame = found.stx_ino == wanted.stx_ino
+            && found.stx_dev_major == wanted.stx_dev_major && found.stx_dev_minor == wanted.stx_dev_minor;
         if (isSame || (found.stx_mode & S_IFMT) != S_IFSOCK)
         {
             return 0;

@@ -131,6 +131,7 @@ public sealed partial class ContainerEngine
     private async Task<(int ExitCode, string Output)> ProbeAsync(Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
         var path = await WriteExecAsync(container, "health.json", command, static _ => { }, cancellationToken);
-        return await Runtime().RunAsync(["exec", "--process", path, container.Id], cancellationToken, container.File.Config.Spec.OomScoreAdj);
+        return await Runtime().RunAsync(
+            ["exec", "--process", path, container.Id], cancellationToken, container.File.Config.Spec.OomScoreAdj);
     }
 }

@@ -112,7 +112,8 @@ internal sealed class OciRuntime
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(Path, [command]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            var start = new ProcessStartInfo(Path, [command]) { RedirectStandardOutput = true, RedirectStandardError = true };
+            using var process = Process.Start(start)!;
 
             // Read after its end: the answers are a few KiB, which the pipes hold.
             if (!process.WaitForExit(s_askTimeout))

@@ -9,6 +9,8 @@ namespace SwarmNet.Engine.Containers;
 /// </summary>
 internal static class OomScore
 {
+    private const string SetScore = "echo \"$1\" 2>&- >/proc/self/oom_score_adj; shift; exec \"$@\"";
+
     /// <summary>Of this process.</summary>
     public static int Own
     {
@@ -18,7 +20,7 @@ internal static class OomScore
 
     /// <summary>What to put before a command so that it runs with this score; nothing when it would inherit that.</summary>
     public static string[] CommandPrefix(long score) => score == Own ? []
-        : ["/bin/sh", "-c", string.Create(CultureInfo.InvariantCulture, $"echo {score} 2>&- >/proc/self/oom_score_adj; exec \"$@\""), "runtime"];
+        : ["/bin/sh", "-c", SetScore, "runtime", score.ToString(CultureInfo.InvariantCulture)];
 
     /// <summary>For a container that an earlier release started: gives its score to the processes that inherited this process's.</summary>
     public static void Repair(string cgroup, long score)

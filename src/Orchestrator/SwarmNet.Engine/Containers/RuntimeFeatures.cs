@@ -23,7 +23,7 @@ internal sealed partial record RuntimeFeatures(string Name)
 
     /// <summary>Reads what the runtime says of itself.</summary>
     /// <param name="version">The output of <c>--version</c>.</param>
-    /// <param name="features">The output of <c>features</c> (runtime-spec <c>features.md</c>), which came with crun 1.8.6 and runc 1.1.</param>
+    /// <param name="features">The output of <c>features</c> (crun 1.8.6, runc 1.1); empty without that command.</param>
     public static RuntimeFeatures Parse(string version, string features)
     {
         var known = new RuntimeFeatures(version.Split('\n')[0].Trim());
@@ -44,7 +44,8 @@ internal sealed partial record RuntimeFeatures(string Name)
             var document = JsonNode.Parse(features);
             return known with
             {
-                HasRecursiveReadOnly = document?["mountOptions"]?.AsArray().Any(name => (string?)name == "rro") ?? known.HasRecursiveReadOnly,
+                HasRecursiveReadOnly = document?["mountOptions"]?.AsArray().Any(name => (string?)name == "rro")
+                    ?? known.HasRecursiveReadOnly,
                 HasSeccomp = (bool?)document?["linux"]?["seccomp"]?["enabled"] ?? known.HasSeccomp,
             };
         }

@@ -16,11 +16,18 @@ internal sealed class AccessGate(Authenticator authenticator, TaskGuard tasks, A
 
     public async Task HandleAsync(HttpContext http)
     {
+        if (Authenticator.PeerOf(http) is not { } peer)
+        {
+            // Typically a client that gave up in the backlog while the daemon restarted.
+            http.Abort();
+            return;
+        }
+
         var segments = (http.Request.Path.Value ?? "").Split('/', StringSplitOptions.RemoveEmptyEntries);
         var path = RouteTable.WithoutVersion(segments);
         var rights = RouteTable.RightsOf(http.Request.Method, path);
         var request = new ApiRequest(http, ApiVersion.Max, new Dictionary<string, string>());
-        var entry = new AuditEntry(http.Request, path, Authenticator.PeerOf(http));
+        var entry = new AuditEntry(http.Request, path, peer);
         try
         {
             var caller = entry.Caller = await authenticator.IdentifyAsync(http, entry.Origin);

@@ -33,7 +33,8 @@ internal sealed class Authenticator(ISwarmNode node, Func<ClusterAccess?> cluste
     public static byte[] DigestOf(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 
     /// <summary>Where a request comes from: an address, a manager's tunnel, or <c>uid=N</c> and the process on a socket.</summary>
-    public static (string Origin, int Pid) PeerOf(HttpContext http)
+    /// <returns>Null when the client has closed the connection already.</returns>
+    public static (string Origin, int Pid)? PeerOf(HttpContext http)
     {
         if (http.Features.Get<IConnectionSocketFeature>()?.Socket is not { AddressFamily: AddressFamily.Unix } socket)
         {
@@ -42,7 +43,15 @@ internal sealed class Authenticator(ISwarmNode node, Func<ClusterAccess?> cluste
 
         // struct ucred: pid, uid, gid.
         Span<uint> credentials = stackalloc uint[3];
-        socket.GetRawSocketOption(SolSocket, SoPeerCred, MemoryMarshal.AsBytes(credentials));
+        try
+        {
+            socket.GetRawSocketOption(SolSocket, SoPeerCred, MemoryMarshal.AsBytes(credentials));
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
+        }
+
         return ReachTable.IsTunnelled(http) && credentials[0] == Environment.ProcessId ? ("(manager)", 0) : ($"uid={credentials[1]}", (int)credentials[0]);
     }
 
