@@ -28,10 +28,13 @@ internal static class SampleRunner
     /// <summary>Runs what somebody else has built of a sample.</summary>
     internal static void Run(ReadmeSample sample, string assembly, bool inGuest = false)
     {
+        // The sample that runs in the guest takes this address for its host's.
+        string address = inGuest ? "ip address add 192.168.0.10/24 dev lo && " : "";
         string[] command =
         [
             "unshare", "--net", "--mount", "--propagation", "private", "--kill-child", "--fork",
-            "sh", "-c", "mount -t tmpfs tmpfs /run && mkdir /run/netns && ip link set lo up && exec dotnet \"$0\" </dev/null", assembly,
+            "sh", "-c", $"mount -t tmpfs tmpfs /run && mkdir /run/netns && ip link set lo up && {address}exec dotnet \"$0\" </dev/null",
+            assembly,
         ];
         string printed = inGuest
             ? Command.Run(sample.ToString(), TimeLimit * 10, Path.Combine(Package.Repository, "tests/tools/vm-run.sh"), ["--", .. command])
