@@ -106,6 +106,11 @@ public sealed class AttackTests
         Assert.That(run.Error, Does.Contain("Permission denied"));
     }
 
-    private async Task<string> IngressAddressAsync(string node) =>
-        (await _lab.OnAsync(node, "ip", "-o", "-4", "addr", "show", "swarm_ingress")).Ok().Text.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3].Split('/')[0];
+    /// <summary>The interface has no address, but its Ethernet address ends in the node's.</summary>
+    private async Task<string> IngressAddressAsync(string node)
+    {
+        var mac = (await _lab.OnAsync(node, "ip", "-br", "link", "show", "swarm_ingress")).Ok()
+            .Text.Split(' ', StringSplitOptions.RemoveEmptyEntries)[2];
+        return $"{new IPAddress(Convert.FromHexString(string.Concat(mac.Split(':')[2..])))}";
+    }
 }

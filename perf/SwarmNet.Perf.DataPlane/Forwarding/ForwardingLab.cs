@@ -183,11 +183,20 @@ internal sealed class ForwardingLab : IDisposable
             .Select(static e => (e[0], int.Parse(e[1], System.Globalization.CultureInfo.InvariantCulture), IPAddress.Parse(e[2])))];
         for (int host = 1; host <= 2; host++)
         {
-            OverlayNetwork network = OverlayNetwork.Open(Options(id, vni, subnet, $"10.99.0.{host}", _lab[$"host{host}"], _lab.PathOf($"host{host}-{id}")));
+            OverlayNetworkOptions options =
+                Options(id, vni, subnet, $"10.99.0.{host}", _lab[$"host{host}"], _lab.PathOf($"host{host}-{id}"));
+            OverlayNetwork network = OverlayNetwork.Open(options with { IsIngress = id == "ingress" });
             _networks.Add(network);
             foreach ((string ns, _, IPAddress address) in all.Where(endpoint => endpoint.Host == host))
             {
-                network.AttachEndpoint(_lab[ns], id == "ingress" && ns.StartsWith("host", StringComparison.Ordinal) ? IngressInterface : id, address);
+                if (network.Options.IsIngress && ns.StartsWith("host", StringComparison.Ordinal))
+                {
+                    network.AttachHost(_lab[ns], IngressInterface, address);
+                }
+                else
+                {
+                    network.AttachEndpoint(_lab[ns], id, address);
+                }
             }
 
             network.SetPeers([.. all.Select(static endpoint => new OverlayPeer(endpoint.Address, IPAddress.Parse($"10.99.0.{endpoint.Host}")))]);
@@ -199,8 +208,10 @@ internal sealed class ForwardingLab : IDisposable
     {
         foreach (string host in (string[])["host1", "host2"])
         {
-            RoutingMesh mesh = _lab.Own(RoutingMesh.Open(new RoutingMeshOptions { Namespace = _lab[host], IngressInterface = IngressInterface }));
-            mesh.SetPorts([Published(8080, Servers.HttpPort), Published(8081, Servers.BulkPort)]);
+            RoutingMesh mesh = _lab.Own(RoutingMesh.Open(
+                new RoutingMeshOptions { Namespace = _lab[host], IngressInterface = IngressInterface, IsolatesIngress = true }));
+            mesh.SetPorts([Published(8080, Servers.HttpPort) with { IsOnIngress = true },
+                Published(8081, Servers.BulkPort) with { IsOnIngress = true }]);
         }
 
         _lab.Own(ReturnPath.Open(new ReturnPathOptions

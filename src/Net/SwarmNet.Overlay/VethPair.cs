@@ -37,6 +37,12 @@ internal sealed record VethPair
 
     public required int PrefixLength { get; init; }
 
+    /// <summary>An interface that has the address with another prefix length keeps it: its subnet has grown since.</summary>
+    public bool KeepsPrefixLength { get; init; }
+
+    /// <summary>The interface is not given <see cref="Address"/>.</summary>
+    public bool IsUnnumbered { get; init; }
+
     public required MacAddress Mac { get; init; }
 
     /// <summary>A second, IPv6 address; null = none.</summary>
@@ -202,7 +208,7 @@ internal sealed record VethPair
         }
 
         IReadOnlyList<AddressEntry> addresses = targetSide.GetAddresses(end.Index);
-        if (!HasAddress(addresses, Address, PrefixLength))
+        if (!IsUnnumbered && !HasAddress(addresses, Address, KeepsPrefixLength ? null : PrefixLength))
         {
             repairs?.Add(new Repair(subject, $"had lost {Address}/{PrefixLength}"));
             batch.EnsureAddress(new AddressEntry { Link = end.Index, Address = Address, PrefixLength = PrefixLength });
@@ -227,6 +233,12 @@ internal sealed record VethPair
         }
 
         Execute(targetSide, batch);
+        if (!IsInspection && end.Mtu < Networks.OverlayNetworkOptions.MinimumMtu6 && end.Mtu < Mtu)
+        {
+            // An interface that becomes large enough for IPv6 gets it anew, with the namespace's defaults.
+            LimitIPv6(Target, InterfaceName, isUsed: Address6 is not null);
+        }
+
         EnsureRoutes(targetSide, end, repairs);
     }
 
@@ -270,6 +282,6 @@ internal sealed record VethPair
         }
     }
 
-    private static bool HasAddress(IReadOnlyList<AddressEntry> addresses, IPAddress address, int prefixLength) =>
-        addresses.Any(entry => entry.Address.Equals(address) && entry.PrefixLength == prefixLength);
+    private static bool HasAddress(IReadOnlyList<AddressEntry> addresses, IPAddress address, int? prefixLength) =>
+        addresses.Any(entry => entry.Address.Equals(address) && entry.PrefixLength == (prefixLength ?? entry.PrefixLength));
 }

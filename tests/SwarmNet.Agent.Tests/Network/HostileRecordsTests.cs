@@ -32,7 +32,7 @@ public sealed class HostileRecordsTests
         using var secret = new TcpListener(IPAddress.Any, 7001);
         secret.Start();
         await network.CreateSandboxAsync(IngressTask("client", "10.55.1.5/24"), "c1", default);
-        using var client = NetworkNamespace.Open(Path.Combine(folder["netns"], "task-client"));
+        using var client = NetworkNamespace.OpenCurrent();
 
         tables.SetPeers(
             "ingress",
@@ -66,7 +66,7 @@ public sealed class HostileRecordsTests
             using var patience = new CancellationTokenSource(500);
             try
             {
-                await socket.ConnectAsync(IPAddress.Parse(Node), port, patience.Token);
+                await socket.ConnectAsync(IPAddress.Loopback, port, patience.Token);
                 return true;
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)

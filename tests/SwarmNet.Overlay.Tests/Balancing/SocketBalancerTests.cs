@@ -67,6 +67,19 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
     }
 
     [Test]
+    public async Task A_client_whose_real_address_is_a_VIP_here_gets_its_answer()
+    {
+        Balancer.SetServices([Service(Vip, 11)]);
+        await TestNet.AskUdp(Net["b2"], $"{Ip(1)}", 80); // neighbour discovery from a VIP would get no answer
+        Net.Exec("b2", $"ip address add {Vip} dev eth0{(Vip.Contains(':', StringComparison.Ordinal) ? " nodad" : "")}");
+        using Socket socket =
+            TestNet.OpenSocket(Net["b2"], SocketType.Dgram, Ip(1).AddressFamily == AddressFamily.InterNetwork ? AF_INET : AF_INET6);
+        socket.Bind(new IPEndPoint(IPAddress.Parse(Vip), 0));
+        Assert.That(await TestNet.AskUdp(socket, $"{Ip(1)}", 80), Is.EqualTo($"client {Vip}"));
+        Assert.That(await TestNet.AskUdp(Net["client"], Vip, 80), Does.StartWith("b1"));
+    }
+
+    [Test]
     public void A_connection_whose_place_is_taken_is_shown_and_ended_all_the_same_and_a_place_is_free_after_a_close()
     {
         var vip = new IPEndPoint(IPAddress.Parse(Vip), 81);

@@ -16,17 +16,34 @@ internal sealed class TestHost : IDisposable
     private readonly ReturnPathMode? _mode;
     private readonly ReturnMemory _memory;
 
-    public TestHost(TestNet net, int number, ReturnPathMode? mode = null, ReturnMemory memory = ReturnMemory.Sockets)
+    public TestHost(
+        TestNet net, int number, ReturnPathMode? mode = null, ReturnMemory memory = ReturnMemory.Sockets,
+        bool isolated = false, string? ingressIp = null)
     {
         _net = net;
         _mode = mode;
         _memory = memory;
         Number = number;
+        IngressIp = IPAddress.Parse(ingressIp ?? $"10.0.0.{100 + number}");
         Demo = OpenNetwork("demo", 4097, "10.0.1.0/24", "10.0.1.1");
-        Ingress = OpenNetwork("ingress", 4096, "10.0.0.0/24", "10.0.0.1");
-        Ingress.AttachEndpoint(Namespace, IngressInterface, IngressIp);
+        Ingress = OpenNetwork("ingress", 4096, "10.0.0.0/24", "10.0.0.1", isolated);
+        if (isolated)
+        {
+            Ingress.AttachHost(Namespace, IngressInterface, IngressIp);
+        }
+        else
+        {
+            Ingress.AttachEndpoint(Namespace, IngressInterface, IngressIp);
+        }
+
         Gateway = HostGateway.Open(new HostGatewayOptions { Namespace = Namespace });
-        Mesh = RoutingMesh.Open(new RoutingMeshOptions { Namespace = Namespace, IngressInterface = IngressInterface, LocalSources = [Gateway.Subnet] });
+        Mesh = RoutingMesh.Open(new RoutingMeshOptions
+        {
+            Namespace = Namespace,
+            IngressInterface = IngressInterface,
+            LocalSources = [Gateway.Subnet],
+            IsolatesIngress = isolated,
+        });
     }
 
     public int Number { get; }
@@ -37,7 +54,7 @@ internal sealed class TestHost : IDisposable
 
     public string Ip => $"10.99.0.{Number}";
 
-    public IPAddress IngressIp => IPAddress.Parse($"10.0.0.{100 + Number}");
+    public IPAddress IngressIp { get; }
 
     public OverlayNetwork Demo { get; }
 
@@ -55,16 +72,17 @@ internal sealed class TestHost : IDisposable
         return task;
     }
 
-    public void Attach(NetworkNamespace task, int number)
+    public void Attach(NetworkNamespace task, int number, string? ingressIp = null)
     {
+        IPAddress address = IPAddress.Parse(ingressIp ?? $"10.0.0.{number}");
         Demo.AttachEndpoint(task, "eth0", IPAddress.Parse($"10.0.1.{number}"));
-        Ingress.AttachEndpoint(task, "eth1", IPAddress.Parse($"10.0.0.{number}"));
+        Ingress.AttachEndpoint(task, "eth1", address);
         Gateway.Attach(task, "eth2");
         _returnPaths.Add(ReturnPath.Open(new ReturnPathOptions
         {
             Namespace = task,
             InterfaceName = "eth1",
-            Address = IPAddress.Parse($"10.0.0.{number}"),
+            Address = address,
             Subnet = Ingress.Options.Subnet,
             Ports = [new ServedPort(ProtocolType.Tcp, 8080, 80), new ServedPort(ProtocolType.Udp, 5300, 53)],
             Mode = _mode,
@@ -93,10 +111,12 @@ internal sealed class TestHost : IDisposable
         Demo.Delete();
     }
 
-    private OverlayNetwork OpenNetwork(string id, uint vni, string subnet, string gateway) => OverlayNetwork.Open(new OverlayNetworkOptions
+    private OverlayNetwork OpenNetwork(
+        string id, uint vni, string subnet, string gateway, bool isIngress = false) => OverlayNetwork.Open(new()
     {
         Id = id,
         Vni = vni,
+        IsIngress = isIngress,
         Subnet = IPv4Prefix.Parse(subnet),
         Gateway = IPAddress.Parse(gateway),
         LocalVtep = IPAddress.Parse(Ip),

@@ -71,6 +71,9 @@ internal sealed class TestNet : IDisposable
     /// <summary>Runs a tool inside a namespace; fails the test unless it exits with 0.</summary>
     public string Exec(string ns, string command) => ExecPath($"{_folder}/{ns}", command);
 
+    /// <summary>Runs shell commands, which have no double quotes, inside a namespace.</summary>
+    public string Script(string ns, string commands) => Exec(ns, $"sh -ec \"{commands}\"");
+
     /// <summary>As <see cref="Exec"/>, for a namespace that was not made here.</summary>
     public static string ExecPath(string path, string command)
     {

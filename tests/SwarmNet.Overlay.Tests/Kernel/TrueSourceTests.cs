@@ -170,7 +170,7 @@ public sealed class TrueSourceTests(ReturnPathMode mode, ReturnMemory memory)
             Assert.That(string.Join('|', path.Repair()), Is.EqualTo("rules of chain egress of table swarmnet_return was altered"));
         }
 
-        _net.Exec("task2", "ip route replace default dev eth1 table 21335");
+        _net.Exec("task2", "ip route replace default dev eth0 table 21335");
         Assert.That(string.Join('|', path.Repair()), Is.EqualTo("route 0.0.0.0/0 of table 21335 was altered"));
         if (mode == ReturnPathMode.RoutingRules)
         {

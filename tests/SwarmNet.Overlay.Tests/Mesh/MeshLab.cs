@@ -27,7 +27,7 @@ internal sealed class MeshLab : IAsyncDisposable
                 AddAddress(name, address);
             }
 
-            Hosts = [Net.Own(new TestHost(Net, 1)), Net.Own(new TestHost(Net, 2))];
+            Hosts = [Net.Own(new TestHost(Net, 1, isolated: true)), Net.Own(new TestHost(Net, 2, isolated: true))];
             Meshes6 = [.. Hosts.Select(OpenMesh6)];
             Hosts[1].AddTask("task", 12);
             Array.ForEach(Hosts, static host => host.Ingress.SetPeers([Peer("10.0.0.101", 1), Peer("10.0.0.102", 2), Peer("10.0.0.12", 2)]));
@@ -95,6 +95,7 @@ internal sealed class MeshLab : IAsyncDisposable
 
     public void SetPorts(params PublishedPort[] ports)
     {
+        ports = [.. ports.Select(static port => port with { IsOnIngress = true })];
         for (int i = 0; i < Hosts.Length; i++)
         {
             Hosts[i].Mesh.SetPorts(ports);

@@ -98,8 +98,9 @@ public sealed class SocketMarkTests(bool ipv6)
     [Test]
     public async Task The_server_learns_of_a_narrow_way_behind_the_entry_host()
     {
-        _lab.Net.Exec("host1", $"ip route add {Stranger} dev eth0 mtu lock 1280");
+        // After the handshake, whose segment size would else be clamped.
         (Socket client, Socket server) = await _lab.ConnectAsync(_lab.Listen(ipv6), ipv6);
+        _lab.Net.Exec("host1", $"ip route add {Stranger} dev eth0 mtu lock 1280");
         await MeshLab.CarryAsync(server, client, 100_000);
         Assert.That(_lab.Net.Exec("task", "ss -tin"), Does.Contain("pmtu:1280"));
     }

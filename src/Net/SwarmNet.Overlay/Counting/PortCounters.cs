@@ -105,7 +105,8 @@ public static class PortCounters
         // A chain of type nat sees the first packet of a flow only, and not even that when an earlier one at its hook has translated it.
         Count(Untranslated(Begin("untranslated_prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat + 1)), Refused);
         Count(Untranslated(Begin("untranslated_output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat + 1)), Refused);
-        Count(Translated(Begin("first", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat - 1), NfCtDirection.Original), Connections);
+        Count(Translated(Begin("first", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat - 2), NfCtDirection.Original),
+            Connections);
         if (withBytes)
         {
             Count(Translated(Begin("requests", NfChainType.Filter, NfHook.Postrouting, NfPriority.Filter), NfCtDirection.Original), Received);

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using SwarmNet.Netlink.NfTables;
 
 namespace SwarmNet.Overlay.Mesh;
@@ -8,7 +7,7 @@ internal static class ConnectionMarkRules
 {
     private const byte UdpProtocol = 17;
 
-    public static void Define(NfTablesBatch batch, NfTable table, ReturnPathOptions options, ReturnPathMode mode)
+    public static void Define(NfTablesBatch batch, NfTable table, ReturnPathOptions options)
     {
         byte[] address = options.Address.GetAddressBytes();
         batch.AddChain(table, "entry")
@@ -22,8 +21,9 @@ internal static class ConnectionMarkRules
             })
             .AddBaseChain(table, "prerouting", NfChainType.Filter, NfHook.Prerouting, NfPriority.Mangle)
             .AddBaseChain(table, "raw_output", NfChainType.Route, NfHook.Output, NfPriority.Raw)
-            .AddBaseChain(table, "output", mode == ReturnPathMode.EgressHook ? NfChainType.Filter : NfChainType.Route, NfHook.Output, NfPriority.Mangle);
-        batch.AddRule(table, "prerouting").FromIngress(options).SourceOnIngress(options, NfCompare.NotEqual).FromHost()
+            .AddBaseChain(table, "output", NfChainType.Route, NfHook.Output, NfPriority.Mangle)
+            .AddBaseChain(table, "output_restore", NfChainType.Filter, NfHook.Output, NfPriority.Mangle + 1);
+        batch.AddRule(table, "prerouting").FromIngress(options).FromHost()
             .Conntrack(NfCtKey.Direction, NfRegister.R0).Equal(NfRegister.R0, [0]).Verdict(NfVerdict.Jump, "entry").End();
         batch.AddRule(table, "entry").EntryHost(NfRegister.R0).SetConntrack(NfCtKey.Mark, NfRegister.R0).End();
         batch.AddRule(table, "entry").L4ProtocolIs(UdpProtocol).Ipv4Source(NfRegister.R0).SourcePort(NfRegister.R1).DestinationPort(NfRegister.R2)
@@ -35,11 +35,14 @@ internal static class ConnectionMarkRules
             .Ipv4Destination(NfRegister.R0).DestinationPort(NfRegister.R1).SourcePort(NfRegister.R2).InSet(SocketMarkRules.UdpClients, NfRegister.R0)
             .Immediate(NfRegister.R0, address).SetPayload(NfRegister.R0, NfPayloadBase.Network, 12, 4, NfChecksum.Ipv4Address).End();
 
-        Span<byte> mask = stackalloc byte[4];
-        BinaryPrimitives.WriteUInt32BigEndian(mask, ReturnRoutes.MaskOf(options.Subnet));
-        batch.AddRule(table, "output").Conntrack(NfCtKey.Direction, NfRegister.R0).Equal(NfRegister.R0, [1])
-            .Conntrack(NfCtKey.Mark, NfRegister.R1)
-            .Bitwise(NfRegister.R1, NfRegister.R2, mask, stackalloc byte[4]).Equal(NfRegister.R2, options.Subnet.Network.GetAddressBytes())
-            .SetMeta(NfMetaKey.Mark, NfRegister.R1).End();
+        // A client may have one of the server's own addresses. Its answer is routed again with another destination, which the next chain
+        // takes back.
+        Answer("output").Source(options.Address).Not.ConntrackMark(0).RestoreMark()
+            .Immediate(NfRegister.R0, ReturnRoutes.Asked.GetAddressBytes())
+            .SetPayload(NfRegister.R0, NfPayloadBase.Network, 16, 4, NfChecksum.Ipv4Address).End();
+        Answer("output_restore").Destination(ReturnRoutes.Asked).Conntrack(NfCtKey.SourceIpv4, NfRegister.R0, NfCtDirection.Original)
+            .SetPayload(NfRegister.R0, NfPayloadBase.Network, 16, 4, NfChecksum.Ipv4Address).End();
+
+        NfRule Answer(string chain) => batch.AddRule(table, chain).ConntrackDirection(NfCtDirection.Reply);
     }
 }

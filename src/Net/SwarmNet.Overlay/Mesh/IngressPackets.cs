@@ -11,10 +11,6 @@ internal static class IngressPackets
     public static NfRule FromIngress(this NfRule rule, ReturnPathOptions options) =>
         rule.InterfaceName(NfMetaKey.InInterfaceName, NfCompare.Equal, options.InterfaceName);
 
-    /// <summary>Equal: the sender shows its own IPv4 address, and is answered directly.</summary>
-    public static NfRule SourceOnIngress(this NfRule rule, ReturnPathOptions options, NfCompare comparison) =>
-        rule.Ipv4Source(NfRegister.R0).InSubnet(NfRegister.R0, comparison, options.Subnet.NetworkValue, options.Subnet.Length);
-
     /// <summary>The frame's sender can be told by <see cref="EntryHost"/>.</summary>
     public static NfRule FromHost(this NfRule rule) => rule.Payload(NfPayloadBase.LinkLayer, 6, 2, NfRegister.R0).Equal(NfRegister.R0, HostPrefix);
 

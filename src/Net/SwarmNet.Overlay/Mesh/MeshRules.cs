@@ -19,8 +19,7 @@ internal static class MeshRules
         batch.AddSet(table, new NfSet { Name = Translated, Key = NfType.Ipv4Address })
             .AddChain(table, "unanswered")
             .AddChain(table, "refuse")
-            .AddBaseChain(table, "raw_prerouting", NfChainType.Filter, NfHook.Prerouting, NfPriority.Raw)
-            .AddBaseChain(table, "postrouting", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat);
+            .AddBaseChain(table, "raw_prerouting", NfChainType.Filter, NfHook.Prerouting, NfPriority.Raw);
         DefineSources(batch, table, options);
 
         // A published port without backend: what was not translated ends here. From outside it never becomes a confirmed flow, as a tunnel's packets are.
@@ -44,6 +43,18 @@ internal static class MeshRules
     {
         DefineDestinations(batch, table, sets, codec);
         CloseIngress(batch, table, options);
+    }
+
+    /// <summary>
+    /// Removes, from a table that was made without <see cref="RoutingMeshOptions.IsolatesIngress"/>, what an <see cref="IngressLink"/>
+    /// does.
+    /// </summary>
+    public static NfTablesBatch Isolate(NfTable table, RoutingMeshOptions options)
+    {
+        NfTablesBatch batch =
+            new NfTablesBatch().FlushChain(table, "forward").DeleteChain(table, "forward").FlushChain(table, "postrouting");
+        DefineSources(batch, table, options);
+        return batch;
     }
 
     /// <summary>The rules that lead new flows to the maps in use, and to no others; see <see cref="BalancerEngine.Ask"/>.</summary>
@@ -109,7 +120,6 @@ internal static class MeshRules
             .AddChain(table, "remember")
             .AddBaseChain(table, "prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
             .AddBaseChain(table, "output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat)
-            .AddBaseChain(table, "forward", NfChainType.Filter, NfHook.Forward, NfPriority.Filter)
             .AddBaseChain(table, "input", NfChainType.Filter, NfHook.Input, NfPriority.Filter);
 
         // Chains of this type see a flow's first packet only, before the flow is confirmed: that is also when it can be given timeouts.
@@ -128,9 +138,14 @@ internal static class MeshRules
     {
         // What else arrives over the ingress overlay is an answer, or meant for a listener of the host that nobody has published.
         batch.AddRule(table, "input").InInterface(options.IngressInterface).Not.ConntrackState(NfCtState.Established | NfCtState.Related).Drop();
+        if (options.IsolatesIngress && table.Family == NfFamily.Ip)
+        {
+            return;
+        }
 
         // The host has a route to the ingress overlay, others have not: only published ports lead there, and only their answers come back. What belongs to no flow has
         // no status to ask for, so the drops do not ask.
+        batch.AddBaseChain(table, "forward", NfChainType.Filter, NfHook.Forward, NfPriority.Filter);
         batch.AddRule(table, "forward").ConntrackStatus(ConntrackStatus.DestinationNat).Accept();
         batch.AddRule(table, "forward").OutInterface(options.IngressInterface).Drop();
         batch.AddRule(table, "forward").InInterface(options.IngressInterface).Drop();
@@ -139,15 +154,20 @@ internal static class MeshRules
     /// <summary>Where the true source cannot be shown. A rule begins with what few flows have, so that the others leave it at once.</summary>
     private static void DefineSources(NfTablesBatch batch, NfTable table, RoutingMeshOptions options)
     {
-        // Backends whose answers would not come back through this host.
-        Masquerade(Rule().OutInterface(options.IngressInterface).DestinationIn(Translated));
-        // An SCTP server answers from whichever of its addresses its routes prefer (RFC 9260, 6.4), so that a flow cannot tell which host asked.
-        Masquerade(Rule().Sctp.OutInterface(options.IngressInterface));
-        // Neighbours on the ingress overlay itself, to whom the backend would answer directly.
-        Masquerade(Rule().InInterface(options.IngressInterface).OutInterface(options.IngressInterface));
-        foreach (IPv4Prefix source in options.LocalSources)
+        batch.AddBaseChain(table, "postrouting", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat);
+        if (!options.IsolatesIngress)
         {
-            Masquerade(Rule().SourceIn(new IPNetwork(source.Network, source.Length)).OutInterface(options.IngressInterface));
+            // Backends whose answers would not come back through this host.
+            Masquerade(Rule().OutInterface(options.IngressInterface).DestinationIn(Translated));
+            // An SCTP server answers from whichever of its addresses its routes prefer (RFC 9260, 6.4), so that a flow cannot tell which
+            // host asked.
+            Masquerade(Rule().Sctp.OutInterface(options.IngressInterface));
+            // Neighbours on the ingress overlay itself, to whom the backend would answer directly.
+            Masquerade(Rule().InInterface(options.IngressInterface).OutInterface(options.IngressInterface));
+            foreach (IPv4Prefix source in options.LocalSources)
+            {
+                Masquerade(Rule().SourceIn(new IPNetwork(source.Network, source.Length)).OutInterface(options.IngressInterface));
+            }
         }
 
         Masquerade(Rule().SourceIn(_loopback).Not.OutInterface("lo"));

@@ -149,7 +149,7 @@ internal sealed class MeshWishes
 
     private static bool AreTreatedAlike(PublishedPort a, PublishedPort b)
     {
-        if (a.Backends.Count != b.Backends.Count || a.Affinity != b.Affinity || a.Timeouts != b.Timeouts)
+        if (a.Backends.Count != b.Backends.Count || a.Affinity != b.Affinity || a.Timeouts != b.Timeouts || a.IsOnIngress != b.IsOnIngress)
         {
             return false;
         }

@@ -31,6 +31,12 @@ public sealed record PublishedPort(ProtocolType Protocol, ushort Port, IReadOnly
     /// </summary>
     public PortScope? Scope { get; init; }
 
+    /// <summary>
+    /// Its backends are on the ingress overlay. Needed with <see cref="RoutingMeshOptions.IsolatesIngress"/>, where an address alone does
+    /// not tell: the backends of other ports are reached by the host's own routes.
+    /// </summary>
+    public bool IsOnIngress { get; init; }
+
     /// <summary>Null = new flows take turns, whoever asks.</summary>
     public ClientAffinity? Affinity { get; init; }
 

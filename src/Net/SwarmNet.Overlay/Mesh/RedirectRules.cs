@@ -22,7 +22,7 @@ internal static class RedirectRules
     {
         batch.AddSet(table, new NfSet { Name = Redirected, Key = NfType.Concat(NfType.InetProtocol, NfType.InetService), Data = NfType.InetService })
             .AddBaseChain(table, Chain, NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
-            .AddRule(table, Chain).FromIngress(options).SourceOnIngress(options, NfCompare.Equal).Meta(NfMetaKey.L4Protocol, NfRegister.R0).DestinationPort(NfRegister.R1)
+            .AddRule(table, Chain).FromIngress(options).Meta(NfMetaKey.L4Protocol, NfRegister.R0).DestinationPort(NfRegister.R1)
             .Lookup(Redirected, NfRegister.R0, NfRegister.R2).Redirect(NfRegister.R2).End();
 
         Span<byte> key = stackalloc byte[8];

@@ -19,7 +19,8 @@ namespace SwarmNet.Overlay.Mesh;
 /// the address that the client's question was translated to.</para>
 /// <para>With <see cref="ReturnMemory.Sockets"/> and the egress hook the interface also gets its <see cref="MeshAddress"/>, for the clients of an <see cref="IPv6Mesh"/>,
 /// unless IPv6 is turned off in the namespace.</para>
-/// <para>Clients whose addresses lie in the ingress overlay are answered directly: these are hosts that translate the source. Thread-safe.</para>
+/// <para>A client may have any address, also one of the ingress overlay or of the server itself, and an entry host may be in any subnet.
+/// Thread-safe.</para>
 /// </remarks>
 public sealed class ReturnPath : IDisposable
 {
@@ -31,7 +32,7 @@ public sealed class ReturnPath : IDisposable
     private readonly NfTablesSocket _netfilter;
     private readonly Rtnetlink _links;
     private readonly ReturnRules _rules;
-    private readonly ReturnRoutes _routes;
+    private ReturnRoutes _routes = null!; // set by Build
     private ReturnRoutes6? _routes6;
 
     private ReturnPath(ReturnPathOptions options)
@@ -40,7 +41,6 @@ public sealed class ReturnPath : IDisposable
         _netfilter = NfTablesSocket.Open(options.Namespace);
         _links = Rtnetlink.Open(options.Namespace);
         _rules = new ReturnRules(options, _netfilter);
-        _routes = new ReturnRoutes(options, _links);
     }
 
     /// <summary>How it works here.</summary>
@@ -76,6 +76,20 @@ public sealed class ReturnPath : IDisposable
             {
                 _routes.SetEntries(entries);
             }
+        }
+    }
+
+    /// <summary>
+    /// From now on the server's own traffic takes the ingress interface to these destinations only, instead of to the interface's whole
+    /// subnet. Other addresses of that subnet follow the default route, so that real hosts which have them can be reached. Answers to
+    /// clients do not depend on it, except those over SCTP and to <see cref="RedirectPublishedPorts"/>, whose entry hosts must be among
+    /// these.
+    /// </summary>
+    public void SetNeighbours(IReadOnlyList<IPNetwork> neighbours)
+    {
+        lock (_lock)
+        {
+            _routes.SetNeighbours(neighbours);
         }
     }
 
@@ -138,12 +152,29 @@ public sealed class ReturnPath : IDisposable
 
     private void Build()
     {
+        int link = _links.FindLink(_options.InterfaceName)?.Index
+            ?? throw new OverlayException($"There is no interface {_options.InterfaceName} in {_options.Namespace.Path}.");
+
         // Clients come in by an interface that the route to them does not lead to. The greater of this setting and the one of "all" counts, and 2 is the greatest.
         _options.Namespace.SetSysctl($"net/ipv4/conf/{_options.InterfaceName}/rp_filter", "2");
-        _routes.Build();
-        _rules.Build();
+
+        // They may have the server's own addresses, or broadcast addresses of its other networks: the check of the source takes their way
+        // back.
+        _options.Namespace.SetSysctl($"net/ipv4/conf/{_options.InterfaceName}/accept_local", "1");
+        _options.Namespace.SetSysctl($"net/ipv4/conf/{_options.InterfaceName}/src_valid_mark", "1");
+        try
+        {
+            _rules.Build();
+        }
+        finally
+        {
+            // Also where the kernel refuses the rules: entry hosts that translate the source are answered by the routes alone.
+            _routes = new ReturnRoutes(_options, _links, link, Mode, Memory);
+            _routes.Build();
+        }
+
         RepairSettings(inspectOnly: false);
-        _routes6 = _rules.HasIPv6 ? new ReturnRoutes6(_options, _links, _routes.Link) : null;
+        _routes6 = _rules.HasIPv6 ? new ReturnRoutes6(_options, _links, link) : null;
         _routes6?.Repair(inspectOnly: false);
     }
 

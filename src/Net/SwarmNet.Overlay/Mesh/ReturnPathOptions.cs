@@ -15,7 +15,7 @@ public sealed record ReturnPathOptions
     /// <summary>The interface's address.</summary>
     public required IPAddress Address { get; init; }
 
-    /// <summary>The ingress overlay's subnet, in which the entry hosts have their addresses.</summary>
+    /// <summary>The interface's subnet. Entry hosts need not be in it.</summary>
     public required IPv4Prefix Subnet { get; init; }
 
     /// <summary>The ports that it serves. Needed for IPv6 and for <see cref="ReturnPath.RedirectPublishedPorts"/>; IPv4 is answered on any.</summary>

@@ -6,78 +6,104 @@ using SwarmNet.Overlay.Repairs;
 namespace SwarmNet.Overlay.Mesh;
 
 /// <summary>
-/// The routing half of a <see cref="ReturnPath"/>: what is sent from the ingress address leaves by the ingress interface. A next hop that nobody is stands for
-/// "the host that was asked"; with routing rules each host has a table of its own, which its mark selects.
+/// The routing half of a <see cref="ReturnPath"/>: what is sent from the ingress address leaves by the ingress interface. Without a mark it
+/// goes straight to its destination. With one it goes to a next hop that stands for "the host that was asked"; with routing rules each host
+/// has a table of its own, which its mark selects. Nothing depends on the overlay's subnets.
 /// </summary>
-internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links)
+internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links, int link, ReturnPathMode mode, ReturnMemory memory)
 {
     /// <summary>Ethernet address of the next hop that stands for the host that was asked.</summary>
     public static readonly MacAddress AskedMac = new(0x02, 0, 0, 0, 0, 0xfe);
 
-    // Any number that others do not use; ip-rule(8) shows it. Before table main (32766), and marks before sources.
+    /// <summary>Its IPv4 address.</summary>
+    public static readonly IPAddress Asked = IPAddress.Parse("169.254.255.254");
+
+    // Any numbers that others do not use; ip-rule(8) shows them. Before table main (32766), and marks before sources.
     public const uint Table = 0x5357;
+    public const uint UnmarkedPriority = 21_334;
     public const uint SourcePriority = 21_336;
     private const uint MarkPriority = 21_335;
-    private static readonly IPAddress _asked = IPAddress.Parse("169.254.255.254");
+    private const uint DirectTable = 0x5358;
+
+    // RTPROT_* of the routes to neighbours, by which a later process knows them; unassigned in linux/rtnetlink.h.
+    private const byte NeighbourProtocol = 83;
+    private const byte Broadcast = 3; // RTN_BROADCAST
+
     private static readonly IPNetwork _everywhere = new(IPAddress.Any, 0);
 
     private HashSet<IPAddress> _entries = [];
-    private int _link;
+
+    // Null = the interface's own subnet.
+    private IReadOnlyList<IPNetwork>? _neighbours;
 
     /// <summary>Whether the interface is still the one that this was built for.</summary>
-    public bool IsThere => links.FindLink(options.InterfaceName)?.Index == _link;
+    public bool IsThere => links.FindLink(options.InterfaceName)?.Index == link;
 
-    /// <summary>Index of the interface.</summary>
-    public int Link => _link;
-
-    /// <summary>The bits in which the addresses of a subnet agree.</summary>
-    public static uint MaskOf(IPv4Prefix subnet) => subnet.Length == 0 ? 0 : uint.MaxValue << (32 - subnet.Length);
+    private bool BypassesLocalTable => memory == ReturnMemory.Sockets;
 
     public void Build()
     {
-        _link = links.FindLink(options.InterfaceName)?.Index
-            ?? throw new OverlayException($"There is no interface {options.InterfaceName} in {options.Namespace.Path}.");
         foreach (RuleEntry rule in links.GetRules().Where(static rule => rule.Mark is { } mark && rule == MarkRule(Address(mark))))
         {
             _entries.Add(Address(rule.Mark!.Value));
         }
 
-        Change([], Wanted(_entries));
+        Change([], Wanted());
+        RemoveReplaced();
     }
 
     public void SetEntries(IReadOnlyCollection<IPAddress> entries)
     {
         if (!_entries.SetEquals(entries))
         {
-            Change(Wanted(_entries), Wanted(entries));
+            Entries<RoutingEntry> before = Wanted();
             _entries = [.. entries];
+            Change(before, Wanted());
+        }
+    }
+
+    public void SetNeighbours(IReadOnlyList<IPNetwork> neighbours)
+    {
+        if (_neighbours?.SequenceEqual(neighbours) == true)
+        {
+            return;
+        }
+
+        bool isFirst = _neighbours is null;
+        Entries<RoutingEntry> before = [.. NeighbourRoutes()];
+        _neighbours = [.. neighbours];
+        Change(before, [.. NeighbourRoutes()]);
+        if (isFirst)
+        {
+            RemoveReplaced();
         }
     }
 
     /// <summary>Puts back what is not there, unless it shall only be named.</summary>
-    public List<Repair> Repair(bool inspectOnly) =>
-        RoutingEntry.Table(() => Wanted(_entries), () => [.. links.GetNeighbours(_link), .. links.GetRoutes(_entries.Count == 0 ? Table : 0), .. links.GetRules()], batch => links.Execute(batch)).Repair(inspectOnly);
+    public List<Repair> Repair(bool inspectOnly)
+    {
+        List<Repair> repairs = RoutingEntry.Table(Wanted, Observe, batch => links.Execute(batch)).Repair(inspectOnly);
+        if (!inspectOnly)
+        {
+            RemoveReplaced();
+        }
+
+        return repairs;
+
+        Entries<RoutingEntry> Observe() => [.. links.GetNeighbours(link), .. links.GetRoutes(0), .. links.GetRules()];
+    }
 
     public void Delete()
     {
-        Change(Wanted(_entries), []);
-        _entries = [];
+        Entries<RoutingEntry> left = [LocalTableBypass.KernelRule(isIPv6: false)];
+        if (_neighbours is not null)
+        {
+            left.Add(new RouteEntry { Destination = new IPNetwork(options.Subnet.Network, options.Subnet.Length), Link = link });
+        }
+
+        Change(Wanted(), left);
+        (_entries, _neighbours) = ([], null);
     }
-
-    private void Change(Entries<RoutingEntry> before, Entries<RoutingEntry> after) => links.Execute(RoutingEntry.Encode(before.DifferencesFrom(after)));
-
-    private Entries<RoutingEntry> Wanted(IReadOnlyCollection<IPAddress> entries) =>
-        [AskedNeighbour(), SubnetRoute(), AskedRoute(), SourceRule(), .. entries.Select(EntryRoute), .. entries.Select(MarkRule)];
-
-    private NeighbourEntry AskedNeighbour() => new() { Link = _link, Address = _asked, LinkLayerAddress = AskedMac };
-
-    private RouteEntry SubnetRoute() => new() { Destination = new IPNetwork(options.Subnet.Network, options.Subnet.Length), Link = _link, Table = Table };
-
-    private RouteEntry AskedRoute() => new() { Destination = _everywhere, Gateway = _asked, Link = _link, Table = Table, OnLink = true };
-
-    private RouteEntry EntryRoute(IPAddress entry) => new() { Destination = _everywhere, Gateway = entry, Link = _link, Table = entry.ToUInt32(), OnLink = true };
-
-    private RuleEntry SourceRule() => new() { Priority = SourcePriority, Table = Table, From = new IPNetwork(options.Address, 32) };
 
     private static RuleEntry MarkRule(IPAddress entry) => new() { Priority = MarkPriority, Table = entry.ToUInt32(), Mark = Mark(entry) };
 
@@ -85,4 +111,54 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links)
     private static uint Mark(IPAddress entry) => MemoryMarshal.Read<uint>(entry.GetAddressBytes());
 
     private static IPAddress Address(uint mark) => new(MemoryMarshal.AsBytes([mark]));
+
+    private void Change(Entries<RoutingEntry> before, Entries<RoutingEntry> after) =>
+        links.Execute(RoutingEntry.Encode(before.DifferencesFrom(after)));
+
+    /// <summary>
+    /// Removes what the kernel makes by itself, or an earlier process made, and would take precedence over what is wanted.
+    /// </summary>
+    private void RemoveReplaced()
+    {
+        Entries<RoutingEntry> wanted = Wanted();
+        Entries<RoutingEntry> replaced =
+        [
+            .. links.GetRoutes(0).Where(route => route.Link == link && IsReplaced(route) && !wanted.Contains(route)),
+            .. links.GetRules().Where(rule => BypassesLocalTable && rule == LocalTableBypass.KernelRule(isIPv6: false)),
+        ];
+        Change(replaced, []);
+
+        bool IsReplaced(RouteEntry route) => route.Table switch
+        {
+            Table => route.Destination.BaseAddress.AddressFamily == options.Address.AddressFamily,
+            RoutingEntry.LocalTable => _neighbours is not null && route.Type == Broadcast,
+            RouteEntry.MainTable =>
+                _neighbours is not null && (route.Protocol == NeighbourProtocol || RoutingEntry.IsOfAddress(route, link)),
+            _ => false,
+        };
+    }
+
+    private Entries<RoutingEntry> Wanted()
+    {
+        var direct = new RouteEntry { Destination = _everywhere, Link = link, Table = DirectTable };
+        var source = new RuleEntry { Priority = SourcePriority, Table = Table, From = new IPNetwork(options.Address, 32) };
+        return
+        [
+            new NeighbourEntry { Link = link, Address = Asked, LinkLayerAddress = AskedMac },
+            direct,
+
+            // With routing rules, a mark that no rule knows is that of a neighbour which shows its own address.
+            mode == ReturnPathMode.EgressHook
+                ? direct with { Table = Table, Gateway = Asked, OnLink = true } : direct with { Table = Table },
+            source with { Priority = UnmarkedPriority, Table = DirectTable, Mark = 0 },
+            source,
+            .. BypassesLocalTable ? LocalTableBypass.Rules(options.Address) : [],
+            .. _entries.Select(entry => direct with { Table = entry.ToUInt32(), Gateway = entry, OnLink = true }),
+            .. _entries.Select(MarkRule),
+            .. NeighbourRoutes(),
+        ];
+    }
+
+    private IEnumerable<RouteEntry> NeighbourRoutes() =>
+        _neighbours?.Select(prefix => new RouteEntry { Destination = prefix, Link = link, Protocol = NeighbourProtocol }) ?? [];
 }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Netlink.Route;
@@ -14,6 +13,7 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
 {
     // Behind table main (32766): a socket that serves clients may have others to talk to on the namespace's own networks.
     private const uint UdpPriority = 32_800;
+    private const uint MainPriority = 32_766;
     private const uint NoDuplicateDetection = 0x02; // IFA_F_NODAD
     private static readonly IPAddress _asked = IPAddress.Parse("fe80::fe");
 
@@ -29,13 +29,33 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
     private RouteEntry Route => new() { Destination = new IPNetwork(IPAddress.IPv6Any, 0), Gateway = _asked, Link = link, Table = ReturnRoutes.Table };
 
     /// <summary>Puts there what is not, unless it shall only be named. Nothing where IPv6 is turned off.</summary>
-    public List<Repair> Repair(bool inspectOnly) => IPv6Settings.IsOn(options.Namespace, options.InterfaceName) ? RoutingEntry.Table(Wanted, Observe, Execute).Repair(inspectOnly) : [];
+    public List<Repair> Repair(bool inspectOnly)
+    {
+        if (!IPv6Settings.IsOn(options.Namespace, options.InterfaceName))
+        {
+            return [];
+        }
+
+        List<Repair> repairs = RoutingEntry.Table(Wanted, Observe, Execute).Repair(inspectOnly);
+        if (!inspectOnly)
+        {
+            // The second is an earlier release's, for entry hosts of one subnet.
+            Entries<RoutingEntry> replaced =
+            [
+                .. links.GetRules(ipv6: true).Where(static rule => rule == LocalTableBypass.KernelRule(isIPv6: true)
+                    || rule is { Priority: ReturnRoutes.SourcePriority, Table: ReturnRoutes.Table, MarkMask: not null }),
+            ];
+            links.Execute(RoutingEntry.Encode(replaced.DifferencesFrom([])));
+        }
+
+        return repairs;
+    }
 
     public void Delete()
     {
         if (IPv6Settings.IsOn(options.Namespace, options.InterfaceName))
         {
-            links.Execute(RoutingEntry.Encode(Wanted().DifferencesFrom([])));
+            links.Execute(RoutingEntry.Encode(Wanted().DifferencesFrom([LocalTableBypass.KernelRule(isIPv6: true)])));
         }
     }
 
@@ -52,15 +72,19 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
     private List<RuleEntry> Rules()
     {
         var rule = new RuleEntry { IsIPv6 = true, Table = ReturnRoutes.Table };
+        RuleEntry source = rule with { Priority = ReturnRoutes.SourcePriority, From = new IPNetwork(_address, 128) };
         List<RuleEntry> rules =
         [
-            rule with
+            source with
             {
-                Priority = ReturnRoutes.SourcePriority,
-                From = new IPNetwork(_address, 128),
-                Mark = AsMark(options.Subnet.NetworkValue),
-                MarkMask = AsMark(ReturnRoutes.MaskOf(options.Subnet)),
+                Priority = ReturnRoutes.UnmarkedPriority,
+                Mark = 0,
+                Action = RuleAction.Goto,
+                GotoPriority = MainPriority,
+                Table = 0,
             },
+            source,
+            .. LocalTableBypass.Rules(_address),
         ];
 
         // Rules are tried one after the other, so neighbouring ports share one.
@@ -69,6 +93,4 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
             .Select(run => rule with { Priority = UdpPriority, IpProtocol = (byte)ProtocolType.Udp, SourcePorts = (run.First(), run.Last()) }));
         return rules;
     }
-
-    private static uint AsMark(uint address) => BitConverter.IsLittleEndian ? BinaryPrimitives.ReverseEndianness(address) : address;
 }

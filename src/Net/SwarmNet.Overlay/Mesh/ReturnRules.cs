@@ -32,7 +32,7 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         Mode = options.Mode != ReturnPathMode.RoutingRules && TryMake(_device, isOptional: options.Mode is null) ? ReturnPathMode.EgressHook : ReturnPathMode.RoutingRules;
         if (!chains.Contains(Version()))
         {
-            socket.Execute(Define(_table));
+            socket.Execute(Renew(_table));
         }
 
         HasIPv6 = Mode == ReturnPathMode.EgressHook && Memory == ReturnMemory.Sockets && (socket.FindChain(_table6, Version()) is not null || TryMake(_table6, isOptional: true));
@@ -72,14 +72,14 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
             ports = (ports * 16_777_619) ^ ((uint)port.Protocol << 24) ^ ((uint)port.Published << 8) ^ port.Target;
         }
 
-        return $"v1_{options.InterfaceName}_{options.Address}_{options.Subnet.Length}_{Mode}_{ports:x8}";
+        return $"v2_{options.InterfaceName}_{options.Address}_{Mode}_{ports:x8}";
     }
 
     private bool TryMake(NfTable table, bool isOptional)
     {
         try
         {
-            socket.Execute(Define(table));
+            socket.Execute(Renew(table));
             return true;
         }
         catch (NetlinkException e) when (isOptional && (e.Errno == Errno.EINVAL || KernelSupport.IsUnsupported(e.Errno)))
@@ -88,9 +88,25 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         }
     }
 
-    private NfTablesBatch Define(NfTable table)
+    /// <summary>A table of version 1 keeps its sets, and so the UDP clients that wait for an answer.</summary>
+    private NfTablesBatch Renew(NfTable table)
     {
-        NfTablesBatch batch = new NfTablesBatch().ReplaceTable(table);
+        List<string> chains = [.. socket.GetChains(table).Select(static chain => chain.Name)];
+        if (!chains.Exists(chain => chain.StartsWith($"v1_{options.InterfaceName}_{options.Address}_", StringComparison.Ordinal)))
+        {
+            return Define(table);
+        }
+
+        var batch = new NfTablesBatch();
+        chains.ForEach(chain => batch.FlushChain(table, chain));
+        chains.ForEach(chain => batch.DeleteChain(table, chain));
+        return Define(table, batch);
+    }
+
+    private NfTablesBatch Define(NfTable table) => Define(table, new NfTablesBatch().ReplaceTable(table));
+
+    private NfTablesBatch Define(NfTable table, NfTablesBatch batch)
+    {
         if (table == _device)
         {
             return DefineDevice(batch);
@@ -103,7 +119,7 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         }
         else
         {
-            ConnectionMarkRules.Define(batch, table, options, Mode);
+            ConnectionMarkRules.Define(batch, table, options);
         }
 
         if (_redirects && table == _table)

@@ -7,6 +7,12 @@ namespace SwarmNet.Overlay.Mesh;
 /// <summary>An address, a neighbour, a route or a rule, which are its layers: a rule leads to a table whose routes have their next hops.</summary>
 internal readonly record struct RoutingEntry : IEntry<RoutingEntry>
 {
+    /// <summary>RT_TABLE_LOCAL.</summary>
+    public const uint LocalTable = 255;
+
+    /// <summary>RTPROT_KERNEL.</summary>
+    public const byte KernelProtocol = 2;
+
     /// <summary>What the kernel gives an IPv6 route that names no metric (IP6_RT_PRIO_USER).</summary>
     private const uint IPv6Priority = 1024;
 
@@ -28,13 +34,17 @@ internal readonly record struct RoutingEntry : IEntry<RoutingEntry>
 
     public static implicit operator RoutingEntry(RuleEntry rule) => new(3, rule, rule);
 
+    /// <summary>Whether the kernel made this route for an IPv4 address of the link.</summary>
+    public static bool IsOfAddress(RouteEntry route, int link) =>
+        route is { Protocol: KernelProtocol, Destination.BaseAddress.AddressFamily: AddressFamily.InterNetwork } && route.Link == link;
+
     /// <summary>Ours stand among those of others, so what is unexpected is left alone.</summary>
     public static ManagedEntries<RoutingEntry> Table(Func<Entries<RoutingEntry>> wanted, Func<Entries<RoutingEntry>> observe, Action<RtnetlinkBatch> execute) =>
         new(wanted, observe, differences => execute(Encode(differences))) { Ignores = static difference => difference.IsUnexpected };
 
     /// <summary>Encodes differences in their order. What is there or gone already is no error.</summary>
-    public static RtnetlinkBatch Encode(IEnumerable<Difference<RoutingEntry>> differences) =>
-        differences.Aggregate(new RtnetlinkBatch(), static (batch, difference) => difference.Entry._value switch
+    public static RtnetlinkBatch Encode(IEnumerable<Difference<RoutingEntry>> differences, RtnetlinkBatch? behind = null) =>
+        differences.Aggregate(behind ?? new RtnetlinkBatch(), static (batch, difference) => difference.Entry._value switch
         {
             AddressEntry address => difference.IsUnexpected ? batch.DeleteAddress(address, ignoreMissing: true) : batch.EnsureAddress(address),
             NeighbourEntry neighbour => difference.IsUnexpected ? batch.DeleteNeighbour(neighbour, ignoreMissing: true) : batch.ReplaceNeighbour(neighbour),

@@ -40,6 +40,9 @@ public sealed class RoutingMesh : IDisposable
     /// <summary>Name of the table (family ip) that is there while a port has a <see cref="PublishedPort.Scope"/>.</summary>
     public const string ScopesTableName = PortScreen.TableName;
 
+    /// <summary>Name of the table (family ip) of <see cref="RoutingMeshOptions.IsolatesIngress"/>.</summary>
+    public const string IngressTableName = IngressLinkRules.TableName;
+
     private static readonly NfTable _table = new(NfFamily.Ip, TableName);
 
     private readonly RoutingMeshOptions _options;
@@ -49,7 +52,9 @@ public sealed class RoutingMesh : IDisposable
     private readonly PortGuard _guard;
     private readonly FlowOffload _offload;
     private readonly PortScreen _screen;
+    private readonly IngressLink? _link;
     private PublishedPort[]? _ports;
+    private bool _isIsolated;
 
     private RoutingMesh(RoutingMeshOptions options)
     {
@@ -64,6 +69,7 @@ public sealed class RoutingMesh : IDisposable
         };
         _offload = new FlowOffload(options, NfFamily.Ip, _engine.Socket);
         _screen = new PortScreen(_engine.Socket, NfFamily.Ip);
+        _link = options.IsolatesIngress ? new IngressLink(options, _engine.Socket) : null;
     }
 
     /// <summary>
@@ -112,6 +118,18 @@ public sealed class RoutingMesh : IDisposable
         }
     }
 
+    /// <summary>
+    /// With <see cref="RoutingMeshOptions.IsolatesIngress"/>: the ingress interface has appeared, was replaced or was down. The published
+    /// ports use it from now on, rather than from the next <see cref="Repair"/>.
+    /// </summary>
+    public void UseIngressInterface()
+    {
+        lock (_lock)
+        {
+            _ = _ports is null ? null : _link?.Repair(inspectOnly: false);
+        }
+    }
+
     /// <summary>Compares the kernel with what was last published, and puts right what somebody else changed.</summary>
     /// <param name="inspectOnly">Change nothing.</param>
     /// <returns>What was different; empty when all was well.</returns>
@@ -122,7 +140,8 @@ public sealed class RoutingMesh : IDisposable
             // The scopes first: a port does not come back without its own.
             return
             [
-                .. _screen.Repair(inspectOnly), .. RepairTable(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip, inspectOnly),
+                .. _screen.Repair(inspectOnly), .. _ports is null ? [] : _link?.Repair(inspectOnly) ?? [],
+                .. RepairTable(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip, inspectOnly),
                 .. _ports is null ? [] : _offload.Repair(inspectOnly),
             ];
         }
@@ -136,6 +155,7 @@ public sealed class RoutingMesh : IDisposable
             _ports = null;
             _offload.SetPorts([]);
             _engine.Delete();
+            _link?.Delete();
             _screen.Delete();
             UserRules.DeleteUnused(_engine.Socket, NfFamily.Ip);
             _guard.Keep([]);
@@ -146,6 +166,7 @@ public sealed class RoutingMesh : IDisposable
     public void Dispose()
     {
         _guard.Dispose();
+        _link?.Dispose();
         _engine.Dispose();
     }
 
@@ -163,7 +184,7 @@ public sealed class RoutingMesh : IDisposable
         int changed;
         try
         {
-            changed = _screen.Around(copy, () => Apply(wishes, copy));
+            changed = _screen.Around(copy, () => _link is null ? Apply(wishes, copy) : _link.Around(copy, () => Apply(wishes, copy)));
         }
         catch
         {
@@ -189,6 +210,17 @@ public sealed class RoutingMesh : IDisposable
     {
         Prepare();
         PrepareHost(ports.Length > 0);
+        if (_link is not null && !_isIsolated)
+        {
+            // In place: a new table would be without ports for a moment, and would forget clients' affinities.
+            if (_engine.Socket.FindChain(_table, "forward") is not null)
+            {
+                _engine.Socket.Execute(MeshRules.Isolate(_table, _options));
+            }
+
+            _isIsolated = true;
+        }
+
         int differences = 0;
         BalancePlan plan = _engine.Apply(
             wishes.Frontends, isComplete: true, batch => differences = _translated.Append(batch, _translated.Addresses, wishes.Translated));

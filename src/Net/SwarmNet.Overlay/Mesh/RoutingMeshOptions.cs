@@ -16,4 +16,12 @@ public sealed record RoutingMeshOptions
     /// host's address there.
     /// </summary>
     public IReadOnlyList<IPv4Prefix> LocalSources { get; init; } = [];
+
+    /// <summary>
+    /// Keeps the ingress overlay's IPv4 addresses out of the host's routing, so that the host, its network and clients may have the same
+    /// ones. The interface then has no address (<see cref="Networks.OverlayNetwork.AttachHost"/>) and loses one that it has; ports say
+    /// whether they lead there (<see cref="PublishedPort.IsOnIngress"/>); backends have Ethernet addresses as
+    /// <see cref="Networks.OverlayNetwork.MacOf"/> makes them. Default false: the host has an address and a route on the overlay.
+    /// </summary>
+    public bool IsolatesIngress { get; init; }
 }

@@ -53,7 +53,7 @@ internal sealed class SocketMarkRules(NfTable table, ReturnPathOptions options)
             .AddBaseChain(table, "output", NfChainType.Route, NfHook.Output, NfPriority.Raw);
 
         NfRule arrived = batch.AddRule(table, "prerouting").FromIngress(options);
-        arrived = _isIPv6 ? arrived.Destination(MeshAddress.Of(options.Address)) : arrived.SourceOnIngress(options, NfCompare.NotEqual);
+        arrived = _isIPv6 ? arrived.Destination(MeshAddress.Of(options.Address)) : arrived;
         arrived.FromHost().EntryHost(R0).SetMeta(NfMetaKey.Mark, R0).Udp.Goto("udp_question");
         batch.AddRule(table, "output").Udp.Goto("udp_answer");
         DefineQuestions(batch);

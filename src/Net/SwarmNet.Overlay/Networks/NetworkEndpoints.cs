@@ -20,6 +20,9 @@ internal sealed class NetworkEndpoints(OverlayNetworkOptions options, NetworkNam
 
     public bool HasSenderGuard => _senders is not null;
 
+    /// <summary>Of their interfaces, in bytes.</summary>
+    public int Mtu { get; set; } = options.Mtu;
+
     /// <summary>Their IPv4 addresses, in no order.</summary>
     public IEnumerable<IPAddress> Addresses => _endpoints.Keys;
 
@@ -123,11 +126,12 @@ internal sealed class NetworkEndpoints(OverlayNetworkOptions options, NetworkNam
             Target = target,
             InterfaceName = interfaceName,
             Address = address,
-            PrefixLength = subnet.Subnet.Length,
+            PrefixLength = subnet.Subnet.Contains(address) ? subnet.Subnet.Length : 32,
+            KeepsPrefixLength = options.IsIngress,
             Mac = mac ?? address.ToMac(),
             Address6 = address6,
             PrefixLength6 = options.IPv6Subnet?.PrefixLength ?? 0,
-            Mtu = options.Mtu,
+            Mtu = Mtu,
             Group = NetworkPlanner.EndpointGroup,
             Routes = [.. _subnets.Where(other => other.Number != subnet.Number)
                 .Select(other => (new IPNetwork(other.Subnet.Network, other.Subnet.Length), subnet.Gateway))],

@@ -11,7 +11,8 @@ namespace SwarmNet.Overlay.Networks;
 /// </summary>
 internal sealed class NetworkPeers(OverlayNetworkOptions options, Rtnetlink links)
 {
-    private readonly (OverlaySubnet Subnet, PeerClaims Claims)[] _subnets = [.. options.Subnets.Select(subnet => (subnet, new PeerClaims(options.LocalVtep)))];
+    private readonly (OverlaySubnet Subnet, PeerClaims Claims)[] _subnets =
+        [.. options.Subnets.Select(subnet => (subnet, new PeerClaims(options.LocalVtep) { AnswersForLocal = options.IsIngress }))];
 
     /// <summary>Each with the number of the last list that had it.</summary>
     private readonly Dictionary<OverlayPeer, long> _peers = [];

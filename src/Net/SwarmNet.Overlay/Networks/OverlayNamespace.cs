@@ -17,7 +17,8 @@ internal static class OverlayNamespace
         catch (LinuxException e) when (e.Errno is Errno.ENOENT or Errno.EINVAL)
         {
             using Rtnetlink host = Rtnetlink.Open(options.HostNamespace);
-            IEnumerable<IPNetwork> subnets = options.Subnets.Select(static subnet => new IPNetwork(subnet.Subnet.Network, subnet.Subnet.Length));
+            IEnumerable<IPNetwork> subnets = options.Subnets.Where(_ => !options.IsIngress)
+                .Select(static subnet => new IPNetwork(subnet.Subnet.Network, subnet.Subnet.Length));
             foreach (IPNetwork subnet in options.IPv6Subnet is { } ipv6 ? subnets.Append(ipv6) : subnets)
             {
                 if (HostRoutes.FindCollision(subnet, host.GetRoutes(), host.GetAddresses(), host.GetLinks()) is { } collision)

@@ -51,7 +51,7 @@ public sealed class OverlayNetwork : IDisposable
     public NetworkNamespace Namespace { get; }
 
     /// <summary>What this network is.</summary>
-    public OverlayNetworkOptions Options { get; }
+    public OverlayNetworkOptions Options { get; private set; }
 
     /// <summary>IPv4 addresses of the endpoints on this host, also of those that an earlier process attached.</summary>
     public IReadOnlyList<IPAddress> Endpoints
@@ -150,19 +150,40 @@ public sealed class OverlayNetwork : IDisposable
     /// <param name="mac">Its MAC address; null = <see cref="MacOf"/>.</param>
     /// <param name="address6">Its IPv6 address, inside <see cref="OverlayNetworkOptions.IPv6Subnet"/>; null = none.</param>
     /// <exception cref="OverlayException">The target has another interface of that name.</exception>
-    public void AttachEndpoint(NetworkNamespace target, string interfaceName, IPAddress address, MacAddress? mac = null, IPAddress? address6 = null)
+    public void AttachEndpoint(
+        NetworkNamespace target, string interfaceName, IPAddress address, MacAddress? mac = null, IPAddress? address6 = null) =>
+        Attach(() => _endpoints.PairOf(target, interfaceName, address, mac, address6));
+
+    /// <summary>
+    /// As <see cref="AttachEndpoint"/>, for a host with <see cref="Mesh.RoutingMeshOptions.IsolatesIngress"/>: its interface gets neither
+    /// the address nor a route, and the network answers ARP in its place.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The network is without <see cref="OverlayNetworkOptions.IsIngress"/>.</exception>
+    public void AttachHost(NetworkNamespace host, string interfaceName, IPAddress address) =>
+        Attach(() => HostPair(host, interfaceName, address));
+
+    /// <summary>As <see cref="RepairEndpoint"/>, for what <see cref="AttachHost"/> made.</summary>
+    public IReadOnlyList<Repair> RepairHost(NetworkNamespace host, string interfaceName, IPAddress address, bool inspectOnly = false)
     {
         lock (_lock)
         {
-            try
-            {
-                _endpoints.Attach(_endpoints.PairOf(target, interfaceName, address, mac, address6));
-            }
-            catch (NetlinkException e)
-            {
-                KernelSupport.ThrowIfExplained($"An endpoint of network {Options.Id} cannot be made", e);
-                throw;
-            }
+            return _endpoints.Repair(HostPair(host, interfaceName, address) with { IsInspection = inspectOnly });
+        }
+    }
+
+    /// <summary>
+    /// Changes <see cref="OverlayNetworkOptions.Mtu"/> in place, for bridges, tunnels and ports. The interface of an endpoint follows when
+    /// it is attached again.
+    /// </summary>
+    /// <exception cref="ArgumentException">It is out of range.</exception>
+    public void SetMtu(int mtu)
+    {
+        lock (_lock)
+        {
+            OverlayNetworkOptions changed = Options with { Mtu = mtu };
+            changed.Check();
+            (Options, _endpoints.Mtu) = (changed, mtu);
+            Converge();
         }
     }
 
@@ -248,6 +269,26 @@ public sealed class OverlayNetwork : IDisposable
         _links.Dispose();
         Namespace.Dispose();
     }
+
+    private void Attach(Func<VethPair> pair)
+    {
+        lock (_lock)
+        {
+            try
+            {
+                _endpoints.Attach(pair());
+            }
+            catch (NetlinkException e)
+            {
+                KernelSupport.ThrowIfExplained($"An endpoint of network {Options.Id} cannot be made", e);
+                throw;
+            }
+        }
+    }
+
+    private VethPair HostPair(NetworkNamespace host, string interfaceName, IPAddress address) => Options.IsIngress
+        ? _endpoints.PairOf(host, interfaceName, address, null, null) with { IsUnnumbered = true, Routes = [] }
+        : throw new InvalidOperationException($"A host cannot be attached to network {Options.Id}: open it with IsIngress.");
 
     private List<NetworkChange> Plan()
     {

@@ -31,6 +31,14 @@ public sealed record OverlayNetworkOptions
     /// <summary>IPv6 addresses of the network (dual stack), on the same bridge and tunnel as <see cref="Subnet"/>; null (default) = IPv4 only.</summary>
     public IPNetwork? IPv6Subnet { get; init; }
 
+    /// <summary>
+    /// The network carries a routing mesh. Endpoints and peers may then have IPv4 addresses outside the subnets, all on the bridge and
+    /// tunnel of <see cref="Subnet"/>, so that it can grow in place; such an endpoint's interface gets the prefix length 32. Endpoints have
+    /// the Ethernet addresses of <see cref="OverlayNetwork.MacOf"/>. The subnets may overlap the host's addresses and routes. Default
+    /// false.
+    /// </summary>
+    public bool IsIngress { get; init; }
+
     /// <summary>MTU of the endpoints in bytes: the underlay's less <see cref="Overhead"/>.</summary>
     public int Mtu { get; init; } = 1450;
 
@@ -61,8 +69,9 @@ public sealed record OverlayNetworkOptions
     public static int Overhead(AddressFamily underlay) => underlay == AddressFamily.InterNetworkV6 ? 70 : 50;
 
     /// <summary>Whether the address belongs on that subnet's bridge; those of <see cref="IPv6Subnet"/> are on the first one's.</summary>
-    internal bool IsIn(OverlaySubnet subnet, IPAddress address) =>
-        address.AddressFamily == AddressFamily.InterNetwork ? subnet.Subnet.Contains(address) : subnet.Number == 0 && IPv6Subnet?.Contains(address) == true;
+    internal bool IsIn(OverlaySubnet subnet, IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork
+        ? subnet.Subnet.Contains(address) || (IsIngress && subnet.Number == 0 && !MoreSubnets.Any(other => other.Subnet.Contains(address)))
+        : subnet.Number == 0 && IPv6Subnet?.Contains(address) == true;
 
     /// <exception cref="ArgumentException">A value is out of its range, or two contradict each other.</exception>
     internal void Check()

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Repairs;
 
@@ -17,7 +18,13 @@ internal sealed class PeerClaims(IPAddress localVtep)
     // As of the last Settle: the peers that count, and the same by their MAC addresses.
     private readonly Dictionary<IPAddress, OverlayPeer> _entered = [];
     private readonly Dictionary<MacAddress, SortedSet<OverlayPeer>> _byMac = [];
+    private readonly HashSet<IPAddress> _answered = [];
     private HashSet<IPAddress> _touched = [];
+
+    /// <summary>
+    /// Local IPv4 addresses have neighbour entries too, so that the tunnel device answers ARP for a host, whose interface has no address.
+    /// </summary>
+    public bool AnswersForLocal { get; init; }
 
     public void Add(OverlayPeer peer)
     {
@@ -34,7 +41,7 @@ internal sealed class PeerClaims(IPAddress localVtep)
     /// <summary>Whether an endpoint of this host has the address.</summary>
     public void SetLocal(IPAddress address, bool isLocal)
     {
-        if ((isLocal ? _local.Add(address) : _local.Remove(address)) && _byAddress.ContainsKey(address))
+        if ((isLocal ? _local.Add(address) : _local.Remove(address)) && (AnswersForLocal || _byAddress.ContainsKey(address)))
         {
             _touched.Add(address);
         }
@@ -55,6 +62,8 @@ internal sealed class PeerClaims(IPAddress localVtep)
         Entries<ForwardingEntry> before = EntriesOf(addresses, macs);
         foreach (IPAddress address in addresses)
         {
+            bool isAnswered = AnswersForLocal && address.AddressFamily == AddressFamily.InterNetwork && _local.Contains(address);
+            _ = isAnswered ? _answered.Add(address) : _answered.Remove(address);
             if (_entered.Remove(address, out OverlayPeer? former))
             {
                 Withdraw(_byMac, former.Mac, former);
@@ -71,7 +80,7 @@ internal sealed class PeerClaims(IPAddress localVtep)
     }
 
     /// <summary>All entries, as of the last <see cref="Settle"/>.</summary>
-    public Entries<ForwardingEntry> Wanted() => EntriesOf(_entered.Keys, _byMac.Keys);
+    public Entries<ForwardingEntry> Wanted() => EntriesOf(_entered.Keys.Concat(_answered), _byMac.Keys);
 
     /// <summary>What an address resolves to, as of the last <see cref="Settle"/>; null = it is no peer's.</summary>
     public MacAddress? Resolve(IPAddress address) => _entered.GetValueOrDefault(address)?.Mac;
@@ -97,7 +106,7 @@ internal sealed class PeerClaims(IPAddress localVtep)
         var entries = new Entries<ForwardingEntry>();
         foreach (IPAddress address in addresses)
         {
-            if (Resolve(address) is { } mac)
+            if ((_answered.Contains(address) ? address.ToMac() : Resolve(address)) is { } mac)
             {
                 entries.Add(new(ForwardingKind.Neighbour, mac, address));
             }

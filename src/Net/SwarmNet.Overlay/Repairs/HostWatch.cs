@@ -25,7 +25,7 @@ public sealed class HostWatch : IAsyncDisposable
     private static readonly string[] _tables =
     [
         TunnelEncryption.TableName, HostGateway.TableName, RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, RoutingMesh.ScopesTableName, PortCounters.TableName,
-        FirewalldTable, FilterTable,
+        RoutingMesh.IngressTableName, FirewalldTable, FilterTable,
     ];
 
     private readonly NfTablesMonitor _monitor;

@@ -50,7 +50,7 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
             lacks.Add(new KernelLack($"it cannot run tasks on encrypted networks: {missing}", "use a kernel that has it"));
         }
 
-        // The host has an address on the ingress network on purpose.
+        // After an upgrade, the host keeps its ingress address until the connections that use it have ended.
         using var host = Rtnetlink.Open();
         var links = host.GetLinks();
         var own = host.FindLink(OverlayNetworks.IngressInterface)?.Index;

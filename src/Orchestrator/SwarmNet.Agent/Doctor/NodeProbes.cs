@@ -33,6 +33,7 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
 
     private readonly Lock _lock = new();
     private readonly Dictionary<ulong, (ProbeSocket? Socket, long Opened)> _surveys = [];
+    private readonly int _sharedMtu = LinkWith(tunnelAddress, host)?.Mtu ?? 0;
     private ProbeTunnel? _tunnel;
     private ITimer? _sweeper;
     private bool _isDisposed;
@@ -46,10 +47,12 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
     /// <summary>Begins to listen at the swarm's data path port. Throws <see cref="InvalidOperationException"/> when 64 surveys are under way.</summary>
     public ProbeEnd Open(ulong token, ushort port)
     {
-        using var links = Rtnetlink.Open(host);
-        var link = links.GetAddresses().FirstOrDefault(entry => entry.Address.Equals(tunnelAddress)) is { } address ? links.FindLink(address.Link) : null;
+        var link = LinkWith(tunnelAddress, host);
         var end = new ProbeEnd(
-            $"{AdvertisedTunnelAddress}", $"{new IPEndPoint(advertise, GossipOptions.DefaultPort)}", link?.Name ?? "", link?.Mtu ?? 0, 0);
+            $"{AdvertisedTunnelAddress}", $"{new IPEndPoint(advertise, GossipOptions.DefaultPort)}", link?.Name ?? "", link?.Mtu ?? 0, 0)
+        {
+            SharedMtu = _sharedMtu,
+        };
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -157,6 +160,12 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
         var ping = gossip()?.PingAsync(target, patience.Token);
         await (ping ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return ping?.IsCompletedSuccessfully == true;
+    }
+
+    private static LinkEntry? LinkWith(IPAddress address, NetworkNamespace? host)
+    {
+        using var links = Rtnetlink.Open(host);
+        return links.GetAddresses().FirstOrDefault(entry => entry.Address.Equals(address)) is { } found ? links.FindLink(found.Link) : null;
     }
 
     private async Task<bool> ConnectAsync(IPEndPoint target)

@@ -10,7 +10,14 @@ namespace SwarmNet.Agent.Doctor;
 /// <param name="InnerPort">UDP port inside the tunnel; 0 when no tunnel could be made.</param>
 /// <param name="Fault">Why it can make no tunnel at all; empty when it can.</param>
 /// <param name="Cure">What to do about that.</param>
-public sealed record ProbeEnd(string Address, string Gossip, string Device, int Mtu, ushort InnerPort, string Fault = "", string Cure = "");
+public sealed record ProbeEnd(string Address, string Gossip, string Device, int Mtu, ushort InnerPort, string Fault = "", string Cure = "")
+{
+    /// <summary>
+    /// The link's MTU when the node made its networks; the networks of other nodes shrink to it. 0 from a node whose networks neither tell
+    /// nor shrink.
+    /// </summary>
+    public int SharedMtu { get; init; }
+}
 
 /// <summary>What a node is to send.</summary>
 /// <param name="Sender">Its number in this survey.</param>

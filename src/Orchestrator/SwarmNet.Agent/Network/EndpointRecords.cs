@@ -22,6 +22,7 @@ internal static class EndpointRecords
         EndpointMac = peer.Mac.ToString(),
         TunnelEndpointIp = peer.TunnelEnd.ToString(),
         EndpointIp6 = peer.Address6?.ToString() ?? "",
+        Mtu = (uint)peer.Mtu,
     }.ToByteArray();
 
     public static byte[] ToBytes(NetworkEndpoint endpoint)
@@ -73,6 +74,7 @@ internal static class EndpointRecords
                     {
                         Key = key,
                         Version = version,
+                        Mtu = (int)Math.Min(record.Mtu, ushort.MaxValue),
                         Address6 = InterfaceAddress.TryParse6(record.EndpointIp6, out var address6) ? address6 : null,
                     }
                     : null;

@@ -53,6 +53,9 @@ internal sealed record PeerEntry(IPAddress Address, int PrefixLength, MacAddress
     /// <summary>Its IPv6 address with the prefix length of that subnet, at the same MAC address; null = none.</summary>
     public InterfaceAddress? Address6 { get; init; }
 
+    /// <summary>The largest MTU that its host can give the network; 0 = not told.</summary>
+    public int Mtu { get; init; }
+
     /// <summary>Key of its record: endpoint and generation.</summary>
     public string Key { get; init; } = "";
 

@@ -29,6 +29,7 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
     private readonly Dictionary<IPAddress, Place> _places = [];
     private readonly Groups<OverlayPeer, PeerEntry> _overlayPeers = new();
     private readonly Groups<IPAddress, PeerEntry> _tunnelEnds = new();
+    private readonly Groups<int, PeerEntry> _mtus = new();
     private readonly HashSet<IPAddress> _entryNodes = [];
     private int _stockPeers;
 
@@ -49,6 +50,9 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
 
     /// <summary>Addresses that belong to nodes rather than tasks: those that are announced as peers and serve nothing.</summary>
     public IReadOnlyCollection<IPAddress> EntryNodes => _entryNodes;
+
+    /// <summary>The largest MTU that every host with an endpoint in the network can carry.</summary>
+    public int Mtu => _mtus.Keys.Append(parameters.Mtu).Min();
 
     /// <summary>Whether a stock engine has an endpoint in it.</summary>
     public bool HasStockPeers => _stockPeers > 0;
@@ -183,12 +187,14 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
         {
             change.AddedPeers.AddRange(ToPeers(entry).Where(peer => _overlayPeers.Add(peer, entry)));
             change.HasOtherTunnelEnds |= _tunnelEnds.Add(entry.TunnelEnd, entry);
+            _mtus.Add(parameters.MtuWith(entry), entry);
         }
 
         foreach (var entry in removed)
         {
             change.RemovedPeers.AddRange(ToPeers(entry).Where(peer => _overlayPeers.Remove(peer, entry)));
             change.HasOtherTunnelEnds |= _tunnelEnds.Remove(entry.TunnelEnd, entry);
+            _mtus.Remove(parameters.MtuWith(entry), entry);
         }
 
         _stockPeers += added.Count(p => EndpointKey.IsStock(p.Key)) - removed.Count(p => EndpointKey.IsStock(p.Key));

@@ -134,7 +134,13 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
             Examine(findings, $"network {name}", repair, () =>
             {
                 using var home = NetworkNamespace.OpenCurrent();
-                return network.Overlay.RepairEndpoint(home, own.InterfaceName, own.Address, inspectOnly: !repair);
+                var repairs = network.Overlay.RepairHost(home, own.InterfaceName, own.Address, inspectOnly: !repair);
+                if (repair && repairs.Count > 0)
+                {
+                    _edge.UseIngressInterface();
+                }
+
+                return repairs;
             });
         }
     }

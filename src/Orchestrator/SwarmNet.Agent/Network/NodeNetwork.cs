@@ -53,6 +53,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _sandboxes = new TaskSandboxes(options, _overlays, _lans, new TaskPorts(edge, logger), _balancers, edge, _metrics);
         _ipv6Ports = new IPv6PortWatch(_gate, _sandboxes, _overlays, time, logger);
         _overlays.Changed += _sandboxes.Update;
+        _overlays.MtuChanged += _sandboxes.FollowMtu;
         _overlays.IngressChanged += _metrics.UseIngress;
         Resumption = new NetworkResumption(_memory, _gate, _overlays, _sandboxes, _security, logger);
         _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _balancers, _security, edge, time, logger);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay;
 using SwarmNet.Overlay.Networks;
 using SwarmNet.Protocol;
 using MeshPort = SwarmNet.Overlay.Mesh.PublishedPort;
@@ -46,6 +47,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     /// <summary>The network with this id has other endpoints now, or is gone; with the virtual addresses that this concerns, null = any. Raised under the gate.</summary>
     public event Action<string, IReadOnlyCollection<IPAddress>?>? Changed;
 
+    /// <summary>The network with this id has another MTU now, which its endpoints' interfaces must follow. Raised under the gate.</summary>
+    public event Action<string>? MtuChanged;
+
     /// <summary>The ingress network has these endpoints now. Raised under the gate.</summary>
     public event Action<IReadOnlyList<NetworkEndpoint>>? IngressChanged;
 
@@ -59,7 +63,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     public bool TryGet(string id, [NotNullWhen(true)] out OverlayState? network) => _networks.TryGetValue(id, out network);
 
     /// <summary>Those of these networks that are here. The first that knows a name answers; the ingress network comes last: there services have other virtual addresses, which are the mesh's.</summary>
-    public IEnumerable<OverlayState> InLookupOrder(IEnumerable<string> ids) => ids.Select(_networks.GetValueOrDefault).OfType<OverlayState>().OrderBy(n => n.Parameters.IsIngress);
+    public IEnumerable<OverlayState> InLookupOrder(IEnumerable<string> ids) =>
+        ids.Select(_networks.GetValueOrDefault).OfType<OverlayState>().Where(n => !n.IsHiddenFromTasks)
+            .OrderBy(n => n.Parameters.IsIngress);
 
     public string PathOf(string networkId) => Path.Combine(_options.NamespaceDirectory, NetworkPrefix + networkId);
 
@@ -192,7 +198,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     {
         if (!_networks.TryGetValue(message.Id, out var state))
         {
-            var parameters = OverlayParameters.Of(message, UnderlayMtu(), _options.TunnelAddress.AddressFamily);
+            var parameters = ParametersOf(message);
             _security.Secure(parameters);
             var overlay = OverlayNetwork.Open(new OverlayNetworkOptions
             {
@@ -202,7 +208,8 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 Gateway = parameters.Subnets[0].Gateway,
                 MoreSubnets = [.. parameters.Subnets.Skip(1)],
                 IPv6Subnet = parameters.Subnet6,
-                Mtu = parameters.Mtu,
+                IsIngress = parameters.IsIngress,
+                Mtu = (remembered?.Peers ?? []).Select(parameters.MtuWith).Append(parameters.Mtu).Min(),
                 Port = _security.Port,
                 LocalVtep = _options.TunnelAddress,
                 OmitsUdpChecksum = parameters.IsEncrypted,
@@ -212,10 +219,17 @@ internal sealed class OverlayNetworks : IAsyncDisposable
             state = new OverlayState(parameters, message.ToByteArray(), overlay, _options.AdvertisedTunnelAddress)
             {
                 Remembered = remembered,
+                IsHiddenFromTasks = parameters.IsIngress && OverlapsHost(parameters),
                 Told = new(parameters.Id, _edge.Resolver.Claim(parameters.Id)),
             };
             _networks.Add(parameters.Id, state);
             _tables?.Join(parameters.Id);
+            Refresh(state);
+        }
+        else if (state.Parameters.IsIngress && state.Parameters.GrownTo(ParametersOf(message)) is { } grown)
+        {
+            // Ranges are only ever gained: a task's copy of the network may be older than the node's.
+            (state.Parameters, state.Message, state.IsInDoubt) = (grown, message.ToByteArray(), true);
             Refresh(state);
         }
 
@@ -271,7 +285,8 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         }
 
         using var home = NetworkNamespace.OpenCurrent();
-        network.Overlay.AttachEndpoint(home, IngressInterface, address);
+        network.Overlay.AttachHost(home, IngressInterface, address);
+        _edge.UseIngressInterface();
         var endpoint = new LocalEndpoint(id, network.Parameters.Id, IngressInterface, address, prefix);
         network.Local.Add(id, endpoint);
         Announce(network, endpoint);
@@ -287,14 +302,23 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
         var id = network.Parameters.Id;
         var mac = OverlayNetwork.MacOf(endpoint.Address);
-        var peer =
-            new PeerEntry(endpoint.Address, endpoint.PrefixLength, mac, _options.AdvertisedTunnelAddress) { Address6 = endpoint.Address6 };
+        var peer = new PeerEntry(endpoint.Address, endpoint.PrefixLength, mac, _options.AdvertisedTunnelAddress)
+        {
+            Address6 = endpoint.Address6,
+            Mtu = network.Parameters.Mtu,
+        };
         _tables.AnnouncePeer(id, endpoint.Id, peer);
         if (endpoint.Announced is { } service)
         {
             _tables.AnnounceEndpoint(id, service);
         }
     }
+
+    private static bool OverlapsHost(OverlayParameters parameters) => RouteReport.ReadHost()
+        .Any(text => IPv4Prefix.TryParse(text, out var prefix) && parameters.AddressRanges.Any(range => range.Subnet.Overlaps(prefix)));
+
+    private OverlayParameters ParametersOf(Protocol.Network message) =>
+        OverlayParameters.Of(message, UnderlayMtu(), _options.TunnelAddress.AddressFamily);
 
     /// <summary>All for an empty id.</summary>
     private List<OverlayState> Named(string networkId) => [.. _networks.Values.Where(n => networkId.Length == 0 || n.Parameters.Id == networkId)];
@@ -351,6 +375,11 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         }
 
         _ = change.IsWhole ? network.Overlay.SetPeers(records.OverlayPeers) : network.Overlay.ChangePeers(change.RemovedPeers, change.AddedPeers);
+        if (records.Mtu != network.Overlay.Options.Mtu)
+        {
+            ChangeMtu(network);
+        }
+
         try
         {
             Changed?.Invoke(network.Parameters.Id, change.IsWhole ? null : change.VirtualAddresses);
@@ -366,6 +395,18 @@ internal sealed class OverlayNetworks : IAsyncDisposable
             RefreshMesh();
             IngressChanged?.Invoke([.. records.Endpoints]);
         }
+    }
+
+    private void ChangeMtu(OverlayState network)
+    {
+        network.Overlay.SetMtu(network.Records.Mtu);
+        if (network.Local.Values.FirstOrDefault(e => e.InterfaceName == IngressInterface) is { } own)
+        {
+            using var home = NetworkNamespace.OpenCurrent();
+            network.Overlay.AttachHost(home, IngressInterface, own.Address);
+        }
+
+        MtuChanged?.Invoke(network.Parameters.Id);
     }
 
     private void RefreshNames(OverlayState network, RecordsChange change)

@@ -12,8 +12,11 @@ namespace SwarmNet.Agent.Network;
 /// <summary>What an allocated overlay network says about its data plane, parsed and checked.</summary>
 /// <param name="Id">Network id.</param>
 /// <param name="Name">Network name.</param>
-/// <param name="Subnets">IPv4 subnets, at least one, each with its VXLAN network identifier and the bridge's address in it.</param>
-/// <param name="Mtu">MTU of the endpoints' interfaces, bytes.</param>
+/// <param name="Subnets">
+/// IPv4 subnets, at least one, each with its VXLAN network identifier and the bridge's address in it. The ingress network has one bridge
+/// for all its <see cref="AddressRanges"/>.
+/// </param>
+/// <param name="Mtu">The largest MTU that this node can give the endpoints' interfaces, bytes.</param>
 /// <param name="IsInternal">No way out of it.</param>
 /// <param name="IsIngress">It carries the routing mesh.</param>
 /// <param name="IsEncrypted">Its tunnel packets must not travel in clear text.</param>
@@ -27,6 +30,10 @@ internal sealed record OverlayParameters(
     private const int EspOverhead = 26;
 
     private const int EspAlignment = 4;
+    private const int EthernetMtu = 1500;
+
+    // What a peer can make a network shrink to: what is left of 576 bytes (RFC 791 §3.1) in the largest tunnel.
+    private const int LeastSharedMtu = 480;
     private const string EncryptedOption = "encrypted";
     private const string VniOption = "com.docker.network.driver.overlay.vxlanid_list";
     private const string MtuOption = "com.docker.network.driver.mtu";
@@ -34,8 +41,31 @@ internal sealed record OverlayParameters(
     /// <summary>IPv6 addresses of its endpoints, in the tunnel of the first subnet; null = it has none.</summary>
     public IPNetwork? Subnet6 { get; init; }
 
+    /// <summary>The subnets that endpoints' addresses come from.</summary>
+    public IReadOnlyList<OverlaySubnet> AddressRanges { get; init; } = Subnets;
+
+    /// <summary>The MTU of a Docker Engine's endpoints, which does not follow its host's.</summary>
+    public int DockerMtu { get; init; } = Mtu;
+
     /// <summary>The first identifier, by which rules for the whole network know its tunnel packets.</summary>
     public uint Vni => Subnets[0].Vni;
+
+    /// <summary>The MTU at which this node and a peer's can exchange every packet.</summary>
+    public int MtuWith(PeerEntry peer)
+    {
+        var told = peer.Mtu > 0 ? peer.Mtu : EndpointKey.IsStock(peer.Key) ? DockerMtu : Mtu;
+        return Math.Min(Mtu, Math.Max(told, Subnet6 is null ? LeastSharedMtu : OverlayNetworkOptions.MinimumMtu6));
+    }
+
+    /// <summary>
+    /// These parameters with the address ranges that the ingress network has gained in <paramref name="other"/>; null when it has none.
+    /// </summary>
+    public OverlayParameters? GrownTo(OverlayParameters other) =>
+        other.AddressRanges.Where(
+            range => !AddressRanges.Any(known => known.Subnet.Length <= range.Subnet.Length && known.Subnet.Overlaps(range.Subnet)))
+            .ToList() is [_, ..] gained
+            ? this with { AddressRanges = [.. AddressRanges, .. gained] }
+            : null;
 
     /// <summary>Whether what a node says of an endpoint can be: addresses of this network, of the right families, and none of its gateways.</summary>
     public bool CanHave(NetworkEndpoint endpoint) =>
@@ -48,7 +78,8 @@ internal sealed record OverlayParameters(
     /// would make its tunnel end hear whatever is for nobody that is known.
     /// </summary>
     public bool CanHave(PeerEntry peer, IPAddress tunnelEnd) =>
-        IsOwn(peer.Address) && Subnets.Any(subnet => subnet.Subnet.Length == peer.PrefixLength && subnet.Subnet.Contains(peer.Address))
+        IsOwn(peer.Address)
+            && (IsIngress || Subnets.Any(subnet => subnet.Subnet.Length == peer.PrefixLength && subnet.Subnet.Contains(peer.Address)))
         && peer.TunnelEnd.AddressFamily == tunnelEnd.AddressFamily && !peer.TunnelEnd.Equals(tunnelEnd) && !IsForMany(peer.TunnelEnd)
         && peer.Mac != default && !peer.Mac.IsMulticast && !Subnets.Any(subnet => peer.Mac == OverlayNetwork.MacOf(subnet.Gateway));
 
@@ -58,7 +89,8 @@ internal sealed record OverlayParameters(
         : address.GetAddressBytes()[0] is 0 or >= 224;
 
     private bool IsOwn(IPAddress address) =>
-        address.AddressFamily == AddressFamily.InterNetwork && Subnets.Any(subnet => subnet.Subnet.Contains(address) && !subnet.Gateway.Equals(address));
+        address.AddressFamily == AddressFamily.InterNetwork
+            && AddressRanges.Any(subnet => subnet.Subnet.Contains(address) && !subnet.Gateway.Equals(address));
 
     private static IPNetwork? Subnet6Of(NetworkMessage network, string name) =>
         network.Ipam?.Configs.FirstOrDefault(c => c.Family == IPAMConfig.Types.AddressFamily.Ipv6) is not { } config ? null
@@ -77,6 +109,7 @@ internal sealed record OverlayParameters(
         var vnis = driver.Options.GetValueOrDefault(VniOption, "").Split(',');
         var configs = network.Ipam?.Configs.Where(c => c.Family is IPAMConfig.Types.AddressFamily.Ipv4 or IPAMConfig.Types.AddressFamily.Unknown).ToList() ?? [];
         var subnets = new List<OverlaySubnet>();
+        var isIngress = network.Spec?.Ingress == true;
         foreach (var config in configs)
         {
             if (!IPv4Prefix.TryParse(config.Subnet, out var subnet) || !IPAddress.TryParse(config.Gateway.Split('/')[0], out var gateway))
@@ -84,7 +117,9 @@ internal sealed record OverlayParameters(
                 throw new TaskException($"network {name} has no IPv4 subnet with a gateway yet", isTemporary: true);
             }
 
-            if (subnets.Count >= vnis.Length || !uint.TryParse(vnis[subnets.Count], NumberStyles.None, CultureInfo.InvariantCulture, out var vni) || vni is 0 or >= 1 << 24)
+            var number = isIngress ? 0 : subnets.Count;
+            if (number >= vnis.Length || !uint.TryParse(vnis[number], NumberStyles.None, CultureInfo.InvariantCulture, out var vni)
+                || vni is 0 or >= 1 << 24)
             {
                 throw new TaskException($"network {name} has no VXLAN network identifier yet", isTemporary: true);
             }
@@ -98,14 +133,15 @@ internal sealed record OverlayParameters(
         }
 
         var mtu = underlayMtu;
-        if (network.Spec?.DriverConfig?.Options.TryGetValue(MtuOption, out var text) == true && !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out mtu))
+        var text = network.Spec?.DriverConfig?.Options.GetValueOrDefault(MtuOption);
+        if (text is not null && !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out mtu))
         {
             throw new TaskException($"network {name} has the driver option {MtuOption}={text}, which is no number: the MTU of the network between the nodes, such as 1500, would be right");
         }
 
         var overhead = OverlayNetworkOptions.Overhead(underlay);
         var isEncrypted = driver.Options.ContainsKey(EncryptedOption) || network.Spec?.DriverConfig?.Options.ContainsKey(EncryptedOption) == true;
-        var inner = isEncrypted ? (mtu - overhead - EspOverhead) / EspAlignment * EspAlignment : mtu - overhead;
+        var inner = Inner(mtu);
         var subnet6 = Subnet6Of(network, name);
         var least = subnet6 is null ? OverlayNetworkOptions.MinimumMtu : OverlayNetworkOptions.MinimumMtu6;
         if (inner < least || inner > ushort.MaxValue)
@@ -113,6 +149,14 @@ internal sealed record OverlayParameters(
             throw new TaskException($"network {name} cannot have an MTU of {mtu}: {overhead} bytes of it are the tunnel's, and {inner} are left, where {least} to 65535 would be right");
         }
 
-        return new OverlayParameters(network.Id, name, subnets, inner, network.Spec?.Internal == true, network.Spec?.Ingress == true, isEncrypted) { Subnet6 = subnet6 };
+        return new OverlayParameters(
+            network.Id, name, isIngress ? [subnets[0]] : subnets, inner, network.Spec?.Internal == true, isIngress, isEncrypted)
+        {
+            Subnet6 = subnet6,
+            AddressRanges = subnets,
+            DockerMtu = Inner(text is null ? EthernetMtu : mtu),
+        };
+
+        int Inner(int outer) => isEncrypted ? (outer - overhead - EspOverhead) / EspAlignment * EspAlignment : outer - overhead;
     }
 }

@@ -7,11 +7,11 @@ namespace SwarmNet.Agent.Network;
 /// <summary>One overlay network as it is on this node.</summary>
 internal sealed class OverlayState(OverlayParameters parameters, byte[] message, OverlayNetwork overlay, IPAddress tunnelAddress)
 {
-    /// <summary>What it is.</summary>
-    public OverlayParameters Parameters { get; } = parameters;
+    /// <summary>What it is. The ingress network can gain address ranges.</summary>
+    public OverlayParameters Parameters { get; set; } = parameters;
 
     /// <summary>How the manager described it: a serialized <c>Network</c> message.</summary>
-    public byte[] Message { get; } = message;
+    public byte[] Message { get; set; } = message;
 
     /// <summary>What the kernel has of it.</summary>
     public OverlayNetwork Overlay { get; } = overlay;
@@ -24,6 +24,11 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
 
     /// <summary>The endpoints of this node and the others, and what they mean, as of the last pass.</summary>
     public NetworkRecords Records { get; set; } = new(parameters, tunnelAddress, remembered: null);
+
+    /// <summary>
+    /// Of the ingress network: its addresses are real ones on this host, so tasks here get neither its routes nor its names and VIPs.
+    /// </summary>
+    public bool IsHiddenFromTasks { get; init; }
 
     /// <summary>Whether the next pass begins from nothing: the first does, and the one after a failure or after a change of <see cref="Remembered"/>.</summary>
     public bool IsInDoubt { get; set; } = true;

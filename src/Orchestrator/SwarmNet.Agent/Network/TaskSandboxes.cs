@@ -100,9 +100,33 @@ internal sealed class TaskSandboxes(
     public void Update(string networkId, IReadOnlyCollection<IPAddress>? vips)
     {
         HashSet<IServiceBalancer> done = [];
+        Dictionary<string, IngressView> views = [];
         foreach (var sandbox in All.Where(s => s.NetworkIds.Contains(networkId)))
         {
-            Update(sandbox, done, vips);
+            Update(sandbox, done, vips, views);
+        }
+    }
+
+    /// <summary>Gives the interfaces on a network the MTU that it has now.</summary>
+    public void FollowMtu(string networkId)
+    {
+        foreach (var sandbox in All)
+        {
+            foreach (var endpoint in sandbox.Endpoints.Where(e => e.NetworkId == networkId))
+            {
+                try
+                {
+                    overlays[networkId].Overlay.RepairEndpoint(
+                        sandbox.Namespace, endpoint.InterfaceName, endpoint.Address, address6: endpoint.Address6?.Address);
+
+                    // IPv6 needs an MTU of 1,280, and comes back without its address and routes.
+                    sandbox.ReturnPath?.Repair();
+                }
+                catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or OverlayException)
+                {
+                    // One broken sandbox must not hold up the others. The next repair pass reports it.
+                }
+            }
         }
     }
 
@@ -289,11 +313,27 @@ internal sealed class TaskSandboxes(
     /// <param name="sandbox">The sandbox.</param>
     /// <param name="done">Balancers that are up to date already: many share one.</param>
     /// <param name="vips">All that may differ from what its balancer was last given; null = any.</param>
-    private void Update(SandboxState sandbox, HashSet<IServiceBalancer>? done = null, IReadOnlyCollection<IPAddress>? vips = null)
+    /// <param name="views">Of the ingress network, by the ids of a sandbox's networks; many share one.</param>
+    private void Update(
+        SandboxState sandbox, HashSet<IServiceBalancer>? done = null, IReadOnlyCollection<IPAddress>? vips = null,
+        Dictionary<string, IngressView>? views = null)
     {
+        var view = IngressViewOf(sandbox, views ?? []);
+        if (view is not null)
+        {
+            // Routes first, so that a VIP leads somewhere.
+            ShowIngress(sandbox, view);
+
+            // Which of them it uses depends on its other networks too.
+            vips = vips is null || sandbox.NetworkIds.Count == 1
+                ? vips : [.. vips.Union(overlays[IngressOf(sandbox)!.NetworkId].Records.Names.VirtualServices.Keys)];
+        }
+
         if (vips is not { Count: 0 } && (sandbox.Balancer ?? sandbox.Shared?.Balancer) is { } balancer && done?.Add(balancer) != false)
         {
-            var networks = overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Records.Names.VirtualServices).ToList();
+            var networks = overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Parameters.IsIngress && view is not null
+                ? n.Records.Names.VirtualServices.Where(service => view.Vips.Contains(service.Key)).ToDictionary()
+                : n.Records.Names.VirtualServices).ToList();
             if (vips is not null && balancer is SocketBalancer sockets)
             {
                 sockets.ChangeServices([.. vips.Where(vip => Find(vip) is null)], [.. vips.Select(Find).OfType<VirtualService>()]);
@@ -305,12 +345,31 @@ internal sealed class TaskSandboxes(
 
             VirtualService? Find(IPAddress vip) => networks.Find(services => services.ContainsKey(vip))?[vip];
         }
+    }
 
+    /// <summary>Null for a sandbox without a return path, whose interface keeps the route to its subnet.</summary>
+    private IngressView? IngressViewOf(SandboxState sandbox, Dictionary<string, IngressView> views)
+    {
+        if (sandbox.ReturnPath is null)
+        {
+            return null;
+        }
+
+        var key = string.Join(' ', sandbox.NetworkIds);
+        return views.TryGetValue(key, out var view) ? view : views[key] = new IngressView(
+            overlays[IngressOf(sandbox)!.NetworkId], overlays.InLookupOrder(sandbox.NetworkIds).Where(n => !n.Parameters.IsIngress));
+    }
+
+    private void ShowIngress(SandboxState sandbox, IngressView view)
+    {
         if (sandbox.ReturnPath is { } path)
         {
-            var ingress = overlays[IngressOf(sandbox)!.NetworkId].Records;
-            path.SetEntries([.. ingress.EntryNodes]);
-            if (ingress.HasStockPeers)
+            var endpoint = IngressOf(sandbox)!;
+            var ingress = overlays[endpoint.NetworkId];
+            var servesSctp = endpoint.Service?.Ports.Any(port => port.Protocol == LocalEndpoint.ProtocolNumber(PortProtocol.Sctp)) == true;
+            path.SetEntries([.. ingress.Records.EntryNodes]);
+            path.SetNeighbours(servesSctp ? view.SctpRoutes : view.Routes);
+            if (ingress.Records.HasStockPeers)
             {
                 path.RedirectPublishedPorts();
             }

@@ -72,7 +72,13 @@ public sealed partial class HostEdge : IAsyncDisposable
                 Watch();
                 if (_gateway is null)
                 {
-                    _gateway = HostGateway.Open(new HostGatewayOptions { Name = _options.GatewayBridge, Mtu = _options.Mtu ?? UplinkMtu(), Pools = _options.AddressPools, Taken = TakenSubnets() });
+                    _gateway = HostGateway.Open(new HostGatewayOptions
+                    {
+                        Name = _options.GatewayBridge,
+                        Mtu = _options.Mtu ?? UplinkMtu(),
+                        Pools = _options.AddressPools,
+                        Taken = [.. TakenSubnets(), .. HostPeers.Read()],
+                    });
                     _firewall.Enable();
                 }
 
@@ -81,7 +87,8 @@ public sealed partial class HostEdge : IAsyncDisposable
         }
     }
 
-    private RoutingMesh Mesh => _mesh ??= RoutingMesh.Open(new RoutingMeshOptions { IngressInterface = _options.IngressInterface, LocalSources = [Gateway.Subnet] });
+    private RoutingMesh Mesh => _mesh ??= RoutingMesh.Open(
+        new RoutingMeshOptions { IngressInterface = _options.IngressInterface, LocalSources = [Gateway.Subnet], IsolatesIngress = true });
 
     private IPv6Mesh Mesh6 => _mesh6 ??= new IPv6Mesh(new RoutingMeshOptions { IngressInterface = _options.IngressInterface });
 
@@ -161,8 +168,17 @@ public sealed partial class HostEdge : IAsyncDisposable
     {
         lock (_lock)
         {
-            _meshPorts = ports;
+            _meshPorts = [.. ports.Select(static port => port with { IsOnIngress = true })];
             Refresh();
+        }
+    }
+
+    /// <inheritdoc cref="RoutingMesh.UseIngressInterface"/>
+    public void UseIngressInterface()
+    {
+        lock (_lock)
+        {
+            _mesh?.UseIngressInterface();
         }
     }
 
@@ -211,7 +227,9 @@ public sealed partial class HostEdge : IAsyncDisposable
             }
 
             // The counters decide whether packets may take the flow table.
-            if (_mesh is { } mesh && new[] { RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, RoutingMesh.ScopesTableName, PortCounters.TableName }.Any(concerns))
+            if (_mesh is { } mesh && new[] { RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName,
+                RoutingMesh.ScopesTableName, PortCounters.TableName,
+                RoutingMesh.IngressTableName }.Any(concerns))
             {
                 examine("mesh", () => mesh.Repair(inspectOnly: !repair));
                 examine("mesh of IPv6", () => _mesh6?.Repair(inspectOnly: !repair) ?? []);

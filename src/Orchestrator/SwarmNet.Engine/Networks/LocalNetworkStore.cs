@@ -75,7 +75,8 @@ internal sealed class LocalNetworkStore
             }
 
             var taken = OfPeople().ToList();
-            var subnet = network.Subnet.Length > 0 ? ParseSubnet(network.Subnet) : SubnetPicker.Pick(_options.AddressPools, null, taken.Select(t => t.Subnet))
+            var subnet = network.Subnet.Length > 0 ? ParseSubnet(network.Subnet)
+                : SubnetPicker.Pick(_options.AddressPools, null, taken.Select(t => t.Subnet).Concat(HostPeers.Read()))
                 ?? throw new ContainerException("all predefined address pools have been fully subnetted", ContainerError.Conflict);
             if (taken.Find(t => t.Subnet.Overlaps(subnet)).Name is { } other)
             {

@@ -123,9 +123,10 @@ internal sealed class Survey(StoreView view, IEnumerable<Node> nodes, AskNode as
             .Select(network => int.TryParse(network.DriverState.Options.GetValueOrDefault(MtuOption), CultureInfo.InvariantCulture, out var mtu) ? mtu : (int?)null).DefaultIfEmpty().ToList();
         foreach (var from in Nodes.Where(node => node.End is not null))
         {
-            var full = Math.Clamp(IsBrief ? 0 : mtus.Max(mtu => mtu ?? from.End!.Mtu), ProbeSocket.MinBytes, ProbeSocket.MaxBytes);
             foreach (var to in Nodes.Skip(from.Number + 1).Concat(Nodes.Take(from.Number)).OrderBy(node => node.Node.ManagerStatus is null).Take(NodeProbes.MaxPeers))
             {
+                var own = from.End!.SharedMtu > 0 && to.End?.SharedMtu > 0 ? Math.Min(from.End.Mtu, to.End.SharedMtu) : from.End.Mtu;
+                var full = Math.Clamp(IsBrief ? 0 : mtus.Max(mtu => mtu ?? own), ProbeSocket.MinBytes, ProbeSocket.MaxBytes);
                 var path = new NodePath(from, to) { FullBytes = full };
                 if (to.End is not null)
                 {

@@ -22,7 +22,10 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         }
 
         var overlays = AddressSupply.Overlays(view).ToList();
-        var subnets = overlays.SelectMany(network => network.Ipam.Configs.Select(config => (config.Subnet, (string?)network.Spec.Annotations.Name)))
+
+        // The ingress network may overlap anything that a host has.
+        var subnets = overlays.Where(network => !network.Spec.Ingress)
+            .SelectMany(network => network.Ipam.Configs.Select(config => (config.Subnet, (string?)network.Spec.Annotations.Name)))
             .Concat(AddressSupply.NextSubnets(view, SubnetsAhead).Select(subnet => (Subnet: $"{subnet}", (string?)null))).DistinctBy(use => use.Subnet).ToDictionary();
         await survey.ProbeAsync(cancellationToken);
 

@@ -59,19 +59,32 @@ internal sealed class ChoosingProgram(SocketMaps maps, bool isIPv6, bool isDatag
         .Label("port").JumpIfZero(R1, "service").Store(Word, Stack, Chosen + Peer.PortAt, R1).Jump("rewrite");
 
     /// <summary>Copies the header to the stack; for TCP R7 = its turn. Other protocols take none: libc connects UDP sockets merely to sort addresses.</summary>
-    private void FindService() => _code
-        .Label("service").Lookup(maps.Clients, Namespace).JumpIfZero(R0, isDatagram ? "done" : "stranger")
-        .Load(DoubleWord, R2, R0, ClientValue.ScopeAt).Store(DoubleWord, Stack, Key, R2).Copy(Stack, Key + ServiceKey.VipAt, Stack, Asked)
-        .Load(Word, R1, Stack, Asked + 12).Compute32(Xor, R2, R1).Store(Word, Stack, Header, R2).Move(R9, 0)
-        .Clear(Client, 8) // the verifier cannot see that only who has made this key uses it
-        .Label("again").Add(R9, 1).JumpIf(R9, Greater, Attempts, "refuse")
-        .Store(Word, Stack, Key + ServiceKey.SlotAt, ServiceKey.Header).Clear(Key + ServiceKey.BackendAt)
+    private void FindService()
+    {
+        _code
+            .Label("service").Lookup(maps.Clients, Namespace).JumpIfZero(R0, isDatagram ? "done" : "stranger")
+            .Load(DoubleWord, R2, R0, ClientValue.ScopeAt).Store(DoubleWord, Stack, Key, R2)
+            .Copy(Stack, Key + ServiceKey.VipAt, Stack, Asked)
+            .Load(Word, R1, Stack, Asked + 12).Compute32(Xor, R2, R1).Store(Word, Stack, Header, R2).Move(R9, 0)
+            .Clear(Client, 8) // the verifier cannot see that only who has made this key uses it
+            .Label("again").Add(R9, 1).JumpIf(R9, Greater, Attempts, "refuse")
+            .Store(Word, Stack, Key + ServiceKey.SlotAt, ServiceKey.Header).Clear(Key + ServiceKey.BackendAt)
 
-        // Twice: a lookup can pass between an entry and the one that replaces it.
-        .Lookup(maps.Services, Key).JumpIf(R0, NotEqual, 0, "header").Lookup(maps.Services, Key).JumpIfZero(R0, "direct")
-        .Label("header").Copy(Stack, Slots, R0, ServiceValue.SlotsAt, 3).JumpIfDiffers(R0, 0, Header, "again", words: 1)
-        .Load(Word, R1, Stack, Slots).JumpIfZero(R1, "empty")
-        .Move(R7, 1).JumpIf(R8, Equal, Udp, "found").AtomicAdd(Word, R0, ServiceValue.TurnAt, R7, fetch: true).Label("found");
+            // Twice: a lookup can pass between an entry and the one that replaces it.
+            .Lookup(maps.Services, Key).JumpIf(R0, NotEqual, 0, "header").Lookup(maps.Services, Key).JumpIfZero(R0, "direct")
+            .Label("header").Copy(Stack, Slots, R0, ServiceValue.SlotsAt, 3).JumpIfDiffers(R0, 0, Header, "again", words: 1);
+        if (isDatagram)
+        {
+            // An answer to a client that really has this address.
+            BeginFlow(FlowKey.Direct, Asked).Lookup(maps.Flows, Flow).JumpIf(R0, NotEqual, 0, "direct");
+        }
+
+        _code.Load(Word, R1, Stack, Slots).JumpIfZero(R1, "empty").Move(R7, 1);
+        if (!isDatagram)
+        {
+            _code.JumpIf(R8, Equal, Udp, "found").AtomicAdd(Word, R0, ServiceValue.TurnAt, R7, fetch: true).Label("found");
+        }
+    }
 
     /// <summary>R0 is a <see cref="FlowValue"/> or 0. Goes on when it is young enough and its backend still takes flows: that is chosen, R7 is the value and R3 the time.</summary>
     private void TakeRemembered(int seconds, int correction, string otherwise) => _code

@@ -82,7 +82,8 @@ internal static class SocketProgram
     public static BpfAssembler ReadCookie(this BpfAssembler code, BpfHelper whose, int offset) => code.Move(R1, Context).Call(whose).Store(DoubleWord, Stack, offset, R0);
 
     /// <summary>
-    /// For getpeername(2) and, with <paramref name="isDatagram"/>, recvmsg(2): shows the address that the socket asked for. One that never asked for a virtual address pays one look at its storage.
+    /// For getpeername(2) and, with <paramref name="isDatagram"/>, recvmsg(2): shows the address that the socket asked for. One that never
+    /// asked for a virtual address pays one look at its storage, and for a datagram one at its namespace.
     /// </summary>
     public static BpfAssembler Back(SocketMaps maps, bool isIPv6, bool isDatagram)
     {
@@ -91,6 +92,18 @@ internal static class SocketProgram
         if (!isDatagram)
         {
             code.GetPlace(maps, "storage").JumpIf(R1, NotEqual, R7, "storage").Add(R0, StreamChoice.ChoiceAt).Jump("choice").Label("storage");
+        }
+        else
+        {
+            // No backend sends from a virtual address. This is a client of a published port, whose answer must not be balanced.
+            const int Key = -88, Value = -120;
+            code.ReadCookie(BpfHelper.GetNetnsCookie, Namespace).Lookup(maps.Clients, Namespace).JumpIfZero(R0, "ordinary")
+                .Load(DoubleWord, R2, R0, ClientValue.ScopeAt).Store(DoubleWord, Stack, Key, R2)
+                .ReadPeer(isIPv6, Sender).Copy(Stack, Key + ServiceKey.VipAt, Stack, Sender)
+                .Store(Word, Stack, Key + ServiceKey.SlotAt, ServiceKey.Header).Clear(Key + ServiceKey.BackendAt)
+                .Lookup(maps.Services, Key).JumpIfZero(R0, "ordinary")
+                .ReadCookie(BpfHelper.GetSocketCookie, Flow).Store(Word, Stack, Flow + FlowKey.WayAt, FlowKey.Direct)
+                .Clear(Value, 8).Update(maps.Flows, Flow, Value).Label("ordinary");
         }
 
         code.GetChoice(maps, create: false).JumpIfZero(R0, "done")
