@@ -86,7 +86,7 @@ public sealed class StockEngineTests
 
         // As the engine's own entry does, which takes IPVS: to the task's address on the ingress network, at the published port.
         var ingress = (await InOursAsync("ip", "-4", "-o", "addr")).Split(' ').Single(word => word.StartsWith("10.0.0.", StringComparison.Ordinal) && word.Contains('/', StringComparison.Ordinal)).Split('/')[0];
-        Assert.That(await InTheirsAsync("timeout", "5", "wget", "-q", "-O", "-", $"http://{ingress}:8080/"), Is.EqualTo(_ours));
+        Assert.That(await _engine.InIngressSandboxAsync(default, "curl", "-sS", "-m", "10", $"http://{ingress}:8080/"), Is.EqualTo(_ours));
     }
 
     private async Task A_container_of_no_service_joins_an_attachable_network()

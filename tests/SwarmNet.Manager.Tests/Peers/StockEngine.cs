@@ -46,6 +46,13 @@ internal sealed class StockEngine : IAsyncDisposable
     public async Task<(int ExitCode, string Output)> DockerAsync(CancellationToken cancellationToken, params string[] arguments)
         => await RunAsync("docker", ["-H", $"unix://{_folder}/run/docker.sock", .. arguments], cancellationToken);
 
+    /// <summary>Runs a command in the network namespace from which the engine's routing mesh reaches tasks; its output.</summary>
+    public async Task<string> InIngressSandboxAsync(CancellationToken cancellationToken, params string[] command)
+    {
+        var pid = (await File.ReadAllTextAsync(Path.Combine(_folder, "dockerd.pid"), cancellationToken)).Trim();
+        return (await RunAsync("nsenter", [$"--net=/proc/{pid}/root/run/docker/netns/ingress_sbox", .. command], cancellationToken)).Output;
+    }
+
     /// <summary>As when its host loses power.</summary>
     public Task CrashAsync(CancellationToken cancellationToken) => ScriptAsync("crash", cancellationToken);
 
