@@ -113,14 +113,14 @@ internal sealed class TestHost : IDisposable
 
     private OverlayNetwork OpenNetwork(
         string id, uint vni, string subnet, string gateway, bool isIngress = false) => OverlayNetwork.Open(new()
-    {
-        Id = id,
-        Vni = vni,
-        IsIngress = isIngress,
-        Subnet = IPv4Prefix.Parse(subnet),
-        Gateway = IPAddress.Parse(gateway),
-        LocalVtep = IPAddress.Parse(Ip),
-        NamespacePath = Path.Combine(_net.Folder, $"{Name}-{id}"),
-        HostNamespace = Namespace,
-    });
+        {
+            Id = id,
+            Vni = vni,
+            IsIngress = isIngress,
+            Subnet = IPv4Prefix.Parse(subnet),
+            Gateway = IPAddress.Parse(gateway),
+            LocalVtep = IPAddress.Parse(Ip),
+            NamespacePath = Path.Combine(_net.Folder, $"{Name}-{id}"),
+            HostNamespace = Namespace,
+        });
 }
