@@ -39,8 +39,14 @@ internal sealed class IngressLink(RoutingMeshOptions options, NfTablesSocket net
     };
 
     // While the interface is missing or down, the default route must not carry requests to real hosts with the backends' addresses.
-    private static readonly RouteEntry _closed =
-        new() { Destination = _placeholder, Table = RoutingEntry.LocalTable, Type = Unreachable, Priority = 1 };
+    private static readonly RouteEntry _closed = new()
+    {
+        Destination = _placeholder,
+        Table = RoutingEntry.LocalTable,
+        Type = Unreachable,
+        Priority = 1,
+        Protocol = RoutingEntry.KernelProtocol, // systemd-networkd removes other routes that have no link
+    };
 
     private readonly Rtnetlink _links = Rtnetlink.Open(options.Namespace);
     private readonly LegacyIngressAddress _legacy = new();

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using SwarmNet.Agent.Network;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Firewall;
+using SwarmNet.Engine.Networks;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Encryption;
@@ -43,6 +44,13 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
             lacks.Add(new KernelLack(
                 "its /proc/sys is read-only, so it cannot set up networks",
                 "mount it read-write, which in a container takes nesting (LXC) or --privileged (Docker)"));
+        }
+
+        if (!HostEdge.CanRunMesh)
+        {
+            lacks.Add(new KernelLack(
+                "its kernel does not let nftables rewrite packets in a user namespace, so its routing mesh does not work",
+                "run the node in a virtual machine or a privileged container, or publish ports with mode=host"));
         }
 
         if (encrypted is { } family && EncryptionProbe.WhatIsMissing(family) is { } missing)

@@ -4,6 +4,7 @@ using SwarmNet.Engine.Firewall;
 using SwarmNet.Engine.Names;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
+using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Counting;
@@ -24,6 +25,10 @@ public sealed partial class HostEdge : IAsyncDisposable
 
     // linux/net/ipv4/inet_connection_sock.c: the local port range ends at 60999; what we choose ourselves is above it.
     private const ushort FirstEphemeralPort = 61000;
+
+    // user_namespaces(7): only the initial namespace maps all ids.
+    private static readonly bool _isInUserNamespace =
+        File.Exists("/proc/self/uid_map") && !File.ReadAllText("/proc/self/uid_map").Contains("4294967295", StringComparison.Ordinal);
 
     private readonly HostEdgeOptions _options;
     private readonly ILogger _logger;
@@ -52,6 +57,9 @@ public sealed partial class HostEdge : IAsyncDisposable
 
     /// <summary>Tables of the host's rules were changed, by whomever. Whoever listens looks after all of them; else what is here is put right.</summary>
     public event Func<IReadOnlySet<string>, CancellationToken, Task>? TablesChanged;
+
+    /// <summary>False in a user namespace whose kernel forbids rewriting packets there. Ports in host mode do not need that.</summary>
+    internal static bool CanRunMesh => !_isInUserNamespace || NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null;
 
     internal HostResolver Resolver { get; }
 
@@ -88,7 +96,7 @@ public sealed partial class HostEdge : IAsyncDisposable
     }
 
     private RoutingMesh Mesh => _mesh ??= RoutingMesh.Open(
-        new RoutingMeshOptions { IngressInterface = _options.IngressInterface, LocalSources = [Gateway.Subnet], IsolatesIngress = true });
+        new RoutingMeshOptions { IngressInterface = _options.IngressInterface, LocalSources = [Gateway.Subnet], IsolatesIngress = CanRunMesh });
 
     private IPv6Mesh Mesh6 => _mesh6 ??= new IPv6Mesh(new RoutingMeshOptions { IngressInterface = _options.IngressInterface });
 
@@ -168,7 +176,7 @@ public sealed partial class HostEdge : IAsyncDisposable
     {
         lock (_lock)
         {
-            _meshPorts = [.. ports.Select(static port => port with { IsOnIngress = true })];
+            _meshPorts = CanRunMesh ? [.. ports.Select(static port => port with { IsOnIngress = true })] : [];
             Refresh();
         }
     }
