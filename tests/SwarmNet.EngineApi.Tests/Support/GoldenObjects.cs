@@ -114,6 +114,7 @@ internal static class GoldenObjects
             Description = new NodeDescription
             {
                 Hostname = description.String("Hostname"),
+                FeatureLevel = FeatureLevel.Current,
                 Platform = new Platform { Architecture = platform.String("Architecture"), Os = platform.String("OS") },
                 Resources = new Resources { NanoCpus = resources.Int64("NanoCPUs"), MemoryBytes = resources.Int64("MemoryBytes") },
                 Engine = new EngineDescription { EngineVersion = engine.String("EngineVersion") },
