@@ -119,7 +119,7 @@ public sealed class IngressNetworkTests
 
     private static PeerEntry Peer(string cidr)
     {
-        LocalEndpoint.TryParse(cidr, out var address, out var length);
+        Assert.That(LocalEndpoint.TryParse(cidr, out var address, out var length));
         var key = EndpointKey.Of(1, "ingress", cidr);
         return new(address, length, OverlayNetwork.MacOf(address), IPAddress.Parse("127.0.0.9")) { Key = key };
     }
