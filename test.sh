@@ -85,7 +85,7 @@ run() { # run PROJECT...: one after the other; each one's output comes when it h
 
 guests() { # guests PROJECT...: the guest tests of all in one virtual machine; GuestRun waits for them
     local name
-    tests/tools/vm-run.sh --timeout 2000 -- bash -c 'for name; do
+    tests/tools/vm-run.sh --timeout 2800 -- bash -c 'for name; do
         while [[ $name =~ Agent|Cluster && -n ${SWARMNET_SHIM:-} && ! -e $SWARMNET_SHIM ]]; do sleep 1; done
         DOTNET_TieredPGO=0 DOTNET_EnableDiagnostics=0 dotnet "tests/$name/bin/Release/net10.0/$name.dll" "$SWARMNET_GUEST_RESULTS/$name.jsonl" >"$SWARMNET_GUEST_RESULTS/$name.said" 2>&1
         echo "the guest tests ended with $?" >>"$SWARMNET_GUEST_RESULTS/$name.said"

@@ -3,10 +3,6 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 /// <summary>Request loops through the routing mesh of every host, and from a task on every host to the VIP of the service <c>web</c>.</summary>
 internal sealed class RequestLoad : IAsyncDisposable
 {
-    /// <summary>The command of the client tasks, which log one line for each request.</summary>
-    public const string Client = "i=0; while [ $((i += 1)) -le 10000 ]; do "
-        + "timeout 10 wget -q -O /dev/null http://web/ && echo ok || echo failed $(date +%T); sleep 0.2; done; exec sleep 3600";
-
     private readonly LabHarness _lab;
     private readonly string _stop;
     private readonly Task<CommandResult[]> _mesh;
@@ -20,6 +16,10 @@ internal sealed class RequestLoad : IAsyncDisposable
             + $"http://10.77.0.1{n}:8080/ 2>/dev/null && echo ok || echo node{n} failed $(date +%T); sleep 0.2; done")));
     }
 
+    /// <summary>The command of the client tasks, which log one line for each request to a name or an address.</summary>
+    public static string Client(string target) => "i=0; while [ $((i += 1)) -le 10000 ]; do "
+        + $"timeout 10 wget -q -O /dev/null http://{target}/ && echo ok || echo failed $(date +%T); sleep 0.2; done; exec sleep 3600";
+
     /// <summary>Ends the loops through the mesh, and returns <c>ok</c> or a failure for each request of both kinds.</summary>
     public async Task<(List<string> Mesh, List<string> Vip)> StopAsync(IEnumerable<string> hosts)
     {
@@ -27,7 +27,7 @@ internal sealed class RequestLoad : IAsyncDisposable
         List<string> vip = [];
         foreach (var host in hosts)
         {
-            var container = (await _lab.SwarmAsync(host, "ps", "-q", "--filter", "name=client")).Ok().Text;
+            var container = (await _lab.SwarmAsync(host, "ps", "-q", "--filter", "label=com.docker.swarm.service.name=client")).Ok().Text;
 
             // The first requests may come before the service is known on the host.
             var lines = (await _lab.SwarmAsync(host, "logs", container)).Ok().Lines.SkipWhile(line => line != "ok");

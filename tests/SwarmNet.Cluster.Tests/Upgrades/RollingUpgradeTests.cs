@@ -4,12 +4,13 @@ using System.Text.Json.Nodes;
 namespace SwarmNet.Cluster.Tests.Upgrades;
 
 /// <summary>Three managers and two workers of an earlier release are upgraded host by host, under request load.</summary>
+/// <remarks>The resolver of a74896d is part of its daemon, so its clients ask the VIP by address.</remarks>
 [Category("Kernel")]
 [Category("Long")]
 [NonParallelizable]
-[TestFixture("6700f8a", false)]
-[TestFixture("a74896d", true)]
-public sealed class RollingUpgradeTests(string release, bool mayReplaceTasks)
+[TestFixture("6700f8a", true)]
+[TestFixture("a74896d", false)]
+public sealed class RollingUpgradeTests(string release, bool resolvesWithoutDaemon)
 {
     private static readonly string[] s_managers = ["node1", "node2", "node3"];
     private static readonly string[] s_hosts = [.. s_managers, "node4", "node5"];
@@ -47,6 +48,7 @@ public sealed class RollingUpgradeTests(string release, bool mayReplaceTasks)
 
             var (mesh, vip) = await load.StopAsync(s_hosts);
             var after = await TasksAsync();
+            var history = (await RunAsync("node1", "service", "ps", "web", "client")).Split('\n')[1..];
             var doctor = await lab.SwarmAsync("node1", "doctor");
             Note($"{mesh.Count} requests through the mesh, {vip.Count} to the VIP, {before.Except(after).Count()} tasks replaced");
             Assert.Multiple(() =>
@@ -54,7 +56,8 @@ public sealed class RollingUpgradeTests(string release, bool mayReplaceTasks)
                 Assert.That(Math.Min(mesh.Count, vip.Count), Is.GreaterThan(100));
                 Assert.That(mesh.Where(line => line != "ok"), Is.Empty, "through the mesh");
                 Assert.That(vip.Where(line => line != "ok"), Is.Empty, "to the VIP");
-                Assert.That(after, mayReplaceTasks ? Has.Length.EqualTo(before.Length) : Is.EquivalentTo(before));
+                Assert.That(after, Is.EquivalentTo(before));
+                Assert.That(history, Has.Length.EqualTo(before.Length), string.Join('\n', history));
                 Assert.That(doctor.ExitCode, Is.Zero, doctor.Output);
                 Assert.That(doctor.Output, Does.Not.Contain("different versions"));
                 Assert.That(Directory.GetFiles(Path.Combine(lab.Folder, "node5", "state"), "*.damaged", SearchOption.AllDirectories), Is.Empty);
@@ -79,7 +82,9 @@ public sealed class RollingUpgradeTests(string release, bool mayReplaceTasks)
         await _lab.ServeAsync(
             "node1", "web", "5/5", "--replicas", "5", "--network", "demo", "-p", "8080:80",
             "busybox", "sh", "-c", "hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www");
-        await _lab.ServeAsync("node1", "client", "5/5", "--mode", "global", "--network", "demo", "busybox", "sh", "-c", RequestLoad.Client);
+        var vip = (await RunAsync("node1", "service", "inspect", "--format", "{{(index .Endpoint.VirtualIPs 1).Addr}}", "web")).Split('/')[0];
+        var client = RequestLoad.Client(resolvesWithoutDaemon ? "web" : vip);
+        await _lab.ServeAsync("node1", "client", "5/5", "--mode", "global", "--network", "demo", "busybox", "sh", "-c", client);
         foreach (var host in s_hosts)
         {
             await _lab.AnswerersAsync($"http://10.77.0.1{host[^1]}:8080/", 5);
@@ -191,7 +196,8 @@ public sealed class RollingUpgradeTests(string release, bool mayReplaceTasks)
         {
             foreach (var service in (string[])["web", "client"])
             {
-                foreach (var id in (await _lab.SwarmAsync(host, "ps", "-q", "--filter", $"name={service}")).Ok().Lines)
+                var filter = $"label=com.docker.swarm.service.name={service}";
+                foreach (var id in (await _lab.SwarmAsync(host, "ps", "-q", "--filter", filter)).Ok().Lines)
                 {
                     tasks.Add($"{id} {await RunAsync(host, "container", "inspect", "--format", "{{.State.Pid}}", id)}");
                 }
