@@ -54,6 +54,23 @@ public sealed class IngressNetworkTests
     }
 
     [Test]
+    public async Task A_new_ingress_network_replaces_the_removed_one()
+    {
+        using var folder = new TemporaryFolder();
+        await using var network = EncryptedTasks.Open(folder);
+        await network.UseTablesAsync(new MemoryTables(), default);
+        var removed = Attachment("10.56.0.2/24", ["10.56.0.0/24"]);
+        removed.Network.Id = "removed";
+        await network.ConfigureAsync(new Node { Attachments = { removed } }, default);
+
+        await JoinAsync(network, "10.55.1.2/24", First);
+        using var listener = await ServeAsync(network, folder, "web", 8080, "10.55.1.7/24", First);
+        Assert.That(await ClientSeenAsync(listener, 8080), Is.EqualTo("10.55.1.2"));
+        Assert.That((await network.ExamineAsync(repair: false, default)).Networks, Has.Count.EqualTo(1));
+        await network.ResetAsync(default);
+    }
+
+    [Test]
     public async Task Interfaces_have_the_smallest_MTU_of_the_hosts_in_the_network()
     {
         using var folder = new TemporaryFolder();

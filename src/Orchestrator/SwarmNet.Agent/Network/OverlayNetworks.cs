@@ -270,6 +270,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
             return;
         }
 
+        LeaveIngressExcept(attachment.Network.Id);
         var network = Acquire(attachment.Network, OverlayState.NodeUser);
         var id = EndpointKey.Of(Generation, network.Parameters.Id, $"{OverlayState.NodeUser} {_options.AdvertisedTunnelAddress}");
         if (network.Local.TryGetValue(id, out var present))
@@ -311,6 +312,22 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         if (endpoint.Announced is { } service)
         {
             _tables.AnnounceEndpoint(id, service);
+        }
+    }
+
+    /// <summary>The host has one interface for the mesh, so a removed ingress network must give it up to its successor.</summary>
+    private void LeaveIngressExcept(string networkId)
+    {
+        foreach (var former in Named("").Where(other => other.Parameters.Id != networkId && other.Users.Remove(OverlayState.NodeUser)))
+        {
+            foreach (var endpoint in former.Local.Values.Where(local => local.InterfaceName == IngressInterface).ToList())
+            {
+                former.Overlay.DetachEndpoint(endpoint.Address);
+                former.Local.Remove(endpoint.Id);
+                _tables?.Withdraw(former.Parameters.Id, endpoint.Id);
+            }
+
+            Release(former);
         }
     }
 
