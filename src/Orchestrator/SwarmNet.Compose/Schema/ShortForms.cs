@@ -93,14 +93,14 @@ internal static class ShortForms
             ("target", spec.Source is null ? node : node.Part(spec.Target)));
         return spec.Options.Where(option => option.Length > 0)
             .Aggregate(mount, (before, option) => before.With(VolumeSpec.KindOf(option) switch
-        {
-            VolumeOption.ReadOnly => ("read_only", node.Part("true")),
-            VolumeOption.ReadWrite => ("read_only", null),
-            VolumeOption.NoCopy => ("volume", Node.Map(node.At, ("nocopy", node.Part("true")))),
-            VolumeOption.Consistency => ("consistency", node.Part(option)),
-            VolumeOption.Relabel => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("selinux", node.Part(option)))),
-            VolumeOption.Propagation => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("propagation", node.Part(option)))),
-            _ => throw new FormatException($"unknown option \"{option}\" in {node}: expected ro, rw, nocopy, z, Z, or a propagation like rslave"),
-        }));
+            {
+                VolumeOption.ReadOnly => ("read_only", node.Part("true")),
+                VolumeOption.ReadWrite => ("read_only", null),
+                VolumeOption.NoCopy => ("volume", Node.Map(node.At, ("nocopy", node.Part("true")))),
+                VolumeOption.Consistency => ("consistency", node.Part(option)),
+                VolumeOption.Relabel => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("selinux", node.Part(option)))),
+                VolumeOption.Propagation => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("propagation", node.Part(option)))),
+                _ => throw new FormatException($"unknown option \"{option}\" in {node}: expected ro, rw, nocopy, z, Z, or a propagation like rslave"),
+            }));
     }
 }
