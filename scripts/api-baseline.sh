@@ -15,7 +15,7 @@ trap 'rm -rf "$work"' EXIT
 git archive "$commit" src .editorconfig Directory.Build.props Directory.Packages.props | tar x -C "$work"
 {
     echo '<Solution>'
-    for package; do echo "<Project Path=\"$(echo "$work"/src/*/"$package/$package.csproj")\" />"; done
+    for package; do echo "<Project Path=\"$(find "$work/src" -name "$package.csproj")\" />"; done
     echo '</Solution>'
 } >"$work/release.slnx"
 # Method bodies are not compiled, so this takes a fraction of a full build.
