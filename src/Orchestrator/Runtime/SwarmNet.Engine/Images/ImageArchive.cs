@@ -1,5 +1,4 @@
 using System.Formats.Tar;
-using System.Security.Cryptography;
 using System.Text.Json;
 using SwarmNet.Linux;
 
@@ -72,7 +71,7 @@ internal sealed class ImageArchive(string folder)
     private IEnumerable<ArchivedImage> FromOci(OciDescriptor descriptor, string? name, int depth)
     {
         var bytes = ReadAll(BlobPath(descriptor.Digest));
-        if ("sha256:" + Convert.ToHexStringLower(SHA256.HashData(bytes)) != descriptor.Digest)
+        if (ImageStore.Digest(bytes) != descriptor.Digest)
         {
             throw Invalid($"the blob {descriptor.Digest} has another digest");
         }

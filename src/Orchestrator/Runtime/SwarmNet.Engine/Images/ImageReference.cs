@@ -35,7 +35,7 @@ public sealed record ImageReference(string Repository, string? Tag, string? Dige
         }
 
         // The store can verify no other digest.
-        if (parts.Digest is { } digest && (digest.Split(':') is not ["sha256", { Length: 64 } hex] || hex.Any(char.IsAsciiLetterUpper)))
+        if (parts.Digest is { } digest && !ImageStore.IsDigest(digest))
         {
             error = "invalid reference format: a digest must be sha256: and 64 lowercase hexadecimal digits";
             return false;

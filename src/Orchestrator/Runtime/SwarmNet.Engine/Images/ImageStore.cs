@@ -1,9 +1,8 @@
-using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
-using SwarmNet.Linux;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Engine.Images;
 
@@ -11,33 +10,17 @@ namespace SwarmNet.Engine.Images;
 /// Images in a folder: configuration documents under <c>images/configs</c>, registries' manifests under <c>images/manifests</c>, names in <c>images/repositories.json</c>, unpacked
 /// layers under <c>layers/</c>. One process at a time. Readers see snapshots; writers wait for each other.
 /// </summary>
-public sealed partial class ImageStore : IImageStore, IDisposable
+public sealed class ImageStore : IImageStore, IDisposable
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-
-    private readonly string _folder;
     private readonly TimeProvider _time;
-    private readonly ILogger _logger;
     private readonly SemaphoreSlim _writing = new(1);
-    private ImmutableDictionary<string, ImageRecord> _images;
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ImageCatalog _catalog;
 
     /// <summary>Opens or creates the store under <paramref name="stateFolder"/>. An image of which something is damaged or missing is left out, and the log says so.</summary>
     public ImageStore(string stateFolder, TimeProvider? time = null, ILogger? logger = null)
     {
-        _logger = logger ?? NullLogger.Instance;
-        _folder = Path.Combine(stateFolder, "images");
         _time = time ?? TimeProvider.System;
-        Directory.CreateDirectory(ConfigFolder, OwnerOnly);
-        foreach (var left in Directory.GetFileSystemEntries(_folder, "incoming-*"))
-        {
-            FileTree.Remove(left);
-        }
-
-        Layers = new LayerStore(Path.Combine(stateFolder, "layers"));
-        _images = Read();
-        Manifests = new ManifestStore(Path.Combine(_folder, "manifests"));
-        Manifests.RemoveOthers(_images.Keys);
+        _catalog = new ImageCatalog(stateFolder, logger ?? NullLogger.Instance);
     }
 
     /// <summary>Whether a container uses the image of that id; the executor sets it. Such an image is not deleted.</summary>
@@ -46,47 +29,21 @@ public sealed partial class ImageStore : IImageStore, IDisposable
     /// <summary>An image came, went or changed its names. Handlers must not block.</summary>
     public event Action<ImageEvent>? Happened;
 
-    internal LayerStore Layers { get; }
+    internal LayerStore Layers => _catalog.Layers;
 
-    internal ManifestStore Manifests { get; }
+    internal ManifestStore Manifests => _catalog.Manifests;
 
     /// <summary>Completes at the next change of images or their names.</summary>
-    internal Task Changed => Volatile.Read(ref _changed).Task;
+    internal Task Changed => _catalog.Changed;
 
     /// <summary>Releases the writers' lock; the files need no closing.</summary>
     public void Dispose() => _writing.Dispose();
 
-    private string ConfigFolder => Path.Combine(_folder, "configs");
-
-    private string RepositoryPath => Path.Combine(_folder, "repositories.json");
+    /// <inheritdoc />
+    public IReadOnlyList<ImageRecord> List() => [.. _catalog.Images.Values.OrderByDescending(i => i.Config.Created ?? DateTimeOffset.MinValue)];
 
     /// <inheritdoc />
-    public IReadOnlyList<ImageRecord> List() => [.. _images.Values.OrderByDescending(i => i.Config.Created ?? DateTimeOffset.MinValue)];
-
-    /// <inheritdoc />
-    public ImageRecord? Find(string reference)
-    {
-        var images = _images;
-        if (images.TryGetValue(reference, out var byId))
-        {
-            return byId;
-        }
-
-        if (ImageReference.TryParse(reference, out var name, out _) && images.Values.FirstOrDefault(i => HasName(i, name)) is { } byName)
-        {
-            return byName;
-        }
-
-        var prefix = reference.StartsWith("sha256:", StringComparison.Ordinal) ? reference : "sha256:" + reference;
-        if (prefix.Length <= "sha256:".Length || !prefix["sha256:".Length..].All(char.IsAsciiHexDigitLower))
-        {
-            return null;
-        }
-
-        var byPrefix = images.Values.Where(i => i.Id.StartsWith(prefix, StringComparison.Ordinal)).Take(2).ToList();
-        return byPrefix.Count < 2 ? byPrefix.FirstOrDefault()
-            : throw new ImageException(ImageError.Invalid, $"multiple images match the prefix {reference}: give more digits");
-    }
+    public ImageRecord? Find(string reference) => _catalog.Find(reference);
 
     /// <inheritdoc />
     public ImageRecord Inspect(string reference) =>
@@ -100,113 +57,162 @@ public sealed partial class ImageStore : IImageStore, IDisposable
     public async Task TagAsync(string reference, string target, CancellationToken cancellationToken)
     {
         var name = ParseTag(target);
-        await _writing.WaitAsync(cancellationToken);
-        try
-        {
-            var id = Inspect(reference).Id;
-            Save(WithName(_images, id, name));
-            Happened?.Invoke(new ImageEvent("tag", id, name.ToString()));
-        }
-        finally
-        {
-            _writing.Release();
-        }
+        using var turn = await LockAsync(cancellationToken);
+        var id = Inspect(reference).Id;
+        _catalog.Tag(id, name);
+        Report(new ImageEvent("tag", id, name.ToString()));
     }
 
-    private static ImageReference ParseTag(string text)
+    /// <inheritdoc />
+    public async Task<IReadOnlyList<RemovedImage>> RemoveAsync(string reference, bool force, CancellationToken cancellationToken)
     {
-        if (!ImageReference.TryParse(text, out var name, out var error))
-        {
-            throw new ImageException(ImageError.Invalid, error);
-        }
-
-        return name is { Digest: null, Tag: not null } ? name : throw new ImageException(ImageError.Invalid, "refusing to create a tag with a digest reference");
+        using var turn = await LockAsync(cancellationToken);
+        return new ImageRemover(this, _catalog).Remove(reference, force);
     }
 
-    // With a digest only content counts: a digest of the registry, or the image's own id.
-    private static bool HasName(ImageRecord image, ImageReference name) => name.Digest is { } digest
-        ? image.Id == digest || image.RepoDigests.Contains($"{name.Repository}@{digest}")
-        : image.RepoTags.Contains(name.FamiliarTag!);
-
-    private static ImmutableDictionary<string, ImageRecord> WithName(
-        ImmutableDictionary<string, ImageRecord> images, string id, ImageReference name)
+    /// <inheritdoc />
+    public async Task<PrunedImages> PruneAsync(Func<ImageRecord, bool> isUnwanted, CancellationToken cancellationToken)
     {
-        var tag = name.FamiliarTag!;
-        foreach (var other in images.Values.Where(i => i.Id != id && i.RepoTags.Contains(tag)))
-        {
-            images = images.SetItem(other.Id, other with { RepoTags = [.. other.RepoTags.Where(t => t != tag)] });
-        }
-
-        return images[id].RepoTags.Contains(tag) ? images : images.SetItem(id, images[id] with { RepoTags = [.. images[id].RepoTags, tag] });
+        using var turn = await LockAsync(cancellationToken);
+        return new ImageRemover(this, _catalog).Prune(isUnwanted, cancellationToken);
     }
 
-    private string ConfigPath(string id) => Path.Combine(ConfigFolder, id["sha256:".Length..] + ".json");
+    /// <inheritdoc />
+    public async Task<IReadOnlyList<LoadedImage>> LoadAsync(Stream archive, CancellationToken cancellationToken) => await ReceiveAsync(
+        file => archive.CopyToAsync(file, cancellationToken), import => import.Load(Report, cancellationToken), cancellationToken);
 
-    private ImmutableDictionary<string, ImageRecord> Read()
+    /// <inheritdoc />
+    public SavedImages Save(IReadOnlyList<string> references)
     {
-        var repositories = DurableFile.Read(
-            RepositoryPath,
-            json => JsonSerializer.Deserialize(json, ImageJson.Default.RepositoryFile),
-            _logger,
-            "The images of this node have lost their names: tag or load them again.") ?? Nameless();
-        var configs = new Dictionary<string, byte[]>(StringComparer.Ordinal);
-        foreach (var id in repositories.Images.Keys)
+        var names = new Dictionary<string, SortedSet<string>>(StringComparer.Ordinal);
+        foreach (var reference in references)
         {
-            var json = DurableFile.Read(
-                ConfigPath(id), json => Digest(json) == id ? json : throw new InvalidDataException("its digest is another"), _logger, $"Load the image {id} again.");
-            if (json is not null)
+            var isWhole = ImageReference.TryParse(reference, out var name, out _)
+                && ImageParts.Split(reference) is { Tag: null, Digest: null };
+            var prefix = name?.Repository + ":";
+            var all = !isWhole ? [] : List().SelectMany(image => image.RepoTags.Where(tag => tag.StartsWith(prefix, StringComparison.Ordinal)).Select(tag => (image.Id, Tag: tag))).ToList();
+            if (all.Count == 0)
             {
-                configs.Add(id, json);
+                var image = Inspect(reference);
+                all = [.. image.RepoTags.Where(tag => tag == name?.FamiliarTag).DefaultIfEmpty("").Select(tag => (image.Id, tag))];
+            }
+
+            foreach (var (id, tag) in all)
+            {
+                names.TryAdd(id, new SortedSet<string>(StringComparer.Ordinal));
+                names[id].Add(tag);
             }
         }
 
-        Layers.Adopt(configs.Values.SelectMany(json => ParseConfig(json).RootFs.DiffIds));
-        var images = ImmutableDictionary<string, ImageRecord>.Empty.WithComparers(StringComparer.Ordinal);
-        foreach (var (id, names) in repositories.Images)
+        foreach (var id in names.Keys)
         {
-            // Without its layers an image cannot run: it is as if it had never been loaded.
-            if (configs.TryGetValue(id, out var json) && Record(id, json, names) is var record && record.Config.RootFs.DiffIds.All(Layers.Contains))
-            {
-                images = images.SetItem(id, record);
-            }
-            else
-            {
-                LogIncomplete(id, string.Join(", ", names.RepoTags));
-            }
+            Report(new ImageEvent("save", id, id));
         }
 
-        if (images.Count == repositories.Images.Count)
+        return new SavedImages(Layers, [.. names.Select(one => Inspect(one.Key) with { RepoTags = [.. one.Value.Where(tag => tag.Length > 0)] })]);
+    }
+
+    /// <inheritdoc />
+    public async Task<ImageRecord> ImportAsync(
+        Stream archive, string? repository, string? tag, IEnumerable<string> changes, string? message, CancellationToken cancellationToken)
+    {
+        var name = ParseTag(repository, tag);
+        var defaults = ImageChanges.Apply(new ImageConfig(), changes);
+        var image = await AddLayerAsync(
+            file => archive.CopyToAsync(file, cancellationToken),
+            (diffId, created) => new ImageConfigFile
+            {
+                Architecture = Platforms.GoArchitecture,
+                Os = "linux",
+                Created = created,
+                Config = defaults,
+                RootFs = new ImageRootFs { DiffIds = [diffId] },
+                History = [ImageImport.History(created, ("comment", message ?? "Imported from -"))],
+            },
+            name,
+            parent: "",
+            cancellationToken);
+        Report(new ImageEvent("import", image.Id, name?.ToString() ?? image.Id));
+        return image;
+    }
+
+    /// <summary>Makes an image of another one and a layer over it.</summary>
+    /// <param name="parent">The other one.</param>
+    /// <param name="write">Writes the layer's archive; blocks.</param>
+    /// <param name="defaults">Makes the new image's defaults of the other's.</param>
+    /// <param name="request">Name, author and changes.</param>
+    /// <param name="command">What made the layer.</param>
+    /// <param name="cancellationToken">Cancellation.</param>
+    internal async Task<ImageRecord> CommitAsync(
+        ImageRecord parent, Action<Stream> write, Func<ImageConfig, ImageConfig> defaults, Containers.CommitRequest request, string command, CancellationToken cancellationToken)
+    {
+        var name = ParseTag(request.Repository, request.Tag);
+        var config = ImageChanges.Apply(defaults(parent.Config.Config ?? new ImageConfig()), request.Changes);
+        var image = await AddLayerAsync(
+            file => OnThread(() =>
+            {
+                write(file);
+                return true;
+            }),
+            (diffId, created) => parent.Config with
+            {
+                Created = created,
+                Author = request.Author.Length > 0 ? request.Author : null,
+                Config = config,
+                RootFs = new ImageRootFs { DiffIds = [.. parent.Config.RootFs.DiffIds, diffId] },
+                History = [.. parent.Config.History ?? [], ImageImport.History(created, ("created_by", command), ("author", request.Author), ("comment", request.Comment))],
+            },
+            name,
+            parent.Id,
+            cancellationToken);
+        if (name is not null)
         {
-            // What a pull or a load had brought when it was cut off. Where an image is damaged nobody knows which layers its containers use.
-            Layers.RemoveOthers(images.Values.SelectMany(image => image.Config.RootFs.DiffIds).ToHashSet(StringComparer.Ordinal));
+            Report(new ImageEvent("tag", image.Id, name.ToString()));
         }
 
-        return images;
+        return image;
     }
 
-    /// <summary>All images whose configurations are there, for want of a list; none in a new store.</summary>
-    private RepositoryFile Nameless() => new()
+    /// <summary>Registers an image whose layers came one by one; null when one is not there any more.</summary>
+    /// <remarks><paramref name="manifests"/> lead from what the name stands for to the configuration. Without any the image gets no name.</remarks>
+    internal async Task<ImageRecord?> AddPulledAsync(byte[] configJson, ImageReference name, IReadOnlyList<byte[]> manifests, CancellationToken cancellationToken)
     {
-        Images = Directory.GetFiles(ConfigFolder, "*.json").ToDictionary(path => "sha256:" + Path.GetFileNameWithoutExtension(path), _ => new RepositoryEntry()),
-    };
-
-    private ImageRecord Record(string id, byte[] json, RepositoryEntry names)
-    {
-        var config = ParseConfig(json);
-        var sizes = config.RootFs.DiffIds.Select(Layers.SizeBytes).ToList();
-        return new ImageRecord(id, names.RepoTags, names.RepoDigests, sizes.Sum(), config, json) { LayerBytes = sizes, Parent = names.Parent ?? "" };
-    }
-
-    private void Save(ImmutableDictionary<string, ImageRecord> images)
-    {
-        var file = new RepositoryFile
+        using var turn = await LockAsync(cancellationToken);
+        if (!ParseConfig(configJson).RootFs.DiffIds.All(Layers.Contains))
         {
-            Images = images.ToDictionary(i => i.Key, i => new RepositoryEntry { RepoTags = i.Value.RepoTags, RepoDigests = i.Value.RepoDigests, Parent = i.Value.Parent }),
-        };
-        DurableFile.Replace(RepositoryPath, JsonSerializer.SerializeToUtf8Bytes(file, ImageJson.Default.RepositoryFile), DurableFile.Public);
-        _images = images;
-        Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+            return null;
+        }
+
+        Manifests.Add(Digest(configJson), manifests);
+        var image = manifests.Count == 0 ? _catalog.Add(configJson, [], null)
+            : _catalog.Add(configJson, name.Digest is null ? [name] : [], $"{name.Repository}@{Digest(manifests[0])}");
+        Report(new ImageEvent("pull", name.ToString(), name.Repository));
+        return image;
     }
+
+    /// <summary>Gives an image one more name by content, that of a registry which has it now.</summary>
+    internal async Task AddDigestAsync(string id, string repoDigest, byte[] manifest, CancellationToken cancellationToken)
+    {
+        using var turn = await LockAsync(cancellationToken);
+        if (_catalog.Images.TryGetValue(id, out var image) && !image.RepoDigests.Contains(repoDigest))
+        {
+            Manifests.Add(id, [manifest]);
+            _catalog.Update(image with { RepoDigests = [.. image.RepoDigests, repoDigest] });
+        }
+    }
+
+    /// <summary>Deletes those of the layers that came to no image.</summary>
+    internal async Task TakeBackAsync(IEnumerable<string> layers)
+    {
+        using var turn = await LockAsync(CancellationToken.None);
+        _catalog.RemoveUnused(layers);
+    }
+
+    internal void Report(ImageEvent happened) => Happened?.Invoke(happened);
+
+    // Unpacking is hashing and file writing all the way: it gets a thread of its own.
+    internal static Task<T> OnThread<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     internal static ImageConfigFile ParseConfig(byte[] json)
     {
@@ -220,12 +226,64 @@ public sealed partial class ImageStore : IImageStore, IDisposable
             throw new ImageException(ImageError.Invalid, $"the image's configuration is not the JSON it should be: {e.Message}", e);
         }
 
-        var isSound = config?.RootFs?.DiffIds?.All(d => d.StartsWith("sha256:", StringComparison.Ordinal) && d.Length == 71 && d[7..].All(char.IsAsciiHexDigitLower));
-        return isSound == true ? config! : throw new ImageException(ImageError.Invalid, "the image's configuration names no layers by sha256 digest");
+        return config?.RootFs?.DiffIds?.All(IsDigest) == true ? config : throw new ImageException(ImageError.Invalid, "the image's configuration names no layers by sha256 digest");
     }
+
+    internal static bool IsDigest(string? text) =>
+        text is { Length: 71 } && text.StartsWith("sha256:", StringComparison.Ordinal) && text[7..].All(char.IsAsciiHexDigitLower);
 
     internal static string Digest(ReadOnlySpan<byte> bytes) => "sha256:" + Convert.ToHexStringLower(SHA256.HashData(bytes));
 
-    [LoggerMessage(4121, LogLevel.Error, "Something of the image {Id} ({Names}) is missing on this node: load it again.")]
-    private partial void LogIncomplete(string id, string names);
+    internal static ImageReference ParseTag(string text)
+    {
+        if (!ImageReference.TryParse(text, out var name, out var error))
+        {
+            throw new ImageException(ImageError.Invalid, error);
+        }
+
+        return name is { Digest: null, Tag: not null } ? name : throw new ImageException(ImageError.Invalid, "refusing to create a tag with a digest reference");
+    }
+
+    private static ImageReference? ParseTag(string? repository, string? tag) =>
+        string.IsNullOrEmpty(repository) ? null : ParseTag(string.IsNullOrEmpty(tag) ? repository : $"{repository}:{tag}");
+
+    private Task<ImageRecord> AddLayerAsync(
+        Func<Stream, Task> write, Func<string, DateTimeOffset, ImageConfigFile> describe, ImageReference? name, string parent,
+        CancellationToken cancellationToken)
+    {
+        return ReceiveAsync(write, Add, cancellationToken);
+
+        ImageRecord Add(ImageImport import)
+        {
+            var config = describe(import.AddLayer(cancellationToken), _time.GetUtcNow());
+            var json = JsonSerializer.SerializeToUtf8Bytes(config, ImageJson.Plain.ImageConfigFile);
+            return _catalog.Add(json, name is null ? [] : [name], null, parent);
+        }
+    }
+
+    private async Task<T> ReceiveAsync<T>(Func<Stream, Task> write, Func<ImageImport, T> add, CancellationToken cancellationToken)
+    {
+        using var turn = await LockAsync(cancellationToken);
+        using var import = new ImageImport(_catalog);
+        try
+        {
+            await import.ReceiveAsync(write);
+            return await OnThread(() => add(import));
+        }
+        catch (IOException e) when (ImageException.IsNoSpace(e))
+        {
+            throw ImageException.NoSpace(_catalog.Folder, e);
+        }
+    }
+
+    private async Task<Turn> LockAsync(CancellationToken cancellationToken)
+    {
+        await _writing.WaitAsync(cancellationToken);
+        return new Turn(_writing);
+    }
+
+    private sealed class Turn(SemaphoreSlim writing) : IDisposable
+    {
+        public void Dispose() => writing.Release();
+    }
 }

@@ -12,6 +12,8 @@ namespace SwarmNet.Engine.Images;
 /// </summary>
 internal sealed class LayerStore
 {
+    public const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
     private const int NameLength = 20;
     private const string Incoming = ".incoming-";
     private const string SizeSuffix = ".size";
@@ -24,7 +26,7 @@ internal sealed class LayerStore
     public LayerStore(string folder)
     {
         Folder = folder;
-        Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        Directory.CreateDirectory(folder, OwnerOnly);
         foreach (var left in Directory.GetFileSystemEntries(folder, Incoming + "*"))
         {
             FileTree.Remove(left);

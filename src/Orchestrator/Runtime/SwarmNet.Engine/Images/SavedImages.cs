@@ -1,5 +1,4 @@
 using System.Formats.Tar;
-using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -51,7 +50,7 @@ public sealed class SavedImages
         {
             await WriteBytesAsync(BlobPath(image.Id), image.ConfigJson.ToArray());
             var manifest = Json(Manifest(image, sizes), ImageJson.Plain.OciManifest);
-            var descriptor = new OciDescriptor { MediaType = ManifestType, Digest = "sha256:" + Convert.ToHexStringLower(SHA256.HashData(manifest)), Size = manifest.Length };
+            var descriptor = new OciDescriptor { MediaType = ManifestType, Digest = ImageStore.Digest(manifest), Size = manifest.Length };
             await WriteBytesAsync(BlobPath(descriptor.Digest), manifest);
             manifests.AddRange(image.RepoTags.Count == 0 ? [descriptor] : image.RepoTags.Select(tag => descriptor with { Annotations = Names(tag) }));
         }

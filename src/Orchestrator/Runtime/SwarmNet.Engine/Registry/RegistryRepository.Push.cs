@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Security.Cryptography;
 using SwarmNet.Engine.Images;
 
 namespace SwarmNet.Engine.Registry;
@@ -73,7 +72,7 @@ internal sealed partial class RegistryRepository
             Content = new ByteArrayContent(manifest) { Headers = { ContentType = new MediaTypeHeaderValue(mediaType) } },
         };
         using var response = await connection.SendAsync(request, cancellationToken);
-        return "sha256:" + Convert.ToHexStringLower(SHA256.HashData(manifest));
+        return ImageStore.Digest(manifest);
     }
 
     private async Task UploadOnceAsync(string digest, Stream content, Action<long> sent, CancellationToken cancellationToken)

@@ -1,5 +1,4 @@
 using System.Net.Http.Headers;
-using System.Security.Cryptography;
 using System.Text.Json;
 using SwarmNet.Engine.Images;
 
@@ -90,7 +89,7 @@ internal sealed partial class RegistryRepository(ImageReference name, RegistryCo
         using var request = ManifestRequest(HttpMethod.Get, reference);
         using var response = await connection.SendAsync(request, cancellationToken);
         var body = await connection.ReadAsync(response, cancellationToken);
-        var digest = "sha256:" + Convert.ToHexStringLower(SHA256.HashData(body));
+        var digest = ImageStore.Digest(body);
         if (reference.StartsWith("sha256:", StringComparison.Ordinal) && reference != digest)
         {
             throw new ImageException(ImageError.Invalid, $"the registry {name.Domain} sent the manifest {digest} for {reference}");
@@ -104,7 +103,7 @@ internal sealed partial class RegistryRepository(ImageReference name, RegistryCo
     {
         using var response = await BlobAsync(blob.Digest, 0, cancellationToken);
         var body = await connection.ReadAsync(response, cancellationToken);
-        var digest = "sha256:" + Convert.ToHexStringLower(SHA256.HashData(body));
+        var digest = ImageStore.Digest(body);
         return digest == blob.Digest ? body : throw new ImageException(ImageError.Invalid, $"the registry {name.Domain} sent the blob {digest} for {blob.Digest}");
     }
 
@@ -160,12 +159,12 @@ internal sealed record RegistryDocument(string MediaType, string Digest, byte[] 
         try
         {
             var manifest = JsonSerializer.Deserialize(Bytes, ImageJson.Default.OciManifest);
-            if (manifest is { Config: { } config, Layers: { } layers } && layers.Append(config).All(blob => IsDigest(blob.Digest)))
+            if (manifest is { Config: { } config, Layers: { } layers } && layers.Append(config).All(blob => ImageStore.IsDigest(blob.Digest)))
             {
                 return manifest;
             }
 
-            if (manifest is { Manifests: { } several } && several.All(one => IsDigest(one.Digest)))
+            if (manifest is { Manifests: { } several } && several.All(one => ImageStore.IsDigest(one.Digest)))
             {
                 return manifest;
             }
@@ -177,6 +176,4 @@ internal sealed record RegistryDocument(string MediaType, string Digest, byte[] 
 
         throw new ImageException(ImageError.Invalid, $"the manifest {Digest} ({MediaType}) is of no kind that is known: push the image again with a newer client");
     }
-
-    private static bool IsDigest(string? text) => text is ['s', 'h', 'a', '2', '5', '6', ':', .. var digits] && digits.Length == 64 && digits.All(char.IsAsciiHexDigitLower);
 }

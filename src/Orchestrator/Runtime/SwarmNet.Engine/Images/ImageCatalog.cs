@@ -1,0 +1,192 @@
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
+using SwarmNet.Linux;
+using Snapshot = System.Collections.Immutable.ImmutableDictionary<string, SwarmNet.Engine.Images.ImageRecord>;
+
+namespace SwarmNet.Engine.Images;
+
+/// <summary>Which images exist and under which names. Writers hold the store's lock.</summary>
+internal sealed partial class ImageCatalog
+{
+    private readonly ILogger _logger;
+    private Snapshot _images;
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public ImageCatalog(string stateFolder, ILogger logger)
+    {
+        _logger = logger;
+        Folder = Path.Combine(stateFolder, "images");
+        Directory.CreateDirectory(ConfigFolder, LayerStore.OwnerOnly);
+        Array.ForEach(Directory.GetFileSystemEntries(Folder, "incoming-*"), FileTree.Remove);
+        Layers = new LayerStore(Path.Combine(stateFolder, "layers"));
+        _images = Read();
+        Manifests = new ManifestStore(Path.Combine(Folder, "manifests"));
+        Manifests.RemoveOthers(_images.Keys);
+    }
+
+    public string Folder { get; }
+
+    public LayerStore Layers { get; }
+
+    public ManifestStore Manifests { get; }
+
+    public Snapshot Images => _images;
+
+    public Task Changed => Volatile.Read(ref _changed).Task;
+
+    private string ConfigFolder => Path.Combine(Folder, "configs");
+
+    private string RepositoryPath => Path.Combine(Folder, "repositories.json");
+
+    public ImageRecord? Find(string reference)
+    {
+        var images = _images;
+        if (images.TryGetValue(reference, out var byId))
+        {
+            return byId;
+        }
+
+        if (ImageReference.TryParse(reference, out var name, out _) && images.Values.FirstOrDefault(i => HasName(i, name)) is { } byName)
+        {
+            return byName;
+        }
+
+        var prefix = reference.StartsWith("sha256:", StringComparison.Ordinal) ? reference : "sha256:" + reference;
+        if (prefix.Length <= "sha256:".Length || !prefix["sha256:".Length..].All(char.IsAsciiHexDigitLower))
+        {
+            return null;
+        }
+
+        var byPrefix = images.Values.Where(i => i.Id.StartsWith(prefix, StringComparison.Ordinal)).Take(2).ToList();
+        return byPrefix.Count < 2 ? byPrefix.FirstOrDefault()
+            : throw new ImageException(ImageError.Invalid, $"multiple images match the prefix {reference}: give more digits");
+    }
+
+    // With a digest only content counts: a digest of the registry, or the image's own id.
+    public static bool HasName(ImageRecord image, ImageReference name) => name.Digest is { } digest
+        ? image.Id == digest || image.RepoDigests.Contains($"{name.Repository}@{digest}")
+        : image.RepoTags.Contains(name.FamiliarTag!);
+
+    /// <summary>Registers an image whose layers are all there.</summary>
+    public ImageRecord Add(byte[] configJson, IReadOnlyList<ImageReference> names, string? repoDigest, string parent = "")
+    {
+        var id = ImageStore.Digest(configJson);
+        var old = _images.GetValueOrDefault(id);
+        var digests = repoDigest is null ? old?.RepoDigests ?? [] : (old?.RepoDigests ?? []).Append(repoDigest).Distinct();
+        DurableFile.Replace(ConfigPath(id), configJson, DurableFile.Public);
+        try
+        {
+            var record = Record(id, configJson, new RepositoryEntry { RepoTags = old?.RepoTags ?? [], RepoDigests = [.. digests], Parent = old?.Parent ?? parent });
+            Save(names.Aggregate(_images.SetItem(id, record), (images, name) => WithName(images, id, name)));
+            return _images[id];
+        }
+        catch when (old is null)
+        {
+            File.Delete(ConfigPath(id));
+            throw;
+        }
+    }
+
+    public void Tag(string id, ImageReference name) => Save(WithName(_images, id, name));
+
+    public void Update(ImageRecord image) => Save(_images.SetItem(image.Id, image));
+
+    /// <summary>Deletes an image, and returns the layers that went with it.</summary>
+    public List<string> Delete(ImageRecord image)
+    {
+        Save(_images.Remove(image.Id));
+        File.Delete(ConfigPath(image.Id));
+        Manifests.Remove(image.Id);
+        return RemoveUnused(image.Config.RootFs.DiffIds);
+    }
+
+    /// <summary>Deletes and returns those of the layers that no image has.</summary>
+    public List<string> RemoveUnused(IEnumerable<string> layers)
+    {
+        var unused = layers.Except(_images.Values.SelectMany(image => image.Config.RootFs.DiffIds)).ToList();
+        unused.ForEach(Layers.Remove);
+        return unused;
+    }
+
+    private static Snapshot WithName(Snapshot images, string id, ImageReference name)
+    {
+        var tag = name.FamiliarTag!;
+        foreach (var other in images.Values.Where(i => i.Id != id && i.RepoTags.Contains(tag)))
+        {
+            images = images.SetItem(other.Id, other with { RepoTags = [.. other.RepoTags.Where(t => t != tag)] });
+        }
+
+        return images[id].RepoTags.Contains(tag) ? images : images.SetItem(id, images[id] with { RepoTags = [.. images[id].RepoTags, tag] });
+    }
+
+    private string ConfigPath(string id) => Path.Combine(ConfigFolder, id["sha256:".Length..] + ".json");
+
+    private Snapshot Read()
+    {
+        var repositories = DurableFile.Read(
+            RepositoryPath,
+            json => JsonSerializer.Deserialize(json, ImageJson.Default.RepositoryFile),
+            _logger,
+            "The images of this node have lost their names: tag or load them again.") ?? Nameless();
+        var configs = new Dictionary<string, byte[]>();
+        foreach (var id in repositories.Images.Keys)
+        {
+            var json = DurableFile.Read(
+                ConfigPath(id), json => ImageStore.Digest(json) == id ? json : throw new InvalidDataException("its digest is another"), _logger, $"Load the image {id} again.");
+            if (json is not null)
+            {
+                configs.Add(id, json);
+            }
+        }
+
+        Layers.Adopt(configs.Values.SelectMany(json => ImageStore.ParseConfig(json).RootFs.DiffIds));
+        var images = Snapshot.Empty;
+        foreach (var (id, names) in repositories.Images)
+        {
+            // Without its layers an image cannot run: it is as if it had never been loaded.
+            if (configs.TryGetValue(id, out var json) && Record(id, json, names) is var record && record.Config.RootFs.DiffIds.All(Layers.Contains))
+            {
+                images = images.SetItem(id, record);
+            }
+            else
+            {
+                LogIncomplete(id, string.Join(", ", names.RepoTags));
+            }
+        }
+
+        if (images.Count == repositories.Images.Count)
+        {
+            // What a pull or a load had brought when it was cut off. Where an image is damaged nobody knows which layers its containers use.
+            Layers.RemoveOthers(images.Values.SelectMany(image => image.Config.RootFs.DiffIds).ToHashSet(StringComparer.Ordinal));
+        }
+
+        return images;
+    }
+
+    /// <summary>All images whose configurations are there, for want of a list; none in a new store.</summary>
+    private RepositoryFile Nameless() => new()
+    {
+        Images = Directory.GetFiles(ConfigFolder, "*.json").ToDictionary(path => "sha256:" + Path.GetFileNameWithoutExtension(path), _ => new RepositoryEntry()),
+    };
+
+    private ImageRecord Record(string id, byte[] json, RepositoryEntry names)
+    {
+        var config = ImageStore.ParseConfig(json);
+        var sizes = config.RootFs.DiffIds.Select(Layers.SizeBytes).ToList();
+        return new ImageRecord(id, names.RepoTags, names.RepoDigests, sizes.Sum(), config, json) { LayerBytes = sizes, Parent = names.Parent ?? "" };
+    }
+
+    private void Save(Snapshot images)
+    {
+        var file = new RepositoryFile
+        {
+            Images = images.ToDictionary(i => i.Key, i => new RepositoryEntry { RepoTags = i.Value.RepoTags, RepoDigests = i.Value.RepoDigests, Parent = i.Value.Parent }),
+        };
+        DurableFile.Replace(RepositoryPath, JsonSerializer.SerializeToUtf8Bytes(file, ImageJson.Default.RepositoryFile), DurableFile.Public);
+        _images = images;
+        Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
+
+    [LoggerMessage(4121, LogLevel.Error, "Something of the image {Id} ({Names}) is missing on this node: load it again.")]
+    private partial void LogIncomplete(string id, string names);
+}

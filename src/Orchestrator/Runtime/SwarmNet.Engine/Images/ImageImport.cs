@@ -1,0 +1,84 @@
+using System.Text.Json;
+using SwarmNet.Linux;
+
+namespace SwarmNet.Engine.Images;
+
+/// <summary>One load, import or commit, under the store's lock. Disposing removes its temporary files and unused layers.</summary>
+internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
+{
+    private readonly string _folder = Path.Combine(catalog.Folder, "incoming-" + Guid.NewGuid().ToString("N"));
+    private readonly List<string> _layers = [];
+
+    private string ArchivePath => _folder + ".tar";
+
+    public static JsonElement History(DateTimeOffset created, params ReadOnlySpan<(string Key, string Value)> notes)
+    {
+        var entry = new Dictionary<string, string> { ["created"] = created.ToString("O") };
+        foreach (var (key, value) in notes)
+        {
+            if (value.Length > 0)
+            {
+                entry.Add(key, value);
+            }
+        }
+
+        return JsonSerializer.SerializeToElement(entry, ImageJson.Default.IReadOnlyDictionaryStringString);
+    }
+
+    public async Task ReceiveAsync(Func<Stream, Task> write)
+    {
+        await using var file = new FileStream(ArchivePath, FileMode.Create, FileAccess.Write);
+        await write(file);
+    }
+
+    /// <summary>Unpacks the received archive as a layer, and returns its digest. Blocks.</summary>
+    public string AddLayer(CancellationToken cancellationToken)
+    {
+        _layers.Add(catalog.Layers.Add(File.OpenRead(ArchivePath), null, cancellationToken));
+        return _layers[^1];
+    }
+
+    /// <summary>Adds the images in the received archive. Blocks.</summary>
+    public List<LoadedImage> Load(Action<ImageEvent> report, CancellationToken cancellationToken)
+    {
+        Directory.CreateDirectory(_folder, LayerStore.OwnerOnly);
+        var archive = new ImageArchive(_folder);
+        using (var outer = LayerStore.Decompress(File.OpenRead(ArchivePath)))
+        {
+            archive.Unpack(outer, cancellationToken);
+        }
+
+        File.Delete(ArchivePath);
+        var loaded = new List<LoadedImage>();
+        foreach (var image in archive.Images())
+        {
+            var config = ImageStore.ParseConfig(image.ConfigJson);
+            if (config.RootFs.DiffIds.Count != image.Layers.Count)
+            {
+                throw new ImageException(ImageError.Invalid, $"the image has {image.Layers.Count} layers, but its configuration names {config.RootFs.DiffIds.Count}");
+            }
+
+            foreach (var (diffId, file) in config.RootFs.DiffIds.Zip(image.Layers))
+            {
+                if (!catalog.Layers.Contains(diffId))
+                {
+                    _layers.Add(catalog.Layers.Add(archive.Open(file), diffId, cancellationToken));
+                }
+            }
+
+            var names = image.Names.Select(ImageStore.ParseTag).ToList();
+            var id = catalog.Add(image.ConfigJson, names, null).Id;
+            report(new ImageEvent("load", id, names.FirstOrDefault()?.ToString() ?? id));
+            loaded.AddRange(names.Count == 0 ? [new LoadedImage(id, null)] : names.Select(n => new LoadedImage(id, n.FamiliarTag)));
+        }
+
+        return loaded;
+    }
+
+    public void Dispose()
+    {
+        FileTree.Remove(ArchivePath);
+        FileTree.Remove(_folder);
+        catalog.RemoveUnused(_layers);
+    }
+}
