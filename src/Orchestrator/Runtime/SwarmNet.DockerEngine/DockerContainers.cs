@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -27,16 +26,15 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     private readonly PauseContainers _pauses;
     private readonly ContainerLocks _locks = new();
     private readonly ILogger _logger;
-    private readonly ConcurrentDictionary<string, ContainerRecord> _containers = new(StringComparer.Ordinal);
-    private readonly SemaphoreSlim _looking = new(1, 1);
+    private readonly ContainerCache _cache;
     private readonly CancellationTokenSource _stopping = new();
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _watching = Task.CompletedTask;
 
     private DockerContainers(DockerEngineOptions options, ILogger<DockerContainers>? logger)
     {
         (_options, _logger, _runtime) = (options, (ILogger?)logger ?? NullLogger.Instance, new NamespaceRuntime(options));
         _engine = new DockerApi(options.Socket);
+        _cache = new ContainerCache(options, _engine, _runtime);
         _pauses = new PauseContainers(_engine);
     }
 
@@ -44,7 +42,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     public event Action<EngineMessage>? Happened;
 
     /// <inheritdoc />
-    public Task Changed => Volatile.Read(ref _changed).Task;
+    public Task Changed => _cache.Changed;
 
     /// <summary>What the engine said of itself at the start (<c>GET /info</c>).</summary>
     public JsonNode Info { get; private set; } = new JsonObject();
@@ -74,7 +72,8 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
                 EngineMessage.Text((await engine._engine.AskAsync(HttpMethod.Get, "/version", timeout.Token))?[nameof(ApiVersion)]);
             var since = DateTimeOffset.UtcNow;
             await engine.LookAtAllAsync(timeout.Token);
-            engine._watching = engine.WatchAsync(since);
+            engine._watching = new EventWatcher(options, engine._engine, engine.HandleAsync, engine.LookAtAllAsync, engine._logger)
+                .RunAsync(since, engine._stopping.Token);
             return engine;
         }
         catch (OperationCanceledException e) when (timeout.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
@@ -93,13 +92,13 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     }
 
     /// <inheritdoc />
-    public IReadOnlyList<ContainerRecord> List() => [.. _containers.Values.OrderByDescending(container => container.Created)];
+    public IReadOnlyList<ContainerRecord> List() => [.. _cache.Records.Values.OrderByDescending(container => container.Created)];
 
     /// <inheritdoc />
-    public ContainerRecord? OwnedBy(string owner) => _containers.Values.FirstOrDefault(container => container.Config.Owner == owner);
+    public ContainerRecord? OwnedBy(string owner) => _cache.Records.Values.FirstOrDefault(container => container.Config.Owner == owner);
 
     /// <inheritdoc />
-    public ContainerRecord? Find(string id) => _containers.GetValueOrDefault(id);
+    public ContainerRecord? Find(string id) => _cache.Find(id);
 
     /// <inheritdoc />
     public async Task<string> EnsureImageAsync(string name, string registryAuth, PullPolicy policy, CancellationToken cancellationToken)
@@ -139,7 +138,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     /// <inheritdoc />
     public async Task<ContainerRecord> CreateAsync(ContainerConfig config, string image, CancellationToken cancellationToken)
     {
-        var request = ContainerRequest.ToJson(ContainerRequest.Of(config, image, FolderOf(config.Owner)));
+        var request = ContainerRequest.ToJson(ContainerRequest.Of(config, image, _cache.FolderOf(config.Owner)));
         if (NetworkSetup == NetworkSetup.Pause)
         {
             PauseRequest.Share(request);
@@ -152,20 +151,20 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     /// <inheritdoc />
     public Task ConnectAsync(string id, Sandbox sandbox, CancellationToken cancellationToken)
     {
-        var container = Get(id);
+        var container = _cache.Get(id);
         if (sandbox.NamespacePath.Length == 0)
         {
             return Task.CompletedTask;
         }
 
-        var folder = FolderOf(container);
+        var folder = _cache.FolderOf(container);
         Directory.CreateDirectory(folder);
         var joined = new JoinedNetwork(sandbox.Endpoints, sandbox.Ports, sandbox.GatewayInterface);
         File.WriteAllText(Path.Combine(folder, "network.json"), JsonSerializer.Serialize(joined, DockerEngineJson.Default.JoinedNetwork));
-        File.WriteAllText(Path.Combine(folder, "hosts"), ContainerEnvironment.Hosts(container.Config.Spec, container.Hostname, sandbox));
+        File.WriteAllText(Path.Combine(folder, "hosts"), sandbox.HostsFile(container.Config.Spec, container.Hostname));
         File.WriteAllText(Path.Combine(folder, "resolv.conf"), sandbox.ResolvConf);
         _runtime.Provide(id, sandbox.NamespacePath);
-        _containers[id] = container with { Endpoints = joined.Endpoints, Ports = joined.Ports };
+        _cache.Records[id] = container with { Endpoints = joined.Endpoints, Ports = joined.Ports };
         return Task.CompletedTask;
     }
 
@@ -175,11 +174,11 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
 
     /// <inheritdoc />
     public async Task<bool> WaitUntilHealthyAsync(string id, CancellationToken cancellationToken) =>
-        (await WaitUntilAsync(id, container => container.Health != "starting", cancellationToken))?.Health != "unhealthy";
+        (await _cache.WaitUntilAsync(id, container => container.Health != "starting", cancellationToken))?.Health != "unhealthy";
 
     /// <inheritdoc />
     public async Task<bool> WaitUntilUnhealthyAsync(string id, CancellationToken cancellationToken) =>
-        await WaitUntilAsync(id, container => container.Health == "unhealthy", cancellationToken) is { IsRunning: true };
+        await _cache.WaitUntilAsync(id, container => container.Health == "unhealthy", cancellationToken) is { IsRunning: true };
 
     /// <inheritdoc />
     public Task<(int ExitCode, string Output)> RunAsync(string id, ExecRequest request, CancellationToken cancellationToken) => DockerExec.RunAsync(_engine, id, request, cancellationToken);
@@ -189,7 +188,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     {
         var seconds = grace is { } time ? string.Create(CultureInfo.InvariantCulture, $"?t={Math.Ceiling(time.TotalSeconds)}") : "";
         await _engine.AskAsync(HttpMethod.Post, $"/containers/{id}/stop{seconds}", cancellationToken);
-        await LookAtAsync(id, cancellationToken);
+        await LookForAsync(id, cancellationToken);
     }
 
     /// <inheritdoc />
@@ -205,7 +204,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
         }
 
         await _locks.RunAsync(id, () => _pauses.RemoveAsync(id, cancellationToken), cancellationToken);
-        Forget(id);
+        _cache.Forget(id);
     }
 
     /// <inheritdoc />
@@ -216,11 +215,15 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
             CultureInfo.InvariantCulture,
             $"/containers/{id}/logs?timestamps=1&stdout={(query.Output ? 1 : 0)}&stderr={(query.Error ? 1 : 0)}&follow={(query.Follow ? 1 : 0)}&since={since}&tail={query.Tail?.ToString(CultureInfo.InvariantCulture) ?? "all"}");
         await using var stream = await _engine.OpenAsync(HttpMethod.Get, path, cancellationToken);
-        await foreach (var line in LogStream.ReadAsync(stream, hasFrames: !Get(id).Config.Spec.Tty, cancellationToken))
+        await foreach (var line in LogStream.ReadAsync(stream, hasFrames: !_cache.Get(id).Config.Spec.Tty, cancellationToken))
         {
             yield return line;
         }
     }
+
+    /// <summary>Asks the engine how a container is now, by its name, its id or the start of that. Null for none, and for one that is none of ours.</summary>
+    /// <exception cref="ContainerException">The engine does not answer.</exception>
+    public Task<ContainerRecord?> LookForAsync(string id, CancellationToken cancellationToken) => _cache.RefreshAsync(id, cancellationToken);
 
     /// <summary>Lets go of the engine; containers go on running.</summary>
     public async ValueTask DisposeAsync()
@@ -229,7 +232,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
         await _watching;
         _engine.Dispose();
         _pauses.Dispose();
-        _looking.Dispose();
+        _cache.Dispose();
         _stopping.Dispose();
     }
 
@@ -245,7 +248,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
             }
             catch (ContainerException e) when (e.Error == ContainerError.Unavailable && Environment.TickCount64 - started < _options.Patience.TotalMilliseconds)
             {
-                await Task.Delay(s_retry, cancellationToken);
+                await Task.Delay(EventWatcher.RetryDelay, cancellationToken);
             }
         }
     }
@@ -275,14 +278,14 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
         {
             try
             {
-                var container = Get(id);
+                var container = _cache.Get(id);
                 await JoinAsync(container, cancellationToken);
                 await _pauses.StartAsync(container, _runtime.NamespaceOf(id), cancellationToken);
                 await ask();
             }
             finally
             {
-                await LookAtAsync(id, CancellationToken.None);
+                await LookForAsync(id, CancellationToken.None);
                 await ReleaseAsync(id);
             }
         },
@@ -298,14 +301,8 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
         }
     }
 
-    private static string UnixTime(DateTimeOffset time) =>
+    internal static string UnixTime(DateTimeOffset time) =>
         string.Create(CultureInfo.InvariantCulture, $"{time.ToUnixTimeSeconds()}.{time.Ticks % TimeSpan.TicksPerSecond * 100:D9}");
-
-    private string FolderOf(string name) => Path.Combine(_options.RunFolder, "containers", name);
-
-    private string FolderOf(ContainerRecord container) => FolderOf(ContainerRequest.FilesOf(container));
-
-    private ContainerRecord Get(string id) => Find(id) ?? throw new ContainerException($"No such container: {id}", ContainerError.NotFound);
 
     private async Task<JsonNode?> FindImageAsync(string name, CancellationToken cancellationToken)
     {
@@ -319,34 +316,41 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
         }
     }
 
-    /// <summary>Waits until the container is so, has ended or is gone; the container then, null in the last case.</summary>
-    private async Task<ContainerRecord?> WaitUntilAsync(string id, Func<ContainerRecord, bool> condition, CancellationToken cancellationToken)
+    private async Task HandleAsync(EngineMessage message)
     {
-        while (true)
+        Happened?.Invoke(message);
+        if (message is { Type: "network", Action: "create" or "destroy" })
         {
-            var changed = Changed;
-            if (Find(id) is not { IsRunning: true } container || condition(container))
-            {
-                return Find(id);
-            }
+            await LookAtNetworksAsync(_stopping.Token);
+        }
 
-            await changed.WaitAsync(cancellationToken);
+        if (message.Type != "container" || !message.Attributes.ContainsKey(ContainerRequest.OwnerLabel) || message.Action.StartsWith("exec_", StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        await LookForAsync(message.Id, _stopping.Token);
+        if (message.Action is "die" or "destroy")
+        {
+            await _locks.RunAsync(message.Id, () => ReleaseAsync(message.Id), _stopping.Token);
         }
     }
 
-    private void TellChange() => Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    private async Task LookAtNetworksAsync(CancellationToken cancellationToken) =>
+        ConfigurationNetworks = NetworkAnswer.ReadConfigurations(await _engine.AskAsync(HttpMethod.Get, "/networks", cancellationToken));
 
-    private void Forget(string id)
+    private async Task LookAtAllAsync(CancellationToken cancellationToken)
     {
-        if (_containers.TryRemove(id, out var container))
+        await LookAtNetworksAsync(cancellationToken);
+        var present = (await _engine.ListContainersAsync(ContainerRequest.OwnerLabel, cancellationToken)).Select(container => EngineMessage.Text(container?["Id"]));
+        foreach (var id in present.Union(_cache.Records.Keys).Union(await _pauses.AdoptAsync(cancellationToken)))
         {
-            _runtime.Withdraw(id);
-            if (FolderOf(container) is var folder && !_containers.Values.Any(other => FolderOf(other) == folder) && Directory.Exists(folder))
-            {
-                Directory.Delete(folder, recursive: true);
-            }
-
-            TellChange();
+            // It may have ended, or be gone, without our hearing of it.
+            await LookForAsync(id, cancellationToken);
+            await _locks.RunAsync(id, () => ReleaseAsync(id), cancellationToken);
         }
     }
+
+    [LoggerMessage(4302, LogLevel.Warning, "Each task gets a pause container, and takes longer to start. To do without, {Problem}")]
+    private partial void LogPause(string problem);
 }

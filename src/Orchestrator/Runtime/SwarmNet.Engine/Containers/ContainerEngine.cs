@@ -1,13 +1,10 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Engine.Containers.Confinement;
-using SwarmNet.Engine.Containers.Receivers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Volumes;
-using SwarmNet.Linux;
 using SwarmNet.Protocol;
-using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers;
 
@@ -16,31 +13,29 @@ namespace SwarmNet.Engine.Containers;
 /// over the same folders takes them up. One process per state folder.
 /// </summary>
 /// <remarks>
-/// A container with an owner gets its network from that (<see cref="IOwnedContainers.ConnectAsync"/>) and is started by nobody else. Those of people are on the networks that they ask for, and
-/// their restart policies hold.
+/// A container with an owner gets its network from that (<see cref="IOwnedContainers.ConnectAsync"/>) and is started by nobody else.
+/// Standalone containers join the networks that they ask for, and their restart policies apply.
 /// </remarks>
 public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers, IAsyncDisposable
 {
-    private readonly ContainerEngineOptions _options;
-    private readonly TimeProvider _time;
-    private readonly ILogger _logger;
+    private readonly string _cgroupParent;
     private readonly ImageStore _images;
     private readonly ImagePuller? _puller;
-    private readonly IContainerNetworks _networks;
     private readonly ContainerTable _containers = new();
     private readonly ContainerMaker _maker;
-    private readonly MemoryVolumes _memoryVolumes;
-    private readonly EventThread _events = new();
-    private readonly List<Container> _nameless = [];
+    private readonly ContainerExecs _execs;
+    private readonly ContainerSupervisor _supervisor;
+    private readonly ContainerNetworking _networking;
+    private readonly ContainerRemoval _removal;
+    private readonly ContainerLifecycle _lifecycle;
+    private readonly ContainerFileAccess _files;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly string _bootId = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
-    private OciRuntime? _runtime;
 
     /// <summary>Takes up the containers that run.</summary>
     /// <param name="options">Folders and limits.</param>
     /// <param name="images">Images of this host; its <c>IsInUse</c> is set to this engine's containers.</param>
     /// <param name="puller">Gets images that are not here; there are no others when null.</param>
-    /// <param name="networks">For containers of people; only the host's network and none when null.</param>
+    /// <param name="networks">For standalone containers; only the host's network and none when null.</param>
     /// <param name="time">Clock; the system's when null.</param>
     /// <param name="logger">Logger; none when null.</param>
     public ContainerEngine(
@@ -51,11 +46,20 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         TimeProvider? time = null,
         ILogger<ContainerEngine>? logger = null)
     {
-        (_options, _images, _puller, _time, _logger) = (options, images, puller, time ?? TimeProvider.System, (ILogger?)logger ?? NullLogger.Instance);
-        _networks = networks ?? new PlainNetworks(options.RunFolder);
-        Volumes = new VolumeStore(Path.Combine(options.StateFolder, "volumes"), _time, _logger);
-        _memoryVolumes = new MemoryVolumes(Volumes);
-        _maker = new ContainerMaker(options, images, Volumes, _containers, () => Runtime().Features(), _time);
+        (_cgroupParent, _images, _puller) = (options.CgroupParent, images, puller);
+        var (clock, log) = (time ?? TimeProvider.System, (ILogger?)logger ?? NullLogger.Instance);
+        Volumes = new VolumeStore(Path.Combine(options.StateFolder, "volumes"), clock, log);
+
+        // A missing runtime is looked for again at each use.
+        var runtime = new Lazy<OciRuntime>(() => OciRuntime.Find(options), LazyThreadSafetyMode.PublicationOnly);
+        var volumes = new ContainerVolumes(Volumes, _containers, log);
+        _maker = new(options, images, Volumes, _containers, runtime, clock);
+        _execs = new(options, _maker, runtime);
+        _supervisor = new(options, _containers, images, volumes, runtime, _execs, clock, log);
+        _networking = new(_containers, networks ?? new PlainNetworks(options.RunFolder));
+        _removal = new(_containers, volumes, _networking, _supervisor, clock, log);
+        _lifecycle = new(options, _maker, _containers, volumes, _networking, _supervisor, _removal, clock, log, _stopping.Token);
+        _files = new(_containers, images, _maker, volumes, _supervisor);
         foreach (var folder in new[] { _maker.Folder, options.RunFolder, OciRuntime.RootFolder(options) })
         {
             Directory.CreateDirectory(folder);
@@ -64,35 +68,36 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         images.IsInUse = id => _containers.All.Any(c => c.File.ImageId == id);
         foreach (var folder in Directory.GetDirectories(_maker.Folder))
         {
-            if (Container.Open(folder, _logger) is { } container)
+            if (Container.Open(folder, log) is { } container)
             {
                 _containers.Add("", () => container);
-                _memoryVolumes.Adopt(container, container.File.MountPoints);
+                volumes.Adopt(container);
             }
-            else if (Nameless(folder) is { } lost)
+            else if (_supervisor.OpenOrphan(folder) is { } lost)
             {
-                _nameless.Add(lost);
+                _removal.Orphans.Add(lost);
             }
         }
 
         // Only now: one that has ended must not take a volume from one that is not read yet.
-        foreach (var container in _containers.All.Concat(_nameless))
+        foreach (var container in _containers.All.Concat(_removal.Orphans))
         {
-            TakeUp(container);
+            _supervisor.Adopt(container);
+            _ = _lifecycle.FollowEndAsync(container);
             if (container.Process is null)
             {
-                TryRemove(() => _memoryVolumes.Release(container));
+                volumes.Release(container);
             }
         }
 
         foreach (var warning in HostConfinement.Current.Warnings())
         {
-            LogUnconfined(warning);
+            LogUnconfined(log, warning);
         }
     }
 
     /// <summary>Something happened to a container. Handlers must not block.</summary>
-    public event Action<ContainerEvent>? Happened;
+    public event Action<ContainerEvent>? Happened { add => _containers.Happened += value; remove => _containers.Happened -= value; }
 
     /// <summary>The volumes of this host.</summary>
     public VolumeStore Volumes { get; }
@@ -101,26 +106,13 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     public Task Changed => _containers.Changed;
 
     /// <summary>
-    /// To be called once, when what containers need is there: removes what is left of those of which nothing is known any more, and starts those of people whose policy
+    /// To be called once, when what containers need is there: removes what is left of those of which nothing is known any more, and starts standalone ones whose policy
     /// says so.
     /// </summary>
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
-        await StartupCleanup.WaitAsync(_nameless.Select(lost => (lost.Id, DeleteAsync(lost))), _time, _logger, cancellationToken);
-        _nameless.RemoveAll(lost => lost.Removal.Task.IsCompleted);
-        TryRemove(_memoryVolumes.UnmountUnused);
-        var known = _containers.All.Concat(_nameless).Select(c => c.Id).ToHashSet(StringComparer.Ordinal);
-        foreach (var folder in Directory.GetDirectories(_maker.Folder).Where(f => !known.Contains(Path.GetFileName(f))))
-        {
-            TryRemove(() => FileTree.Remove(folder));
-        }
-
-        foreach (var volume in Volumes.List().Where(v => v.ContainerId.Length > 0 && !known.Contains(v.ContainerId)))
-        {
-            RemoveUnlessShared(volume);
-        }
-
-        await ResumePeoplesAsync(cancellationToken);
+        await _removal.RemoveLeftoversAsync(_maker.Folder, cancellationToken);
+        await _lifecycle.ResumeAsync(cancellationToken);
     }
 
     /// <inheritdoc />
@@ -143,9 +135,8 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     /// <inheritdoc />
     public async Task<ContainerRecord> CreateAsync(ContainerConfig config, string image, CancellationToken cancellationToken)
     {
-        _ = Runtime();
-        var container = await Task.Run(() => _maker.Make(config, _images.Inspect(image), Delete), cancellationToken);
-        Tell("create", container);
+        var container = await Task.Run(() => _maker.Make(config, _images.Inspect(image), _removal.Delete), cancellationToken);
+        _containers.Publish("create", container);
         return container.Record();
     }
 
@@ -159,69 +150,143 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         var container = _containers.Get(id);
         var old = container.File.Config.Name;
         _containers.Rename(container, name);
-        Tell("rename", container, "oldName", "/" + old);
-    }
-
-    /// <inheritdoc />
-    public async Task UpdateAsync(string id, ResourceRequirements? resources, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken)
-    {
-        var container = _containers.Get(id);
-        await container.Gate.WaitAsync(cancellationToken);
-        var before = container.File.Config;
-        try
-        {
-            container.Change(file => file with { Config = file.Config with { Resources = resources ?? file.Config.Resources, Host = change(file.Config.Host) } });
-            _maker.Remake(container);
-            if (container.IsRunning)
-            {
-                await ApplyLimitsAsync(container, cancellationToken);
-            }
-        }
-        catch
-        {
-            container.Change(file => file with { Config = before });
-            throw;
-        }
-        finally
-        {
-            container.Gate.Release();
-        }
-
-        Tell("update", container);
+        _containers.Publish("rename", container, "oldName", "/" + old);
     }
 
     /// <inheritdoc />
     public Task RemoveAsync(string id, bool force, CancellationToken cancellationToken) => RemoveAsync(id, force, withVolumes: true, cancellationToken);
 
     /// <inheritdoc />
-    public async Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken)
+    public Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken) =>
+        _removal.RemoveAsync(id, force, withVolumes, cancellationToken);
+
+    /// <inheritdoc />
+    public Task UpdateAsync(string id, ResourceRequirements? resources, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken) =>
+        _lifecycle.UpdateAsync(id, resources, change, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task StartAsync(string id, CancellationToken cancellationToken) =>
+        await _lifecycle.StartAsync(_containers.Get(id), cancellationToken);
+
+    /// <inheritdoc />
+    public async Task StopAsync(string id, TimeSpan? grace, CancellationToken cancellationToken) =>
+        await _lifecycle.StopAsync(_containers.Get(id), grace, cancellationToken);
+
+    /// <inheritdoc />
+    public void Kill(string id, int signal) => _lifecycle.Kill(id, signal);
+
+    /// <inheritdoc />
+    public async Task PauseAsync(string id, bool isPaused, CancellationToken cancellationToken) =>
+        await _supervisor.PauseAsync(_containers.Get(id), isPaused, cancellationToken);
+
+    /// <inheritdoc />
+    public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) =>
+        _networking.ConnectAsync(id, network, request, cancellationToken);
+
+    /// <inheritdoc />
+    public Task DisconnectAsync(string id, string network, CancellationToken cancellationToken) =>
+        _networking.DisconnectAsync(id, network, cancellationToken);
+
+    /// <inheritdoc />
+    public Task UnlinkAsync(string id, string alias, CancellationToken cancellationToken) =>
+        _networking.UnlinkAsync(id, alias, cancellationToken);
+
+    /// <inheritdoc />
+    public Task<ContainerFiles> OpenFilesAsync(string id, FileAccess access, CancellationToken cancellationToken) =>
+        _files.OpenFilesAsync(id, access, cancellationToken);
+
+    /// <inheritdoc />
+    public Task<IReadOnlyList<ContainerChange>> ListChangesAsync(string id, CancellationToken cancellationToken) =>
+        _files.ListChangesAsync(id, cancellationToken);
+
+    /// <inheritdoc />
+    public Task<ImageRecord> CommitAsync(string id, CommitRequest request, CancellationToken cancellationToken) =>
+        _files.CommitAsync(id, request, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task<IReadOnlyList<IReadOnlyList<string>>> ListProcessesAsync(
+        string id, IReadOnlyList<string> arguments, CancellationToken cancellationToken) =>
+        await ContainerExecs.ListProcessesAsync(_containers.Get(id), arguments, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task<IAttachedProcess> StartExecAsync(string id, ExecRequest request, CancellationToken cancellationToken) =>
+        await _execs.StartAsync(_containers.Get(id), request, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task<(int ExitCode, string Output)> RunAsync(string id, ExecRequest request, CancellationToken cancellationToken) =>
+        await _execs.RunAsync(_containers.Get(id), request, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task<bool> WaitUntilHealthyAsync(string id, CancellationToken cancellationToken)
     {
         var container = _containers.Get(id);
-        if (!force && container.Record() is { State: ContainerState.Running or ContainerState.Paused or ContainerState.Restarting } running)
+        if (container.Health is not { } health)
         {
-            throw new ContainerException(
-                $"cannot remove container \"/{running.Name}\": container is {running.State.ToString().ToLowerInvariant()}: stop the container before removing or force remove",
-                ContainerError.Conflict);
+            return true;
         }
 
-        if (!withVolumes)
+        await Task.WhenAny(health.Healthy, health.Unhealthy, container.Supervision!).WaitAsync(cancellationToken);
+        return !health.Unhealthy.IsCompleted;
+    }
+
+    /// <inheritdoc />
+    public async Task<bool> WaitUntilUnhealthyAsync(string id, CancellationToken cancellationToken)
+    {
+        var container = _containers.Get(id);
+        if (container.Supervision is { } supervision)
         {
-            Volumes.List().Where(volume => volume.ContainerId == container.Id).ToList().ForEach(volume => Volumes.Keep(volume.Name));
+            await Task.WhenAny(supervision, container.Health?.Unhealthy ?? supervision).WaitAsync(cancellationToken);
+            return !supervision.IsCompleted;
         }
 
-        container.Restarting?.Cancel();
-        Signal(container, SIGKILL);
-        await container.HoldForRemovalAsync(cancellationToken);
+        return false;
+    }
+
+    /// <inheritdoc />
+    public async Task<int> WaitAsync(string id, WaitCondition condition, CancellationToken cancellationToken)
+    {
+        var container = _containers.Get(id);
+        switch (condition)
+        {
+            case WaitCondition.Removed:
+                return await container.Removal.Task.WaitAsync(cancellationToken);
+            case WaitCondition.NextExit:
+                return await container.NextEnd.WaitAsync(cancellationToken);
+            default:
+                await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
+                return container.File.ExitCode;
+        }
+    }
+
+    /// <inheritdoc />
+    public IAsyncEnumerable<ContainerLogEntry> ReadLogAsync(string id, ContainerLogQuery query, CancellationToken cancellationToken)
+    {
+        var container = _containers.Get(id);
+        return ContainerLogLimits.Read(container.File.Config.LogDriver).IsReadable
+            ? _supervisor.LogOf(container).ReadAsync(query, cancellationToken) : throw new ContainerException("configured logging driver does not support reading");
+    }
+
+    /// <inheritdoc />
+    public IAttachedProcess Attach(string id)
+    {
+        var container = _containers.Get(id);
+        return new ContainerAttachment(container, _supervisor.LogOf(container));
+    }
+
+    /// <inheritdoc />
+    public void Resize(string id, ushort rows, ushort columns) => ContainerAttachment.Resize(_containers.Get(id), rows, columns);
+
+    /// <inheritdoc />
+    public ContainerStats? ReadStats(string id)
+    {
+        var container = _containers.Get(id);
         try
         {
-            if (_containers.All.Contains(container))
-            {
-                await DeleteAsync(container);
-            }
+            return container.Process is { HasEnded: false, Pid: > 0 and var pid } ? ContainerStats.Read(container.File.Cgroup, pid) : null;
         }
-        finally
+        catch (IOException)
         {
-            container.Gate.Release();
+            return null; // it ended meanwhile
         }
     }
 
@@ -229,7 +294,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
-        foreach (var container in _containers.All.Concat(_nameless))
+        foreach (var container in _containers.All.Concat(_removal.Orphans))
         {
             container.Health?.Dispose();
             container.Process?.Dispose();
@@ -246,121 +311,13 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
             container.Log?.Dispose();
         }
 
-        _events.Dispose();
+        _supervisor.Dispose();
         if (_containers.All.Count == 0)
         {
-            Cgroups.Remove(_options.CgroupParent);
-        }
-    }
-
-    /// <summary>Tells who listens.</summary>
-    private void Tell(string action, Container container, string detail = "", string value = "") =>
-        Happened?.Invoke(new ContainerEvent(action, container.Record(), detail.Length == 0 ? null : KeyValuePair.Create(detail, value)));
-
-    private OciRuntime Runtime() => _runtime ??= OciRuntime.Find(_options);
-
-    private ContainerLog LogOf(Container container)
-    {
-        lock (container)
-        {
-            if (container.Log is null)
-            {
-                var options = ContainerLogLimits.Read(container.File.Config.LogDriver);
-                container.Log = new ContainerLog(container, ContainerLogLimits.Of(options), _time);
-                if (options.HasReceiver)
-                {
-                    var source = LogSource.Of(container.Record(), options, _options.Hostname ?? Environment.MachineName);
-                    container.Delivery = new LogDelivery(container.Log, Path.Combine(container.LogFolder, "delivered"), options, source, _time, _logger);
-                }
-            }
-
-            return container.Log;
-        }
-    }
-
-    /// <summary>What was started where nothing says any more what it is. Null where nothing was started.</summary>
-    private Container? Nameless(string folder)
-    {
-        var id = Path.GetFileName(folder);
-        return !File.Exists(Path.Combine(folder, "io", "shim")) ? null : new Container(folder, new ContainerFile
-        {
-            Id = id,
-            Config = new ContainerConfig { Spec = new ContainerSpec(), Owner = "nobody" },
-            ImageId = "",
-            Created = _time.GetUtcNow(),
-            StartedAt = _time.GetUtcNow(),
-            BootId = _bootId,
-            Cgroup = Cgroups.PathOf(_options.CgroupParent, id),
-
-            // The script's lock is a folder.
-            IsFromFormat1 = Directory.Exists(Path.Combine(folder, "io", "lock")),
-        });
-    }
-
-    /// <summary>Kills and removes the container with its folder, cgroups, network and anonymous volumes.</summary>
-    private async Task DeleteAsync(Container container)
-    {
-        if (container is { Process: { HasEnded: false } process, Supervision: { } supervision })
-        {
-            process.Signal(SIGKILL);
-            await supervision;
-        }
-
-        await ForgetRunAsync(container);
-        if (container.Delivery is { } delivery)
-        {
-            await delivery.FinishAsync();
-            await delivery.DisposeAsync();
-        }
-
-        if (container.Owner.Length == 0)
-        {
-            await _networks.LeaveAsync(container.Id, CancellationToken.None);
-        }
-
-        await Task.Run(() => Delete(container));
-    }
-
-    private void Delete(Container container)
-    {
-        container.IsLeaving = true;
-        container.Dispose();
-        Cgroups.RemoveOf(container.File.Cgroup);
-        TryRemove(() => FileTree.Remove(container.Folder));
-        foreach (var volume in Volumes.List().Where(v => v.ContainerId == container.Id))
-        {
-            RemoveUnlessShared(volume);
-        }
-
-        _containers.Remove(container.Id);
-        container.Removal.TrySetResult(container.File.ExitCode);
-        Tell("destroy", container);
-    }
-
-    private void RemoveUnlessShared(VolumeRecord volume) => TryRemove(() =>
-    {
-        if (!Volumes.TryRemove(volume.Name, () => _containers.All.Any(other => other.Id != volume.ContainerId && other.File.MountPoints.Any(mount => mount.Volume == volume.Name))))
-        {
-            Volumes.Keep(volume.Name);
-        }
-    });
-
-    /// <summary>What cannot be removed stays, and is tried again when the engine starts: no container keeps its host from working by what it leaves behind.</summary>
-    private void TryRemove(Action remove)
-    {
-        try
-        {
-            remove();
-        }
-        catch (Exception failure) when (failure is LinuxException or IOException)
-        {
-            LogNotRemoved(failure.Message);
+            Cgroups.Remove(_cgroupParent);
         }
     }
 
     [LoggerMessage(4209, LogLevel.Warning, "Less protection than by default: {Warning}")]
-    private partial void LogUnconfined(string warning);
-
-    [LoggerMessage(4208, LogLevel.Error, "What a container left behind cannot all be removed, which is tried again at the next start: {Error}")]
-    private partial void LogNotRemoved(string error);
+    private static partial void LogUnconfined(ILogger logger, string warning);
 }

@@ -15,7 +15,7 @@ internal sealed class ContainerMaker(
     ImageStore images,
     VolumeStore volumes,
     ContainerTable containers,
-    Func<RuntimeFeatures> runtime,
+    Lazy<OciRuntime> runtime,
     TimeProvider time)
 {
     public string Folder { get; } = Path.Combine(options.StateFolder, "containers");
@@ -25,6 +25,7 @@ internal sealed class ContainerMaker(
     public Container Make(ContainerConfig config, ImageRecord image, Action<Container> undo)
     {
         var spec = config.Spec;
+        _ = runtime.Value;
         HostConfinement.Check(spec.Privileges);
         config = config with { LogDriver = ContainerLogLimits.WithDefaults(config.LogDriver, options.LogDriver) };
         _ = ContainerLogLimits.Read(config.LogDriver);
@@ -73,7 +74,9 @@ internal sealed class ContainerMaker(
     }
 
     /// <summary>The image's file tree, for names of users and folders.</summary>
-    public LayerView ViewOf(ImageRecord? image) => new([.. image?.Config.RootFs.DiffIds.Select(images.Layers.PathOf) ?? []]);
+    public LayerView ViewOf(Container container) => ViewOf(images.Find(container.File.ImageId));
+
+    private LayerView ViewOf(ImageRecord? image) => new([.. image?.Config.RootFs.DiffIds.Select(images.Layers.PathOf) ?? []]);
 
     /// <summary>What depends on the network: namespace, hosts, name servers. Stored at once with the options that it follows from, where those are new.</summary>
     public static void Connect(Container container, Sandbox sandbox, HostOptions? host = null)
@@ -87,7 +90,7 @@ internal sealed class ContainerMaker(
             Ports = sandbox.Ports,
             IsChangingNetworks = false,
         });
-        var hosts = ContainerEnvironment.Hosts(container.File.Config.Spec, container.File.Hostname, sandbox);
+        var hosts = sandbox.HostsFile(container.File.Config.Spec, container.File.Hostname);
 
         // In place: a container that runs has the files mounted, not their names.
         File.WriteAllText(Path.Combine(container.Folder, "resolv.conf"), sandbox.ResolvConf);
@@ -173,7 +176,7 @@ internal sealed class ContainerMaker(
     private void MakeBundle(Container container, LayerView view, ImageConfig? defaults)
     {
         var (config, file) = (container.File.Config, container.File);
-        var features = runtime();
+        var features = runtime.Value.Features();
         var plan = MountPlan.Make(container, defaults, view, volumes, features);
         container.Change(file => file with { Subpaths = plan.Subpaths, MountPoints = plan.Points });
         var mounts = plan.Mounts;

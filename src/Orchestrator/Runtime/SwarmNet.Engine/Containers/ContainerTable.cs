@@ -2,12 +2,14 @@ using System.Collections.Concurrent;
 
 namespace SwarmNet.Engine.Containers;
 
-/// <summary>The containers of an engine, by id and by name.</summary>
+/// <summary>The containers of an engine, by id and by name, and their events.</summary>
 internal sealed class ContainerTable
 {
     private readonly ConcurrentDictionary<string, Container> _containers = new(StringComparer.Ordinal);
     private readonly Lock _naming = new();
     private TaskCompletionSource _changed = NewSignal();
+
+    public event Action<ContainerEvent>? Happened;
 
     public ICollection<Container> All => _containers.Values;
 
@@ -44,6 +46,9 @@ internal sealed class ContainerTable
             container.Change(file => file with { Config = file.Config with { Name = name } });
         }
     }
+
+    public void Publish(string action, Container container, string detail = "", string value = "") =>
+        Happened?.Invoke(new ContainerEvent(action, container.Record(), detail.Length == 0 ? null : KeyValuePair.Create(detail, value)));
 
     public void Remove(string id)
     {

@@ -7,7 +7,7 @@ namespace SwarmNet.Engine.Containers;
 /// Scopes of systemd: processes that it did not start, but groups, shows and accounts for (systemd.scope(5)). A container's belongs to no unit of the
 /// daemon, so that stopping or restarting the daemon's unit touches none.
 /// </summary>
-internal static class SystemdScope
+public static class SystemdScope
 {
     private const string Service = "org.freedesktop.systemd1";
     private const string Manager = "org.freedesktop.systemd1.Manager";
@@ -23,7 +23,7 @@ internal static class SystemdScope
 
     /// <summary>Where the processes of a scope are in every cgroup hierarchy.</summary>
     /// <param name="parent">A group's name; the slice is called after it. Dashes would make a slice within a slice (systemd.slice(5)).</param>
-    /// <param name="id">The container's.</param>
+    /// <param name="id">What the scope is named after, such as a container id.</param>
     public static string PathOf(string parent, string id) =>
         $"/{string.Concat(parent.Trim('/').Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'))}.slice/swarmnet-{id}.scope";
 

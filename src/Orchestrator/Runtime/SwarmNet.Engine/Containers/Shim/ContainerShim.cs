@@ -16,7 +16,7 @@ public static unsafe class ContainerShim
     private const string Unified = "/sys/fs/cgroup/unified";
 
     /// <summary>What starts this program again. Of <c>dotnet program.dll</c> the process's own file is the runtime's.</summary>
-    internal static IReadOnlyList<string> ThisProgram => Path.GetFileName(Environment.ProcessPath) == "dotnet"
+    public static IReadOnlyList<string> ThisProgram => Path.GetFileName(Environment.ProcessPath) == "dotnet"
         ? [Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]]
         : [Environment.ProcessPath!];
 

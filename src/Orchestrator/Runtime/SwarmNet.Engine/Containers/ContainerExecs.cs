@@ -1,48 +1,14 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using SwarmNet.Engine.Images;
 
 namespace SwarmNet.Engine.Containers;
 
-// What is seen of a container, and done in it.
-public sealed partial class ContainerEngine
+/// <summary>Runs further processes in containers, health checks among them, and lists a container's processes.</summary>
+internal sealed class ContainerExecs(ContainerEngineOptions options, ContainerMaker maker, Lazy<OciRuntime> runtime)
 {
-    /// <inheritdoc />
-    public IAsyncEnumerable<ContainerLogEntry> ReadLogAsync(string id, ContainerLogQuery query, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<IReadOnlyList<string>>> ListProcessesAsync(Container container, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
     {
-        var container = _containers.Get(id);
-        return ContainerLogLimits.Read(container.File.Config.LogDriver).IsReadable
-            ? LogOf(container).ReadAsync(query, cancellationToken) : throw new ContainerException("configured logging driver does not support reading");
-    }
-
-    /// <inheritdoc />
-    public IAttachedProcess Attach(string id)
-    {
-        var container = _containers.Get(id);
-        return new ContainerAttachment(container, LogOf(container));
-    }
-
-    /// <inheritdoc />
-    public void Resize(string id, ushort rows, ushort columns) => ContainerAttachment.Resize(_containers.Get(id), rows, columns);
-
-    /// <inheritdoc />
-    public ContainerStats? ReadStats(string id)
-    {
-        var container = _containers.Get(id);
-        try
-        {
-            return container.Process is { HasEnded: false, Pid: > 0 and var pid } ? ContainerStats.Read(container.File.Cgroup, pid) : null;
-        }
-        catch (IOException)
-        {
-            return null; // it ended meanwhile
-        }
-    }
-
-    /// <inheritdoc />
-    public async Task<IReadOnlyList<IReadOnlyList<string>>> ListProcessesAsync(string id, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
-    {
-        var processes = Cgroups.Folders(_containers.Get(id).File.Cgroup).SelectMany(folder => File.ReadAllLines(Path.Combine(folder, "cgroup.procs"))).ToHashSet(StringComparer.Ordinal);
+        var processes = Cgroups.Folders(container.File.Cgroup).SelectMany(folder => File.ReadAllLines(Path.Combine(folder, "cgroup.procs"))).ToHashSet(StringComparer.Ordinal);
         using var ps = Process.Start(new ProcessStartInfo("ps", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var error = ps.StandardError.ReadToEndAsync(cancellationToken);
         var lines = (await ps.StandardOutput.ReadToEndAsync(cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -58,18 +24,16 @@ public sealed partial class ContainerEngine
         return [titles, .. lines.Skip(1).Select(line => line.Split(' ', titles.Length, StringSplitOptions.RemoveEmptyEntries)).Where(cells => processes.Contains(cells[column]))];
     }
 
-    /// <inheritdoc />
-    public async Task<IAttachedProcess> StartExecAsync(string id, ExecRequest request, CancellationToken cancellationToken)
+    public async Task<IAttachedProcess> StartAsync(Container container, ExecRequest request, CancellationToken cancellationToken)
     {
-        var container = _containers.Get(id);
         if (!container.IsRunning)
         {
-            throw new ContainerException($"Container {id} is not running", ContainerError.Conflict);
+            throw new ContainerException($"Container {container.Id} is not running", ContainerError.Conflict);
         }
 
         var path = await WriteExecAsync(container, $"exec-{Guid.NewGuid():N}.json", request.Command, Change, cancellationToken);
-        var terminalSocket = request.HasTerminal ? Path.Combine(_options.RunFolder, $"tty-{Guid.NewGuid().ToString("N")[..12]}") : null;
-        return await ContainerExec.StartAsync(Runtime(), container, path, terminalSocket, cancellationToken);
+        var terminalSocket = request.HasTerminal ? Path.Combine(options.RunFolder, $"tty-{Guid.NewGuid().ToString("N")[..12]}") : null;
+        return await ContainerExec.StartAsync(runtime.Value, container, path, terminalSocket, cancellationToken);
 
         void Change(JsonObject process)
         {
@@ -87,7 +51,7 @@ public sealed partial class ContainerEngine
 
             if (request.User.Length > 0)
             {
-                var resolved = ContainerUser.Resolve(_maker.ViewOf(_images.Find(container.File.ImageId)), request.User, []);
+                var resolved = ContainerUser.Resolve(maker.ViewOf(container), request.User, []);
                 process["user"] = new JsonObject { ["uid"] = resolved.Uid, ["gid"] = resolved.Gid };
             }
 
@@ -101,10 +65,9 @@ public sealed partial class ContainerEngine
         static JsonArray All() => new([.. ContainerCapabilities.Everything().Select(c => (JsonNode)JsonValue.Create(c)!)]);
     }
 
-    /// <inheritdoc />
-    public async Task<(int ExitCode, string Output)> RunAsync(string id, ExecRequest request, CancellationToken cancellationToken)
+    public async Task<(int ExitCode, string Output)> RunAsync(Container container, ExecRequest request, CancellationToken cancellationToken)
     {
-        await using var process = await StartExecAsync(id, request with { HasTerminal = false, IsPrivileged = false }, cancellationToken);
+        await using var process = await StartAsync(container, request with { HasTerminal = false, IsPrivileged = false }, cancellationToken);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var tail = new OutputTail();
         var reading = Task.WhenAll(tail.ReadAsync(process.Output, long.MaxValue, ending.Token), tail.ReadAsync(process.Error!, long.MaxValue, ending.Token));
@@ -117,6 +80,13 @@ public sealed partial class ContainerEngine
         return (exitCode, tail.ToString());
     }
 
+    public async Task<(int ExitCode, string Output)> ProbeAsync(Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
+    {
+        var path = await WriteExecAsync(container, "health.json", command, static _ => { }, cancellationToken);
+        return await runtime.Value.RunAsync(
+            ["exec", "--process", path, container.Id], cancellationToken, container.File.Config.Spec.OomScoreAdj);
+    }
+
     private static async Task<string> WriteExecAsync(
         Container container, string name, IReadOnlyList<string> command, Action<JsonObject> change, CancellationToken cancellationToken)
     {
@@ -126,12 +96,5 @@ public sealed partial class ContainerEngine
         var path = Path.Combine(container.Folder, name);
         await File.WriteAllTextAsync(path, process.ToJsonString(), cancellationToken);
         return path;
-    }
-
-    private async Task<(int ExitCode, string Output)> ProbeAsync(Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
-    {
-        var path = await WriteExecAsync(container, "health.json", command, static _ => { }, cancellationToken);
-        return await Runtime().RunAsync(
-            ["exec", "--process", path, container.Id], cancellationToken, container.File.Config.Spec.OomScoreAdj);
     }
 }

@@ -1,15 +1,14 @@
 using SwarmNet.Engine.Containers.Files;
-using SwarmNet.Engine.Containers.Shim;
 using SwarmNet.Engine.Images;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers;
 
-// The files of containers: copied, compared, made into images.
-public sealed partial class ContainerEngine
+/// <summary>Opens containers' files, compares them with their images, and commits them to new images.</summary>
+internal sealed class ContainerFileAccess(
+    ContainerTable containers, ImageStore images, ContainerMaker maker, ContainerVolumes volumes, ContainerSupervisor supervisor)
 {
-    /// <inheritdoc />
     public async Task<ContainerFiles> OpenFilesAsync(string id, FileAccess access, CancellationToken cancellationToken)
     {
         var container = await HoldAsync(id, cancellationToken);
@@ -23,9 +22,8 @@ public sealed partial class ContainerEngine
             }
 
             await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
-            VolumeMounts.Write(container, Volumes);
-            _memoryVolumes.Hold(user, container.File.MountPoints);
-            var (root, mounts) = await ImageStore.OnThread(() => StoppedRoot.Mount(container, _images.Layers.Folder, access));
+            volumes.Hold(user, container);
+            var (root, mounts) = await ImageStore.OnThread(() => StoppedRoot.Mount(container, images.Layers.Folder, access));
             if (access == FileAccess.Read)
             {
                 // However long that takes, nobody waits for it.
@@ -35,13 +33,13 @@ public sealed partial class ContainerEngine
             return new ContainerFiles(container, root, User, Tell, () =>
             {
                 mounts.Dispose();
-                TryRemove(() => _memoryVolumes.Release(user));
+                volumes.Release(user);
                 Release();
             });
         }
         catch
         {
-            TryRemove(() => _memoryVolumes.Release(user));
+            volumes.Release(user);
             Release();
             throw;
         }
@@ -55,28 +53,26 @@ public sealed partial class ContainerEngine
             }
         }
 
-        void Tell(string action) => this.Tell(action, container);
+        void Tell(string action) => containers.Publish(action, container);
 
-        ContainerUser User() => ContainerUser.Resolve(_maker.ViewOf(_images.Find(container.File.ImageId)), container.File.User, []);
+        ContainerUser User() => ContainerUser.Resolve(maker.ViewOf(container), container.File.User, []);
     }
 
-    /// <inheritdoc />
     public Task<IReadOnlyList<ContainerChange>> ListChangesAsync(string id, CancellationToken cancellationToken)
     {
-        var container = _containers.Get(id);
+        var container = containers.Get(id);
         return Task.Run(() => Compare(container, static changes => changes.List()), cancellationToken);
     }
 
-    /// <inheritdoc />
     public async Task<ImageRecord> CommitAsync(string id, CommitRequest request, CancellationToken cancellationToken)
     {
         var container = await HoldAsync(id, cancellationToken);
         var isFrozen = false;
         try
         {
-            isFrozen = request.IsPausing && await TryPauseAsync(id, true, cancellationToken);
-            var image = await _images.CommitAsync(
-                _images.Inspect(container.File.ImageId),
+            isFrozen = request.IsPausing && await TryPauseAsync(container, true, cancellationToken);
+            var image = await images.CommitAsync(
+                images.Inspect(container.File.ImageId),
                 file => Compare(container, changes =>
                 {
                     changes.Archive(file, cancellationToken);
@@ -86,14 +82,14 @@ public sealed partial class ContainerEngine
                 request,
                 string.Join(' ', container.File.Command),
                 cancellationToken);
-            Tell("commit", container, "imageID", image.Id);
+            containers.Publish("commit", container, "imageID", image.Id);
             return image;
         }
         finally
         {
             if (isFrozen)
             {
-                await TryPauseAsync(id, false, CancellationToken.None);
+                await TryPauseAsync(container, false, CancellationToken.None);
             }
 
             container.Gate.Release();
@@ -101,11 +97,11 @@ public sealed partial class ContainerEngine
     }
 
     /// <summary>False when it is so already, or does not run: it may end at any moment.</summary>
-    private async Task<bool> TryPauseAsync(string id, bool isPaused, CancellationToken cancellationToken)
+    private async Task<bool> TryPauseAsync(Container container, bool isPaused, CancellationToken cancellationToken)
     {
         try
         {
-            await PauseAsync(id, isPaused, cancellationToken);
+            await supervisor.PauseAsync(container, isPaused, cancellationToken);
             return true;
         }
         catch (ContainerException e) when (e.Error == ContainerError.Conflict)
@@ -117,7 +113,7 @@ public sealed partial class ContainerEngine
     /// <summary>The container, which is neither started nor removed until its gate is released.</summary>
     private async Task<Container> HoldAsync(string id, CancellationToken cancellationToken)
     {
-        var container = _containers.Get(id);
+        var container = containers.Get(id);
         await container.Gate.WaitAsync(cancellationToken);
         if (container.Removal.Task.IsCompleted)
         {
@@ -131,7 +127,7 @@ public sealed partial class ContainerEngine
     private T Compare<T>(Container container, Func<ChangedFiles, T> work)
     {
         using var written = new ScopedTree(FileDescriptor.Open(Path.Combine(container.Folder, "upper"), O_PATH | O_DIRECTORY));
-        return work(new ChangedFiles(_maker.ViewOf(_images.Find(container.File.ImageId)), written));
+        return work(new ChangedFiles(maker.ViewOf(container), written));
     }
 
     /// <summary>The root that its first process has; null when it does not run.</summary>

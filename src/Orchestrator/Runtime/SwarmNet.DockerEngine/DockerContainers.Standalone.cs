@@ -6,10 +6,10 @@ using SwarmNet.Engine.Containers;
 
 namespace SwarmNet.DockerEngine;
 
-// Containers that people make by the engine's own means, on networks that it does not know.
+// Standalone containers that Docker's clients create, on networks that Docker Engine does not know.
 public sealed partial class DockerContainers
 {
-    /// <summary>Where people's containers are put on networks; null while there are none but the engine's.</summary>
+    /// <summary>Where standalone containers are put on networks; null while there are none but the engine's.</summary>
     public IContainerNetworks? Networks { get; private set; }
 
     /// <summary>Sets <see cref="Networks"/>, takes up the networks of containers that still run, and removes those of the others.</summary>
@@ -51,7 +51,7 @@ public sealed partial class DockerContainers
         host["Runtime"] = NamespaceRuntime.Name;
         host.Remove("PortBindings");
         host["Binds"] = new JsonArray(
-            [.. (host["Binds"] as JsonArray ?? []).Select(bind => bind!.DeepClone()), .. ContainerRequest.NetworkFiles(FolderOf(folder)).Select(bind => (JsonNode)JsonValue.Create(bind)!)]);
+            [.. (host["Binds"] as JsonArray ?? []).Select(bind => bind!.DeepClone()), .. ContainerRequest.NetworkFiles(_cache.FolderOf(folder)).Select(bind => (JsonNode)JsonValue.Create(bind)!)]);
         if (NetworkSetup == NetworkSetup.Pause)
         {
             PauseRequest.Share(create);

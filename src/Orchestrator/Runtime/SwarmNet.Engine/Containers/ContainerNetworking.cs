@@ -1,0 +1,130 @@
+using SwarmNet.Engine.Networks;
+
+namespace SwarmNet.Engine.Containers;
+
+/// <summary>Connects standalone containers to their networks and links. A container with an owner gets its network from that owner.</summary>
+internal sealed class ContainerNetworking(ContainerTable containers, IContainerNetworks networks)
+{
+    private const string OthersNetwork = "container:";
+
+    public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) => ChangeNetworksAsync(
+        id,
+        host => host with
+        {
+            NetworkMode = host.NetworkMode == "none" ? network : host.NetworkMode,
+            Networks = new Dictionary<string, EndpointRequest>(host.Networks.Where(n => n.Key != "none")) { [network] = request },
+        },
+        cancellationToken);
+
+    public Task DisconnectAsync(string id, string network, CancellationToken cancellationToken) => ChangeNetworksAsync(
+        id,
+        host =>
+        {
+            // It may have been given by its id, and be taken by its name.
+            var end = containers.Get(id).File.Endpoints.FirstOrDefault(e => e.IsOf(network)) ?? new ContainerEndpoint(network, network, []);
+            var others = host.Networks.Where(n => !end.IsOf(n.Key)).ToDictionary();
+            var isMain = end.IsOf(host.NetworkMode == "default" ? "bridge" : host.NetworkMode);
+            return isMain || others.Count < host.Networks.Count
+                ? host with { NetworkMode = isMain ? others.Keys.FirstOrDefault("none") : host.NetworkMode, Networks = others }
+                : throw new ContainerException($"container {id} is not connected to network {network}", ContainerError.Conflict);
+        },
+        cancellationToken);
+
+    public Task UnlinkAsync(string id, string alias, CancellationToken cancellationToken) => ChangeNetworksAsync(
+        id,
+        host => host.Networks.Any(network => network.Value.Links.Any(link => link.Alias == alias))
+            ? host with { Networks = host.Networks.ToDictionary(network => network.Key, network => network.Value with { Links = [.. network.Value.Links.Where(link => link.Alias != alias)] }) }
+            : throw new ContainerException($"Could not find link: {alias}", ContainerError.NotFound),
+        cancellationToken);
+
+    /// <summary>Prepares the network of a container that is about to start.</summary>
+    public async Task JoinAsync(Container container, CancellationToken cancellationToken)
+    {
+        if (container.Owner.Length == 0)
+        {
+            ContainerMaker.SetLinked(container, [.. LinkedVariables(container)]);
+            ContainerMaker.Connect(container, await SandboxOfAsync(container, cancellationToken));
+        }
+    }
+
+    public Task LeaveAsync(Container container) =>
+        container.Owner.Length == 0 ? networks.LeaveAsync(container.Id, CancellationToken.None) : Task.CompletedTask;
+
+    /// <summary>Adopts the network of a container that an earlier process started.</summary>
+    public async Task AdoptAsync(Container container, CancellationToken cancellationToken)
+    {
+        if (container.File is { IsChangingNetworks: true } file)
+        {
+            // Nobody was told that the change is made: it is undone.
+            LocalSandbox.RemoveInterfaces(file.NetworkNamespace, but: [file.GatewayInterface, .. file.Endpoints.Select(end => end.Interface)]);
+            ContainerMaker.Connect(container, await networks.JoinAsync(container.Record(), cancellationToken));
+        }
+        else if (!container.File.Config.Host.NetworkMode.StartsWith(OthersNetwork, StringComparison.Ordinal))
+        {
+            await networks.JoinAsync(container.Record(), cancellationToken);
+        }
+    }
+
+    /// <summary>What it is told of those that it is linked to on the default bridge. On others their names are enough, and they may come later.</summary>
+    private IEnumerable<string> LinkedVariables(Container container)
+    {
+        var (name, host) = (container.File.Config.Name, container.File.Config.Host);
+        return host is not { NetworkMode: "default" or "bridge" } ? [] : host.RequestOf("bridge").Links.SelectMany(link =>
+        {
+            var other = containers.Named(link.Container) ?? containers.All.FirstOrDefault(c => c.Id.StartsWith(link.Container, StringComparison.Ordinal)) ?? throw ContainerException.NoSuch(link.Container);
+            return other.IsRunning && other.File.Endpoints is [{ Addresses.Count: > 0 }, ..] ? LinkVariables.Of(name, link.Alias, other.Record())
+                : throw new ContainerException($"Cannot link to a non running container: /{link.Container} AS /{name}/{link.Alias}", ContainerError.Conflict);
+        });
+    }
+
+    private async Task ChangeNetworksAsync(string id, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken)
+    {
+        var container = containers.Get(id);
+        if (container.File.Config.Host.NetworkMode is var mode && (mode == "host" || mode.StartsWith(OthersNetwork, StringComparison.Ordinal)))
+        {
+            throw new ContainerException("container sharing network namespace with another container or host cannot be connected to any other network", ContainerError.Conflict);
+        }
+
+        await container.Gate.WaitAsync(cancellationToken);
+        try
+        {
+            var before = container.Record();
+            var host = change(before.Config.Host);
+            if (!container.IsRunning)
+            {
+                container.Change(file => file with { Config = file.Config with { Host = host } });
+                return;
+            }
+
+            container.Change(static file => file with { IsChangingNetworks = true });
+            try
+            {
+                ContainerMaker.Connect(container, await networks.ChangeAsync(before with { Config = before.Config with { Host = host } }, cancellationToken), host);
+            }
+            catch
+            {
+                ContainerMaker.Connect(container, await networks.ChangeAsync(before, CancellationToken.None));
+                throw;
+            }
+        }
+        finally
+        {
+            container.Gate.Release();
+        }
+    }
+
+    private async Task<Sandbox> SandboxOfAsync(Container container, CancellationToken cancellationToken)
+    {
+        var mode = container.File.Config.Host.NetworkMode;
+        if (!mode.StartsWith(OthersNetwork, StringComparison.Ordinal))
+        {
+            return await networks.JoinAsync(container.Record(), cancellationToken);
+        }
+
+        var key = mode[OthersNetwork.Length..];
+        var other = containers.All.FirstOrDefault(c => c.Id == key || c.File.Config.Name == key) ?? throw ContainerException.NoSuch(key);
+        return other.IsRunning
+            ? new Sandbox(other.File.NetworkNamespace, [], await File.ReadAllTextAsync(Path.Combine(other.Folder, "resolv.conf"), cancellationToken))
+            : throw new ContainerException($"cannot join network of a non running container: {other.Id}", ContainerError.Conflict);
+    }
+}

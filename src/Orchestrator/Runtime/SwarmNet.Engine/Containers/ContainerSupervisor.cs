@@ -1,0 +1,294 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Containers.Confinement;
+using SwarmNet.Engine.Containers.Receivers;
+using SwarmNet.Engine.Containers.Shim;
+using SwarmNet.Engine.Images;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Engine.Containers;
+
+/// <summary>Launches or adopts a container's shim, watches its output and health, and records its exit.</summary>
+internal sealed partial class ContainerSupervisor(
+    ContainerEngineOptions options,
+    ContainerTable containers,
+    ImageStore images,
+    ContainerVolumes volumes,
+    Lazy<OciRuntime> runtime,
+    ContainerExecs execs,
+    TimeProvider time,
+    ILogger logger) : IDisposable
+{
+    private readonly EventThread _events = new();
+    private readonly string _bootId = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
+    private readonly Lock _loading = new();
+    private bool _hasLoadedAppArmor;
+
+    public void Launch(Container container, bool isByPolicy)
+    {
+        LoadAppArmor(container);
+        volumes.Hold(container, container);
+        var log = LogOf(container);
+        if (container.File.FinishedAt is not null)
+        {
+            // Not what a start left that never ended: its shim may be about to begin.
+            container.EmptyIo();
+        }
+
+        log.BeginRun();
+        container.Change(file => file with
+        {
+            StartedAt = time.GetUtcNow(),
+            FinishedAt = null,
+            BootId = _bootId,
+            ExitCode = 0,
+            Error = "",
+            IsOutOfMemory = false,
+            IsStopped = false,
+            Restarts = isByPolicy ? file.Restarts + 1 : 0,
+        });
+        container.IsPaused = false;
+        var file = container.File;
+        var order = new ShimOrder
+        {
+            Folder = container.Folder,
+            Id = file.Id,
+            Cgroup = file.Cgroup,
+            Layers = images.Layers.Folder,
+            Lower = file.Lower,
+            Runtime = runtime.Value.Path,
+            RuntimeRoot = runtime.Value.Root,
+            NetworkNamespace = file.NetworkNamespace,
+            HasTerminal = file.Config.Spec.Tty,
+            HasInput = file.Config.Spec.OpenStdin,
+            Subpaths = file.Subpaths,
+        };
+        var program = options.Shim.Count > 0 ? options.Shim : ContainerShim.ThisProgram;
+        Supervise(container, ContainerProcess.Start(container, program, order, _events, log.Notify, reason => LogWithoutScope(container.Id, reason)));
+        if (container.IsToBeRemoved)
+        {
+            container.Process!.GiveUpMounting();
+        }
+    }
+
+    // At construction: a container that was started has a shim, or its exit code, or neither after the machine's restart.
+    public void Adopt(Container container)
+    {
+        if (container.File is not { StartedAt: not null } file)
+        {
+            return;
+        }
+
+        var log = LogOf(container);
+        if (file.FinishedAt is not null || file.BootId != _bootId)
+        {
+            if (file.FinishedAt is null)
+            {
+                Record(container, ContainerProcess.ExitCode(container) ?? 255);
+            }
+
+            log.TryDrain(isLast: true);
+            return;
+        }
+
+        if (File.Exists(Path.Combine(container.IoFolder, "shim")))
+        {
+            Supervise(container, ContainerProcess.Adopt(container, _events, log.Notify));
+            container.IsPaused = Cgroups.IsFrozen(file.Cgroup);
+            OomScore.Repair(file.Cgroup, file.Config.Spec.OomScoreAdj);
+            WatchHealth(container);
+            log.Notify();
+        }
+    }
+
+    /// <summary>A container that was started and whose record is lost; null if nothing was started there.</summary>
+    public Container? OpenOrphan(string folder)
+    {
+        var id = Path.GetFileName(folder);
+        return !File.Exists(Path.Combine(folder, "io", "shim")) ? null : new Container(folder, new ContainerFile
+        {
+            Id = id,
+            Config = new ContainerConfig { Spec = new ContainerSpec(), Owner = "nobody" },
+            ImageId = "",
+            Created = time.GetUtcNow(),
+            StartedAt = time.GetUtcNow(),
+            BootId = _bootId,
+            Cgroup = Cgroups.PathOf(options.CgroupParent, id),
+
+            // The script's lock is a folder.
+            IsFromFormat1 = Directory.Exists(Path.Combine(folder, "io", "lock")),
+        });
+    }
+
+    public ContainerLog LogOf(Container container)
+    {
+        lock (container)
+        {
+            if (container.Log is null)
+            {
+                var driver = ContainerLogLimits.Read(container.File.Config.LogDriver);
+                container.Log = new ContainerLog(container, ContainerLogLimits.Of(driver), time);
+                if (driver.HasReceiver)
+                {
+                    var source = LogSource.Of(container.Record(), driver, options.Hostname ?? Environment.MachineName);
+                    container.Delivery = new LogDelivery(container.Log, Path.Combine(container.LogFolder, "delivered"), driver, source, time, logger);
+                }
+            }
+
+            return container.Log;
+        }
+    }
+
+    public void WatchHealth(Container container)
+    {
+        if (container.IsRunning && HealthSettings.Of(container.File.Config.Spec.Healthcheck, images.Find(container.File.ImageId)?.Config.Config?.Healthcheck) is { } settings)
+        {
+            container.Health = new HealthMonitor(
+                settings, (command, cancellation) => execs.ProbeAsync(container, command, cancellation), status => containers.Publish($"health_status: {status}", container), time);
+        }
+    }
+
+    /// <summary>Signals the first process; false when it does not run.</summary>
+    public bool Signal(Container container, int signal)
+    {
+        if (container.Process?.Signal(signal) != true)
+        {
+            return false;
+        }
+
+        containers.Publish("kill", container, "signal", signal.ToString(CultureInfo.InvariantCulture));
+        return true;
+    }
+
+    public async Task PauseAsync(Container container, bool isPaused, CancellationToken cancellationToken)
+    {
+        var id = container.Id;
+        if (!container.IsRunning || container.IsPaused == isPaused)
+        {
+            throw new ContainerException(
+                !container.IsRunning ? $"container {id} is not running" : isPaused ? $"container {id} is already paused" : $"container {id} is not paused", ContainerError.Conflict);
+        }
+
+        if (!await TryRunAsync(container, [isPaused ? "pause" : "resume"], cancellationToken))
+        {
+            throw new ContainerException($"container {id} is not running", ContainerError.Conflict);
+        }
+
+        container.IsPaused = isPaused;
+        containers.Publish(isPaused ? "pause" : "unpause", container);
+    }
+
+    /// <summary>Gives a running container the limits of its bundle.</summary>
+    public async Task ApplyLimitsAsync(Container container, CancellationToken cancellationToken)
+    {
+        var resources = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(container.Folder, "config.json"), cancellationToken))!["linux"]!["resources"]!.AsObject();
+        resources.Remove("devices");
+        var path = Path.Combine(container.Folder, "resources.json");
+        await File.WriteAllTextAsync(path, resources.ToJsonString(), cancellationToken);
+        await TryRunAsync(container, ["update", "--resources", path], cancellationToken);
+    }
+
+    /// <summary>Takes from the runtime what a shim that was killed has left there: a process perhaps, and the name, which the next start needs.</summary>
+    public async Task ForgetRunAsync(Container container)
+    {
+        if (Directory.Exists(Path.Combine(OciRuntime.RootFolder(options), container.Id)))
+        {
+            await runtime.Value.RunAsync(["delete", "--force", container.Id], CancellationToken.None);
+        }
+    }
+
+    public void Dispose() => _events.Dispose();
+
+    private void LoadAppArmor(Container container)
+    {
+        lock (_loading)
+        {
+            if (!_hasLoadedAppArmor && !container.File.Config.Host.Privileged && HostConfinement.Current.AppArmorOf(container.File.Config.Spec.Privileges) is not null)
+            {
+                AppArmorProfile.Load(HostConfinement.Current.AppArmorParser!);
+                _hasLoadedAppArmor = true;
+            }
+        }
+    }
+
+    private void Supervise(Container container, ContainerProcess process)
+    {
+        container.Process = process;
+        container.IsFollowed = container.Owner.Length == 0;
+        container.Supervision = Task.Run(() => SuperviseAsync(container, process));
+    }
+
+    private async Task SuperviseAsync(Container container, ContainerProcess process)
+    {
+        int exitCode;
+        try
+        {
+            exitCode = await process.Ended;
+        }
+        catch (OperationCanceledException)
+        {
+            // The engine ends; the container does not.
+            return;
+        }
+        catch (Exception e)
+        {
+            LogLost(container.Id, e.Message);
+            exitCode = 255;
+        }
+
+        container.Health?.Dispose();
+        if (container.Log?.TryDrain(isLast: true) == false)
+        {
+            LogNotKept(container.Id);
+        }
+
+        await ForgetRunAsync(container);
+        volumes.Release(container);
+        Record(container, exitCode);
+        process.Dispose();
+        Cgroups.RemoveOf(container.File.Cgroup);
+        container.TellEnd();
+    }
+
+    private void Record(Container container, int exitCode)
+    {
+        var failure = ContainerProcess.Failure(container) ?? "";
+        if (failure.Length > 0 && exitCode is 0 or 1)
+        {
+            // The runtime's own code; Docker's says why.
+            exitCode = RuntimeFailure.ExitCode(failure);
+        }
+
+        var isOutOfMemory = File.Exists(Path.Combine(container.IoFolder, "oom"));
+        container.Change(file => file with { FinishedAt = time.GetUtcNow(), ExitCode = exitCode, Error = failure, IsOutOfMemory = isOutOfMemory });
+        if (isOutOfMemory)
+        {
+            containers.Publish("oom", container);
+        }
+
+        containers.Publish("die", container, "exitCode", exitCode.ToString(CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Has the runtime do something to a container that runs; false when that has ended meanwhile.</summary>
+    private async Task<bool> TryRunAsync(Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
+    {
+        var process = container.Process;
+        var (exitCode, output) = await runtime.Value.RunAsync([.. command, container.Id], cancellationToken);
+        if (exitCode != 0 && process is { HasExited: false })
+        {
+            throw new ContainerException($"OCI runtime {command[0]} failed: {output.Trim()}", ContainerError.NotStarted);
+        }
+
+        return exitCode == 0;
+    }
+
+    [LoggerMessage(4203, LogLevel.Warning, "Container {ContainerId} runs outside of systemd's scopes: {Reason}")]
+    private partial void LogWithoutScope(string containerId, string reason);
+
+    [LoggerMessage(4202, LogLevel.Error, "Container {ContainerId}: the last lines of its output could not be written to its log")]
+    private partial void LogNotKept(string containerId);
+
+    [LoggerMessage(4201, LogLevel.Error, "Container {ContainerId}: its process could not be watched: {Error}")]
+    private partial void LogLost(string containerId, string error);
+}

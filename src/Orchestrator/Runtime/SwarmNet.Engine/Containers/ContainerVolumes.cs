@@ -1,0 +1,57 @@
+using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Containers.Shim;
+using SwarmNet.Engine.Volumes;
+using SwarmNet.Linux;
+
+namespace SwarmNet.Engine.Containers;
+
+/// <summary>Keeps volumes mounted while containers use them, and removes anonymous volumes with their containers.</summary>
+internal sealed partial class ContainerVolumes(VolumeStore store, ContainerTable containers, ILogger logger)
+{
+    private readonly MemoryVolumes _memory = new(store);
+
+    public void Adopt(Container container) => _memory.Adopt(container, container.File.MountPoints);
+
+    /// <summary>Makes the container's volumes ready to be mounted, until <paramref name="user"/> releases them.</summary>
+    public void Hold(object user, Container container)
+    {
+        VolumeMounts.Write(container, store);
+        _memory.Hold(user, container.File.MountPoints);
+    }
+
+    public void Release(object user) => TryRemove(() => _memory.Release(user));
+
+    public void UnmountUnused() => TryRemove(_memory.UnmountUnused);
+
+    /// <summary>Lets a container's anonymous volumes outlive it.</summary>
+    public void Keep(Container container) =>
+        store.List().Where(volume => volume.ContainerId == container.Id).ToList().ForEach(volume => store.Keep(volume.Name));
+
+    /// <summary>Removes the anonymous volumes of containers that are gone, unless another container uses them.</summary>
+    public void RemoveAnonymous(Func<string, bool> isGone) =>
+        store.List().Where(volume => volume.ContainerId.Length > 0 && isGone(volume.ContainerId)).ToList().ForEach(RemoveUnlessShared);
+
+    /// <summary>What cannot be removed stays, and is tried again when the engine starts: no container keeps its host from working by what it leaves behind.</summary>
+    public void TryRemove(Action remove)
+    {
+        try
+        {
+            remove();
+        }
+        catch (Exception failure) when (failure is LinuxException or IOException)
+        {
+            LogNotRemoved(failure.Message);
+        }
+    }
+
+    private void RemoveUnlessShared(VolumeRecord volume) => TryRemove(() =>
+    {
+        if (!store.TryRemove(volume.Name, () => containers.All.Any(other => other.Id != volume.ContainerId && other.File.MountPoints.Any(mount => mount.Volume == volume.Name))))
+        {
+            store.Keep(volume.Name);
+        }
+    });
+
+    [LoggerMessage(4208, LogLevel.Error, "What a container left behind cannot all be removed, which is tried again at the next start: {Error}")]
+    private partial void LogNotRemoved(string error);
+}
