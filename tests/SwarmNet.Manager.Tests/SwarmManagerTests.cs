@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Control;
 using SwarmNet.Protocol;
 
@@ -19,7 +20,7 @@ public sealed class SwarmManagerTests
     [Test]
     public async Task A_new_swarm_has_its_first_objects()
     {
-        await using var manager = await SwarmManager.BootstrapAsync(Options(), default);
+        await using var manager = await ManagerFactory.BootstrapAsync(Options(), default);
         await Wait.Until(manager.Store, view => view.Nodes.Get(manager.NodeId)!.Attachments.Count == 1, "the node has its ingress address");
 
         var view = manager.Store.View;
@@ -59,7 +60,7 @@ public sealed class SwarmManagerTests
     [Test]
     public async Task Twenty_replicas_are_assigned_quickly_and_spread()
     {
-        await using var manager = await SwarmManager.BootstrapAsync(Options(), default);
+        await using var manager = await ManagerFactory.BootstrapAsync(Options(), default);
         await AddReadyNodes(manager, "n1", "n2");
         var network = await manager.Control.CreateNetworkAsync(
             new NetworkSpec { Annotations = new Annotations { Name = "demo" }, DriverConfig = new Driver { Name = "overlay" } }, default);
@@ -84,15 +85,15 @@ public sealed class SwarmManagerTests
     public async Task Reopening_finds_everything_and_goes_on()
     {
         string nodeId, clusterId, serviceId;
-        await using (var manager = await SwarmManager.BootstrapAsync(Options(), default))
+        await using (var manager = await ManagerFactory.BootstrapAsync(Options(), default))
         {
             (nodeId, clusterId) = (manager.NodeId, manager.ClusterId);
             serviceId = (await manager.Control.CreateServiceAsync(Specs.Replicated("web", 3), default)).Id;
             await Wait.Until(manager.Store, view => view.TasksOfService(serviceId).Count == 3, "three tasks are there");
         }
 
-        Assert.That(SwarmManager.Exists(_folder.Path), Is.True);
-        await using var reopened = await SwarmManager.OpenAsync(Options(), default);
+        Assert.That(ManagerFolder.Exists(_folder.Path), Is.True);
+        await using var reopened = await ManagerFactory.OpenAsync(Options(), default);
         Assert.That((reopened.NodeId, reopened.ClusterId), Is.EqualTo((nodeId, clusterId)));
         Assert.That(reopened.Security.Certificate.Identity.ClusterId, Is.EqualTo(clusterId));
         Assert.That(reopened.Store.View.Services.Get(serviceId)!.Spec.Annotations.Name, Is.EqualTo("web"));
@@ -100,25 +101,25 @@ public sealed class SwarmManagerTests
         var service = reopened.Store.View.Services.Get(serviceId)!;
         await reopened.Control.UpdateServiceAsync(serviceId, service.Meta.Version.Index, Specs.Replicated("web", 5), RollbackMode.None, default);
         await Wait.Until(reopened.Store, view => view.TasksOfService(serviceId).Count == 5, "it has scaled up");
-        await Assert.ThrowsAsync<InvalidOperationException>(() => SwarmManager.BootstrapAsync(Options(), default));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => ManagerFactory.BootstrapAsync(Options(), default));
     }
 
     [Test]
     public async Task A_manager_whose_certificate_files_are_gone_makes_new_ones()
     {
-        await using (await SwarmManager.BootstrapAsync(Options(), default))
+        await using (await ManagerFactory.BootstrapAsync(Options(), default))
         {
         }
 
         Directory.Delete(Path.Combine(_folder.Path, "certificates"), recursive: true);
-        await using var reopened = await SwarmManager.OpenAsync(Options(), default);
+        await using var reopened = await ManagerFactory.OpenAsync(Options(), default);
         Assert.That(reopened.Security.Certificate.Identity.NodeId, Is.EqualTo(reopened.NodeId));
     }
 
     [Test]
     public async Task A_folder_without_a_manager_is_refused_with_a_sentence()
     {
-        var error = await Assert.ThrowsAsync<InvalidDataException>(() => SwarmManager.OpenAsync(Options(), default));
+        var error = await Assert.ThrowsAsync<InvalidDataException>(() => ManagerFactory.OpenAsync(Options(), default));
         Assert.That(error!.Message, Does.Contain("manager.json"));
     }
 
@@ -139,7 +140,7 @@ public sealed class SwarmManagerTests
             DefaultAddressPool = [pool],
         };
         Assert.That(
-            (await Assert.ThrowsAsync<ControlException>(() => SwarmManager.BootstrapAsync(options, default)))!.Message, Is.EqualTo(text));
+            (await Assert.ThrowsAsync<ControlException>(() => ManagerFactory.BootstrapAsync(options, default)))!.Message, Is.EqualTo(text));
         Assert.That(Directory.EnumerateFileSystemEntries(_folder.Path), Is.Empty);
     }
 

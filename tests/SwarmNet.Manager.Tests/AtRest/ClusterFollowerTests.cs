@@ -82,7 +82,7 @@ public sealed class ClusterFollowerTests
         await using var follower = Follow(file);
         await UpdateAsync(spec => spec.EncryptionConfig.AutoLockManagers = true);
         await UntilAsync(() => IsSealed(), "it is sealed");
-        Assert.That(NodeSecurity.Load(Folder, SwarmManager.CertificateKey(Folder, follower.UnlockKey)).Certificate.Identity.NodeId, Is.EqualTo("n"));
+        Assert.That(NodeSecurity.Load(Folder, ManagerFolder.CertificateKey(Folder, follower.UnlockKey)).Certificate.Identity.NodeId, Is.EqualTo("n"));
         Assert.That(() => NodeSecurity.Load(Folder), Throws.TypeOf<CaException>());
         await UpdateAsync(spec => spec.EncryptionConfig.AutoLockManagers = false);
         await UntilAsync(() => !IsSealed(), "it is in the clear");

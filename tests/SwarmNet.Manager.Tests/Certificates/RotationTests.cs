@@ -72,7 +72,7 @@ public sealed class RotationTests
         await using var managers = await TestManagers.StartAsync(1);
         var root = (await managers.Leader.ChangeAsync(spec => spec.CaConfig.ForceRotate++)).RootCa;
         var backup = SwarmBackup.Open(managers.Leader.CreateBackup(), null);
-        await using var restored = await SwarmManager.RestoreAsync(
+        await using var restored = await ManagerFactory.RestoreAsync(
             new SwarmManagerOptions { StateDirectory = managers.Folder(2), AdvertiseAddr = managers.Address(2) }, backup, force: true, cancellationToken);
         Assert.That(restored.Security.Certificate.Root.Pem.ToArray(), Is.EqualTo(root.CaCert.ToByteArray()));
         await restored.Store.ReportAsync(restored.Security.Certificate);
@@ -84,7 +84,7 @@ public sealed class RotationTests
     {
         using var folder = new TempFolder();
         var spec = new ClusterSpec { CaConfig = new CAConfig { NodeCertExpiry = TimeSpan.FromHours(5).ToDuration() } };
-        await using var first = await SwarmManager.BootstrapAsync(new SwarmManagerOptions { StateDirectory = folder.Path, AdvertiseAddr = "127.0.0.1:1", ClusterSpec = spec }, cancellationToken);
+        await using var first = await ManagerFactory.BootstrapAsync(new SwarmManagerOptions { StateDirectory = folder.Path, AdvertiseAddr = "127.0.0.1:1", ClusterSpec = spec }, cancellationToken);
         await using var managers = await TestManagers.StartAsync(1);
         await managers.Leader.ChangeAsync(changed => changed.CaConfig.NodeCertExpiry = TimeSpan.FromHours(7).ToDuration());
         var joined = await managers.EnterAsync(NodeRole.Worker, managers.Address(1));

@@ -74,9 +74,9 @@ public sealed class CfsslTests
         using var cfssl = new Cfssl();
         await cfssl.StartAsync(clients: null, cancellationToken);
         var options = new SwarmManagerOptions { StateDirectory = folder.Path, AdvertiseAddr = "127.0.0.1:1", ClusterSpec = new() { CaConfig = new() { ExternalCas = { cfssl.Server() } } } };
-        await using var manager = await SwarmManager.BootstrapAsync(options, cancellationToken);
+        await using var manager = await ManagerFactory.BootstrapAsync(options, cancellationToken);
         Assert.That(manager.Store.View.Cluster!.RootCa.CaKey, Is.Empty);
-        await using var restored = await SwarmManager.RestoreAsync(options with { StateDirectory = other.Path }, SwarmBackup.Open(manager.CreateBackup(), null), force: true, cancellationToken);
+        await using var restored = await ManagerFactory.RestoreAsync(options with { StateDirectory = other.Path }, SwarmBackup.Open(manager.CreateBackup(), null), force: true, cancellationToken);
         Assert.That(restored.Security.Certificate.Root.Pem.ToArray(), Is.EqualTo(cfssl.Root.Certificate.ToByteArray()));
     }
 

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using SwarmNet.Ca;
+using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Dispatcher;
@@ -112,8 +113,8 @@ public sealed class ManagersTests
         await Wait.Until(managers.Leader.Store, view => view.Nodes.Get(nodeId) is { Role: NodeRole.Worker, ManagerStatus: null }, "the node is a worker");
         var security = managers.Running[3].Security;
         await managers.StopAsync(3);
-        SwarmManager.Forget(managers.Folder(3), security);
-        Assert.That(SwarmManager.Exists(managers.Folder(3)), Is.False);
+        ManagerFolder.Forget(managers.Folder(3), security);
+        Assert.That(ManagerFolder.Exists(managers.Folder(3)), Is.False);
 
         // Two are a majority of two, not of three.
         await managers.Leader.Control.CreateServiceAsync(Specs.Replicated("web", 1), cancellationToken);
@@ -126,14 +127,14 @@ public sealed class ManagersTests
         var third = managers.Followers.First();
         await SetRoleAsync(managers, third.NodeId, NodeRole.Worker, cancellationToken);
         await Wait.Until(managers.Leader.Store, view => view.Nodes.Get(third.NodeId) is { Role: NodeRole.Worker, ManagerStatus: null }, "the node is a worker");
-        Assert.That(third.IsStruckOff(managers.Leader.Store.View.Nodes.Get(third.NodeId)!), Is.False, "it is to be none");
+        Assert.That(third.Membership.IsStruckOff(managers.Leader.Store.View.Nodes.Get(third.NodeId)!), Is.False, "it is to be none");
         await SetRoleAsync(managers, third.NodeId, NodeRole.Manager, cancellationToken);
         await Wait.Until(managers.Leader.Store, view => view.Nodes.Get(third.NodeId) is { Role: NodeRole.Manager }, "the node is to be a manager");
-        Assert.That(third.IsStruckOff(managers.Leader.Store.View.Nodes.Get(third.NodeId)!), Is.True);
+        Assert.That(third.Membership.IsStruckOff(managers.Leader.Store.View.Nodes.Get(third.NodeId)!), Is.True);
 
-        await third.JoinAgainAsync([], cancellationToken);
+        await third.Membership.JoinAgainAsync([], cancellationToken);
         await Wait.Until(
-            managers.Leader.Store, view => view.Nodes.Get(third.NodeId) is { ManagerStatus.Reachability: Reachability.Reachable } node && !third.IsStruckOff(node), "it is one of them");
+            managers.Leader.Store, view => view.Nodes.Get(third.NodeId) is { ManagerStatus.Reachability: Reachability.Reachable } node && !third.Membership.IsStruckOff(node), "it is one of them");
         var service = await managers.Leader.Control.CreateServiceAsync(Specs.Replicated("web", 1), cancellationToken);
         await Wait.Until(third.Store, view => view.Services.Get(service.Id) is not null, "it has what came after");
     }
@@ -183,7 +184,7 @@ public sealed class ManagersTests
         await using var managers = await TestManagers.StartAsync(3);
         await managers.StopAsync(2);
         var moved = await managers.OpenAsync(2, address: 9);
-        await moved.JoinAsync([], cancellationToken);
+        await moved.Membership.JoinAsync([], cancellationToken);
         Assert.That(managers.Leader.Store.View.Nodes.Get(moved.NodeId)!.ManagerStatus.Addr, Is.EqualTo(managers.Address(9)));
 
         // Its vote counts: without the other follower it is needed.
@@ -247,7 +248,7 @@ public sealed class ManagersTests
         {
             try
             {
-                await manager.JoinAsync([], cancellationToken);
+                await manager.Membership.JoinAsync([], cancellationToken);
                 return;
             }
             catch (RpcException refusal) when (refusal.Message.Contains("has a manager", StringComparison.Ordinal))

@@ -28,7 +28,7 @@ internal sealed class TestManagers : IAsyncDisposable
         var managers = new TestManagers();
         try
         {
-            var first = await SwarmManager.BootstrapAsync(managers.Options(1), default);
+            var first = await ManagerFactory.BootstrapAsync(managers.Options(1), default);
             managers.Running[1] = first;
             await first.ListenAsync(managers.EndPoint(1), default);
             for (var number = 2; number <= count; number++)
@@ -64,10 +64,10 @@ internal sealed class TestManagers : IAsyncDisposable
     {
         var others = Running.Keys.Select(Address).ToArray();
         var security = NodeSecurity.Create(Folder(number), await EnterAsync(NodeRole.Manager, others));
-        var manager = await SwarmManager.StartNewcomerAsync(Options(number, advertise, security), default);
+        var manager = await ManagerFactory.StartNewcomerAsync(Options(number, advertise, security), default);
         Running[number] = manager;
         await manager.ListenAsync(EndPoint(number), default);
-        await manager.JoinAsync(others, default).WaitAsync(TimeSpan.FromSeconds(60));
+        await manager.Membership.JoinAsync(others, default).WaitAsync(TimeSpan.FromSeconds(60));
         return manager;
     }
 
@@ -79,7 +79,7 @@ internal sealed class TestManagers : IAsyncDisposable
 
     public async Task<SwarmManager> OpenAsync(int number, int? address = null, bool forceNewCluster = false)
     {
-        var manager = await SwarmManager.OpenAsync(Options(number, address is { } at ? Address(at) : null, null, forceNewCluster), default);
+        var manager = await ManagerFactory.OpenAsync(Options(number, address is { } at ? Address(at) : null, null, forceNewCluster), default);
         Running[number] = manager;
         await manager.ListenAsync(EndPoint(address ?? number), default);
         return manager;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dependencies;
@@ -22,8 +23,9 @@ internal sealed class LeaderServices : IAsyncDisposable
     private readonly RandomNumberGenerator _random = RandomNumberGenerator.Create();
     private readonly Task[] _loops;
 
-    private LeaderServices(ClusterStore store, RaftNode raft, ulong raftId, Func<AdmissionTrial?> trial, TimeProvider time, ILoggerFactory loggers)
+    public LeaderServices(ClusterStore store, RaftNode raft, ulong raftId, SwarmManagerOptions options)
     {
+        var (time, loggers) = (options.TimeProvider, options.LoggerFactory ?? NullLoggerFactory.Instance);
         IReconciler[] reconcilers =
         [
             new ClusterAllocator(), new StartGate(), new Scheduler.TaskScheduler(StartGate.Holds), new ServiceReconciler(), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
@@ -38,12 +40,9 @@ internal sealed class LeaderServices : IAsyncDisposable
                 return Task.Run(() => loop.RunAsync(_stopping.Token));
             }),
             Task.Run(() => roles.RunAsync(_stopping.Token)),
-            Task.Run(() => new Admissions(store, trial, time, loggers.CreateLogger<Admissions>()).RunAsync(_stopping.Token)),
+            Task.Run(() => new Admissions(store, options.Trial, time, loggers.CreateLogger<Admissions>()).RunAsync(_stopping.Token)),
         ];
     }
-
-    public static LeaderServices Start(ClusterStore store, RaftNode raft, ulong raftId, Func<AdmissionTrial?> trial, TimeProvider time, ILoggerFactory loggers) =>
-        new(store, raft, raftId, trial, time, loggers);
 
     /// <summary>Stops the loops and waits for them.</summary>
     public async ValueTask DisposeAsync()

@@ -1,5 +1,6 @@
 using System.Net;
-using System.Threading.Channels;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
@@ -18,49 +19,44 @@ namespace SwarmNet.Manager;
 /// One manager of a swarm: store on Raft, the port that other nodes call, and, while it leads, the leader's services. Each of several managers
 /// has the whole store; one leads.
 /// </summary>
-public sealed partial class SwarmManager : IAsyncDisposable
+public sealed class SwarmManager : IAsyncDisposable
 {
     private readonly SwarmManagerOptions _options;
-    private readonly ILoggerFactory _loggers;
-    private readonly ILogger _logger;
+    private readonly ManagerIdentity _identity;
     private readonly RaftNode _raft;
     private readonly ClusterFollower _follower;
     private readonly RaftConnections _connections;
     private readonly LeaderLink _link;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Channel<bool> _statusChanges = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Task _loops;
 
-    private readonly Task _leadership;
-    private readonly Task _ownCertificate;
-    private ManagerIdentity _identity;
-    private Task _peerChanges = Task.CompletedTask;
-    private volatile ManagerEndpoint? _endpoint;
-
-    private SwarmManager(
+    internal SwarmManager(
         SwarmManagerOptions options, ManagerIdentity identity, ClusterStore store, RaftNode raft, RaftConnections connections, NodeSecurity security, KeyFile keys)
     {
         _options = options;
         _identity = identity;
-        _loggers = options.LoggerFactory ?? NullLoggerFactory.Instance;
-        _logger = _loggers.CreateLogger<SwarmManager>();
+        var loggers = options.LoggerFactory ?? NullLoggerFactory.Instance;
+        var logger = loggers.CreateLogger<SwarmManager>();
         _raft = raft;
-        _follower = new ClusterFollower(store, keys, security, new RaftSettings(raft), options.TimeProvider, _loggers.CreateLogger<ClusterFollower>());
+        _follower = new ClusterFollower(store, keys, security, new RaftSettings(raft), options.TimeProvider, loggers.CreateLogger<ClusterFollower>());
         _connections = connections;
         _link = new LeaderLink(() => security.Certificate, options.TimeProvider);
         Store = store;
         Control = new ControlApi(store) { Certificate = () => security.Certificate, Time = options.TimeProvider };
         Security = security;
+        Leadership = new Leadership(options, identity, store, raft, connections.Peers, _link, logger);
+        Membership = new ManagerMembership(this, options, identity, raft, connections, logger);
         security.Changed += OnCertificateChanged;
-        _ownCertificate = OwnCertificate.KeepAsync(security, store, options.TimeProvider, _logger, _stopping.Token);
         raft.StatusChanged += OnStatusChanged;
-        LookAtLeadership();
-        _leadership = Task.Run(FollowLeadershipAsync);
-        if (!options.ForceNewCluster)
-        {
-            _peerChanges = Task.Run(FollowPeersAsync);
-        }
+        var stopping = _stopping.Token;
+        _loops = Task.WhenAll(
+            OwnCertificate.KeepAsync(security, store, options.TimeProvider, logger, stopping),
+            Task.Run(() => Leadership.RunAsync(stopping)),
+            Task.Run(() => Membership.FollowPeersAsync(stopping)));
     }
+
+    /// <summary>This manager's place in the Raft cluster.</summary>
+    public ManagerMembership Membership { get; }
 
     /// <summary>The replicated store. It can be written on the leader only.</summary>
     public ClusterStore Store { get; }
@@ -81,27 +77,116 @@ public sealed partial class SwarmManager : IAsyncDisposable
     public UnlockKey? UnlockKey => _follower.UnlockKey;
 
     /// <summary>Whether this manager leads, and its services run.</summary>
-    public bool IsLeader => _services is not null;
+    public bool IsLeader => Leadership.IsLeader;
 
     /// <summary>Output of tasks anywhere in the swarm; null on a manager that does not lead.</summary>
-    public LogBrokerService? Logs => _endpoint?.Logs;
+    public LogBrokerService? Logs => Leadership.Endpoint?.Logs;
 
     /// <summary>Connections to the Engine API of other nodes; null before <see cref="ListenAsync"/>.</summary>
-    public NodeTunnels? Tunnels => _endpoint?.Tunnels;
+    public NodeTunnels? Tunnels => Leadership.Endpoint?.Tunnels;
 
     /// <summary>The address that the port listens on; null before <see cref="ListenAsync"/>.</summary>
-    public IPEndPoint? LocalEndPoint => _endpoint?.LocalEndPoint;
+    public IPEndPoint? LocalEndPoint => Leadership.Endpoint?.LocalEndPoint;
 
     /// <summary>Ends when the manager is disposed; faults when its log could not go on: dispose and open it again.</summary>
     public Task Completion => _raft.Completion;
 
-    /// <summary>Whether the folder holds a manager's state.</summary>
-    public static bool Exists(string stateDirectory) => File.Exists(ManagerIdentity.PathIn(stateDirectory));
+    /// <summary>Whether this manager knows of a leader, itself or another.</summary>
+    public bool HasLeader => _raft.Status.LeaderId != 0;
+
+    /// <summary>Why there is no leader, and what to do; empty when there is one.</summary>
+    public string LeaderProblem => HasLeader ? "" : $"rpc error: code = Unknown desc = {NoLeader().Message}";
+
+    /// <summary>While this manager's disk is full: the sentence that says so; empty otherwise. Its store stands still then.</summary>
+    public string DiskProblem => _raft.DiskProblem ?? "";
+
+    internal Leadership Leadership { get; }
+
+    /// <summary>Whether Raft has made this manager the leader; its services may not run yet.</summary>
+    internal bool IsElected => _raft.Status.Role == RaftRole.Leader;
+
+    /// <summary>
+    /// Returns when <see cref="Store"/> has everything that was acknowledged, by whichever manager, before the call. Throws
+    /// <see cref="ControlException"/> when no leader with a majority answers.
+    /// </summary>
+    public async Task ConfirmReadAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _raft.ReadIndexAsync(cancellationToken);
+        }
+        catch (RaftException)
+        {
+            throw NoLeader();
+        }
+    }
+
+    /// <summary>
+    /// Passes a request to the Engine API on to the leader and the answer back. False when this manager leads: answer it here. Throws
+    /// <see cref="ControlException"/> when there is no leader, or it is lost on the way.
+    /// </summary>
+    public async Task<bool> TryForwardApiAsync(HttpContext http)
+    {
+        var started = _options.TimeProvider.GetTimestamp();
+        while (true)
+        {
+            var changed = _link.Changed;
+            if (IsLeader)
+            {
+                return false;
+            }
+
+            try
+            {
+                if (await _link.TryForwardApiAsync(http))
+                {
+                    return true;
+                }
+            }
+            catch (Exception failure) when (failure is HttpRequestException or IOException && !http.Response.HasStarted)
+            {
+                throw new ControlException(
+                    StatusCode.Unknown, $"the leader was lost while it had the request, and may have done it: look before you repeat it ({failure.Message})");
+            }
+
+            if (!await _link.IsChangedAsync(changed, started, http.RequestAborted))
+            {
+                throw NoLeader();
+            }
+        }
+    }
+
+    /// <summary>
+    /// As <see cref="ConfirmReadAsync"/>; true when the leader has answered, as this manager's own store stands still while its disk is full.
+    /// </summary>
+    public async Task<bool> TryForwardReadAsync(HttpContext http)
+    {
+        while (true)
+        {
+            if (_raft.DiskProblem is not null && await TryForwardApiAsync(http))
+            {
+                return true;
+            }
+
+            try
+            {
+                await ConfirmReadAsync(http.RequestAborted);
+                return false;
+            }
+            catch (ControlException) when (_raft.DiskProblem is not null && !IsLeader)
+            {
+                // It became full, or lost the leadership for that, while the read waited.
+            }
+        }
+    }
+
+    /// <summary>A backup of what this manager's store holds now, as the bytes of its file; see <see cref="ConfirmReadAsync"/>.</summary>
+    public byte[] CreateBackup() => SwarmBackup.Create(Store.View, NodeId, _raft.Status.Term, _options.TimeProvider.GetUtcNow());
 
     /// <summary>Opens the port. Throws <see cref="IOException"/> when the address is taken. Once only.</summary>
     public async Task ListenAsync(IPEndPoint listen, CancellationToken cancellationToken)
     {
-        _endpoint = await ManagerEndpoint.StartAsync(
+        var endpoint = await ManagerEndpoint.StartAsync(
             new ManagerEndpointOptions
             {
                 ListenEndPoint = listen,
@@ -116,7 +201,7 @@ public sealed partial class SwarmManager : IAsyncDisposable
                 Loggers = _options.LoggerFactory,
             },
             cancellationToken);
-        LookAtLeadership();
+        Leadership.Serve(endpoint);
     }
 
     /// <summary>Hands the leadership over if it has it, and stops the leader's services, the store, Raft and the port.</summary>
@@ -130,18 +215,16 @@ public sealed partial class SwarmManager : IAsyncDisposable
         // Nothing is begun any more by the time that what is under way is cancelled.
         _raft.StatusChanged -= OnStatusChanged;
         Security.Changed -= OnCertificateChanged;
-        _statusChanges.Writer.TryComplete();
+        Leadership.Complete();
         await _stopping.CancelAsync();
-        await _leadership;
-        await _peerChanges;
-        await _ownCertificate;
+        await _loops;
         await _follower.DisposeAsync();
-        await HandOverAsync();
+        await Leadership.HandOverAsync();
         await Store.DisposeAsync();
         await _raft.DisposeAsync();
         await _connections.DisposeAsync();
         _link.Dispose();
-        if (_endpoint is { } endpoint)
+        if (Leadership.Endpoint is { } endpoint)
         {
             await endpoint.DisposeAsync();
         }
@@ -149,9 +232,24 @@ public sealed partial class SwarmManager : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private void OnCertificateChanged(NodeCertificate certificate) => _endpoint?.ReviewConnections();
+    /// <summary>Docker's sentence, and what it leaves open: which managers are missing, and what to do.</summary>
+    private ControlException NoLeader()
+    {
+        var others = _connections.Peers.All.Where(peer => peer.RaftId != _identity.RaftId).ToList();
+        var missing = others.Where(peer => !_connections.Transport.IsConnected(peer.RaftId)).ToList();
+        if (missing.Count == 0)
+        {
+            return new ControlException(StatusCode.Unknown, StoreException.NotLeader().Message);
+        }
 
-    private void OnStatusChanged(RaftStatus status) => LookAtLeadership();
+        var names = missing.Select(peer => $"{Store.View.Nodes.Get(peer.NodeId)?.Description?.Hostname ?? peer.NodeId} ({peer.Addr})");
+        return new ControlException(
+            StatusCode.Unknown,
+            $"{StoreException.NotLeader().Message} This manager cannot reach {missing.Count} of the {others.Count + 1}: {string.Join(", ", names)}. "
+            + "Start them again; if they are lost for good, run \"swarm init --force-new-cluster\" here.");
+    }
 
-    private void LookAtLeadership() => _statusChanges.Writer.TryWrite(true);
+    private void OnCertificateChanged(NodeCertificate certificate) => Leadership.Endpoint?.ReviewConnections();
+
+    private void OnStatusChanged(RaftStatus status) => Leadership.Refresh();
 }

@@ -18,7 +18,7 @@ internal sealed class Founding(NodePlace place)
     private ManagerRole Role => place.Manager;
 
     public Task<string> InitAsync(SwarmInit request, CancellationToken cancellationToken) => ExplainAsync(
-        () => FoundAsync(Resolve(request), options => SwarmManager.BootstrapAsync(
+        () => FoundAsync(Resolve(request), options => ManagerFactory.BootstrapAsync(
             options with
             {
                 Availability = request.Availability,
@@ -35,13 +35,13 @@ internal sealed class Founding(NodePlace place)
     {
         var backup = SwarmBackup.Open(request.Backup, request.UnlockKey);
         var addresses = place.Resolve(request.ListenAddr, request.AdvertiseAddr, request.DataPathAddr);
-        return FoundAsync(addresses, options => SwarmManager.RestoreAsync(options, backup, request.Force, cancellationToken));
+        return FoundAsync(addresses, options => ManagerFactory.RestoreAsync(options, backup, request.Force, cancellationToken));
     });
 
     /// <summary>The survivor of a swarm that lost its majority for good becomes its only manager, at the addresses asked for.</summary>
     public Task<string> ForceNewClusterAsync(SwarmInit request, MembershipFile file)
     {
-        if (!SwarmManager.Exists(place.Options.SwarmState))
+        if (!ManagerFolder.Exists(place.Options.SwarmState))
         {
             throw new ApiException(503, $"--force-new-cluster needs the swarm's state, which managers have: {SwarmTexts.Worker}");
         }

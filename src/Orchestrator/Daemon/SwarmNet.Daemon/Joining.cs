@@ -85,7 +85,7 @@ internal sealed partial class Joining(NodePlace place)
             if (file.IsManager)
             {
                 var manager = await place.Manager.OpenAsync(file, security, forceNewCluster: false, cancellationToken);
-                await manager.JoinAsync(request.RemoteAddrs, cancellationToken);
+                await manager.Membership.JoinAsync(request.RemoteAddrs, cancellationToken);
             }
 
             await place.EnterAsync(file, security, request.RemoteAddrs, isJoining: true, Timeout.InfiniteTimeSpan, cancellationToken);

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
 using SwarmNet.Manager;
+using SwarmNet.Manager.AtRest;
 using SwarmNet.Protocol;
 using SwarmNet.Raft;
 
@@ -51,9 +52,9 @@ internal sealed partial class ManagerRole(NodePlace place)
     public async Task<SwarmManager> OpenAsync(MembershipFile file, NodeSecurity? security, bool forceNewCluster, CancellationToken cancellationToken)
     {
         var options = Options(file.AdvertiseAddr) with { ForceNewCluster = forceNewCluster, Security = security, UnlockKey = UnlockKey };
-        var manager = security is null || SwarmManager.Exists(place.Options.SwarmState)
-            ? await SwarmManager.OpenAsync(options, cancellationToken)
-            : await SwarmManager.StartNewcomerAsync(options, cancellationToken);
+        var manager = security is null || ManagerFolder.Exists(place.Options.SwarmState)
+            ? await ManagerFactory.OpenAsync(options, cancellationToken)
+            : await ManagerFactory.StartNewcomerAsync(options, cancellationToken);
         try
         {
             await manager.ListenAsync(file.ListenEndPoint, cancellationToken);
@@ -127,7 +128,7 @@ internal sealed partial class ManagerRole(NodePlace place)
             {
                 LogDemoted();
                 await StopAsync();
-                SwarmManager.Forget(place.Options.SwarmState, security);
+                ManagerFolder.Forget(place.Options.SwarmState, security);
                 member.Record(isManager, place.Options.SwarmState);
             }
 
@@ -168,12 +169,12 @@ internal sealed partial class ManagerRole(NodePlace place)
             {
                 if (!isMember)
                 {
-                    await manager.JoinAsync(managers, place.Stopping);
+                    await manager.Membership.JoinAsync(managers, place.Stopping);
                     isMember = true;
                 }
-                else if (session?.Node is { } node && manager.IsStruckOff(node))
+                else if (session?.Node is { } node && manager.Membership.IsStruckOff(node))
                 {
-                    await manager.JoinAgainAsync([.. session.Managers.Select(peer => peer.Addr)], place.Stopping);
+                    await manager.Membership.JoinAgainAsync([.. session.Managers.Select(peer => peer.Addr)], place.Stopping);
                 }
             }
             catch (Exception e) when (e is RpcException or ObjectDisposedException)

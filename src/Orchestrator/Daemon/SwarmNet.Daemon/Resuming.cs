@@ -16,7 +16,7 @@ internal sealed partial class Resuming(NodePlace place)
     /// <summary>Null where the certificate is among the manager's sealed files, or there is none.</summary>
     public static NodeSecurity? LoadSecurity(DaemonOptions options, UnlockKey? unlockKey)
     {
-        var key = SwarmManager.CertificateKey(options.SwarmState, unlockKey);
+        var key = ManagerFolder.CertificateKey(options.SwarmState, unlockKey);
         return new CertificateStore(options.SwarmState, key).Exists ? NodeSecurity.Load(options.SwarmState, key) : null;
     }
 
@@ -144,7 +144,7 @@ internal sealed partial class Resuming(NodePlace place)
             }
             else if (security is not null)
             {
-                SwarmManager.Forget(place.Options.SwarmState, security);
+                ManagerFolder.Forget(place.Options.SwarmState, security);
             }
 
             await place.TakeUpAsync(file, security ?? NodeSecurity.Load(place.Options.SwarmState), isManager ? [file.AdvertiseAddr] : [], cancellationToken);

@@ -42,7 +42,7 @@ internal sealed class SubnetsTests : WhyFixture
     {
         using var folder = new TempFolder();
         var spec = new ClusterSpec { Annotations = new() { Labels = { [Reserve] = "10.0.1.0/24", [Add] = "172.30.0.0/16" } } };
-        await using var manager = await SwarmManager.BootstrapAsync(
+        await using var manager = await ManagerFactory.BootstrapAsync(
             new() { StateDirectory = folder.Path, AdvertiseAddr = "127.0.0.1:2377", Routes = ["10.0.0.0/24"], ClusterSpec = spec }, default);
         await Wait.Until(manager.Store, view => view.Networks.FindByName("ingress")!.Ipam is not null, "the ingress network has its subnet");
         Assert.That(manager.Store.View.Networks.FindByName("ingress")!.Ipam.Configs[0].Subnet, Is.EqualTo("10.0.2.0/24"));

@@ -1,4 +1,4 @@
-using SwarmNet.Manager.Control;
+using System.Diagnostics.CodeAnalysis;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -10,27 +10,18 @@ namespace SwarmNet.Manager.Allocator;
 /// load-balancer addresses (SwarmKit <c>manager/allocator</c>). What is allocated is written into the objects and nowhere else; the
 /// pools in memory are rebuilt from the store. A task moves from NEW to PENDING when it has all it needs.
 /// </summary>
-internal sealed partial class ClusterAllocator : IReconciler
+internal sealed class ClusterAllocator : IReconciler
 {
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(5);
+    private AllocationQueues _queues;
+    private NetworkAllocator _networks;
+    private NodeAllocator _nodes;
+    private ServiceAllocator _services;
+    private TaskAllocator _tasks;
 
-    private readonly SortedSet<string> _pendingNetworks = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> _pendingNodes = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> _pendingServices = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> _pendingTasks = new(StringComparer.Ordinal);
-
-    // What could not be had; tried again when anything is freed, or after a while.
-    private readonly List<(SortedSet<string> Queue, string Id)> _stuck = [];
-
-    private NetworkSegments _segments = new();
-    private PublishedPorts _ports = new();
-    private DateTimeOffset? _retryAt;
+    public ClusterAllocator() => Clear();
 
     /// <inheritdoc/>
-    public DateTimeOffset? Due => HasPending ? DateTimeOffset.MinValue : _retryAt;
-
-    private bool HasPending =>
-        _pendingNetworks.Count + _pendingNodes.Count + _pendingServices.Count + _pendingTasks.Count > 0;
+    public DateTimeOffset? Due => _queues.HasPending ? DateTimeOffset.MinValue : _queues.RetryAt;
 
     /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => (change.Before, change.After) switch
@@ -50,31 +41,31 @@ internal sealed partial class ClusterAllocator : IReconciler
     /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now)
     {
-        ClearState();
+        Clear();
 
         // Everything that is taken first, then what is missing: nothing new may get an old one's address.
         foreach (var network in view.Networks.All)
         {
-            ObserveNetwork(null, network);
+            _networks.Observe(network);
         }
 
         foreach (var node in view.Nodes.All)
         {
-            ObserveNode(null, node);
+            _nodes.Observe(null, node);
         }
 
         foreach (var service in view.Services.All)
         {
-            ObserveService(null, service);
+            _services.Observe(null, service);
         }
 
         foreach (var task in view.Tasks.All)
         {
-            ObserveTask(null, task);
+            _tasks.Observe(null, task);
         }
 
         // Addresses of nodes for networks that they no longer use.
-        _pendingNodes.UnionWith(view.Nodes.All.Select(node => node.Id));
+        _queues.Nodes.UnionWith(view.Nodes.All.Select(node => node.Id));
     }
 
     /// <inheritdoc/>
@@ -82,46 +73,60 @@ internal sealed partial class ClusterAllocator : IReconciler
     {
         switch (change.Subject)
         {
-            case Cluster: RetryStuck(); break;
-            case Network: ObserveNetwork((Network?)change.Before, (Network?)change.After); break;
-            case Node: ObserveNode((Node?)change.Before, (Node?)change.After); break;
-            case Service: ObserveService((Service?)change.Before, (Service?)change.After); break;
-            case SwarmTask: ObserveTask((SwarmTask?)change.Before, (SwarmTask?)change.After); break;
+            case Cluster: _queues.RetryStuck(); break;
+            case Network removed when change.After is null:
+                _networks.Forget(removed);
+                _nodes.QueueAttachedTo(removed.Id);
+                break;
+            case Network network when _networks.Observe(network): _nodes.QueueAll(); break;
+            case Node: _nodes.Observe((Node?)change.Before, (Node?)change.After); break;
+            case Service: _services.Observe((Service?)change.Before, (Service?)change.After); break;
+            case SwarmTask: _tasks.Observe((SwarmTask?)change.Before, (SwarmTask?)change.After); break;
         }
     }
 
     /// <inheritdoc/>
     public WriteBatch? Plan(StoreView view, DateTimeOffset now)
     {
-        if (_retryAt <= now)
+        if (_queues.RetryAt <= now)
         {
-            RetryStuck();
+            _queues.RetryStuck();
         }
 
         var batch = new WriteBatch();
-        _shortages.Clear();
-        while (batch.Count < WriteBatch.Enough && HasPending)
+        _networks.BeginBatch();
+        while (batch.Count < WriteBatch.Enough && _queues.HasPending)
         {
-            if (Take(_pendingNetworks) is { } networkId)
+            if (Take(_queues.Networks) is { } networkId)
             {
-                PlanNetwork(batch, view, networkId);
+                _networks.Plan(batch, view, networkId);
             }
-            else if (Take(_pendingNodes) is { } nodeId)
+            else if (Take(_queues.Nodes) is { } nodeId)
             {
-                PlanNode(batch, view, nodeId);
+                _nodes.Plan(batch, view, nodeId);
             }
-            else if (Take(_pendingServices) is { } serviceId)
+            else if (Take(_queues.Services) is { } serviceId)
             {
-                PlanService(batch, view, serviceId);
+                _services.Plan(batch, view, serviceId);
             }
-            else if (Take(_pendingTasks) is { } taskId)
+            else if (Take(_queues.Tasks) is { } taskId)
             {
-                PlanTask(batch, view, taskId);
+                _tasks.Plan(batch, view, taskId);
             }
         }
 
-        _retryAt = _stuck.Count == 0 ? null : _retryAt ?? now + RetryInterval;
+        _queues.ScheduleRetry(now);
         return batch.Count > 0 ? batch : null;
+    }
+
+    [MemberNotNull(nameof(_queues), nameof(_networks), nameof(_nodes), nameof(_services), nameof(_tasks))]
+    private void Clear()
+    {
+        _queues = new();
+        _networks = new(_queues);
+        _nodes = new(_queues, _networks);
+        _services = new(_queues, _networks);
+        _tasks = new(_queues, _networks, _nodes, _services);
     }
 
     private static string? Take(SortedSet<string> queue)
@@ -134,39 +139,4 @@ internal sealed partial class ClusterAllocator : IReconciler
 
         return first;
     }
-
-    private void ClearState()
-    {
-        _pendingNetworks.Clear();
-        _pendingNodes.Clear();
-        _pendingServices.Clear();
-        _pendingTasks.Clear();
-        _stuck.Clear();
-        _retryAt = null;
-        _segments = new NetworkSegments();
-        _ports = new PublishedPorts();
-        _networks.Clear();
-        _nodeLocal.Clear();
-        _ingressId = null;
-        _services.Clear();
-        _serviceErrors.Clear();
-        _tasks.Clear();
-        _waiting.Clear();
-        _nodes.Clear();
-    }
-
-    private void Stuck(SortedSet<string> queue, string id) => _stuck.Add((queue, id));
-
-    private void RetryStuck()
-    {
-        foreach (var (queue, id) in _stuck)
-        {
-            queue.Add(id);
-        }
-
-        _stuck.Clear();
-        _retryAt = null;
-    }
-
-    private static bool IsIngress(Network network) => NetworkRules.IsIngress(network);
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
@@ -23,15 +24,14 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Random _random;
-    private readonly long _started;
     private readonly SessionTable _sessions = new();
     private readonly SessionMessages _messages = new();
-    private readonly NodeSignals _sessionSignals = new();
-    private readonly NodeSignals _assignmentSignals = new();
     private readonly NetworkDigests _digests = new();
     private readonly StatusBatch _statuses;
-    private readonly LostHosts? _lostHosts;
+    private readonly StreamSignals _signals;
+    private readonly NodeLiveness _liveness;
     private readonly CancellationToken _ended;
+    private Task _loops = Task.CompletedTask;
 
     /// <summary>A dispatcher over a loaded store.</summary>
     /// <param name="store">The store.</param>
@@ -44,19 +44,32 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     public DispatcherService(ClusterStore store, string managerId, TimeProvider time, Random random, IHostWitness? witness, ILogger logger, CancellationToken ended)
     {
         (_store, _time, _random, _logger, _ended) = (store, time, random, logger, ended);
-        _started = time.GetTimestamp();
+        _signals = new StreamSignals(_sessions, logger);
         _statuses = new StatusBatch(store, managerId, time, logger);
-        _lostHosts = witness is null ? null : new LostHosts(witness, _sessions, _sessionSignals);
+        var lostHosts = witness is null ? null : new LostHosts(witness, _sessions, _signals.Sessions);
+        _liveness = new NodeLiveness(store, _sessions, lostHosts, time, logger);
     }
 
-    // Monotonic: a clock that is set must not take nodes down.
-    private TimeSpan Now => _time.GetElapsedTime(_started);
+    /// <summary>Begins a term of leadership; see <see cref="NodeLiveness.StartAsync"/>.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        var changes = _store.Watch(StreamSignals.Wants);
+        await _liveness.StartAsync(cancellationToken);
+        _loops = Task.WhenAll(_signals.RouteAsync(changes, _ended), _liveness.WatchHeartbeatsAsync(_ended), _statuses.RunAsync(_ended));
+    }
+
+    /// <summary>Finishes the term, which has ended.</summary>
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await _loops;
+        await _liveness.StopAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
     public override async Task Session(SessionRequest request, IServerStreamWriter<SessionMessage> messages, ServerCallContext call)
     {
         var nodeId = call.CallerNode();
-        using var signal = _sessionSignals.Subscribe(nodeId);
+        using var signal = _signals.Sessions.Subscribe(nodeId);
         var session = await OpenAsync(nodeId, request, call);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, session.Ended, _ended);
         SessionMessage? sent = null;
@@ -93,11 +106,11 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
             throw new RpcException(new Status(StatusCode.InvalidArgument, $"the node's description has {size} bytes, at most {MaxDescriptionBytes} are stored: give it fewer or shorter labels"));
         }
 
-        await RefuseIfTooOldAsync(nodeId, request.Description, call.CancellationToken);
+        await _liveness.RefuseIfTooOldAsync(nodeId, request.Description, call.CancellationToken);
         var session = _sessions.Find(nodeId, request.SessionId)
-            ?? _sessions.Register(nodeId, Identifiers.New(), Now, Grace(Period))
+            ?? _sessions.Register(nodeId, Identifiers.New(), _liveness.Now, NodeLiveness.Grace(_liveness.Period))
             ?? throw new RpcException(new Status(StatusCode.Unavailable, $"node {nodeId} exceeded rate limit count of registrations"));
-        await MarkReadyAsync(nodeId, request.Description, call.CallerAddress().Address.ToString(), call.CancellationToken);
+        await _liveness.MarkReadyAsync(nodeId, request.Description, call.CallerAddress().Address.ToString(), call.CancellationToken);
         NodeRegistered(nodeId, session.SessionId, call.CallerAddress());
         return session;
     }
@@ -106,20 +119,20 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     public override Task<HeartbeatResponse> Heartbeat(HeartbeatRequest request, ServerCallContext call)
     {
         var session = _sessions.Get(call.CallerNode(), request.SessionId);
-        var period = Spread(Period);
+        var period = Spread(_liveness.Period);
         if (request.IsLeaving)
         {
-            _sessions.Leave(session, Now);
+            _sessions.Leave(session, _liveness.Now);
         }
         else
         {
-            _sessions.Beat(session, Now, Grace(period), period, request.BeatsOnRequest);
+            _sessions.Beat(session, _liveness.Now, NodeLiveness.Grace(period), period, request.BeatsOnRequest);
         }
 
         var response = new HeartbeatResponse { Period = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(period) };
         foreach (var networkId in request.DigestsWanted.Take(AddressDigest.MaxNetworks))
         {
-            response.NetworkDigests[networkId] = _digests.Of(networkId, _store.View, Now);
+            response.NetworkDigests[networkId] = _digests.Of(networkId, _store.View, _liveness.Now);
         }
 
         return Task.FromResult(response);
@@ -130,7 +143,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     {
         var nodeId = call.CallerNode();
         var session = _sessions.Get(nodeId, request.SessionId);
-        using var signal = _assignmentSignals.Subscribe(nodeId);
+        using var signal = _signals.Assignments.Subscribe(nodeId);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, session.Ended, _ended);
         var assignments = new AssignmentSet(nodeId);
 
@@ -166,17 +179,6 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         return new UpdateTaskStatusResponse();
     }
 
-    private TimeSpan Period
-    {
-        get
-        {
-            var period = _store.View.Cluster?.Spec?.Dispatcher?.HeartbeatPeriod?.ToTimeSpan() ?? default;
-
-            // A stock engine told 0 beats in a hot loop.
-            return period > TimeSpan.Zero ? period : TimeSpan.FromSeconds(5);
-        }
-    }
-
     // Half a second either way for the default of five.
     private TimeSpan Spread(TimeSpan period)
     {
@@ -187,5 +189,6 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         }
     }
 
-    private static TimeSpan Grace(TimeSpan period) => period * 3;
+    [LoggerMessage(2101, LogLevel.Information, "Node {NodeId} has a session ({SessionId}) from {Peer}.")]
+    private partial void NodeRegistered(string nodeId, string sessionId, IPEndPoint? peer);
 }

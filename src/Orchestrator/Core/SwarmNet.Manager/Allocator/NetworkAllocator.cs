@@ -6,80 +6,98 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Allocator;
 
-internal sealed partial class ClusterAllocator
+/// <summary>Gives overlay networks their subnets and VNIs, and keeps the address pool of each.</summary>
+internal sealed class NetworkAllocator(AllocationQueues queues)
 {
-    // Allocated overlay networks by id.
-    private readonly Dictionary<string, NetworkAddresses> _networks = new(StringComparer.Ordinal);
+    /// <summary>Stands for the id of the ingress network while there is none.</summary>
+    public const string IngressKey = "ingress";
+
+    private readonly NetworkSegments _segments = new();
+    private readonly Dictionary<string, NetworkAddresses> _networks = [];
 
     // Networks whose addresses the nodes choose: bridge, host, macvlan, ipvlan.
-    private readonly HashSet<string> _nodeLocal = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _nodeLocal = [];
 
     // By network id, what Exhausted has answered for the batch that is being planned.
-    private readonly Dictionary<string, string> _shortages = new(StringComparer.Ordinal);
-    private string? _ingressId;
+    private readonly Dictionary<string, string> _shortages = [];
+
+    /// <summary>The allocated overlay networks by id.</summary>
+    public IReadOnlyDictionary<string, NetworkAddresses> Allocated => _networks;
+
+    public string? IngressId { get; private set; }
+
+    public NetworkAddresses? Find(string id) => _networks.GetValueOrDefault(id);
+
+    public bool IsNodeLocal(string id) => _nodeLocal.Contains(id);
+
+    public void BeginBatch() => _shortages.Clear();
+
+    public void Release(string networkId, string address)
+    {
+        if (_networks.TryGetValue(networkId, out var network))
+        {
+            network.Release(address);
+            queues.RetryStuck();
+        }
+    }
 
     private static bool IsAllocated(Network network) => network.DriverState is not null;
 
-    private void ObserveNetwork(Network? before, Network? after)
+    /// <summary>Takes note of a stored network. True when the attachments of every node need another look.</summary>
+    public bool Observe(Network network)
     {
-        if (after is null)
+        if (NetworkRules.IsNodeLocal(network))
         {
-            ForgetNetwork(before!);
-            return;
+            _nodeLocal.Add(network.Id);
+            queues.WakeWaiting(network.Id);
+            return false;
         }
 
-        if (NetworkRules.IsNodeLocal(after))
+        if (!IsAllocated(network))
         {
-            _nodeLocal.Add(after.Id);
-            WakeWaiting(after.Id);
-            return;
+            queues.Networks.Add(network.Id);
+            return false;
         }
 
-        if (!IsAllocated(after))
+        if (_networks.TryGetValue(network.Id, out var known))
         {
-            _pendingNetworks.Add(after.Id);
-            return;
-        }
-
-        if (_networks.TryGetValue(after.Id, out var known))
-        {
-            if (known.Follow(after))
+            if (!known.Follow(network))
             {
-                // Each node learns the new subnet from its own attachment.
-                _segments.Reserve(after.Ipam, after.DriverState);
-                _pendingNodes.UnionWith(_nodes.Keys);
-                RetryStuck();
+                return false;
             }
 
-            return;
+            // Each node learns the new subnet from its own attachment.
+            _segments.Reserve(network.Ipam, network.DriverState);
+            queues.RetryStuck();
+            return true;
         }
 
-        _segments.Reserve(after.Ipam, after.DriverState);
-        _networks[after.Id] = new NetworkAddresses(after);
-        if (IsIngress(after))
+        _segments.Reserve(network.Ipam, network.DriverState);
+        _networks[network.Id] = new NetworkAddresses(network);
+        queues.WakeWaiting(network.Id);
+        if (!NetworkRules.IsIngress(network))
         {
-            // Every node takes part in the routing mesh.
-            _ingressId = after.Id;
-            _pendingNodes.UnionWith(_nodes.Keys);
-            WakeWaiting(IngressKey);
+            return false;
         }
 
-        WakeWaiting(after.Id);
+        // Every node takes part in the routing mesh.
+        IngressId = network.Id;
+        queues.WakeWaiting(IngressKey);
+        return true;
     }
 
-    private void ForgetNetwork(Network network)
+    public void Forget(Network network)
     {
         _nodeLocal.Remove(network.Id);
         if (_networks.Remove(network.Id))
         {
             _segments.Release(network.Ipam, network.DriverState);
-            _pendingNodes.UnionWith(_nodes.Where(node => node.Value.Addresses.ContainsKey(network.Id)).Select(node => node.Key));
-            RetryStuck();
+            queues.RetryStuck();
         }
 
-        if (_ingressId == network.Id)
+        if (IngressId == network.Id)
         {
-            _ingressId = null;
+            IngressId = null;
         }
     }
 
@@ -87,11 +105,11 @@ internal sealed partial class ClusterAllocator
     /// Why a network has no address to give, for an object that is then stuck. A full ingress network is extended instead where that is
     /// possible, and the reason is empty.
     /// </summary>
-    private string Exhausted(WriteBatch batch, StoreView view, Network network)
+    public string Exhausted(WriteBatch batch, StoreView view, Network network)
     {
         if (!_shortages.TryGetValue(network.Id, out var remedy))
         {
-            _shortages[network.Id] = remedy = !IsIngress(network) ? AddressSupply.FullCure(network)
+            _shortages[network.Id] = remedy = !NetworkRules.IsIngress(network) ? AddressSupply.FullCure(network)
                 : TryGrow(batch, view, network) ? ""
                 : IngressGrowth.Obstacle(view, network, _segments) ?? "no VXLAN id is left to extend it with";
         }
@@ -123,12 +141,12 @@ internal sealed partial class ClusterAllocator
             {
                 _segments.Release(grown.Ipam, grown.DriverState);
                 _segments.Reserve(ingress.Ipam, ingress.DriverState);
-                RetryStuck();
+                queues.RetryStuck();
             });
         return true;
     }
 
-    private void PlanNetwork(WriteBatch batch, StoreView view, string id)
+    public void Plan(WriteBatch batch, StoreView view, string id)
     {
         if (view.Networks.Get(id) is not { } network || IsAllocated(network) || NetworkRules.IsNodeLocal(network))
         {
@@ -137,7 +155,7 @@ internal sealed partial class ClusterAllocator
 
         if (_segments.TryAllocate(view, network.Spec) is not var (ipam, driver))
         {
-            Stuck(_pendingNetworks, id);
+            queues.MarkStuck(queues.Networks, id);
             return;
         }
 
@@ -158,7 +176,7 @@ internal sealed partial class ClusterAllocator
             () =>
             {
                 _segments.Release(ipam, driver);
-                _pendingNetworks.Add(id);
+                queues.Networks.Add(id);
             });
     }
 }

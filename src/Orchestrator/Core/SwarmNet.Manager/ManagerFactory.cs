@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
+using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
-using SwarmNet.Linux;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Raft;
@@ -12,9 +12,10 @@ using SwarmNet.Raft;
 
 namespace SwarmNet.Manager;
 
-public sealed partial class SwarmManager
+/// <summary>The ways to get a running <see cref="SwarmManager"/>: a new swarm, a state folder, a promotion, or a backup.</summary>
+public static partial class ManagerFactory
 {
-    private static readonly TimeSpan s_openPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_openTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Makes a new swarm with this node as its only manager. What was begun before in the folder and never finished is thrown away;
@@ -24,22 +25,32 @@ public sealed partial class SwarmManager
     public static async Task<SwarmManager> BootstrapAsync(SwarmManagerOptions options, CancellationToken cancellationToken)
     {
         ClusterBootstrap.Check(options);
-        if (Exists(options.StateDirectory))
+        RequireNoManager(options);
+        return await CreateAsync(options, () => MakeAsync(options, cancellationToken), cancellationToken);
+    }
+
+    /// <summary>
+    /// Makes this node the only manager of the swarm in a backup: as the manager that made it, with a new certificate, at the address of the
+    /// options. When it fails, nothing is left behind. Throws <see cref="BackupException"/> with a sentence when that cannot be,
+    /// <see cref="InvalidOperationException"/> when the folder holds a manager already.
+    /// </summary>
+    /// <param name="options">Folder and address; what concerns the cluster is that of the backup.</param>
+    /// <param name="backup">The backup.</param>
+    /// <param name="force">Also while a manager of the swarm answers somewhere.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    public static async Task<SwarmManager> RestoreAsync(
+        SwarmManagerOptions options, SwarmBackup backup, bool force, CancellationToken cancellationToken)
+    {
+        RequireNoManager(options);
+        var (certificate, stored) = await IssueForAsync(backup, options.TimeProvider.GetUtcNow(), cancellationToken);
+        if (!force && await SwarmProbe.FindAsync(backup.ManagerAddresses, certificate, cancellationToken) is { } alive)
         {
-            throw new InvalidOperationException($"{options.StateDirectory} holds the state of a manager already: open it, or remove it first.");
+            throw new BackupException(
+                $"A manager of this swarm still answers at {alive}: a restored one beside it would make two swarms of one. "
+                + "Stop the managers that are left, or use --force if it must be.");
         }
 
-        Directory.CreateDirectory(options.StateDirectory);
-        RemoveState(options.StateDirectory);
-        try
-        {
-            return await MakeAsync(options, cancellationToken);
-        }
-        catch
-        {
-            RemoveState(options.StateDirectory);
-            throw;
-        }
+        return await CreateAsync(options, () => SeedAsync(options, backup, certificate, stored, cancellationToken), cancellationToken);
     }
 
     /// <summary>
@@ -51,7 +62,7 @@ public sealed partial class SwarmManager
     {
         var identity = ManagerIdentity.Load(options.StateDirectory);
         var keys = KeyFile.Load(options.StateDirectory, options.UnlockKey);
-        if (!HasLog(options.StateDirectory))
+        if (!ManagerFolder.HasLog(options.StateDirectory))
         {
             identity = Renewed(options, identity, "missing");
         }
@@ -67,10 +78,10 @@ public sealed partial class SwarmManager
             manager = await OpenAsync(options, Renewed(options, identity, "damaged"), keys, options.Security, cancellationToken);
         }
 
-        if (manager._raft.Status.Role == RaftRole.Leader)
+        if (manager.IsElected)
         {
             // A disk that is full keeps it from writing, but not from reading.
-            await Task.WhenAny(manager._begun.Task, Task.Delay(s_openPatience, options.TimeProvider, cancellationToken));
+            await Task.WhenAny(manager.Leadership.Begun, Task.Delay(s_openTimeout, options.TimeProvider, cancellationToken));
         }
 
         return manager;
@@ -78,15 +89,16 @@ public sealed partial class SwarmManager
 
     /// <summary>
     /// Starts a manager on a node that has been a worker, or is new: it has nothing yet, and waits to be taken in by the others
-    /// (<see cref="ListenAsync"/>, then <see cref="JoinAsync"/>). Begun again, it goes on. Needs <see cref="SwarmManagerOptions.Security"/>.
+    /// (<see cref="SwarmManager.ListenAsync"/>, then <see cref="ManagerMembership.JoinAsync"/>). Begun again, it goes on.
+    /// Needs <see cref="SwarmManagerOptions.Security"/>.
     /// </summary>
     public static async Task<SwarmManager> StartNewcomerAsync(SwarmManagerOptions options, CancellationToken cancellationToken)
     {
         var security = options.Security ?? throw new ArgumentException("A newcomer has its certificate already.", nameof(options));
         Directory.CreateDirectory(options.StateDirectory);
-        if (!Exists(options.StateDirectory) || !HasLog(options.StateDirectory))
+        if (!ManagerFolder.Exists(options.StateDirectory) || !ManagerFolder.HasLog(options.StateDirectory))
         {
-            RemoveLog(options.StateDirectory);
+            ManagerFolder.RemoveLog(options.StateDirectory);
             if (!File.Exists(KeyFile.PathIn(options.StateDirectory)))
             {
                 KeyFile.Create(options.StateDirectory, unlockKey: null);
@@ -99,35 +111,46 @@ public sealed partial class SwarmManager
         return await OpenAsync(options, ManagerIdentity.Load(options.StateDirectory), keys, security, cancellationToken);
     }
 
-    /// <summary>
-    /// What the private key in the folder's certificates is sealed with; null = it is in the clear, as on a node that is no manager. Throws
-    /// <see cref="ManagerLockedException"/> when the unlock key is missing or wrong, <see cref="InvalidDataException"/> for a file that cannot be used.
-    /// </summary>
-    public static byte[]? CertificateKey(string stateDirectory, UnlockKey? unlockKey) =>
-        File.Exists(KeyFile.PathIn(stateDirectory)) ? KeyFile.Load(stateDirectory, unlockKey).CertificateKey : null;
-
-    /// <summary>Removes what a manager keeps, on a node that is one no more and stays in the swarm. Throws <see cref="IOException"/>: call it again then.</summary>
-    public static void Forget(string stateDirectory, NodeSecurity security)
+    private static void RequireNoManager(SwarmManagerOptions options)
     {
-        ArgumentNullException.ThrowIfNull(security);
-
-        // A worker starts without an unlock key, so its private key is in the clear; the keys go last, as everything else needs them.
-        security.Seal(null);
-        File.Delete(ManagerIdentity.PathIn(stateDirectory));
-        RemoveLog(stateDirectory);
-        DurableFile.Delete(KeyFile.PathIn(stateDirectory));
+        if (ManagerFolder.Exists(options.StateDirectory))
+        {
+            throw new InvalidOperationException($"{options.StateDirectory} holds the state of a manager already: open it, or remove it first.");
+        }
     }
 
-    private static async Task<SwarmManager> OpenAsync(
-        SwarmManagerOptions options, ManagerIdentity identity, KeyFile keys, NodeSecurity? security, CancellationToken cancellationToken)
+    /// <summary>Makes a manager in an emptied folder and waits until it leads. A failure leaves nothing behind.</summary>
+    private static async Task<SwarmManager> CreateAsync(
+        SwarmManagerOptions options, Func<Task<SwarmManager>> create, CancellationToken cancellationToken)
     {
-        var store = new ClusterStore(options.TimeProvider);
-        var connections = new RaftConnections(
-            identity.RaftId, options.ForceNewCluster ? [] : identity.Peers, options.LoggerFactory?.CreateLogger("SwarmNet.Raft.Transport"));
-        RaftNode? raft = null;
+        Directory.CreateDirectory(options.StateDirectory);
+        ManagerFolder.RemoveState(options.StateDirectory);
+        SwarmManager? manager = null;
         try
         {
-            raft = await RaftNode.OpenAsync(RaftOptions(options, identity, keys, bootstrap: false, connections), store, cancellationToken);
+            manager = await create();
+            await manager.Leadership.Begun.WaitAsync(cancellationToken);
+            return manager;
+        }
+        catch
+        {
+            if (manager is not null)
+            {
+                await manager.DisposeAsync();
+            }
+
+            ManagerFolder.RemoveState(options.StateDirectory);
+            throw;
+        }
+    }
+
+    private static Task<SwarmManager> OpenAsync(
+        SwarmManagerOptions options, ManagerIdentity identity, KeyFile keys, NodeSecurity? security, CancellationToken cancellationToken)
+    {
+        return StartAsync(options, identity, keys, bootstrap: false, PrepareAsync, cancellationToken);
+
+        async Task<NodeSecurity> PrepareAsync(ClusterStore store, RaftNode raft)
+        {
             if (store.View.Cluster is null && raft.Status.Role == RaftRole.Leader)
             {
                 throw new InvalidDataException($"The log in {options.StateDirectory} holds no cluster: the swarm was never finished.");
@@ -142,6 +165,27 @@ public sealed partial class SwarmManager
                 security.Replace(await IssueOwnAsync(options, cluster, identity, cancellationToken));
             }
 
+            return security;
+        }
+    }
+
+    /// <summary>Opens the store on Raft, lets <paramref name="prepare"/> finish it and find the certificate, and starts the manager.</summary>
+    private static async Task<SwarmManager> StartAsync(
+        SwarmManagerOptions options,
+        ManagerIdentity identity,
+        KeyFile keys,
+        bool bootstrap,
+        Func<ClusterStore, RaftNode, Task<NodeSecurity>> prepare,
+        CancellationToken cancellationToken)
+    {
+        var store = new ClusterStore(options.TimeProvider);
+        var connections = new RaftConnections(
+            identity.RaftId, options.ForceNewCluster ? [] : identity.Peers, options.LoggerFactory?.CreateLogger("SwarmNet.Raft.Transport"));
+        RaftNode? raft = null;
+        try
+        {
+            raft = await RaftNode.OpenAsync(RaftOptions(options, identity, keys, bootstrap, connections), store, cancellationToken);
+            var security = await prepare(store, raft);
             connections.Start(raft, security);
             return new SwarmManager(options, identity, store, raft, connections, security, keys);
         }
@@ -160,7 +204,6 @@ public sealed partial class SwarmManager
 
     private static async Task<SwarmManager> MakeAsync(SwarmManagerOptions options, CancellationToken cancellationToken)
     {
-        Directory.CreateDirectory(options.StateDirectory);
         var identity = new ManagerIdentity(options.NodeId ?? Identifiers.New(), NewRaftId(), []);
         var clusterId = Identifiers.New();
         var now = options.TimeProvider.GetUtcNow();
@@ -171,14 +214,10 @@ public sealed partial class SwarmManager
         var unlockKey = locks ? UnlockKey.Create() : null;
         var keys = KeyFile.Create(options.StateDirectory, unlockKey);
         var security = NodeSecurity.Create(options.StateDirectory, certificate, keys.CertificateKey);
+        return await StartAsync(options, identity, keys, bootstrap: true, PrepareAsync, cancellationToken);
 
-        var store = new ClusterStore(options.TimeProvider);
-        var connections = new RaftConnections(identity.RaftId, [], options.LoggerFactory?.CreateLogger("SwarmNet.Raft.Transport"));
-        RaftNode? raft = null;
-        SwarmManager manager;
-        try
+        async Task<NodeSecurity> PrepareAsync(ClusterStore store, RaftNode raft)
         {
-            raft = await RaftNode.OpenAsync(RaftOptions(options, identity, keys, bootstrap: true, connections), store, cancellationToken);
             store.Start(new RaftProposer(raft, raft.Status.Term));
             await store.UpdateAsync(
                 transaction => ClusterBootstrap.Create(transaction, options, clusterId, identity, spec, root, issued, unlockKey), cancellationToken);
@@ -186,29 +225,44 @@ public sealed partial class SwarmManager
 
             // The last step: a folder without this file holds nothing that anybody has been told of.
             identity.Save(options.StateDirectory);
-            connections.Start(raft, security);
-            manager = new SwarmManager(options, identity, store, raft, connections, security, keys);
+            return security;
         }
-        catch
-        {
-            await store.DisposeAsync();
-            await connections.DisposeAsync();
-            if (raft is not null)
-            {
-                await raft.DisposeAsync();
-            }
-
-            throw;
-        }
-
-        await manager._begun.Task.WaitAsync(cancellationToken);
-        return manager;
     }
 
-    private static bool HasLog(string stateDirectory)
+    private static async Task<SwarmManager> SeedAsync(
+        SwarmManagerOptions options, SwarmBackup backup, NodeCertificate certificate, Certificate stored, CancellationToken cancellationToken)
     {
-        var snapshots = Path.Combine(stateDirectory, "raft", "snapshots");
-        return Directory.Exists(snapshots) && Directory.EnumerateFiles(snapshots).Any();
+        // A new member of Raft: those of the old swarm, should they come back, do not take it for one of theirs.
+        var identity = new ManagerIdentity(backup.Header.NodeId, NewRaftId(), []);
+        var unlockKey = ClusterLock.KeyOf(backup.Cluster);
+        var keys = KeyFile.Create(options.StateDirectory, unlockKey);
+        keys.Save(keys.Contents with { ClusterVersion = backup.Cluster.Meta?.Version?.Index ?? 0 }, unlockKey);
+        var security = NodeSecurity.Create(options.StateDirectory, certificate, keys.CertificateKey);
+        var state = backup.ForSoleManager(ClusterBootstrap.ManagerStatusOf(options, identity), stored);
+        RaftSeed.Write(
+            new RaftNodeOptions { Directory = ManagerFolder.LogPath(options.StateDirectory), NodeId = identity.RaftId, DataKeys = keys.Contents.Keys.DataKeys },
+            state.VersionIndex,
+            backup.Header.Term,
+            state.ToByteArray());
+        identity.Save(options.StateDirectory);
+        return await OpenAsync(options, identity, keys, security, cancellationToken);
+    }
+
+    private static async Task<(NodeCertificate Certificate, Certificate Stored)> IssueForAsync(SwarmBackup backup, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var cluster = backup.Cluster;
+        try
+        {
+            return await OwnCertificate.IssueAsync(cluster.RootCa, cluster.Spec.CaConfig, new PeerIdentity(cluster.Id, SwarmRoles.Manager, backup.Header.NodeId), now, cancellationToken);
+        }
+        catch (CaException e) when (e.Code == Grpc.Core.StatusCode.Unavailable)
+        {
+            throw new BackupException($"The restored manager has no certificate to show yet, and the swarm's external CA must sign one without: {e.Message}");
+        }
+        catch (CaException e)
+        {
+            throw new BackupException($"The swarm's CA in the backup cannot be used: {e.Message} Use another backup.");
+        }
     }
 
     private static bool KnowsOthers(ManagerIdentity identity) => identity.Peers.Any(peer => peer.NodeId != identity.NodeId);
@@ -219,7 +273,7 @@ public sealed partial class SwarmManager
     /// </summary>
     private static ManagerIdentity Renewed(SwarmManagerOptions options, ManagerIdentity identity, string problem)
     {
-        var raft = Path.Combine(options.StateDirectory, "raft");
+        var raft = ManagerFolder.LogPath(options.StateDirectory);
         if (options.ForceNewCluster || !KnowsOthers(identity))
         {
             throw new InvalidDataException(
@@ -241,7 +295,7 @@ public sealed partial class SwarmManager
     private static RaftNodeOptions RaftOptions(
         SwarmManagerOptions options, ManagerIdentity identity, KeyFile keys, bool bootstrap, RaftConnections connections) => new()
         {
-            Directory = Path.Combine(options.StateDirectory, "raft"),
+            Directory = ManagerFolder.LogPath(options.StateDirectory),
             NodeId = identity.RaftId,
             Bootstrap = bootstrap,
             Join = !bootstrap && !options.ForceNewCluster,
@@ -272,21 +326,4 @@ public sealed partial class SwarmManager
 
     [LoggerMessage(2005, LogLevel.Error, "The manager's log is set aside, and what it had comes from the other managers: {Reason}")]
     private static partial void LogDamaged(ILogger logger, string reason);
-
-    private static void RemoveLog(string stateDirectory)
-    {
-        var raft = Path.Combine(stateDirectory, "raft");
-        if (Directory.Exists(raft))
-        {
-            Directory.Delete(raft, recursive: true);
-        }
-    }
-
-    private static void RemoveState(string stateDirectory)
-    {
-        RemoveLog(stateDirectory);
-        new CertificateStore(stateDirectory).Delete();
-        File.Delete(ManagerIdentity.PathIn(stateDirectory));
-        File.Delete(KeyFile.PathIn(stateDirectory));
-    }
 }

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Store;
@@ -7,12 +8,28 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Dispatcher;
 
-/// <summary>The states of nodes: who is ready and who is down.</summary>
-internal sealed partial class DispatcherService
+/// <summary>Decides from sessions and heartbeats which nodes are ready and which are down, and stores that.</summary>
+internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sessions, LostHosts? lostHosts, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(250);
 
-    private Task _loops = Task.CompletedTask;
+    private readonly long _started = time.GetTimestamp();
+
+    // Monotonic: a clock that is set must not take nodes down.
+    public TimeSpan Now => time.GetElapsedTime(_started);
+
+    public TimeSpan Period
+    {
+        get
+        {
+            var period = store.View.Cluster?.Spec?.Dispatcher?.HeartbeatPeriod?.ToTimeSpan() ?? default;
+
+            // A stock engine told 0 beats in a hot loop.
+            return period > TimeSpan.Zero ? period : TimeSpan.FromSeconds(5);
+        }
+    }
+
+    public static TimeSpan Grace(TimeSpan period) => period * 3;
 
     /// <summary>
     /// Begins a term of leadership: nodes that are not down become UNKNOWN until they come back, with twice the usual grace. Returns once
@@ -20,23 +37,19 @@ internal sealed partial class DispatcherService
     /// </summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        var changes = _store.Watch(change => change.Kind == StoreEventKind.Resync || change.Subject is Node or Cluster or SwarmTask or Secret or Config
-            || ServiceNameIndex.Differ(change.Before as Service, change.After as Service));
-        foreach (var node in _store.View.Nodes.All)
+        foreach (var node in store.View.Nodes.All)
         {
             if (node.Status?.State != NodeState.Down)
             {
-                _sessions.Expect(node.Id, Now, 2 * Grace(Period));
+                sessions.Expect(node.Id, Now, 2 * Grace(Period));
             }
         }
 
-        await _store.UpdateBatchAsync(
-            [.. _store.View.Nodes.All.Where(node => node.Status?.State != NodeState.Down).Select(node => node.Id)],
+        await store.UpdateBatchAsync(
+            [.. store.View.Nodes.All.Where(node => node.Status?.State != NodeState.Down).Select(node => node.Id)],
             (transaction, id) => SetState(
                 transaction, id, NodeState.Unknown, "Node moved to \"unknown\" state due to leadership change in cluster"),
             cancellationToken);
-        _loops = Task.WhenAll(
-            RouteAsync(changes, _ended), WatchHeartbeatsAsync(_ended), _statuses.RunAsync(_ended));
     }
 
     /// <summary>
@@ -44,11 +57,10 @@ internal sealed partial class DispatcherService
     /// </summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await _loops;
         try
         {
-            await _store.UpdateBatchAsync(
-                _sessions.Nodes,
+            await store.UpdateBatchAsync(
+                sessions.Nodes,
                 (transaction, id) => SetState(transaction, id, NodeState.Disconnected, "node is currently trying to find new manager"),
                 cancellationToken);
         }
@@ -58,94 +70,27 @@ internal sealed partial class DispatcherService
         }
     }
 
-    /// <summary>Turns changes of the store into "look again" for the streams that they concern.</summary>
-    private async Task RouteAsync(StoreWatcher changes, CancellationToken cancellationToken)
-    {
-        using (changes)
-        {
-            try
-            {
-                await foreach (var change in changes.Events.ReadAllAsync(cancellationToken))
-                {
-                    Route(change);
-                }
-            }
-            catch (OperationCanceledException)
-            {
-            }
-        }
-    }
-
-    private void Route(in StoreEvent change)
-    {
-        switch (change.Subject)
-        {
-            case SwarmTask task:
-                _assignmentSignals.Raise(task.NodeId);
-                if (change.Before is SwarmTask before && before.NodeId != task.NodeId)
-                {
-                    _assignmentSignals.Raise(before.NodeId);
-                }
-
-                break;
-            case Node node:
-                if (change.Kind == StoreEventKind.Removed)
-                {
-                    _sessions.Remove(node.Id);
-                    if (node.RemovalReason.Length > 0)
-                    {
-                        NodeRemoved(node.Id, Why.Wording.Name(node), node.RemovalReason);
-                    }
-                }
-
-                if (ManagerAddress(change.Before) != ManagerAddress(change.After))
-                {
-                    _sessionSignals.RaiseAll();
-                }
-                else
-                {
-                    _sessionSignals.Raise(node.Id);
-                }
-
-                break;
-            case Cluster:
-                _sessionSignals.RaiseAll();
-                break;
-            default:
-                // Secrets and configs (a task may have waited for one), names of services, and Resync.
-                _assignmentSignals.RaiseAll();
-                if (change.Kind == StoreEventKind.Resync)
-                {
-                    _sessionSignals.RaiseAll();
-                }
-
-                break;
-        }
-    }
-
-    private static string ManagerAddress(Google.Protobuf.IMessage? node) => (node as Node)?.ManagerStatus?.Addr ?? "";
-
-    private async Task WatchHeartbeatsAsync(CancellationToken cancellationToken)
+    public async Task WatchHeartbeatsAsync(CancellationToken cancellationToken)
     {
         try
         {
             while (true)
             {
-                await Task.Delay(s_tick, _time, cancellationToken);
-                _lostHosts?.Look(_store.View, Now, s_tick, Period);
-                var expired = _sessions.TakeExpired(Now);
-                _lostHosts?.Testify(_store.View, expired);
+                await Task.Delay(s_tick, time, cancellationToken);
+                lostHosts?.Look(store.View, Now, s_tick, Period);
+                var expired = sessions.TakeExpired(Now);
+                lostHosts?.Testify(store.View, expired);
                 try
                 {
-                    await _store.UpdateBatchAsync(expired, MarkDown, cancellationToken);
-                    _lostHosts?.GiveUp(_store.View);
+                    await store.UpdateBatchAsync(expired, MarkDown, cancellationToken);
+                    lostHosts?.GiveUp(store.View);
                 }
                 catch (Exception failure) when (failure is not OperationCanceledException)
                 {
                     // Expected again, so that the next tick that can write takes them down.
                     foreach (var session in expired)
                     {
-                        _sessions.Expect(session.NodeId, Now, Grace(Period));
+                        sessions.Expect(session.NodeId, Now, Grace(Period));
                     }
 
                     NodesNotMarked(expired.Count, failure.Message);
@@ -160,7 +105,7 @@ internal sealed partial class DispatcherService
     private void MarkDown(StoreTransaction transaction, NodeSession session)
     {
         // It may have come back between the tick and this transaction.
-        if (_sessions.IsRegistered(session.NodeId))
+        if (sessions.IsRegistered(session.NodeId))
         {
             return;
         }
@@ -178,15 +123,15 @@ internal sealed partial class DispatcherService
     }
 
     /// <summary>The reason is also written into the status of a node that is down, where <c>why</c> and <c>doctor</c> show it.</summary>
-    private async Task RefuseIfTooOldAsync(string nodeId, NodeDescription? description, CancellationToken cancellationToken)
+    public async Task RefuseIfTooOldAsync(string nodeId, NodeDescription? description, CancellationToken cancellationToken)
     {
-        var view = _store.View;
+        var view = store.View;
         if (view.Nodes.Get(nodeId) is not { } node || FeatureGate.RefusalOfSession(view, node, description) is not { } refusal)
         {
             return;
         }
 
-        await _store.UpdateAsync(
+        await store.UpdateAsync(
             transaction =>
             {
                 if (transaction.View.Nodes.Get(nodeId) is { Status.State: NodeState.Down })
@@ -198,7 +143,7 @@ internal sealed partial class DispatcherService
         throw new RpcException(new Status(StatusCode.InvalidArgument, refusal));
     }
 
-    private Task MarkReadyAsync(string nodeId, NodeDescription? description, string address, CancellationToken cancellationToken) => _store.UpdateAsync(
+    public Task MarkReadyAsync(string nodeId, NodeDescription? description, string address, CancellationToken cancellationToken) => store.UpdateAsync(
         transaction =>
         {
             if (transaction.View.Nodes.Get(nodeId) is not { } stored)
@@ -238,4 +183,10 @@ internal sealed partial class DispatcherService
 
         transaction.Update(node);
     }
+
+    [LoggerMessage(2102, LogLevel.Warning, "Node {NodeId} is down: {Reason}.")]
+    private partial void NodeDown(string nodeId, string reason);
+
+    [LoggerMessage(2103, LogLevel.Warning, "{Count} nodes without heartbeat could not be marked as down: {Reason}")]
+    private partial void NodesNotMarked(int count, string reason);
 }

@@ -1,18 +1,29 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
-using SwarmNet.Manager.Raft;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
+using SwarmNet.Raft;
 
-namespace SwarmNet.Manager;
+namespace SwarmNet.Manager.Raft;
 
-// The other managers: finding them, becoming one of them.
-public sealed partial class SwarmManager
+/// <summary>This manager as a member of the Raft cluster: joining it, and keeping the other members' addresses.</summary>
+public sealed partial class ManagerMembership
 {
     private static readonly TimeSpan s_askPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_maxAskPause = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_askPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly SwarmManager _manager;
+    private readonly SwarmManagerOptions _options;
+    private readonly RaftNode _raft;
+    private readonly RaftConnections _connections;
+    private readonly ILogger _logger;
+    private ManagerIdentity _identity;
+
+    internal ManagerMembership(
+        SwarmManager manager, SwarmManagerOptions options, ManagerIdentity identity, RaftNode raft, RaftConnections connections, ILogger logger) =>
+        (_manager, _options, _identity, _raft, _connections, _logger) = (manager, options, identity, raft, connections, logger);
 
     /// <summary>
     /// Returns when this manager is a member with a vote and the others have its address: at once when nothing has changed since it last ran.
@@ -31,7 +42,7 @@ public sealed partial class SwarmManager
         var isAccepted = false;
         while ((isStruckOff && !isAccepted) || !IsMember)
         {
-            if (!IsLeader && !isAccepted)
+            if (!_manager.IsLeader && !isAccepted)
             {
                 isAccepted = await AskAsync(managers, cancellationToken);
                 pause = isAccepted || pause >= s_maxAskPause ? pause : 2 * pause;
@@ -46,31 +57,31 @@ public sealed partial class SwarmManager
     /// </summary>
     /// <param name="node">This node as the leader has it.</param>
     public bool IsStruckOff(Node node) =>
-        node.Id == NodeId
+        node.Id == _identity.NodeId
         && node is { Role: NodeRole.Manager, Spec.DesiredRole: NodeRole.Manager }
         && (node.ManagerStatus?.RaftId ?? 0) != _identity.RaftId;
 
     private bool IsMember =>
         _raft.Status.Membership.Voters.Contains(_identity.RaftId)
-        && Store.View.Nodes.Get(NodeId)?.ManagerStatus is { } status
+        && _manager.Store.View.Nodes.Get(_identity.NodeId)?.ManagerStatus is { } status
         && status.RaftId == _identity.RaftId
         && status.Addr == _options.AdvertiseAddr;
 
     /// <summary>Asks one manager after the other; false when none could answer.</summary>
     private async Task<bool> AskAsync(IReadOnlyList<string> managers, CancellationToken cancellationToken)
     {
-        var own = Security.Certificate;
-        foreach (var address in _connections.Peers.All.Where(peer => peer.NodeId != NodeId).Select(peer => peer.Addr).Concat(managers).Distinct())
+        var own = _manager.Security.Certificate;
+        foreach (var address in _connections.Peers.All.Where(peer => peer.NodeId != _identity.NodeId).Select(peer => peer.Addr).Concat(managers).Distinct())
         {
             try
             {
                 using var channel = SwarmTls.Channel(address, SwarmRoles.Manager, own.Root, own);
                 var request = new RaftJoinRequest { Addr = _options.AdvertiseAddr, RaftId = _identity.RaftId };
                 var response = await new Protocol.RaftMembership.RaftMembershipClient(channel).JoinAsync(
-                    request, deadline: DateTime.UtcNow + s_askPatience, cancellationToken: cancellationToken);
+                    request, deadline: DateTime.UtcNow + s_askTimeout, cancellationToken: cancellationToken);
                 _connections.Peers.Replace(response.Members.Select(member => new RaftPeer(member.RaftId, member.NodeId, member.Addr)));
                 SavePeers();
-                LookAtLeadership();
+                _manager.Leadership.Refresh();
                 return true;
             }
             catch (RpcException failure) when (failure.StatusCode is not StatusCode.FailedPrecondition and not StatusCode.InvalidArgument)
@@ -83,13 +94,19 @@ public sealed partial class SwarmManager
     }
 
     /// <summary>Keeps the addresses of the others as the store has them, here and in the file that is read before the store is.</summary>
-    private async Task FollowPeersAsync()
+    internal async Task FollowPeersAsync(CancellationToken stopping)
     {
-        using var watcher = Store.Watch(change => change.Kind == StoreEventKind.Resync || change.Subject is Node);
+        using var watcher = _manager.Store.Watch(change => change.Kind == StoreEventKind.Resync || change.Subject is Node);
         try
         {
+            if (_options.ForceNewCluster)
+            {
+                // Until this manager has taken office, the store still names the lost ones.
+                await _manager.Leadership.Begun.WaitAsync(stopping);
+            }
+
             await TakePeersAsync();
-            while (await watcher.Events.WaitToReadAsync(_stopping.Token))
+            while (await watcher.Events.WaitToReadAsync(stopping))
             {
                 while (watcher.Events.TryRead(out _))
                 {
@@ -106,7 +123,7 @@ public sealed partial class SwarmManager
     private async Task TakePeersAsync()
     {
         var before = _connections.Peers.All;
-        if (!_connections.Peers.Update(Store.View))
+        if (!_connections.Peers.Update(_manager.Store.View))
         {
             return;
         }
@@ -117,7 +134,7 @@ public sealed partial class SwarmManager
         }
 
         SavePeers();
-        LookAtLeadership();
+        _manager.Leadership.Refresh();
     }
 
     private void SavePeers()

@@ -1,19 +1,26 @@
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Allocator;
 
-internal sealed partial class ClusterAllocator
+/// <summary>Gives each node a load-balancer address in the ingress network and in every overlay network that its tasks use.</summary>
+internal sealed class NodeAllocator(AllocationQueues queues, NetworkAllocator networks)
 {
-    private readonly Dictionary<string, NodeUse> _nodes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NodeUse> _nodes = [];
 
-    private void ObserveNode(Node? before, Node? after)
+    public void QueueAll() => queues.Nodes.UnionWith(_nodes.Keys);
+
+    public void QueueAttachedTo(string networkId) =>
+        queues.Nodes.UnionWith(_nodes.Where(node => node.Value.Addresses.ContainsKey(networkId)).Select(node => node.Key));
+
+    public void Observe(Node? before, Node? after)
     {
         if (before is not null && (after is null || FeatureLevel.Of(before) != FeatureLevel.Of(after)))
         {
             // The ingress network may have been waiting for this node.
-            RetryStuck();
+            queues.RetryStuck();
         }
 
         if (after is null)
@@ -30,10 +37,7 @@ internal sealed partial class ClusterAllocator
         var addresses = after.Attachments.Where(a => a.Addresses.Count > 0).ToDictionary(a => a.Network.Id, a => a.Addresses[0]);
         foreach (var (networkId, address) in addresses)
         {
-            if (_networks.TryGetValue(networkId, out var network))
-            {
-                network.TryReserve(address);
-            }
+            networks.Find(networkId)?.TryReserve(address);
         }
 
         var freed = use.Addresses.Where(old => addresses.GetValueOrDefault(old.Key) != old.Value).ToDictionary();
@@ -41,12 +45,12 @@ internal sealed partial class ClusterAllocator
         ReleaseAll(freed);
         if (before is null)
         {
-            _pendingNodes.Add(after.Id);
+            queues.Nodes.Add(after.Id);
         }
     }
 
     /// <summary>Gives the node one (IPv4) address in each overlay network that it takes part in, and takes back the others.</summary>
-    private void PlanNode(WriteBatch batch, StoreView view, string id)
+    public void Plan(WriteBatch batch, StoreView view, string id)
     {
         if (view.Nodes.Get(id) is not { } node)
         {
@@ -54,23 +58,23 @@ internal sealed partial class ClusterAllocator
         }
 
         var use = UseOf(id);
-        HashSet<string> wanted = [.. use.TasksByNetwork.Keys.Where(_networks.ContainsKey)];
-        if (_ingressId is not null)
+        HashSet<string> wanted = [.. use.TasksByNetwork.Keys.Where(networks.Allocated.ContainsKey)];
+        if (networks.IngressId is not null)
         {
-            wanted.Add(_ingressId);
+            wanted.Add(networks.IngressId);
         }
 
         Dictionary<string, string> added = [];
         foreach (var networkId in wanted.Where(networkId => !use.Addresses.ContainsKey(networkId)).Order(StringComparer.Ordinal))
         {
-            if (_networks[networkId].TryAllocate(ipv6: false) is { } address)
+            if (networks.Allocated[networkId].TryAllocate(ipv6: false) is { } address)
             {
                 added[networkId] = address;
             }
             else
             {
-                Exhausted(batch, view, _networks[networkId].Network);
-                Stuck(_pendingNodes, id);
+                networks.Exhausted(batch, view, networks.Allocated[networkId].Network);
+                queues.MarkStuck(queues.Nodes, id);
             }
         }
 
@@ -84,9 +88,46 @@ internal sealed partial class ClusterAllocator
             () =>
             {
                 ReleaseAll(added);
-                _pendingNodes.Add(id);
+                queues.Nodes.Add(id);
             });
     }
+
+    /// <summary>Keeps track of which overlay networks each node takes part in.</summary>
+    public void CountTask(SwarmTask? before, SwarmTask? after)
+    {
+        var sameNode = before?.NodeId == after?.NodeId;
+        if (before is { NodeId.Length: > 0 } && !sameNode && _nodes.TryGetValue(before.NodeId, out var old))
+        {
+            foreach (var networkId in Overlays(before))
+            {
+                if (old.TasksByNetwork.TryGetValue(networkId, out var tasks) && tasks.Remove(before.Id) && tasks.Count == 0)
+                {
+                    old.TasksByNetwork.Remove(networkId);
+                    queues.Nodes.Add(before.NodeId);
+                }
+            }
+        }
+
+        if (after is not { NodeId.Length: > 0 })
+        {
+            return;
+        }
+
+        var use = UseOf(after.NodeId);
+        foreach (var networkId in Overlays(after))
+        {
+            if (!use.TasksByNetwork.TryGetValue(networkId, out var tasks))
+            {
+                use.TasksByNetwork[networkId] = tasks = new HashSet<string>(StringComparer.Ordinal);
+                queues.Nodes.Add(after.NodeId);
+            }
+
+            tasks.Add(after.Id);
+        }
+    }
+
+    private static IEnumerable<string> Overlays(SwarmTask task) =>
+        task.Networks.Where(attachment => !NetworkRules.IsNodeLocal(attachment.Network)).Select(attachment => attachment.Network.Id);
 
     private bool WriteNode(StoreTransaction transaction, string id, HashSet<string> wanted, Dictionary<string, string> added)
     {
@@ -104,13 +145,13 @@ internal sealed partial class ClusterAllocator
             }
             else if (IsOutdated(node.Attachments[i]))
             {
-                node.Attachments[i].Network = _networks[node.Attachments[i].Network.Id].Network.Clone();
+                node.Attachments[i].Network = networks.Allocated[node.Attachments[i].Network.Id].Network.Clone();
             }
         }
 
         foreach (var (networkId, address) in added)
         {
-            node.Attachments.Add(new NetworkAttachment { Network = _networks[networkId].Network.Clone(), Addresses = { address } });
+            node.Attachments.Add(new NetworkAttachment { Network = networks.Allocated[networkId].Network.Clone(), Addresses = { address } });
         }
 
         transaction.Update(node);
@@ -118,7 +159,7 @@ internal sealed partial class ClusterAllocator
     }
 
     private bool IsOutdated(NetworkAttachment attachment) =>
-        _networks.TryGetValue(attachment.Network.Id, out var known) && !Equals(known.Network.Ipam, attachment.Network.Ipam);
+        networks.Allocated.TryGetValue(attachment.Network.Id, out var known) && !Equals(known.Network.Ipam, attachment.Network.Ipam);
 
     private NodeUse UseOf(string nodeId)
     {
@@ -134,24 +175,15 @@ internal sealed partial class ClusterAllocator
     {
         foreach (var (networkId, address) in addressByNetwork)
         {
-            Release(networkId, address);
-        }
-    }
-
-    private void Release(string networkId, string address)
-    {
-        if (_networks.TryGetValue(networkId, out var network))
-        {
-            network.Release(address);
-            RetryStuck();
+            networks.Release(networkId, address);
         }
     }
 
     /// <summary>What a node needs and has: its live tasks per overlay network, its load-balancer address per network.</summary>
     private sealed class NodeUse
     {
-        public Dictionary<string, HashSet<string>> TasksByNetwork { get; } = new(StringComparer.Ordinal);
+        public Dictionary<string, HashSet<string>> TasksByNetwork { get; } = [];
 
-        public Dictionary<string, string> Addresses { get; set; } = new(StringComparer.Ordinal);
+        public Dictionary<string, string> Addresses { get; set; } = [];
     }
 }

@@ -5,15 +5,20 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Allocator;
 
-internal sealed partial class ClusterAllocator
+/// <summary>Gives services their VIPs and published ports.</summary>
+internal sealed class ServiceAllocator(AllocationQueues queues, NetworkAllocator networks)
 {
-    // Stands for the ingress network while there is none.
-    private const string IngressKey = "ingress";
+    private readonly PublishedPorts _ports = new();
+
+    // Why a service could not be allocated; its tasks say so.
+    private readonly Dictionary<string, string> _errors = [];
 
     // What each service holds: the endpoint that is stored.
-    private readonly Dictionary<string, Endpoint> _services = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Endpoint> _services = [];
 
-    private void ObserveService(Service? before, Service? after)
+    public string? ErrorOf(string serviceId) => _errors.GetValueOrDefault(serviceId);
+
+    public void Observe(Service? before, Service? after)
     {
         var id = (after ?? before)!.Id;
         var held = _services.GetValueOrDefault(id);
@@ -26,7 +31,7 @@ internal sealed partial class ClusterAllocator
 
             foreach (var vip in endpoint.VirtualIps)
             {
-                _networks.GetValueOrDefault(vip.NetworkId)?.TryReserve(vip.Addr);
+                networks.Find(vip.NetworkId)?.TryReserve(vip.Addr);
             }
 
             _services[id] = endpoint;
@@ -48,11 +53,11 @@ internal sealed partial class ClusterAllocator
 
         if (IsAllocated(after))
         {
-            WakeWaiting(id);
+            queues.WakeWaiting(id);
         }
         else
         {
-            _pendingServices.Add(id);
+            queues.Services.Add(id);
         }
     }
 
@@ -65,18 +70,18 @@ internal sealed partial class ClusterAllocator
         {
             if (now is null || !now.VirtualIps.Contains(vip))
             {
-                Release(vip.NetworkId, vip.Addr);
+                networks.Release(vip.NetworkId, vip.Addr);
             }
         }
 
         if (freed.Count > 0)
         {
-            RetryStuck();
+            queues.RetryStuck();
         }
     }
 
     /// <summary>Whether the stored endpoint is the one that the specification asks for.</summary>
-    private bool IsAllocated(Service service) =>
+    public bool IsAllocated(Service service) =>
         service.Endpoint is { } endpoint
         && Equals(endpoint.Spec, service.Spec.Endpoint)
         && VipNetworks(service).ToHashSet().SetEquals(endpoint.VirtualIps.Select(vip => vip.NetworkId));
@@ -89,22 +94,22 @@ internal sealed partial class ClusterAllocator
             return [];
         }
 
-        var own = NetworkRules.Attachments(service.Spec).Select(attachment => attachment.Target).Where(id => !_nodeLocal.Contains(id));
-        return NetworkRules.HasIngressPort(service.Spec) ? own.Prepend(_ingressId ?? IngressKey).Distinct() : own.Distinct();
+        var own = NetworkRules.Attachments(service.Spec).Select(attachment => attachment.Target).Where(id => !networks.IsNodeLocal(id));
+        return (NetworkRules.HasIngressPort(service.Spec) ? own.Prepend(networks.IngressId ?? NetworkAllocator.IngressKey) : own).Distinct();
     }
 
-    private void PlanService(WriteBatch batch, StoreView view, string id)
+    public void Plan(WriteBatch batch, StoreView view, string id)
     {
         if (view.Services.Get(id) is not { } service || IsAllocated(service))
         {
             return;
         }
 
-        if (VipNetworks(service).FirstOrDefault(networkId => !_networks.ContainsKey(networkId)) is { } missing)
+        if (VipNetworks(service).FirstOrDefault(networkId => !networks.Allocated.ContainsKey(networkId)) is { } missing)
         {
             // The network is on its way, or gone.
-            WaitFor(missing, _pendingServices, id);
-            if (_stuck.Contains((_pendingNetworks, missing)))
+            queues.WaitFor(missing, queues.Services, id);
+            if (queues.IsStuck(queues.Networks, missing))
             {
                 var spec = view.Networks.Get(missing)?.Spec;
                 Fail(id, $"no free subnet for network {spec?.Annotations.Name ?? missing}{(spec is not null && AddressSupply.IsOutOfSubnets(spec) ? $": {AddressSupply.PoolCure(view)}" : "")}");
@@ -119,7 +124,7 @@ internal sealed partial class ClusterAllocator
         foreach (var networkId in VipNetworks(service))
         {
             // One of each family that the network has, IPv4 first: of several on one network a stock engine takes the first.
-            var network = _networks[networkId];
+            var network = networks.Allocated[networkId];
             foreach (var isIPv6 in (IEnumerable<bool>)(network.HasIPv6 ? [false, true] : [false]))
             {
                 var vip = held.VirtualIps.FirstOrDefault(vip => vip.NetworkId == networkId && IsIPv6(vip.Addr) == isIPv6)?.Clone();
@@ -128,8 +133,8 @@ internal sealed partial class ClusterAllocator
                     if (network.TryAllocate(isIPv6) is not { } address)
                     {
                         Abort();
-                        Fail(id, Exhausted(batch, view, network.Network));
-                        Stuck(_pendingServices, id);
+                        Fail(id, networks.Exhausted(batch, view, network.Network));
+                        queues.MarkStuck(queues.Services, id);
                         return;
                     }
 
@@ -144,12 +149,12 @@ internal sealed partial class ClusterAllocator
         {
             Abort();
             Fail(id, error!);
-            Stuck(_pendingServices, id);
+            queues.MarkStuck(queues.Services, id);
             return;
         }
 
         endpoint.Ports.AddRange(ports);
-        _serviceErrors.Remove(id);
+        _errors.Remove(id);
         var planned = service.Spec;
         batch.Add(
             transaction =>
@@ -168,14 +173,14 @@ internal sealed partial class ClusterAllocator
             {
                 Abort();
                 _ports.Release(taken);
-                _pendingServices.Add(id);
+                queues.Services.Add(id);
             });
 
         void Abort()
         {
             foreach (var vip in added)
             {
-                _networks.GetValueOrDefault(vip.NetworkId)?.Release(vip.Addr);
+                networks.Find(vip.NetworkId)?.Release(vip.Addr);
             }
         }
     }
@@ -185,10 +190,10 @@ internal sealed partial class ClusterAllocator
     /// <summary>The service's tasks say why they wait.</summary>
     private void Fail(string serviceId, string reason)
     {
-        if (_serviceErrors.GetValueOrDefault(serviceId) != reason)
+        if (_errors.GetValueOrDefault(serviceId) != reason)
         {
-            _serviceErrors[serviceId] = reason;
-            WakeWaiting(serviceId);
+            _errors[serviceId] = reason;
+            queues.WakeWaiting(serviceId);
         }
     }
 }

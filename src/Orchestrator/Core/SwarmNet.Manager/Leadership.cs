@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Raft;
 using SwarmNet.Manager.Store;
@@ -6,57 +7,84 @@ using SwarmNet.Raft;
 
 namespace SwarmNet.Manager;
 
-// Terms of leadership: what begins and ends with them.
-public sealed partial class SwarmManager
+/// <summary>Follows Raft's leadership: starts the leader's services when a term of this manager begins, and stops them when it ends.</summary>
+internal sealed partial class Leadership(
+    SwarmManagerOptions options, ManagerIdentity identity, ClusterStore store, RaftNode raft, RaftPeers peers, LeaderLink link, ILogger logger)
 {
     private static readonly TimeSpan s_termRetry = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_handOver = TimeSpan.FromSeconds(2);
 
     private readonly TaskCompletionSource _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
     private volatile LeaderServices? _services;
+    private volatile ManagerEndpoint? _endpoint;
     private ulong _term;
     private bool _isServing;
 
-    /// <summary>Follows Raft: one term of this manager's ends before another begins.</summary>
-    private async Task FollowLeadershipAsync()
+    /// <summary>Whether this manager leads, and its services run.</summary>
+    public bool IsLeader => _services is not null;
+
+    /// <summary>Ends when this manager has led for the first time.</summary>
+    public Task Begun => _begun.Task;
+
+    /// <summary>The port that serves while this manager leads; null until it listens.</summary>
+    public ManagerEndpoint? Endpoint => _endpoint;
+
+    public void Serve(ManagerEndpoint endpoint)
     {
-        await foreach (var _ in _statusChanges.Reader.ReadAllAsync())
+        _endpoint = endpoint;
+        Refresh();
+    }
+
+    /// <summary>Looks at Raft's status again.</summary>
+    public void Refresh() => _changes.Writer.TryWrite(true);
+
+    /// <summary>Lets <see cref="RunAsync"/> end.</summary>
+    public void Complete() => _changes.Writer.TryComplete();
+
+    /// <summary>One term of this manager's ends before another begins.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        Refresh();
+        await foreach (var _ in _changes.Reader.ReadAllAsync())
         {
-            var status = _raft.Status;
+            var status = raft.Status;
             var leads = status.Role == RaftRole.Leader;
             if (_term != 0 && (!leads || status.Term != _term))
             {
                 await EndTermAsync();
             }
 
-            _link.Use(leads ? null : _connections.Peers.Find(status.LeaderId));
+            link.Use(leads ? null : peers.Find(status.LeaderId));
             if (leads)
             {
-                await LeadAsync(status.Term);
+                await LeadAsync(status.Term, stopping);
             }
         }
 
         await EndTermAsync();
     }
 
-    private async Task LeadAsync(ulong term)
+    private async Task LeadAsync(ulong term, CancellationToken stopping)
     {
         try
         {
             if (_term == 0)
             {
                 _term = term;
-                await BeginTermAsync(term);
+                await BeginTermAsync(term, stopping);
             }
 
             if (_endpoint is { } endpoint && !_isServing)
             {
-                await endpoint.LeadAsync(_stopping.Token);
+                await endpoint.LeadAsync(stopping);
                 _isServing = true;
             }
 
             // Who waits for a leader looks again.
-            _link.Use(null);
+            link.Use(null);
             _begun.TrySetResult();
         }
         catch (Exception failure) when (failure is RaftException or StoreException or OperationCanceledException)
@@ -67,18 +95,14 @@ public sealed partial class SwarmManager
         }
     }
 
-    private async Task BeginTermAsync(ulong term)
+    private async Task BeginTermAsync(ulong term, CancellationToken stopping)
     {
         // Whatever was committed in earlier terms is in the store after this: the leader's first read needs an entry of its own term.
-        await _raft.ReadIndexAsync(_stopping.Token);
-        Store.Start(new RaftProposer(_raft, term));
-        await Store.UpdateAsync(TakeOffice, _stopping.Token);
-        _services = LeaderServices.Start(Store, _raft, _identity.RaftId, _options.Trial, _options.TimeProvider, _loggers);
-        LogLeads(NodeId, term);
-        if (_options.ForceNewCluster && _peerChanges.IsCompleted)
-        {
-            _peerChanges = Task.Run(FollowPeersAsync);
-        }
+        await raft.ReadIndexAsync(stopping);
+        store.Start(new RaftProposer(raft, term));
+        await store.UpdateAsync(TakeOffice, stopping);
+        _services = new LeaderServices(store, raft, identity.RaftId, options);
+        LogLeads(identity.NodeId, term);
     }
 
     /// <summary>The store says who leads and where. The first leader after <c>--force-new-cluster</c> is the only manager.</summary>
@@ -87,11 +111,11 @@ public sealed partial class SwarmManager
         foreach (var node in transaction.View.Nodes.All)
         {
             var changed = node.Clone();
-            if (node.Id == NodeId)
+            if (node.Id == identity.NodeId)
             {
-                changed.ManagerStatus = ClusterBootstrap.ManagerStatusOf(_options, _identity);
+                changed.ManagerStatus = ClusterBootstrap.ManagerStatusOf(options, identity);
             }
-            else if (_options.ForceNewCluster && !_begun.Task.IsCompleted)
+            else if (options.ForceNewCluster && !_begun.Task.IsCompleted)
             {
                 changed.Spec.DesiredRole = NodeRole.Worker;
                 changed.Role = NodeRole.Worker;
@@ -122,10 +146,10 @@ public sealed partial class SwarmManager
         _services = null;
         if (_endpoint is { } endpoint)
         {
-            using var patience = new CancellationTokenSource(s_handOver);
+            using var timeout = new CancellationTokenSource(s_handOver);
             try
             {
-                await endpoint.FollowAsync(patience.Token);
+                await endpoint.FollowAsync(timeout.Token);
             }
             catch (OperationCanceledException)
             {
@@ -138,29 +162,29 @@ public sealed partial class SwarmManager
             await services.DisposeAsync();
         }
 
-        await Store.StopAsync();
+        await store.StopAsync();
     }
 
     private async Task LookLaterAsync()
     {
-        await Task.Delay(s_termRetry, _options.TimeProvider);
-        LookAtLeadership();
+        await Task.Delay(s_termRetry, options.TimeProvider);
+        Refresh();
     }
 
     /// <summary>A leader that stops lets another one lead at once, instead of being missed.</summary>
-    private async Task HandOverAsync()
+    public async Task HandOverAsync()
     {
-        using var patience = new CancellationTokenSource(s_handOver);
+        using var timeout = new CancellationTokenSource(s_handOver);
         try
         {
-            var next = (await _raft.GetProgressAsync(patience.Token))
-                .Where(peer => peer.NodeId != _identity.RaftId && peer is { IsActive: true, IsLearner: false })
+            var next = (await raft.GetProgressAsync(timeout.Token))
+                .Where(peer => peer.NodeId != identity.RaftId && peer is { IsActive: true, IsLearner: false })
                 .OrderByDescending(peer => peer.MatchIndex)
                 .Select(peer => peer.NodeId)
                 .FirstOrDefault();
             if (next != 0)
             {
-                await _raft.TransferLeadershipAsync(next, patience.Token);
+                await raft.TransferLeadershipAsync(next, timeout.Token);
             }
         }
         catch (Exception failure) when (failure is RaftException or OperationCanceledException)

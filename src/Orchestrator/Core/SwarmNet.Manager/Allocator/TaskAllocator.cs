@@ -5,18 +5,13 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Allocator;
 
-internal sealed partial class ClusterAllocator
+/// <summary>Gives tasks their addresses, and moves them from NEW to PENDING.</summary>
+internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator networks, NodeAllocator nodes, ServiceAllocator services)
 {
     // The live tasks that hold addresses or take part in networks.
-    private readonly Dictionary<string, SwarmTask> _tasks = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SwarmTask> _tasks = [];
 
-    // Objects that wait for a network or a service to be allocated, by its id.
-    private readonly Dictionary<string, HashSet<(SortedSet<string> Queue, string Id)>> _waiting = new(StringComparer.Ordinal);
-
-    // Why a service could not be allocated; its tasks say so.
-    private readonly Dictionary<string, string> _serviceErrors = new(StringComparer.Ordinal);
-
-    private void ObserveTask(SwarmTask? before, SwarmTask? after)
+    public void Observe(SwarmTask? before, SwarmTask? after)
     {
         var id = (after ?? before)!.Id;
         _tasks.Remove(id, out var held);
@@ -27,13 +22,13 @@ internal sealed partial class ClusterAllocator
             {
                 foreach (var address in attachment.Addresses)
                 {
-                    _networks.GetValueOrDefault(attachment.Network.Id)?.TryReserve(address);
+                    networks.Find(attachment.Network.Id)?.TryReserve(address);
                 }
             }
 
             if (after.Status.State == TaskState.New && after.DesiredState <= TaskState.Complete)
             {
-                _pendingTasks.Add(id);
+                queues.Tasks.Add(id);
             }
         }
 
@@ -43,52 +38,15 @@ internal sealed partial class ClusterAllocator
             {
                 foreach (var address in attachment.Addresses)
                 {
-                    Release(attachment.Network.Id, address);
+                    networks.Release(attachment.Network.Id, address);
                 }
             }
         }
 
-        CountOnNode(held, _tasks.GetValueOrDefault(id));
+        nodes.CountTask(held, _tasks.GetValueOrDefault(id));
     }
 
-    /// <summary>Keeps track of which overlay networks each node takes part in.</summary>
-    private void CountOnNode(SwarmTask? before, SwarmTask? after)
-    {
-        var sameNode = before?.NodeId == after?.NodeId;
-        if (before is { NodeId.Length: > 0 } && !sameNode && _nodes.TryGetValue(before.NodeId, out var old))
-        {
-            foreach (var networkId in Overlays(before))
-            {
-                if (old.TasksByNetwork.TryGetValue(networkId, out var tasks) && tasks.Remove(before.Id) && tasks.Count == 0)
-                {
-                    old.TasksByNetwork.Remove(networkId);
-                    _pendingNodes.Add(before.NodeId);
-                }
-            }
-        }
-
-        if (after is not { NodeId.Length: > 0 })
-        {
-            return;
-        }
-
-        var use = UseOf(after.NodeId);
-        foreach (var networkId in Overlays(after))
-        {
-            if (!use.TasksByNetwork.TryGetValue(networkId, out var tasks))
-            {
-                use.TasksByNetwork[networkId] = tasks = new HashSet<string>(StringComparer.Ordinal);
-                _pendingNodes.Add(after.NodeId);
-            }
-
-            tasks.Add(after.Id);
-        }
-    }
-
-    private static IEnumerable<string> Overlays(SwarmTask task) =>
-        task.Networks.Where(attachment => !NetworkRules.IsNodeLocal(attachment.Network)).Select(attachment => attachment.Network.Id);
-
-    private void PlanTask(WriteBatch batch, StoreView view, string id)
+    public void Plan(WriteBatch batch, StoreView view, string id)
     {
         if (view.Tasks.Get(id) is not { Status.State: TaskState.New } task || task.DesiredState > TaskState.Complete)
         {
@@ -96,10 +54,10 @@ internal sealed partial class ClusterAllocator
         }
 
         var service = view.Services.Get(task.ServiceId);
-        if (task.ServiceId.Length > 0 && (service is null || !IsAllocated(service)))
+        if (task.ServiceId.Length > 0 && (service is null || !services.IsAllocated(service)))
         {
-            WaitFor(task.ServiceId, _pendingTasks, id);
-            if (_serviceErrors.TryGetValue(task.ServiceId, out var reason))
+            queues.WaitFor(task.ServiceId, queues.Tasks, id);
+            if (services.ErrorOf(task.ServiceId) is { } reason)
             {
                 Explain(batch, task, reason);
             }
@@ -107,22 +65,22 @@ internal sealed partial class ClusterAllocator
             return;
         }
 
-        var networks = WantedNetworks(task, service).ToList();
-        if (networks.Find(wanted => !_nodeLocal.Contains(wanted.Target) && !_networks.ContainsKey(wanted.Target)) is { } missing)
+        var configs = WantedNetworks(task, service).ToList();
+        if (configs.Find(wanted => !networks.IsNodeLocal(wanted.Target) && !networks.Allocated.ContainsKey(wanted.Target)) is { } missing)
         {
-            WaitFor(missing.Target, _pendingTasks, id);
+            queues.WaitFor(missing.Target, queues.Tasks, id);
             Explain(batch, task, view.Networks.Get(missing.Target) is { } network
                 ? $"network {network.Spec.Annotations.Name} has no subnet yet" : $"network {missing.Target} not found");
             return;
         }
 
         List<NetworkAttachment> attachments = [];
-        foreach (var wanted in networks)
+        foreach (var wanted in configs)
         {
             if (TryAttach(batch, view, wanted, attachments) is { } error)
             {
                 ReleaseAttachments(attachments);
-                Stuck(_pendingTasks, id);
+                queues.MarkStuck(queues.Tasks, id);
                 Explain(batch, task, error);
                 return;
             }
@@ -133,7 +91,7 @@ internal sealed partial class ClusterAllocator
             () =>
             {
                 ReleaseAttachments(attachments);
-                _pendingTasks.Add(id);
+                queues.Tasks.Add(id);
             });
     }
 
@@ -164,8 +122,8 @@ internal sealed partial class ClusterAllocator
     private IEnumerable<NetworkAttachmentConfig> WantedNetworks(SwarmTask task, Service? service)
     {
         var own = task.Spec.Networks.Count > 0 || service is null ? task.Spec.Networks : service.Spec.Networks;
-        return service is not null && NetworkRules.HasIngressPort(service.Spec) && _ingressId is not null
-            ? own.Prepend(new NetworkAttachmentConfig { Target = _ingressId })
+        return service is not null && NetworkRules.HasIngressPort(service.Spec) && networks.IngressId is not null
+            ? own.Prepend(new NetworkAttachmentConfig { Target = networks.IngressId })
             : own;
     }
 
@@ -180,12 +138,12 @@ internal sealed partial class ClusterAllocator
         var attachment = new NetworkAttachment { Network = network };
         attachment.Aliases.AddRange(wanted.Aliases);
         attachment.DriverAttachmentOpts.Add(wanted.DriverAttachmentOpts);
-        if (_networks.TryGetValue(network.Id, out var addresses))
+        if (networks.Allocated.TryGetValue(network.Id, out var addresses))
         {
             // Only who attaches a container by hand may ask for an address.
             if (addresses.TryAllocate(wanted.Addresses) is not { } allocated)
             {
-                return wanted.Addresses.Count == 0 ? Exhausted(batch, view, addresses.Network)
+                return wanted.Addresses.Count == 0 ? networks.Exhausted(batch, view, addresses.Network)
                     : $"address {string.Join(" or ", wanted.Addresses)} of network {network.Spec.Annotations.Name} is taken, or in none of its subnets";
             }
 
@@ -208,7 +166,7 @@ internal sealed partial class ClusterAllocator
             // Straight to the pool: giving back what was just taken brings nobody else nearer to an address.
             foreach (var address in attachment.Addresses)
             {
-                _networks.GetValueOrDefault(attachment.Network.Id)?.Release(address);
+                networks.Find(attachment.Network.Id)?.Release(address);
             }
         }
     }
@@ -234,26 +192,5 @@ internal sealed partial class ClusterAllocator
                 return true;
             },
             static () => { });
-    }
-
-    private void WaitFor(string key, SortedSet<string> queue, string id)
-    {
-        if (!_waiting.TryGetValue(key, out var waiters))
-        {
-            _waiting[key] = waiters = [];
-        }
-
-        waiters.Add((queue, id));
-    }
-
-    private void WakeWaiting(string key)
-    {
-        if (_waiting.Remove(key, out var waiters))
-        {
-            foreach (var (queue, id) in waiters)
-            {
-                queue.Add(id);
-            }
-        }
     }
 }

@@ -1,0 +1,86 @@
+using Microsoft.Extensions.Logging;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager.Dispatcher;
+
+/// <summary>Turns changes of the store into "look again" for the streams that they concern.</summary>
+internal sealed partial class StreamSignals(SessionTable sessions, ILogger logger)
+{
+    public NodeSignals Sessions { get; } = new();
+
+    public NodeSignals Assignments { get; } = new();
+
+    public static bool Wants(StoreEvent change) =>
+        change.Kind == StoreEventKind.Resync || change.Subject is Node or Cluster or SwarmTask or Secret or Config
+        || ServiceNameIndex.Differ(change.Before as Service, change.After as Service);
+
+    public async Task RouteAsync(StoreWatcher changes, CancellationToken cancellationToken)
+    {
+        using (changes)
+        {
+            try
+            {
+                await foreach (var change in changes.Events.ReadAllAsync(cancellationToken))
+                {
+                    Route(change);
+                }
+            }
+            catch (OperationCanceledException)
+            {
+            }
+        }
+    }
+
+    private void Route(in StoreEvent change)
+    {
+        switch (change.Subject)
+        {
+            case SwarmTask task:
+                Assignments.Raise(task.NodeId);
+                if (change.Before is SwarmTask before && before.NodeId != task.NodeId)
+                {
+                    Assignments.Raise(before.NodeId);
+                }
+
+                break;
+            case Node node:
+                if (change.Kind == StoreEventKind.Removed)
+                {
+                    sessions.Remove(node.Id);
+                    if (node.RemovalReason.Length > 0)
+                    {
+                        NodeRemoved(node.Id, Why.Wording.Name(node), node.RemovalReason);
+                    }
+                }
+
+                if (ManagerAddress(change.Before) != ManagerAddress(change.After))
+                {
+                    Sessions.RaiseAll();
+                }
+                else
+                {
+                    Sessions.Raise(node.Id);
+                }
+
+                break;
+            case Cluster:
+                Sessions.RaiseAll();
+                break;
+            default:
+                // Secrets and configs (a task may have waited for one), names of services, and Resync.
+                Assignments.RaiseAll();
+                if (change.Kind == StoreEventKind.Resync)
+                {
+                    Sessions.RaiseAll();
+                }
+
+                break;
+        }
+    }
+
+    private static string ManagerAddress(Google.Protobuf.IMessage? node) => (node as Node)?.ManagerStatus?.Addr ?? "";
+
+    [LoggerMessage(2140, LogLevel.Warning, "Node {NodeId} ({Name}) was removed: {Reason}")]
+    private partial void NodeRemoved(string nodeId, string name, string reason);
+}
