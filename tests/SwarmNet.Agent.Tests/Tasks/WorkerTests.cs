@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using SwarmNet.Agent.Session;
 using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
+using SwarmNet.Agent.Tests.Storage;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Protocol;
 
@@ -135,6 +136,95 @@ public class WorkerTests
         Assert.That(worker.TaskStatuses.Single(s => s.Key == "done").Value.Err, Is.EqualTo("task: non-zero exit (7)"));
     }
 
+    [Test]
+    public async Task A_task_that_cannot_be_stopped_stays_running_until_it_can()
+    {
+        using var folder = new TemporaryFolder();
+        await using var database = TaskDatabase.Open(folder.Path);
+        var executor = new ScriptedExecutor { FailedStops = 2 };
+        await using var worker = new Worker(executor, database);
+        var reporter = new CheckingReporter(database);
+        worker.Reporter = reporter;
+        await worker.StartAsync(CancellationToken.None);
+        await worker.ApplyAsync(Message(AssignmentsMessage.Types.Type.Complete, Assigned("a")), CancellationToken.None);
+        await reporter.ReachesAsync("a", TaskState.Running);
+
+        await worker.ApplyAsync(Message(AssignmentsMessage.Types.Type.Incremental, ToStop("a")), CancellationToken.None);
+
+        await reporter.ReachesAsync("a", TaskState.Shutdown);
+        Assert.That(reporter.Seen.TakeLast(3), Is.EqualTo(new[] { "Running", "Running no space", "Shutdown" }));
+        Assert.That(executor.Controllers["a"].IsAlive, Is.False);
+    }
+
+    [Test]
+    public async Task A_start_that_fails_after_the_process_began_ends_the_process_first()
+    {
+        using var folder = new TemporaryFolder();
+        await using var database = TaskDatabase.Open(folder.Path);
+        var executor = new ScriptedExecutor { FailedStops = 1 };
+        await using var worker = new Worker(executor, database);
+        var reporter = new CheckingReporter(database);
+        worker.Reporter = reporter;
+        await worker.StartAsync(CancellationToken.None);
+
+        await worker.ApplyAsync(Message(AssignmentsMessage.Types.Type.Complete, Assigned("half")), CancellationToken.None);
+
+        Assert.That((await reporter.ReachesAsync("half", TaskState.Failed)).Err, Is.EqualTo("not announced"));
+        Assert.That(executor.Controllers["half"].IsAlive, Is.False);
+    }
+
+    [Test]
+    public async Task A_process_that_outlived_its_final_status_is_stopped_after_a_restart()
+    {
+        using var folder = new TemporaryFolder();
+        await using var database = TaskDatabase.Open(folder.Path);
+        await database.PutTaskAsync(ToStop("survivor"));
+        await database.PutStatusAsync("survivor", new TaskStatus { State = TaskState.Failed });
+        var executor = new ScriptedExecutor();
+        await using var worker = new Worker(executor, database);
+
+        await worker.StartAsync(CancellationToken.None);
+
+        Assert.That(() => executor.Controllers["survivor"].IsAlive, Is.False.After(20_000, 5));
+    }
+
+    [Test]
+    [Category("Kernel")]
+    public async Task On_a_full_disk_tasks_end_and_none_starts_and_the_log_catches_up()
+    {
+        using var disk = new SmallDisk();
+        await using (var database = TaskDatabase.Open(disk.Path))
+        {
+            var executor = new ScriptedExecutor();
+            await using var worker = new Worker(executor, database);
+            var reporter = new CheckingReporter(database);
+            worker.Reporter = reporter;
+            await worker.StartAsync(CancellationToken.None);
+            await worker.ApplyAsync(Message(AssignmentsMessage.Types.Type.Complete, Assigned("a"), Assigned("b")), CancellationToken.None);
+            await reporter.ReachesAsync("a", TaskState.Running);
+            await reporter.ReachesAsync("b", TaskState.Running);
+            disk.Fill();
+
+            // More than what is left of the log's last page.
+            var stop = new SwarmTask(ToStop("a")) { ServiceId = new string('x', 70_000) };
+            await worker.ApplyAsync(Message(AssignmentsMessage.Types.Type.Complete, stop, Assigned("c")), CancellationToken.None);
+
+            await reporter.ReachesAsync("a", TaskState.Shutdown);
+            Assert.That((await reporter.ReachesAsync("c", TaskState.Rejected)).Err, Does.Contain("No space left on device"));
+            Assert.That(() => database.Tasks.ContainsKey("b"), Is.False.After(20_000, 5));
+            Assert.That((executor.Controllers["b"].Removes, executor.Controllers["c"].Starts), Is.EqualTo((1, 0)));
+            disk.Free();
+            Assert.That(() => new FileInfo(Path.Combine(disk.Path, "tasks.log")).Length, Is.GreaterThan(70_000).After(20_000, 20));
+        }
+
+        await using var again = TaskDatabase.Open(disk.Path);
+        Assert.That(
+            again.Tasks.Values.Select(task => $"{task.Id} {task.Task!.DesiredState} {task.Status!.State}"),
+            Is.EquivalentTo(new[] { "a Shutdown Shutdown", "c Running Rejected" }));
+    }
+
+    private static SwarmTask ToStop(string id) => new(Assigned(id)) { DesiredState = TaskState.Shutdown };
+
     private static SwarmTask Assigned(string id) => new()
     {
         Id = id,
@@ -187,12 +277,14 @@ public class WorkerTests
 
         public int TemporaryFailures { get; init; }
 
+        public int FailedStops { get; init; }
+
         public IReadOnlySet<string> Known { get; private set; } = new HashSet<string>();
 
         public NodeDescription Describe() => new() { Hostname = "scripted" };
 
         public ITaskController CreateController(SwarmTask task, IDependencies dependencies) =>
-            Controllers[task.Id] = new ScriptedController(task.Id, TemporaryFailures);
+            Controllers[task.Id] = new ScriptedController(task.Id, TemporaryFailures, FailedStops);
 
         public Task RemoveLeftoversAsync(IReadOnlySet<string> taskIds, CancellationToken cancellationToken)
         {
@@ -201,7 +293,7 @@ public class WorkerTests
         }
     }
 
-    private sealed class ScriptedController(string id, int temporaryFailures) : ITaskController
+    private sealed class ScriptedController(string id, int temporaryFailures, int failedStops) : ITaskController
     {
         public TaskCompletionSource<int> Exit { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -212,6 +304,8 @@ public class WorkerTests
         public int Shutdowns { get; private set; }
 
         public int Removes { get; private set; }
+
+        public bool IsAlive { get => field && !Exit.Task.IsCompleted; private set; } = id == "survivor";
 
         public ContainerStatus? ContainerStatus => null;
 
@@ -229,15 +323,16 @@ public class WorkerTests
         public Task StartAsync(CancellationToken cancellationToken)
         {
             Starts++;
-            return Task.CompletedTask;
+            IsAlive = true;
+            return id == "half" ? Task.FromException(new IOException("not announced")) : Task.CompletedTask;
         }
 
         public Task<int> WaitAsync(CancellationToken cancellationToken) => Exit.Task.WaitAsync(cancellationToken);
 
         public Task ShutdownAsync(CancellationToken cancellationToken)
         {
-            Shutdowns++;
-            return Task.CompletedTask;
+            IsAlive = ++Shutdowns <= failedStops;
+            return IsAlive ? Task.FromException(new IOException("no space")) : Task.CompletedTask;
         }
 
         public Task RemoveAsync(CancellationToken cancellationToken)

@@ -27,6 +27,8 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
     public PortStatus? PortStatus => _sandbox?.Ports;
 
+    public bool IsAlive => Current is { IsRunning: true };
+
     public string ShutdownTrouble { get; private set; } = "";
 
     private ContainerRecord? Current => _id is { } id ? _engine.Find(id) : null;
@@ -123,8 +125,16 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
     {
         if (Current is { StartedAt: not null, FinishedAt: null } container)
         {
-            await _network.DisableServiceAsync(_task.Id, cancellationToken);
-            ShutdownTrouble = await (_beforeSignal ??= BeforeSignalAsync(container.Id, _disposed.Token)).WaitAsync(cancellationToken);
+            try
+            {
+                await _network.DisableServiceAsync(_task.Id, cancellationToken);
+                ShutdownTrouble = await (_beforeSignal ??= BeforeSignalAsync(container.Id, _disposed.Token)).WaitAsync(cancellationToken);
+            }
+            catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+            {
+                ShutdownTrouble = $"stopped without draining: {e.Message}";
+            }
+
             await _engine.StopAsync(container.Id, null, cancellationToken);
         }
 

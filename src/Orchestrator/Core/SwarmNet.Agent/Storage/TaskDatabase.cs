@@ -14,14 +14,21 @@ namespace SwarmNet.Agent.Storage;
 /// The node's tasks, their last statuses and whether they are assigned (SwarmKit <c>worker/tasks.db</c>), in one append-only
 /// log. A change is on disk when its task completes; changes made at the same time share one flush. A torn end, as a crash
 /// leaves it, is cut off at open: such a change was never acknowledged. What is cut off is kept in a file beside it, since a damaged disk
-/// looks the same. Secrets are never written here.
+/// looks the same. A change that cannot be written, as on a full disk, fails with an <see cref="IOException"/>, but is kept in memory
+/// and written as soon as that is possible. Secrets are never written here.
 /// </summary>
 public sealed partial class TaskDatabase : IAsyncDisposable
 {
     private const string FileName = "tasks.log";
     private const long CompactionBytes = 1 << 20;
 
+    private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(1);
+
     private readonly string _folder;
+    private readonly ILogger _logger;
+
+    // Ids of the tasks whose state in memory is ahead of the log. Owned by the writer.
+    private readonly HashSet<string> _unwritten = new(StringComparer.Ordinal);
     private readonly BlockingCollection<Change> _changes = [];
     private readonly Thread _writer;
     private readonly TaskCompletionSource _writerEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -30,15 +37,16 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     private long _compactAt;
     private ImmutableDictionary<string, StoredTask> _tasks;
 
-    private TaskDatabase(string folder, SafeFileHandle file, long length, ImmutableDictionary<string, StoredTask> tasks, long cutBytes)
+    private TaskDatabase(
+        string folder, SafeFileHandle file, long length, ImmutableDictionary<string, StoredTask> tasks, long cutBytes, ILogger logger)
     {
-        (_folder, _file, _length, _tasks, CutBytes) = (folder, file, length, tasks, cutBytes);
+        (_folder, _file, _length, _tasks, CutBytes, _logger) = (folder, file, length, tasks, cutBytes, logger);
         _compactAt = Math.Max(CompactionBytes, 4 * length);
         _writer = new Thread(WriteLoop) { IsBackground = true, Name = "task database" };
         _writer.Start();
     }
 
-    /// <summary>All stored tasks by id: a snapshot of what is on disk.</summary>
+    /// <summary>A snapshot of all tasks by id, with the changes that wait for room on the disk.</summary>
     public IReadOnlyDictionary<string, StoredTask> Tasks => _tasks;
 
     /// <summary>Bytes that open found torn or damaged at the end of the log, and cut off.</summary>
@@ -46,7 +54,7 @@ public sealed partial class TaskDatabase : IAsyncDisposable
 
     /// <summary>Opens or creates the database in <paramref name="folder"/>; one process at a time.</summary>
     /// <param name="folder">Its folder.</param>
-    /// <param name="logger">Where a torn or damaged end is told; none when null.</param>
+    /// <param name="logger">Where a torn or damaged end and failed writes are told; none when null.</param>
     /// <exception cref="IOException">The folder cannot be used, or another process has it open.</exception>
     public static TaskDatabase Open(string folder, ILogger? logger = null)
     {
@@ -85,7 +93,7 @@ public sealed partial class TaskDatabase : IAsyncDisposable
         }
 
         DurableFile.SyncFolder(folder);
-        return new TaskDatabase(folder, file, length, tasks.ToImmutable(), rest.Length);
+        return new TaskDatabase(folder, file, length, tasks.ToImmutable(), rest.Length, logger ?? NullLogger.Instance);
     }
 
     /// <summary>Stores the assignment and marks the task assigned.</summary>
@@ -161,41 +169,38 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     private void WriteLoop()
     {
         var batch = new List<Change>();
-        foreach (var first in _changes.GetConsumingEnumerable())
+        while (!_changes.IsCompleted)
         {
             batch.Clear();
-            batch.Add(first);
-            while (batch.Count < 1024 && _changes.TryTake(out var more))
+            var wait = _unwritten.Count > 0 ? s_retry : Timeout.InfiniteTimeSpan;
+            while (batch.Count < 1024 && _changes.TryTake(out var change, batch.Count == 0 ? wait : TimeSpan.Zero))
             {
-                batch.Add(more);
+                batch.Add(change);
             }
 
             Write(batch);
         }
 
+        Write([]);
         _file.Dispose();
         _writerEnded.SetResult();
     }
 
     private void Write(List<Change> batch)
     {
-        try
+        if (batch.Count == 0 && _unwritten.Count == 0)
         {
-            var offset = _length;
-            foreach (var change in batch)
-            {
-                RandomAccess.Write(_file, change.Record, offset);
-                offset += change.Record.Length;
-            }
-
-            RandomAccess.FlushToDisk(_file);
-            _length = offset;
-        }
-        catch (Exception e)
-        {
-            Cut();
-            batch.ForEach(c => c.Done.SetException(new IOException($"The task database in {_folder} could not be written: {e.Message}", e)));
             return;
+        }
+
+        var failure = TryAppend(_unwritten.SelectMany(CatchUp).Concat(batch.Select(change => change.Record)));
+        if (failure is null)
+        {
+            _unwritten.Clear();
+        }
+        else if (_unwritten.Count == 0)
+        {
+            LogNotWritten(_logger, failure.Message);
         }
 
         var tasks = _tasks.ToBuilder();
@@ -203,11 +208,56 @@ public sealed partial class TaskDatabase : IAsyncDisposable
         {
             TaskLogRecord.TryRead(change.Record, out var record, out _);
             TryApply(tasks, record);
+            if (failure is not null)
+            {
+                _unwritten.Add(record.Id);
+            }
         }
 
         _tasks = tasks.ToImmutable();
-        batch.ForEach(c => c.Done.SetResult());
+        if (failure is not null)
+        {
+            batch.ForEach(change => change.Done.SetException(failure));
+            return;
+        }
+
+        batch.ForEach(change => change.Done.SetResult());
         Compact();
+    }
+
+    /// <summary>The records that bring the log up to date with a task, whatever the log says about it.</summary>
+    private IEnumerable<byte[]> CatchUp(string id)
+    {
+        var stored = _tasks.GetValueOrDefault(id);
+        var records = stored is null ? [] : Records(stored);
+        return stored is { Task: not null, Status: not null } ? records : records.Prepend(new TaskLogRecord(TaskLogKind.Removed, id, []).ToArray());
+    }
+
+    private IOException? TryAppend(IEnumerable<byte[]> records)
+    {
+        try
+        {
+            _length = Append(_file, _length, records);
+            return null;
+        }
+        catch (Exception e)
+        {
+            Cut();
+            return new IOException($"The task database in {_folder} could not be written: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Writes and flushes; returns the new length.</summary>
+    private static long Append(SafeFileHandle file, long length, IEnumerable<byte[]> records)
+    {
+        foreach (var record in records)
+        {
+            RandomAccess.Write(file, record, length);
+            length += record.Length;
+        }
+
+        RandomAccess.FlushToDisk(file);
+        return length;
     }
 
     // What a failed write left must not follow a later good record.
@@ -232,27 +282,24 @@ public sealed partial class TaskDatabase : IAsyncDisposable
 
         var path = Path.Combine(_folder, FileName);
         var fresh = path + ".new";
+        SafeFileHandle? unused = null;
         try
         {
             File.Delete(fresh);
-            var file = OpenLog(fresh);
-            long length = 0;
-            foreach (var record in _tasks.Values.SelectMany(Records))
-            {
-                RandomAccess.Write(file, record, length);
-                length += record.Length;
-            }
-
-            RandomAccess.FlushToDisk(file);
+            unused = OpenLog(fresh);
+            var length = Append(unused, 0, _tasks.Values.SelectMany(Records));
             File.Move(fresh, path, overwrite: true);
+            (_file, unused, _length, _compactAt) = (unused, _file, length, Math.Max(CompactionBytes, 4 * length));
             DurableFile.SyncFolder(_folder);
-            _file.Dispose();
-            (_file, _length, _compactAt) = (file, length, Math.Max(CompactionBytes, 4 * length));
         }
         catch (IOException)
         {
             // The long log is still right; try again when it has doubled.
-            _compactAt = 2 * _length;
+            _compactAt = Math.Max(CompactionBytes, 2 * _length);
+        }
+        finally
+        {
+            unused?.Dispose();
         }
     }
 
@@ -277,6 +324,9 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     [LoggerMessage(
         4120, LogLevel.Warning, "The last {Bytes} bytes of {Path} were torn or damaged. They are in a file beside it that ends in \".damaged\", if there was room. The managers assign again what was lost with them.")]
     private static partial void LogCut(ILogger logger, int bytes, string path);
+
+    [LoggerMessage(4121, LogLevel.Error, "{Problem} No task starts on this node until it can be written again.")]
+    private static partial void LogNotWritten(ILogger logger, string problem);
 
     private readonly record struct Change(byte[] Record, TaskCompletionSource Done);
 }

@@ -57,6 +57,9 @@ public interface ITaskController : IAsyncDisposable
     /// <summary>What is known of the end of its process; null when there was none. Returns within seconds and never throws.</summary>
     Task<TaskDetails?> DescribeEndAsync() => Task.FromResult<TaskDetails?>(null);
 
+    /// <summary>Whether its process runs. No final status is reported while it does.</summary>
+    bool IsAlive => false;
+
     /// <summary>Container id and pid when known, with the exit code once it has ended; null before the container exists.</summary>
     ContainerStatus? ContainerStatus { get; }
 

@@ -15,4 +15,7 @@ internal sealed partial class TaskManager
 
     [LoggerMessage(4104, LogLevel.Error, "Task {TaskId}: its status could not be stored and is not reported: {Error}")]
     private partial void LogStatusNotStored(string taskId, string error);
+
+    [LoggerMessage(4105, LogLevel.Warning, "Task {TaskId} could not be stopped, which is tried again every second: {Error}")]
+    private partial void LogNotStopped(string taskId, string error);
 }

@@ -7,6 +7,7 @@ namespace SwarmNet.Agent.Tasks;
 /// <summary>
 /// Drives one task: asks <see cref="TaskStateMachine"/> for the next step, has the controller do it, publishes the status.
 /// One loop owns the status; the assignment is swapped from outside. A new desired state cancels the step in progress.
+/// A final status lets the manager start a replacement, so none is published while the task's process lives.
 /// </summary>
 internal sealed partial class TaskManager : IAsyncDisposable
 {
@@ -32,7 +33,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
     /// <param name="task">The assignment.</param>
     /// <param name="status">Where the task stands: its last published status, or the one in the assignment.</param>
     /// <param name="controller">Owned by the manager from here on.</param>
-    /// <param name="publish">Makes a status durable, then reports it; awaited before the next step begins.</param>
+    /// <param name="publish">Stores a status, then reports it. An <see cref="IOException"/> from it ends the task.</param>
     /// <param name="time">Clock of time stamps and retries.</param>
     /// <param name="logger">Logger.</param>
     public TaskManager(
@@ -139,7 +140,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
             }
             catch (Exception e)
             {
-                // The step's own errors are handled inside: this is a status that could not be made durable. Nothing was reported.
+                // The step's own errors are handled inside. Nothing was reported.
                 LogStatusNotStored(task.Id, e.Message);
                 await PauseAsync(changed);
             }
@@ -160,39 +161,84 @@ internal sealed partial class TaskManager : IAsyncDisposable
         var step = TaskStateMachine.Next(_status.State, task.DesiredState);
         if (step == TaskStep.Idle)
         {
+            // Earlier releases could store a final status and leave the process running.
+            if (_status.State >= TaskState.Complete)
+            {
+                await EndProcessAsync(task.Id);
+            }
+
             await changed.WaitAsync(cancellationToken);
             return;
         }
 
-        TaskStatus next;
         try
         {
-            next = await PerformAsync(step, cancellationToken);
+            if (await TryStepAsync(task.Id, step, cancellationToken) is { } next)
+            {
+                await MoveToAsync(task, next);
+            }
+            else
+            {
+                await PauseAsync(changed);
+            }
+        }
+        catch (IOException e)
+        {
+            // A task that this node cannot record must not start here.
+            LogFailed(task.Id, step, e.Message);
+            await MoveToAsync(task, TaskStateMachine.Failed(_status, e.Message));
+        }
+    }
+
+    /// <summary>The status after the step; null when the step is to be tried again.</summary>
+    private async Task<TaskStatus?> TryStepAsync(string taskId, TaskStep step, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await PerformAsync(step, cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             throw;
         }
-        catch (TaskException e) when (e.IsTemporary)
+        catch (Exception e) when (e is TaskException { IsTemporary: true } || (step is TaskStep.Wait or TaskStep.Shutdown && _controller.IsAlive))
         {
-            LogRetry(task.Id, step, e.Message);
-
-            // Once for a step, and not for the first failure: most pass within a second.
-            if (++_retries == 2 && step is TaskStep.Prepare or TaskStep.Start)
-            {
-                await _publish(task.Id, new TaskStatus(_status) { Details = new TaskDetails { Obstacle = e.Message }.Limited() });
-            }
-
-            await PauseAsync(changed);
-            return;
+            await NoteRetryAsync(taskId, step, e);
+            return null;
         }
         catch (Exception e)
         {
-            LogFailed(task.Id, step, e.Message);
-            next = TaskStateMachine.Failed(_status, e.Message);
+            LogFailed(taskId, step, e.Message);
+            return TaskStateMachine.Failed(_status, e.Message);
+        }
+    }
+
+    private async Task NoteRetryAsync(string taskId, TaskStep step, Exception failure)
+    {
+        LogRetry(taskId, step, failure.Message);
+
+        // Once for a step, and not for the first failure: most pass within a second.
+        if (++_retries != 2 || step == TaskStep.Wait)
+        {
+            return;
         }
 
+        if (step == TaskStep.Shutdown)
+        {
+            LogNotStopped(taskId, failure.Message);
+        }
+
+        await _publish(taskId, new TaskStatus(_status) { Details = new TaskDetails { Obstacle = failure.Message }.Limited() });
+    }
+
+    private async Task MoveToAsync(SwarmTask task, TaskStatus next)
+    {
         _retries = 0;
+        if (next.State >= TaskState.Complete)
+        {
+            await EndProcessAsync(task.Id);
+        }
+
         var hasEndedByItself = next.State == TaskState.Failed || (next.State == TaskState.Complete && task.JobIteration is null);
         next.Details = hasEndedByItself ? await _controller.DescribeEndAsync() : null;
         if (next is { State: TaskState.Failed, Details.OutOfMemory: true })
@@ -201,6 +247,26 @@ internal sealed partial class TaskManager : IAsyncDisposable
         }
 
         await PublishAsync(task.Id, next);
+    }
+
+    /// <summary>Returns once the process has ended. Only the end of the loop cancels it.</summary>
+    private async Task EndProcessAsync(string taskId)
+    {
+        for (var attempt = 0; _controller.IsAlive; attempt++)
+        {
+            await Task.Delay(attempt == 0 ? TimeSpan.Zero : RetryDelay, _time, _stopping.Token);
+            try
+            {
+                await _controller.ShutdownAsync(_stopping.Token);
+            }
+            catch (Exception e) when (!_stopping.IsCancellationRequested)
+            {
+                if (attempt == 0)
+                {
+                    LogNotStopped(taskId, e.Message);
+                }
+            }
+        }
     }
 
     private async Task<TaskStatus> PerformAsync(TaskStep step, CancellationToken cancellationToken)

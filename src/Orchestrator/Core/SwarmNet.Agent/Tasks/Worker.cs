@@ -10,6 +10,7 @@ namespace SwarmNet.Agent.Tasks;
 /// <summary>
 /// The node's half of the dispatcher session (SwarmKit <c>agent/worker.go</c>): turns assignments into task managers, stores
 /// every status before it is reported, removes tasks that are no longer assigned. Losing all managers stops nothing.
+/// While nothing can be stored, no task starts, but tasks are still stopped and removed and their ends are reported.
 /// </summary>
 public sealed partial class Worker : IAgentHost, IAsyncDisposable
 {
@@ -78,7 +79,7 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
 
             foreach (var stored in _database.Tasks.Values.Where(t => !t.IsAssigned || t.Task is null))
             {
-                await _database.RemoveAsync(stored.Id);
+                await StoreOrDeferAsync(_database.RemoveAsync(stored.Id));
             }
 
             await _executor.RemoveLeftoversAsync(_database.Tasks.Keys.ToHashSet(StringComparer.Ordinal), cancellationToken);
@@ -194,7 +195,7 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
             await removal;
         }
 
-        await _database.PutTaskAsync(task);
+        await StoreOrDeferAsync(_database.PutTaskAsync(task));
         if (_managers.TryGetValue(task.Id, out var manager))
         {
             manager.Update(task);
@@ -212,13 +213,13 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
             return;
         }
 
-        await _database.SetAssignedAsync(id, false);
+        await StoreOrDeferAsync(_database.SetAssignedAsync(id, false));
         _removals[id] = Task.Run(async () =>
         {
             try
             {
                 await manager.RemoveAsync(_stopping.Token);
-                await _database.RemoveAsync(id);
+                await StoreOrDeferAsync(_database.RemoveAsync(id));
             }
             catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
             {
@@ -254,8 +255,22 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
 
     private async Task PublishAsync(string taskId, TaskStatus status)
     {
-        await _database.PutStatusAsync(taskId, status);
+        // A state before Running is a step towards a start. The later ones are facts, which the manager needs in any case.
+        var write = _database.PutStatusAsync(taskId, status);
+        await (status.State < TaskState.Running ? write : StoreOrDeferAsync(write));
         Reporter?.Report(taskId, status.Clone());
+    }
+
+    private static async Task StoreOrDeferAsync(Task write)
+    {
+        try
+        {
+            await write;
+        }
+        catch (IOException)
+        {
+            // The database has logged it, and writes the change when it can.
+        }
     }
 
     [LoggerMessage(4110, LogLevel.Error, "Task {TaskId}: its removal could not be stored: {Error}")]
