@@ -32,6 +32,31 @@ public sealed class HealthMonitorTests
         Assert.That(HealthSettings.Of(new HealthConfig { Test = { "NONE" } }, new ImageHealthcheck { Test = ["CMD", "a"] }), Is.Null);
     }
 
+    [TestCase(1, ExpectedResult = 1)]
+    [TestCase(20, ExpectedResult = 2)]
+    public async Task<int> A_check_during_which_the_daemon_stood_still_is_repeated_once(int seconds, CancellationToken cancellationToken)
+    {
+        var (time, checks) = (new ManualTime(), 0);
+        var second = TimeSpan.FromSeconds(1);
+        using var monitor = new HealthMonitor(
+            new HealthSettings(["true"], TimeSpan.FromHours(1), second, TimeSpan.Zero, second, Retries: 1),
+            (_, token) =>
+            {
+                checks++;
+                time.Advance(seconds * second);
+                return Task.FromCanceled<(int, string)>(token);
+            },
+            static _ => { },
+            time);
+        while (!monitor.Unhealthy.IsCompleted)
+        {
+            time.Advance(TimeSpan.FromHours(1));
+            await Task.Delay(10, cancellationToken);
+        }
+
+        return checks;
+    }
+
     [Test]
     public async Task However_short_the_interval_no_check_runs_half_of_the_time(CancellationToken cancellationToken)
     {

@@ -53,6 +53,9 @@ internal sealed class HealthMonitor : IDisposable
 {
     private const int KeptProbes = 5;
 
+    // A check that ends this long after its timeout shows that the daemon itself was not running.
+    private static readonly TimeSpan s_standstill = TimeSpan.FromSeconds(2);
+
     private readonly HealthSettings _settings;
     private readonly Func<IReadOnlyList<string>, CancellationToken, Task<(int ExitCode, string Output)>> _probe;
     private readonly Action<string> _changed;
@@ -108,7 +111,7 @@ internal sealed class HealthMonitor : IDisposable
     private async Task RunAsync()
     {
         var start = _time.GetTimestamp();
-        var took = TimeSpan.Zero;
+        var (took, wasLate) = (TimeSpan.Zero, false);
         try
         {
             while (true)
@@ -121,6 +124,14 @@ internal sealed class HealthMonitor : IDisposable
                 var began = _time.GetTimestamp();
                 var isSuccess = await SucceedsAsync();
                 took = _time.GetElapsedTime(began);
+                if (!isSuccess && took > _settings.Timeout + s_standstill && !wasLate)
+                {
+                    // The check may have passed in time, unheard. The next one counts in any case.
+                    (took, wasLate) = (TimeSpan.Zero, true);
+                    continue;
+                }
+
+                wasLate = false;
                 if (isSuccess)
                 {
                     Failures = 0;
