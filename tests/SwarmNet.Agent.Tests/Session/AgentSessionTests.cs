@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Dispatcher;
@@ -91,6 +92,37 @@ public sealed class AgentSessionTests
         });
         await session.SessionEstablished.WaitAsync(cancellationToken);
         Assert.That(AgentSession.StoredManagers(_state).Select(peer => peer.Addr), Is.EqualTo(new[] { manager.Address }));
+    }
+
+    [Test]
+    public async Task A_silent_manager_that_gossip_has_lost_is_left_for_another(CancellationToken cancellationToken)
+    {
+        // The kernel accepts, and nobody answers. The clock stands still unless advanced, so no timeout of 5 s can help.
+        using var silent = new TcpListener(IPAddress.Parse("127.0.0.2"), 0);
+        silent.Start();
+        var time = new ManualTime();
+        await using var manager = await TestManager.StartAsync();
+        var isDialled = false;
+        await using var session = AgentSession.Start(new AgentSessionOptions
+        {
+            StateDirectory = _state,
+            Security = await SecurityAsync(manager, "node1"),
+            Host = new TestHost(),
+            Managers = [$"{silent.LocalEndpoint}", manager.Address],
+            LostHosts = () => [isDialled ? IPAddress.Parse("127.0.0.2") : IPAddress.Loopback],
+            Time = time,
+        });
+        using var accepted = await silent.AcceptSocketAsync(cancellationToken);
+        isDialled = true;
+
+        for (var passed = 0; passed < 20 && !session.SessionEstablished.IsCompleted; passed++)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(200));
+            await System.Threading.Tasks.Task.Delay(200, cancellationToken);
+        }
+
+        await session.SessionEstablished.WaitAsync(cancellationToken);
+        Assert.That(session.Managers.Select(peer => peer.Addr), Is.EqualTo(new[] { manager.Address }));
     }
 
     [Test]

@@ -125,6 +125,7 @@ internal sealed class Membership : IAsyncDisposable
                 OwnManager = (file.AdvertiseAddr, file.LocalManagerAddr),
                 JoinAddresses = file.JoinAddrs ?? [],
                 NewHosts = () => gossip.NewHosts,
+                LostHosts = new GossipWitness(() => gossip.Node).Lost,
                 Logs = new TaskLogs(engine.Containers),
                 Images = images,
                 TunnelSocket = EngineApiServer.TunnelSocketBeside(current.AtStart.Socket),

@@ -16,11 +16,15 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
 {
     private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(2);
 
+    // A session that fails sooner does not reset the backoff, so a node that cannot keep one does not flood the managers.
+    private static readonly TimeSpan s_stable = TimeSpan.FromSeconds(2);
+
     private readonly AgentSessionOptions _options;
     private readonly ILogger _logger;
     private readonly RemoteManagers _managers = new();
     private readonly StatusQueue _statuses = new();
     private readonly SessionBackoff _backoff;
+    private readonly ManagerWatch _watch;
     private readonly CertificateRenewer _renewer;
     private readonly TunnelOpener? _tunnels;
     private readonly CancellationTokenSource _stopping = new();
@@ -37,6 +41,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         _options = options;
         _logger = options.Loggers?.CreateLogger<AgentSession>() ?? (ILogger)NullLogger.Instance;
         _backoff = new SessionBackoff(options.Random);
+        _watch = new ManagerWatch(options, _managers);
         _renewer = new CertificateRenewer(
             options.Security, () => [.. _managers.All.Select(options.AddressOf)], options.Time, options.Random, _logger);
         _tunnels = options.TunnelSocket is { } socket ? new TunnelOpener(socket, options, _logger) : null;
@@ -122,16 +127,19 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     internal async Task<T> AskManagerAsync<T>(Func<GrpcChannel, Task<T>> call, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        Peer? peer;
-        lock (_options.Random)
-        {
-            peer = _managers.Select(_options.Random);
-        }
-
+        var peer = SelectManager();
         var certificate = _options.Security.Certificate;
         var address = _options.AddressOf(peer ?? throw new RpcException(new Status(StatusCode.Unavailable, "no manager is known")));
         using var channel = SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate);
         return await call(channel);
+    }
+
+    private Peer? SelectManager()
+    {
+        lock (_options.Random)
+        {
+            return _managers.Select(_options.Random, _watch.IsSuspected);
+        }
     }
 
     private async Task RunSessionsAsync(CancellationToken cancellationToken)
@@ -151,13 +159,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
 
     private async Task RunSessionAsync(CancellationToken cancellationToken)
     {
-        Peer? peer;
-        lock (_options.Random)
-        {
-            peer = _managers.Select(_options.Random);
-        }
-
-        if (peer is null)
+        if (SelectManager() is not { } peer)
         {
             SessionEnded(_logger, "", "no manager is known");
             return;
@@ -168,6 +170,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         var changed = _described = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         void OnCertificateChanged(NodeCertificate _) => changed.TrySetResult();
         _options.Security.Changed += OnCertificateChanged;
+        var (began, hasFailed) = (0L, false);
         try
         {
             using var connection = new SessionConnection(
@@ -177,31 +180,35 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
                 Digests = _options.Digests,
                 Tunnels = _tunnels,
             };
-            try
+            var session = connection.RunAsync(_sessionId, ending.Token);
+            var lost = _watch.UntilLostAsync(peer, connection.AnswersAsync, ending.Token);
+            var first = await Task.WhenAny(session, changed.Task, lost);
+            await ending.CancelAsync();
+            await Task.WhenAll(session, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _sessionId = connection.SessionId;
+            await first;
+            if (first == lost)
             {
-                var session = connection.RunAsync(_sessionId, ending.Token);
-                if (await Task.WhenAny(session, changed.Task) == changed.Task)
-                {
-                    await ending.CancelAsync();
-                }
-
-                await session;
-            }
-            finally
-            {
-                _sessionId = connection.SessionId;
+                throw new RpcException(new Status(StatusCode.Unavailable, "Gossip has lost the manager's host, and it does not answer."));
             }
         }
-        catch (Exception ended) when (ended is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled } && ending.IsCancellationRequested)
+        catch (Exception ended) when (ended is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled }
+            && cancellationToken.IsCancellationRequested)
         {
         }
         catch (Exception failure)
         {
+            hasFailed = true;
             OnSessionFailed(peer, failure);
         }
         finally
         {
             _options.Security.Changed -= OnCertificateChanged;
+            if (_isConnected && (!hasFailed || _options.Time.GetElapsedTime(began) >= s_stable))
+            {
+                _backoff.Reset();
+            }
+
             _isConnected = false;
         }
 
@@ -210,7 +217,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
             if (!_isConnected)
             {
                 _isConnected = true;
-                _backoff.Reset();
+                began = _options.Time.GetTimestamp();
                 _managers.ObserveIfKnown(peer, RemoteManagers.Observation);
                 SessionBegan(_logger, peer.Addr, message.SessionId);
             }

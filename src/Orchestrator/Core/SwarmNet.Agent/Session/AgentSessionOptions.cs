@@ -36,6 +36,9 @@ public sealed class AgentSessionOptions
     /// </summary>
     public Func<IReadOnlyList<IPAddress>>? NewHosts { get; init; }
 
+    /// <summary>The hosts that gossip suspects or has declared dead. Managers on them are avoided while there are others.</summary>
+    public Func<IReadOnlyCollection<IPAddress>>? LostHosts { get; init; }
+
     /// <summary>Where logs are read; null publishes nothing.</summary>
     public ILogSource? Logs { get; init; }
 

@@ -77,12 +77,15 @@ internal sealed class RemoteManagers
     }
 
     /// <summary>A manager by chance, in proportion to the weights; null when none is known.</summary>
-    public Peer? Select(Random random)
+    /// <param name="random">The chance.</param>
+    /// <param name="avoid">Managers that are picked only when no other one is good.</param>
+    public Peer? Select(Random random, Func<Peer, bool>? avoid = null)
     {
         lock (_lock)
         {
             var good = _weights.Where(entry => entry.Value >= 0).ToList();
-            var candidates = good.Count > 0 ? good : [.. _weights];
+            var preferred = good.Where(entry => avoid?.Invoke(entry.Key) != true).ToList();
+            var candidates = preferred.Count > 0 ? preferred : good.Count > 0 ? good : [.. _weights];
 
             // One more than the weight, so that a new one has a chance; among bad ones only, the least bad has the best.
             var lowest = candidates.Count > 0 ? Math.Min(0, candidates.Min(entry => entry.Value)) : 0;

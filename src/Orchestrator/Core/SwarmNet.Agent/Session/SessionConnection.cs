@@ -13,6 +13,7 @@ namespace SwarmNet.Agent.Session;
 internal sealed partial class SessionConnection : IDisposable
 {
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_reportRetry = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_descriptionPeriod = TimeSpan.FromSeconds(20);
 
@@ -90,6 +91,21 @@ internal sealed partial class SessionConnection : IDisposable
         await ending.CancelAsync();
         await Task.WhenAll(parts).ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
         await ended;
+    }
+
+    /// <summary>Whether the manager answers a heartbeat within a second. A refusal is an answer.</summary>
+    public async Task<bool> AnswersAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var request = new HeartbeatRequest { SessionId = SessionId, BeatsOnRequest = true };
+            await _dispatcher.HeartbeatAsync(request, deadline: DateTime.UtcNow + s_probeTimeout, cancellationToken: cancellationToken);
+            return true;
+        }
+        catch (RpcException failure)
+        {
+            return failure.StatusCode is not (StatusCode.DeadlineExceeded or StatusCode.Unavailable);
+        }
     }
 
     public void Dispose()
