@@ -71,6 +71,29 @@ public sealed class IngressNetworkTests
     }
 
     [Test]
+    public async Task A_failure_to_join_the_ingress_network_is_reported_until_a_repair_succeeds()
+    {
+        using var folder = new TemporaryFolder();
+        await using var network = EncryptedTasks.Open(folder);
+        await network.UseTablesAsync(new MemoryTables(), default);
+
+        // Another program holds the VXLAN port.
+        using (var holder = new UdpClient(4789))
+        {
+            await JoinAsync(network, "10.55.1.2/24", First);
+            Assert.That((await network.ExamineAsync(repair: false, default)).Findings.Select(finding => $"{finding.Repair}"),
+                Has.Some.Contains("was not joined"));
+            Assert.That((await network.ExamineAsync(repair: true, default)).Findings.Where(finding => !finding.IsRepaired), Is.Not.Empty);
+        }
+
+        await network.ExamineAsync(repair: true, default);
+        Assert.That((await network.ExamineAsync(repair: false, default)).Findings, Is.Empty);
+        using var listener = await ServeAsync(network, folder, "web", 8080, "10.55.1.7/24", First);
+        Assert.That(await ClientSeenAsync(listener, 8080), Is.EqualTo("10.55.1.2"));
+        await network.ResetAsync(default);
+    }
+
+    [Test]
     public async Task Interfaces_have_the_smallest_MTU_of_the_hosts_in_the_network()
     {
         using var folder = new TemporaryFolder();

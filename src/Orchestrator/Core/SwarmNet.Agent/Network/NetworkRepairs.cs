@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
@@ -40,6 +41,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
         List<string> networkIds, taskIds;
         using (await _gate.EnterAsync(cancellationToken).ConfigureAwait(false))
         {
+            Examine(findings, "mesh", repair, () => RetryIngress(repair));
             networkIds = [.. _overlays.All.Select(n => n.Parameters.Id)];
             taskIds = [.. _sandboxes.All.Select(s => s.TaskId)];
             ExamineHost(repair, findings, static _ => true);
@@ -101,6 +103,28 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
         {
             ExamineNetwork(network.Parameters.Id, repair: true, findings, []);
         }
+    }
+
+    private Repair[] RetryIngress(bool repair)
+    {
+        if (_overlays.PendingIngress is not { } attachment)
+        {
+            return [];
+        }
+
+        try
+        {
+            if (repair)
+            {
+                _overlays.JoinIngress(attachment);
+            }
+        }
+        catch (Exception e) when (e is TaskException or IOException)
+        {
+            throw new Overlay.OverlayException(e.Message, e);
+        }
+
+        return [new Repair("the ingress network", "was not joined, so published ports did not answer on this node")];
     }
 
     private void Report(List<NetworkFinding> findings)

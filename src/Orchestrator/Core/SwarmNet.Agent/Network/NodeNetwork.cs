@@ -138,11 +138,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
                 _memory.Save(_memory.Node with { DataPort = _security.Port });
             }
 
-            var ingress = node.Attachments.FirstOrDefault(a => a.Network?.Spec?.Ingress == true);
-            if (ingress is not null)
-            {
-                _overlays.JoinIngress(ingress);
-            }
+            _overlays.JoinIngress(node.Attachments.FirstOrDefault(a => a.Network?.Spec?.Ingress == true));
         }
         catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or Overlay.OverlayException or TaskException or IOException)
         {

@@ -62,6 +62,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
     public bool TryGet(string id, [NotNullWhen(true)] out OverlayState? network) => _networks.TryGetValue(id, out network);
 
+    /// <summary>The host's attachment to the ingress network, while joining it has failed.</summary>
+    public NetworkAttachment? PendingIngress { get; private set; }
+
     /// <summary>Those of these networks that are here. The first that knows a name answers; the ingress network comes last: there services have other virtual addresses, which are the mesh's.</summary>
     public IEnumerable<OverlayState> InLookupOrder(IEnumerable<string> ids) =>
         ids.Select(_networks.GetValueOrDefault).OfType<OverlayState>().Where(n => !n.IsHiddenFromTasks)
@@ -263,13 +266,21 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         }
     }
 
-    public void JoinIngress(NetworkAttachment attachment)
+    /// <summary>Attaches the host to the ingress network. If that fails, the attachment stays in <see cref="PendingIngress"/>.</summary>
+    /// <param name="attachment">Null while the swarm has no ingress network.</param>
+    public void JoinIngress(NetworkAttachment? attachment)
     {
-        if (attachment.Addresses.Count == 0 || !LocalEndpoint.TryParse(attachment.Addresses[0], out var address, out var prefix))
+        PendingIngress = attachment;
+        if (attachment?.Addresses is [var first, ..] && LocalEndpoint.TryParse(first, out var address, out var prefix))
         {
-            return;
+            AttachHost(attachment, address, prefix);
         }
 
+        PendingIngress = null;
+    }
+
+    private void AttachHost(NetworkAttachment attachment, IPAddress address, int prefix)
+    {
         LeaveIngressExcept(attachment.Network.Id);
         var network = Acquire(attachment.Network, OverlayState.NodeUser);
         var id = EndpointKey.Of(Generation, network.Parameters.Id, $"{OverlayState.NodeUser} {_options.AdvertisedTunnelAddress}");
