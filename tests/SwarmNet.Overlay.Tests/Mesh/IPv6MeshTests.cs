@@ -39,6 +39,19 @@ public sealed class IPv6MeshTests
         Assert.That(_lab.Path.FindIPv6Ports(), Is.Empty);
     }
 
+    [TestCase("fd99::50", TestName = "A_client_with_the_tasks_own_overlay_address_is_served")]
+    [TestCase("fd99::51", TestName = "A_client_in_the_subnet_of_the_tasks_overlay_is_served")]
+    public async Task A_client_is_served_whatever_its_address(string taskAddress)
+    {
+        _lab.Task.SetSysctl("net.ipv6.conf.eth0.disable_ipv6", "0");
+        _lab.AddAddress("task", taskAddress);
+        Socket listener = _lab.Listen(ipv6: true);
+        _lab.Publish(MeshLab.Backend);
+        (Socket client, Socket server) = await _lab.ConnectAsync(listener, ipv6: true);
+        Assert.That($"{((IPEndPoint)server.RemoteEndPoint!).Address}", Is.EqualTo("fd99::50"));
+        await MeshLab.CarryAsync(server, client, 100_000);
+    }
+
     [Test]
     public void A_server_has_no_way_out_by_it()
     {

@@ -27,6 +27,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
     private readonly PortProxy _proxy;
     private readonly PortGuard _guard;
     private readonly PortScreen _screen;
+    private readonly ReplyRouting _replies;
     private IReadOnlyList<PublishedPort> _translated = [];
     private bool _isUnsupported;
 
@@ -44,6 +45,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
         _proxy = new PortProxy(options.Namespace);
         _guard = new PortGuard(options.Namespace, AddressFamily.InterNetworkV6);
         _screen = new PortScreen(_engine.Socket, NfFamily.Ip6);
+        _replies = new ReplyRouting(options, NfFamily.Ip6, _engine.Socket);
     }
 
     /// <summary>Answers on these, and only these, ports; SCTP and ports on single addresses are left out.</summary>
@@ -80,7 +82,11 @@ public sealed class IPv6Mesh : IAsyncDisposable
         {
             List<Repair> scopes = _screen.Repair(inspectOnly);
             return _engine.IsKnown
-                ? [.. scopes, .. _engine.Repair(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip6, inspectOnly), .. _link.Repair(_translated, inspectOnly), .. _offload.Repair(inspectOnly)]
+                ?
+                [
+                    .. scopes, .. _engine.Repair(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip6, inspectOnly),
+                    .. _link.Repair(_translated, inspectOnly), .. _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly),
+                ]
                 : scopes;
         }
     }
@@ -97,6 +103,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
             {
                 _link.Close();
                 _offload.SetPorts([]);
+                _replies.SetPublishing(false);
                 _engine.Delete();
                 UserRules.DeleteUnused(_engine.Socket, NfFamily.Ip6);
             }
@@ -174,6 +181,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
     {
         // A backend can be reached before a client is sent to it, and for as long.
         _link.Repair([.. _translated, .. ports], inspectOnly: false);
+        _replies.SetPublishing(ports.Count > 0);
         BalancePlan plan = _engine.Apply(MeshWishes.Of(_link.IsOn ? ports : []).Frontends, isComplete: true);
         _translated = ports;
         _offload.SetPorts(ports);

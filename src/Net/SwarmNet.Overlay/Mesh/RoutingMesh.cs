@@ -43,6 +43,9 @@ public sealed class RoutingMesh : IDisposable
     /// <summary>Name of the table (family ip) of <see cref="RoutingMeshOptions.IsolatesIngress"/>.</summary>
     public const string IngressTableName = IngressLinkRules.TableName;
 
+    /// <summary>Name of the table (families ip and ip6) that is there while a host with source-based routing publishes ports.</summary>
+    public const string RepliesTableName = ReplyRouting.TableName;
+
     private static readonly NfTable _table = new(NfFamily.Ip, TableName);
 
     private readonly RoutingMeshOptions _options;
@@ -52,6 +55,7 @@ public sealed class RoutingMesh : IDisposable
     private readonly PortGuard _guard;
     private readonly FlowOffload _offload;
     private readonly PortScreen _screen;
+    private readonly ReplyRouting _replies;
     private readonly IngressLink? _link;
     private PublishedPort[]? _ports;
     private bool _isIsolated;
@@ -69,6 +73,7 @@ public sealed class RoutingMesh : IDisposable
         };
         _offload = new FlowOffload(options, NfFamily.Ip, _engine.Socket);
         _screen = new PortScreen(_engine.Socket, NfFamily.Ip);
+        _replies = new ReplyRouting(options, NfFamily.Ip, _engine.Socket);
         _link = options.IsolatesIngress ? new IngressLink(options, _engine.Socket) : null;
     }
 
@@ -142,7 +147,7 @@ public sealed class RoutingMesh : IDisposable
             [
                 .. _screen.Repair(inspectOnly), .. _ports is null ? [] : _link?.Repair(inspectOnly) ?? [],
                 .. RepairTable(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip, inspectOnly),
-                .. _ports is null ? [] : _offload.Repair(inspectOnly),
+                .. _ports is null ? [] : _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly),
             ];
         }
     }
@@ -156,6 +161,7 @@ public sealed class RoutingMesh : IDisposable
             _offload.SetPorts([]);
             _engine.Delete();
             _link?.Delete();
+            _replies.SetPublishing(false);
             _screen.Delete();
             UserRules.DeleteUnused(_engine.Socket, NfFamily.Ip);
             _guard.Keep([]);
@@ -210,6 +216,7 @@ public sealed class RoutingMesh : IDisposable
     {
         Prepare();
         PrepareHost(ports.Length > 0);
+        _replies.SetPublishing(ports.Length > 0);
         if (_link is not null && !_isIsolated)
         {
             // In place: a new table would be without ports for a moment, and would forget clients' affinities.

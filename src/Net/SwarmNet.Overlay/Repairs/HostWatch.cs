@@ -25,7 +25,7 @@ public sealed class HostWatch : IAsyncDisposable
     private static readonly string[] _tables =
     [
         TunnelEncryption.TableName, HostGateway.TableName, RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, RoutingMesh.ScopesTableName, PortCounters.TableName,
-        RoutingMesh.IngressTableName, FirewalldTable, FilterTable,
+        RoutingMesh.IngressTableName, RoutingMesh.RepliesTableName, FirewalldTable, FilterTable,
     ];
 
     private readonly NfTablesMonitor _monitor;

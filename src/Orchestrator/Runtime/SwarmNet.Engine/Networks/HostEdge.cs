@@ -237,7 +237,7 @@ public sealed partial class HostEdge : IAsyncDisposable
             // The counters decide whether packets may take the flow table.
             if (_mesh is { } mesh && new[] { RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName,
                 RoutingMesh.ScopesTableName, PortCounters.TableName,
-                RoutingMesh.IngressTableName }.Any(concerns))
+                RoutingMesh.IngressTableName, RoutingMesh.RepliesTableName }.Any(concerns))
             {
                 examine("mesh", () => mesh.Repair(inspectOnly: !repair));
                 examine("mesh of IPv6", () => _mesh6?.Repair(inspectOnly: !repair) ?? []);

@@ -5,8 +5,9 @@ using SwarmNet.Netlink.Route;
 namespace SwarmNet.Engine.Networks;
 
 /// <summary>
-/// Reports when a routing rule of the host, or a route or an address of one of our links, is removed. systemd-networkd removes the rules
-/// that it did not add whenever it configures a link, and a network manager flushes every link that it takes over.
+/// Reports when the host's routing rules change, or a route or an address of one of our links is removed. systemd-networkd removes the
+/// rules that it did not add whenever it configures a link, and a network manager flushes every link that it takes over. Published ports
+/// follow the rules that the host's owner adds.
 /// </summary>
 internal sealed partial class RouteWatch : IAsyncDisposable
 {
@@ -45,7 +46,7 @@ internal sealed partial class RouteWatch : IAsyncDisposable
     /// <summary>The link that lost something; null when the event does not matter.</summary>
     private static int? LinkOf(in RtnetlinkEvent change) => change switch
     {
-        { Kind: RtnetlinkEventKind.Overrun } or { Kind: RtnetlinkEventKind.Removed, Rule: not null } => Anything,
+        { Kind: RtnetlinkEventKind.Overrun } or { Rule: not null } => Anything,
         { Kind: RtnetlinkEventKind.Removed, Address: { } address } => address.Link,
         { Kind: RtnetlinkEventKind.Removed, Route: { } route } => route.Link,
         _ => null,
