@@ -8,7 +8,17 @@
 set -u
 cd "$(dirname "$0")" || exit 1
 give_up() { echo "$*" >&2; echo "0 passed, 1 failed"; exit 1; }
-quick=0 long=0
+lacks() { echo "$*" >&2; exit 1; }
+install_tools() {
+    scripts/install-packages.sh crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io \
+        docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools apparmor zstd jq tzdata \
+        musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl || lacks "Packages are missing."
+    scripts/unpack-packages.sh resolved systemd-resolved || lacks "systemd-resolved is missing."
+    # Part of Debian 12's qemu, a package of its own elsewhere.
+    [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || lacks "virtiofsd is missing."
+    tests/tools/vm-run.sh --prepare || lacks "There is no kernel for the virtual machine."
+}
+quick=0 long=0 installing=
 case "${1:-}" in --quick) quick=1; shift ;; --long) long=1; shift ;; esac
 case "${1:-}" in -*) sed -n '2,7p' "$0" | sed 's/^# \{0,1\}//'; exit 2 ;; esac
 
@@ -18,7 +28,8 @@ build=()
 if [ $long = 1 ]; then
     filter="TestCategory=Long${filter:+&($filter)}"
     export SWARMNET_LONG=1
-    [ $# != 0 ] || set -- Cluster
+    mapfile -t slow < <(grep -rl --include='*.cs' 'Category("Long")' tests/*.Tests | cut -d/ -f2 | sort -u)
+    [ $# != 0 ] || set -- "${slow[@]}"
 fi
 # Guest tests and benchmarks are part of a run that has no filter.
 asked=$filter
@@ -32,17 +43,14 @@ else
     [ "$(id -u)" = 0 ] || give_up "The tests make network namespaces and containers: run them as root, or those that need no root: ./test.sh --quick"
     [ "$(uname -m)" = x86_64 ] || give_up "Some tests run in a virtual machine for x86_64, and this machine is $(uname -m). Those that need none: ./test.sh --quick"
     command -v apt-get >/dev/null || give_up "The tests take their tools from Debian's or Ubuntu's packages. Those that need none: ./test.sh --quick"
-    scripts/install-packages.sh crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io \
-        docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools apparmor zstd jq tzdata \
-        musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl || give_up "Packages are missing."
-    scripts/unpack-packages.sh resolved systemd-resolved || give_up "systemd-resolved is missing."
-    # Part of Debian 12's qemu, a package of its own elsewhere.
-    [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || give_up "virtiofsd is missing."
-    tests/tools/vm-run.sh --prepare || give_up "There is no kernel for the virtual machine."
+    install_tools </dev/null & # beside the build, which needs none of them
+    installing=$!
 fi
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-dotnet restore SwarmNet.sln -v q || give_up "Restoring failed."
-dotnet build SwarmNet.sln -c Release --no-restore -v q -nologo "${build[@]}" || give_up "The build failed."
+dotnet restore SwarmNet.sln -v q && dotnet build SwarmNet.sln -c Release --no-restore -v q -nologo "${build[@]}"
+built=$?
+[ -z "$installing" ] || wait "$installing" || give_up "The tests' tools could not be installed."
+[ $built = 0 ] || give_up "The build failed."
 if [ $long = 1 ]; then
     for release in a74896d 6700f8a; do tests/tools/build-release.sh $release || give_up "The release $release could not be built."; done
 fi
@@ -79,7 +87,7 @@ run() { # run PROJECT...: one after the other; each one's output comes when it h
         dotnet test "tests/$name/bin/Release/net10.0/$name.dll" --nologo --logger "console;verbosity=minimal" --logger "trx;LogFileName=$results/$name.trx" \
             ${filter:+--filter "$filter"} >"$results/$name.log" 2>&1
         echo $? >"$results/$name.code"
-        { echo "== $name ($((SECONDS - start)) s)"; cat "$results/$name.log"; } | flock "$results" cat
+        { echo "== $name ($((SECONDS - start)) s, ended at $SECONDS s)"; cat "$results/$name.log"; } | flock "$results" cat
     done
 }
 
