@@ -119,7 +119,7 @@ internal sealed class GoJsonTests
         GoldenFile.Write(json =>
         {
             json.WriteStartObject();
-            json.Float("r", value);
+            json.Float(System.Text.Json.JsonEncodedText.Encode("r"), value);
             json.WriteEndObject();
         }),
         Is.EqualTo(expected));

@@ -23,8 +23,8 @@ internal static class GoldenObjects
         };
         if (body.Object("Endpoint", "Endpoint") is { } endpoint && endpoint.Object("Spec", "EndpointSpec")!.Value.Has("Mode"))
         {
-            service.Endpoint = new Endpoint { Spec = EndpointJson.ReadSpec(endpoint.Object("Spec", "EndpointSpec")!.Value) };
-            service.Endpoint.Ports.Add(EndpointJson.ReadSpec(endpoint).Ports);
+            service.Endpoint = new Endpoint { Spec = ServiceSpecJson.Endpoint.Read(endpoint.Object("Spec", "EndpointSpec")!.Value) };
+            service.Endpoint.Ports.Add(ServiceSpecJson.Endpoint.Read(endpoint).Ports);
             service.Endpoint.VirtualIps.Add(endpoint.Objects("VirtualIPs", "EndpointVirtualIP")
                 .Select(vip => new VirtualIP { NetworkId = vip.String("NetworkID"), Addr = vip.String("Addr") }));
         }
@@ -56,7 +56,7 @@ internal static class GoldenObjects
         {
             Id = body.String("ID"),
             Meta = Meta(body),
-            Spec = TaskSpecJson.Read(body.Object("Spec", "TaskSpec")),
+            Spec = TaskSpecJson.Table.Read(body.Object("Spec", "TaskSpec")!.Value),
             ServiceId = body.String("ServiceID"),
             Slot = body.UInt64("Slot"),
             NodeId = body.String("NodeID"),
@@ -84,7 +84,7 @@ internal static class GoldenObjects
         if (status.Object("PortStatus", "PortStatus") is { } ports && ports.Has("Ports"))
         {
             task.Status.PortStatus = new PortStatus();
-            task.Status.PortStatus.Ports.Add(EndpointJson.ReadSpec(ports).Ports);
+            task.Status.PortStatus.Ports.Add(ServiceSpecJson.Endpoint.Read(ports).Ports);
         }
 
         foreach (var attachment in body.Objects("NetworksAttachments", "NetworkAttachment"))
@@ -203,14 +203,14 @@ internal static class GoldenObjects
             Meta = Meta(body),
             Spec = new NetworkSpec
             {
-                Annotations = CommonJson.ReadAnnotations(spec),
-                DriverConfig = CommonJson.ReadDriver(spec, "DriverConfiguration"),
+                Annotations = CommonJson.Annotations.Read(spec),
+                DriverConfig = ReadDriver(spec, "DriverConfiguration"),
                 Ingress = spec.Bool("Ingress"),
                 Attachable = spec.Bool("Attachable"),
                 Internal = spec.Bool("Internal"),
                 Ipam = Ipam(spec),
             },
-            DriverState = CommonJson.ReadDriver(body, "DriverState"),
+            DriverState = ReadDriver(body, "DriverState"),
             Ipam = Ipam(body),
         };
     }
@@ -222,7 +222,7 @@ internal static class GoldenObjects
             return null;
         }
 
-        var ipam = new IPAMOptions { Driver = CommonJson.ReadDriver(options, "Driver") };
+        var ipam = new IPAMOptions { Driver = ReadDriver(options, "Driver") };
         ipam.Configs.Add(options.Objects("Configs", "IPAMConfig").Select(config =>
             new IPAMConfig { Subnet = config.String("Subnet"), Range = config.String("Range"), Gateway = config.String("Gateway") }));
         return ipam;
@@ -255,4 +255,7 @@ internal static class GoldenObjects
             Nanos = parts.Length == 1 ? 0 : int.Parse(parts[1].PadRight(9, '0'), CultureInfo.InvariantCulture),
         };
     }
+
+    private static Driver? ReadDriver(GoObject body, string name) =>
+        body.Object(name, "Driver") is { } driver ? CommonJson.Driver.Read(driver) : null;
 }

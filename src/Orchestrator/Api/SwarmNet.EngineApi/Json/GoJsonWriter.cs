@@ -46,7 +46,7 @@ internal static class GoJsonWriter
     }
 
     /// <summary>Writes a float32 as Go does: shortest form, no exponent in the range of ratios.</summary>
-    public static void Float(this Utf8JsonWriter json, string name, float value)
+    public static void Float(this Utf8JsonWriter json, JsonEncodedText name, float value)
     {
         json.WritePropertyName(name);
         var text = value.ToString("R", CultureInfo.InvariantCulture);

@@ -14,9 +14,10 @@ internal static class ClusterJson
     /// <param name="withTokens">Join tokens are shown by <c>GET /swarm</c> and not by <c>GET /info</c>.</param>
     public static void WriteMembers(Utf8JsonWriter json, Cluster cluster, NodeTLSInfo tls, bool withTokens)
     {
-        CommonJson.Head(json, cluster.Id, cluster.Meta);
-        ClusterSpecJson.Write(json, "Spec", cluster.Spec ?? new ClusterSpec());
-        WriteTls(json, tls);
+        json.WriteString("ID", cluster.Id);
+        CommonJson.Meta.WriteMembers(json, cluster.Meta);
+        ClusterSpecJson.Table.Write(json, "Spec", cluster.Spec ?? new());
+        CommonJson.Tls.Write(json, "TLSInfo", tls);
         json.WriteBoolean("RootRotationInProgress", cluster.RootCa?.RootRotation is not null);
         if (cluster.DefaultAddressPool.Count > 0)
         {
@@ -41,48 +42,12 @@ internal static class ClusterJson
     /// <summary>The cluster object of a manager that cannot read it now: Go's zero value of it, as Docker shows it.</summary>
     public static void WriteUnknown(Utf8JsonWriter json, string name)
     {
-        json.WriteStartObject(name);
-        CommonJson.Head(json, "", null);
-        json.WriteStartObject("Spec");
-        json.WriteNull("Labels");
-        json.WriteStartObject("Orchestration");
-        json.WriteEndObject();
-        json.WriteStartObject("Raft");
-        json.WriteNumber("ElectionTick", 0);
-        json.WriteNumber("HeartbeatTick", 0);
-        json.WriteEndObject();
-        json.WriteStartObject("Dispatcher");
-        json.WriteEndObject();
-        json.WriteStartObject("CAConfig");
-        json.WriteEndObject();
-        json.WriteStartObject("TaskDefaults");
-        json.WriteEndObject();
-        json.WriteStartObject("EncryptionConfig");
-        json.WriteBoolean("AutoLockManagers", false);
-        json.WriteEndObject();
-        json.WriteEndObject();
-        WriteTls(json, new NodeTLSInfo());
-        json.WriteBoolean("RootRotationInProgress", false);
-        json.WriteNull("DefaultAddrPool");
-        json.WriteNumber("SubnetSize", 0);
-        json.WriteNumber("DataPathPort", 0);
-        json.WriteEndObject();
-    }
-
-    public static void WriteTls(Utf8JsonWriter json, NodeTLSInfo tls)
-    {
-        json.WriteStartObject("TLSInfo");
-        json.StringIfAny("TrustRoot", tls.TrustRoot.ToStringUtf8());
-        if (!tls.CertIssuerSubject.IsEmpty)
-        {
-            json.WriteBase64String("CertIssuerSubject", tls.CertIssuerSubject.Span);
-        }
-
-        if (!tls.CertIssuerPublicKey.IsEmpty)
-        {
-            json.WriteBase64String("CertIssuerPublicKey", tls.CertIssuerPublicKey.Span);
-        }
-
-        json.WriteEndObject();
+        json.WritePropertyName(name);
+        JsonElement.Parse($$"""
+            {"ID": "", "Version": {}, "CreatedAt": "{{GoTime.Zero}}", "UpdatedAt": "{{GoTime.Zero}}",
+             "Spec": {"Labels": null, "Orchestration": {}, "Raft": {"ElectionTick": 0, "HeartbeatTick": 0}, "Dispatcher": {},
+              "CAConfig": {}, "TaskDefaults": {}, "EncryptionConfig": {"AutoLockManagers": false} },
+             "TLSInfo": {}, "RootRotationInProgress": false, "DefaultAddrPool": null, "SubnetSize": 0, "DataPathPort": 0}
+            """).WriteTo(json);
     }
 }

@@ -1,62 +1,77 @@
-using System.Text.Json;
 using Google.Protobuf;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Mapping;
 
-/// <summary>The swarm's specification, both ways.</summary>
+/// <summary>The swarm's specification. The key of its authority is never shown.</summary>
 internal static class ClusterSpecJson
 {
-    public static void Write(Utf8JsonWriter json, string name, ClusterSpec spec)
+    private static readonly JsonTable<OrchestrationConfig> s_orchestration = new("OrchestrationConfig")
     {
-        json.WriteStartObject(name);
-        CommonJson.Annotations(json, spec.Annotations);
-        json.WriteStartObject("Orchestration");
-        json.WriteNumber("TaskHistoryRetentionLimit", spec.Orchestration?.TaskHistoryRetentionLimit ?? 0);
-        json.WriteEndObject();
-        json.WriteStartObject("Raft");
-        json.NumberIfAny("SnapshotInterval", spec.Raft?.SnapshotInterval ?? 0);
-        json.WriteNumber("KeepOldSnapshots", spec.Raft?.KeepOldSnapshots ?? 0);
-        json.NumberIfAny("LogEntriesForSlowFollowers", spec.Raft?.LogEntriesForSlowFollowers ?? 0);
-        json.WriteNumber("ElectionTick", spec.Raft?.ElectionTick ?? 0);
-        json.WriteNumber("HeartbeatTick", spec.Raft?.HeartbeatTick ?? 0);
-        json.WriteEndObject();
-        json.WriteStartObject("Dispatcher");
-        json.NumberIfAny("HeartbeatPeriod", GoTime.Nanoseconds(spec.Dispatcher?.HeartbeatPeriod));
-        json.WriteEndObject();
-        json.WriteStartObject("CAConfig");
-        json.NumberIfAny("NodeCertExpiry", GoTime.Nanoseconds(spec.CaConfig?.NodeCertExpiry));
-        json.ListIfAny("ExternalCAs", spec.CaConfig?.ExternalCas ?? [], static (json, ca) =>
-        {
-            json.WriteStartObject();
-            json.WriteString("Protocol", "cfssl");
-            json.WriteString("URL", ca.Url);
-            json.MapIfAny("Options", ca.Options);
-            json.WriteString("CACert", ca.CaCert.ToStringUtf8());
-            json.WriteEndObject();
-        });
-        json.NumberIfAny("ForceRotate", spec.CaConfig?.ForceRotate ?? 0);
-        json.WriteEndObject();
-        json.WriteStartObject("TaskDefaults");
-        CommonJson.DriverIfAny(json, "LogDriver", spec.TaskDefaults?.LogDriver);
-        json.WriteEndObject();
-        json.WriteStartObject("EncryptionConfig");
-        json.WriteBoolean("AutoLockManagers", spec.EncryptionConfig?.AutoLockManagers ?? false);
-        json.WriteEndObject();
-        json.WriteEndObject();
-    }
+        { "TaskHistoryRetentionLimit", o => (long?)o.TaskHistoryRetentionLimit, (o, v) => o.TaskHistoryRetentionLimit = v ?? 0 },
+    };
+
+    private static readonly JsonTable<RaftConfig> s_raft = new("RaftConfig")
+    {
+        { "SnapshotInterval", r => r.SnapshotInterval, (r, v) => r.SnapshotInterval = v },
+        { "KeepOldSnapshots!", r => r.KeepOldSnapshots, (r, v) => r.KeepOldSnapshots = v },
+        { "LogEntriesForSlowFollowers", r => r.LogEntriesForSlowFollowers, (r, v) => r.LogEntriesForSlowFollowers = v },
+        { "ElectionTick!", r => r.ElectionTick, (r, v) => r.ElectionTick = v },
+        { "HeartbeatTick!", r => r.HeartbeatTick, (r, v) => r.HeartbeatTick = v },
+    };
+
+    private static readonly JsonTable<DispatcherConfig> s_dispatcher = new("DispatcherConfig")
+    {
+        { "HeartbeatPeriod", d => d.HeartbeatPeriod, (d, v) => d.HeartbeatPeriod = v },
+    };
+
+    private static readonly JsonTable<ExternalCA> s_externalCa = new("ExternalCA")
+    {
+        { "Protocol", new("cfssl", "invalid protocol: \"%s\"", empty: "", ignoreCase: true), c => c.Protocol, (c, v) => c.Protocol = v },
+        { "URL!", c => c.Url, (c, v) => c.Url = v },
+        { "Options", c => c.Options },
+        { "CACert!", c => c.CaCert.ToStringUtf8(), (c, v) => c.CaCert = ByteString.CopyFromUtf8(v) },
+    };
+
+    private static readonly JsonTable<CAConfig> s_ca = new("CAConfig")
+    {
+        { "NodeCertExpiry", c => c.NodeCertExpiry, (c, v) => c.NodeCertExpiry = v },
+        { "ExternalCAs", s_externalCa, c => c.ExternalCas },
+        { "SigningCACert", _ => "", (c, v) => c.SigningCaCert = ByteString.CopyFromUtf8(v) },
+        { "SigningCAKey", _ => "", (c, v) => c.SigningCaKey = ByteString.CopyFromUtf8(v) },
+        { "ForceRotate", c => c.ForceRotate, (c, v) => c.ForceRotate = v },
+    };
+
+    private static readonly JsonTable<TaskDefaults> s_defaults = new("TaskDefaults")
+    {
+        { "LogDriver", CommonJson.Driver, d => d.LogDriver, (d, v) => d.LogDriver = v },
+    };
+
+    private static readonly JsonTable<EncryptionConfig> s_encryption = new("EncryptionConfig")
+    {
+        { "AutoLockManagers!", e => e.AutoLockManagers, (e, v) => e.AutoLockManagers = v },
+    };
+
+    public static readonly JsonTable<ClusterSpec> Table = new()
+    {
+        { CommonJson.Annotations, s => s.Annotations, (s, v) => s.Annotations = v },
+        { "Orchestration!", s_orchestration, s => s.Orchestration, (s, v) => s.Orchestration = v },
+        { "Raft!", s_raft, s => s.Raft, (s, v) => s.Raft = v },
+        { "Dispatcher!", s_dispatcher, s => s.Dispatcher, (s, v) => s.Dispatcher = v },
+        { "CAConfig!", s_ca, s => s.CaConfig, (s, v) => s.CaConfig = v },
+        { "TaskDefaults!", s_defaults, s => s.TaskDefaults, (s, v) => s.TaskDefaults = v },
+        { "EncryptionConfig!", s_encryption, s => s.EncryptionConfig, (s, v) => s.EncryptionConfig = v },
+    };
 
     /// <summary>The specification of a new swarm when the client says nothing.</summary>
     public static ClusterSpec Defaults() => new()
     {
-        Annotations = new Annotations { Name = "default" },
-        Orchestration = new OrchestrationConfig { TaskHistoryRetentionLimit = 5 },
-        Raft = new RaftConfig { SnapshotInterval = 10000, LogEntriesForSlowFollowers = 500, HeartbeatTick = 1, ElectionTick = 10 },
-        Dispatcher = new DispatcherConfig { HeartbeatPeriod = GoTime.Duration(5_000_000_000) },
-        CaConfig = new CAConfig { NodeCertExpiry = GoTime.Duration(2160L * 3600 * 1_000_000_000) },
-        TaskDefaults = new TaskDefaults(),
-        EncryptionConfig = new EncryptionConfig(),
+        Annotations = new() { Name = "default" },
+        Orchestration = new() { TaskHistoryRetentionLimit = 5 },
+        Raft = new() { SnapshotInterval = 10000, LogEntriesForSlowFollowers = 500, HeartbeatTick = 1, ElectionTick = 10 },
+        Dispatcher = new() { HeartbeatPeriod = new() { Seconds = 5 } },
+        CaConfig = new() { NodeCertExpiry = new() { Seconds = 2160 * 3600 } },
     };
 
     /// <summary>
@@ -65,101 +80,13 @@ internal static class ClusterSpecJson
     /// </summary>
     public static ClusterSpec Read(GoObject? body, ClusterSpec basis)
     {
-        var spec = basis.Clone();
-        spec.Annotations ??= new Annotations();
-        spec.Orchestration ??= new OrchestrationConfig();
-        spec.Raft ??= new RaftConfig();
-        spec.Dispatcher ??= new DispatcherConfig();
-        spec.CaConfig ??= new CAConfig();
-        spec.TaskDefaults ??= new TaskDefaults();
-        spec.EncryptionConfig ??= new EncryptionConfig();
-        if (body is not { } sent)
-        {
-            return spec;
-        }
-
-        if (sent.String("Name") is { Length: > 0 } name)
-        {
-            spec.Annotations.Name = name;
-        }
-
-        if (sent.Map("Labels") is { Count: > 0 } labels)
-        {
-            spec.Annotations.Labels.Clear();
-            spec.Annotations.Labels.Add(labels);
-        }
-
-        if (sent.Object("Orchestration", "OrchestrationConfig")?.OptionalInt64("TaskHistoryRetentionLimit") is { } limit)
-        {
-            spec.Orchestration.TaskHistoryRetentionLimit = limit;
-        }
-
-        ReadRaft(sent.Object("Raft", "RaftConfig"), spec.Raft);
-        if (sent.Object("Dispatcher", "DispatcherConfig")?.Int64("HeartbeatPeriod", "time.Duration") is not (null or 0) and { } period)
-        {
-            spec.Dispatcher.HeartbeatPeriod = GoTime.Duration(period);
-        }
-
-        ReadCa(sent.Object("CAConfig", "CAConfig"), spec.CaConfig);
-        if (sent.Object("TaskDefaults", "TaskDefaults") is { } defaults && CommonJson.ReadDriver(defaults, "LogDriver") is { } driver)
-        {
-            spec.TaskDefaults.LogDriver = driver;
-        }
-
-        spec.EncryptionConfig.AutoLockManagers = sent.Object("EncryptionConfig", "EncryptionConfig")?.Bool("AutoLockManagers") ?? false;
+        var spec = Table.Read(body ?? default, basis.Clone());
+        spec.Orchestration ??= new();
+        spec.Raft ??= new();
+        spec.Dispatcher ??= new();
+        spec.CaConfig ??= new();
+        spec.TaskDefaults ??= new();
+        spec.EncryptionConfig ??= new();
         return spec;
     }
-
-    private static void ReadRaft(GoObject? body, RaftConfig raft)
-    {
-        if (body is not { } sent)
-        {
-            return;
-        }
-
-        raft.SnapshotInterval = NonZero(sent.UInt64("SnapshotInterval"), raft.SnapshotInterval);
-        raft.KeepOldSnapshots = sent.OptionalUInt64("KeepOldSnapshots") ?? raft.KeepOldSnapshots;
-        raft.LogEntriesForSlowFollowers = NonZero(sent.UInt64("LogEntriesForSlowFollowers"), raft.LogEntriesForSlowFollowers);
-        raft.HeartbeatTick = (uint)NonZero(sent.UInt32("HeartbeatTick"), raft.HeartbeatTick);
-        raft.ElectionTick = (uint)NonZero(sent.UInt32("ElectionTick"), raft.ElectionTick);
-    }
-
-    private static void ReadCa(GoObject? body, CAConfig config)
-    {
-        if (body is not { } sent)
-        {
-            return;
-        }
-
-        if (sent.Int64("NodeCertExpiry", "time.Duration") is not 0 and var expiry)
-        {
-            config.NodeCertExpiry = GoTime.Duration(expiry);
-        }
-
-        if (sent.String("SigningCACert") is { Length: > 0 } cert)
-        {
-            config.SigningCaCert = ByteString.CopyFromUtf8(cert);
-        }
-
-        if (sent.String("SigningCAKey") is { Length: > 0 } key)
-        {
-            config.SigningCaKey = ByteString.CopyFromUtf8(key);
-        }
-
-        config.ForceRotate = sent.UInt64("ForceRotate");
-        foreach (var entry in sent.Objects("ExternalCAs", "ExternalCA"))
-        {
-            var protocol = entry.String("Protocol");
-            if (!string.Equals(protocol, "cfssl", StringComparison.OrdinalIgnoreCase))
-            {
-                throw new ConversionException($"invalid protocol: \"{protocol}\"");
-            }
-
-            var ca = new ExternalCA { Url = entry.String("URL"), CaCert = ByteString.CopyFromUtf8(entry.String("CACert")) };
-            ca.Options.Add(entry.Map("Options"));
-            config.ExternalCas.Add(ca);
-        }
-    }
-
-    private static ulong NonZero(ulong sent, ulong basis) => sent == 0 ? basis : sent;
 }

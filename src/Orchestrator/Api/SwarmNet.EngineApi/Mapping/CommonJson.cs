@@ -1,97 +1,71 @@
 using System.Text.Json;
-using Google.Protobuf.Collections;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Mapping;
 
-/// <summary>Parts that every object has: id, version, times, name and labels, drivers.</summary>
+/// <summary>Parts that several objects have.</summary>
 internal static class CommonJson
 {
-    public static void Head(Utf8JsonWriter json, string id, Meta? meta)
-    {
-        json.WriteString("ID", id);
-        Version(json, "Version", meta?.Version);
-        json.WriteString("CreatedAt", GoTime.Format(meta?.CreatedAt));
-        json.WriteString("UpdatedAt", GoTime.Format(meta?.UpdatedAt));
-    }
+    public static readonly JsonTable<Protocol.Version> Version = new() { { "Index", v => v.Index } };
 
-    public static void Version(Utf8JsonWriter json, string name, Protocol.Version? version)
+    public static readonly JsonTable<Meta> Meta = new()
     {
-        json.WriteStartObject(name);
-        json.NumberIfAny("Index", version?.Index ?? 0);
-        json.WriteEndObject();
-    }
+        { "Version!", Version, m => m.Version },
+        { "CreatedAt!", m => m.CreatedAt },
+        { "UpdatedAt!", m => m.UpdatedAt },
+    };
 
-    /// <summary>Name and labels, flattened into the specification; labels are written even when there are none.</summary>
-    public static void Annotations(Utf8JsonWriter json, Annotations? annotations)
+    public static readonly JsonTable<Annotations> Annotations = new()
     {
-        json.StringIfAny("Name", annotations?.Name);
-        json.Map("Labels", annotations?.Labels ?? []);
-    }
+        { "Name", a => a.Name, (a, v) => a.Name = v },
+        { "Labels!", a => a.Labels },
+    };
 
-    public static Annotations ReadAnnotations(GoObject spec)
+    public static readonly JsonTable<Driver> Driver = new("Driver")
     {
-        var annotations = new Annotations { Name = spec.String("Name") };
-        annotations.Labels.Add(spec.Map("Labels"));
-        return annotations;
-    }
+        { "Name", d => d.Name, (d, v) => d.Name = v },
+        { "Options", d => d.Options },
+    };
 
-    public static void DriverIfAny(Utf8JsonWriter json, string name, Driver? driver)
+    public static readonly JsonTable<Platform> Platform = new("Platform")
     {
-        if (driver is not null)
-        {
-            json.WriteStartObject(name);
-            DriverBody(json, driver);
-            json.WriteEndObject();
-        }
-    }
+        { "Architecture", p => p.Architecture, (p, v) => p.Architecture = v },
+        { "OS", p => p.Os, (p, v) => p.Os = v },
+    };
 
-    public static void DriverBody(Utf8JsonWriter json, Driver driver)
+    private static readonly JsonTable<DiscreteGenericResource> s_discrete = new("DiscreteGenericResource")
     {
-        json.StringIfAny("Name", driver.Name);
-        json.MapIfAny("Options", driver.Options);
-    }
+        { "Kind", r => r.Kind, (r, v) => r.Kind = v },
+        { "Value", r => r.Value, (r, v) => r.Value = v },
+    };
 
-    public static Driver? ReadDriver(GoObject spec, string name)
+    private static readonly JsonTable<NamedGenericResource> s_named = new("NamedGenericResource")
     {
-        if (spec.Object(name, "Driver") is not { } body)
-        {
-            return null;
-        }
+        { "Kind", r => r.Kind, (r, v) => r.Kind = v },
+        { "Value", r => r.Value, (r, v) => r.Value = v },
+    };
 
-        var driver = new Driver { Name = body.String("Name") };
-        driver.Options.Add(body.Map("Options"));
-        return driver;
-    }
-
-    public static void Platform(Utf8JsonWriter json, Platform platform)
+    public static readonly JsonTable<GenericResource> GenericResource = new("GenericResource")
     {
-        json.WriteStartObject();
-        json.StringIfAny("Architecture", platform.Architecture);
-        json.StringIfAny("OS", platform.Os);
-        json.WriteEndObject();
-    }
+        { "DiscreteResourceSpec", s_discrete, r => r.DiscreteResourceSpec, (r, v) => r.DiscreteResourceSpec = v },
+        { "NamedResourceSpec", s_named, r => r.NamedResourceSpec, (r, v) => r.NamedResourceSpec = v },
+    };
+
+    public static readonly JsonTable<Resources> Resources = new("Resources")
+    {
+        { "NanoCPUs", r => r.NanoCpus, (r, v) => r.NanoCpus = v },
+        { "MemoryBytes", r => r.MemoryBytes, (r, v) => r.MemoryBytes = v },
+        { "GenericResources", GenericResource, r => r.Generic },
+    };
+
+    public static readonly JsonTable<NodeTLSInfo> Tls = new()
+    {
+        { "TrustRoot", t => t.TrustRoot.ToStringUtf8() },
+        { "CertIssuerSubject", t => t.CertIssuerSubject },
+        { "CertIssuerPublicKey", t => t.CertIssuerPublicKey },
+    };
 
     public static void GenericResources(Utf8JsonWriter json, string name, IReadOnlyList<GenericResource> resources) =>
-        json.ListIfAny(name, resources, static (json, resource) =>
-        {
-            json.WriteStartObject();
-            if (resource.NamedResourceSpec is { } named)
-            {
-                json.WriteStartObject("NamedResourceSpec");
-                json.StringIfAny("Kind", named.Kind);
-                json.StringIfAny("Value", named.Value);
-                json.WriteEndObject();
-            }
-            else if (resource.DiscreteResourceSpec is { } discrete)
-            {
-                json.WriteStartObject("DiscreteResourceSpec");
-                json.StringIfAny("Kind", discrete.Kind);
-                json.NumberIfAny("Value", discrete.Value);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndObject();
-        });
+        json.ListIfAny(name, resources, GenericResource.Write);
 }

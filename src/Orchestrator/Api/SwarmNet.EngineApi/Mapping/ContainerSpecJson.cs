@@ -1,172 +1,95 @@
 using System.Text.Json;
-using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Mapping;
 
-/// <summary>What a container is made of, both ways. Registry credentials are read from a header and never written.</summary>
-internal static partial class ContainerSpecJson
+/// <summary>What a container is made of. Registry credentials are read from a header and never written.</summary>
+internal static class ContainerSpecJson
 {
-    public static void Write(Utf8JsonWriter json, ContainerSpec spec)
+    private const string OneTarget = "invalid Config: either File or Runtime should be set";
+
+    private static readonly JsonTable<HealthConfig> s_health = new("HealthConfig")
     {
-        json.WriteStartObject("ContainerSpec");
-        json.StringIfAny("Image", spec.Image);
-        json.MapIfAny("Labels", spec.Labels);
-        json.StringListIfAny("Command", spec.Command);
-        json.StringListIfAny("Args", spec.Args);
-        json.StringIfAny("Hostname", spec.Hostname);
-        json.StringListIfAny("Env", spec.Env);
-        json.StringIfAny("Dir", spec.Dir);
-        json.StringIfAny("User", spec.User);
-        json.StringListIfAny("Groups", spec.Groups);
-        WritePrivileges(json, spec.Privileges);
-        if (spec.Init is { } init)
-        {
-            json.WriteBoolean("Init", init);
-        }
-
-        json.StringIfAny("StopSignal", spec.StopSignal);
-        json.TrueIfSet("TTY", spec.Tty);
-        json.TrueIfSet("OpenStdin", spec.OpenStdin);
-        json.TrueIfSet("ReadOnly", spec.ReadOnly);
-        json.ListIfAny("Mounts", spec.Mounts, MountJson.Write);
-        if (spec.StopGracePeriod is { } grace)
-        {
-            json.WriteNumber("StopGracePeriod", GoTime.Nanoseconds(grace));
-        }
-
-        WriteHealth(json, spec.Healthcheck);
-        json.StringListIfAny("Hosts", spec.Hosts);
-        if (spec.DnsConfig is { } dns)
-        {
-            json.WriteStartObject("DNSConfig");
-            json.StringListIfAny("Nameservers", dns.Nameservers);
-            json.StringListIfAny("Search", dns.Search);
-            json.StringListIfAny("Options", dns.Options);
-            json.WriteEndObject();
-        }
-
-        json.ListIfAny("Secrets", spec.Secrets, WriteSecret);
-        json.ListIfAny("Configs", spec.Configs, WriteConfig);
-        json.WriteString("Isolation", spec.Isolation switch
-        {
-            ContainerSpec.Types.Isolation.Process => "process",
-            ContainerSpec.Types.Isolation.Hyperv => "hyperv",
-            _ => "default",
-        });
-        json.MapIfAny("Sysctls", spec.Sysctls);
-        json.StringListIfAny("CapabilityAdd", spec.CapabilityAdd);
-        json.StringListIfAny("CapabilityDrop", spec.CapabilityDrop);
-        json.ListIfAny("Ulimits", spec.Ulimits, static (json, limit) =>
-        {
-            json.WriteStartObject();
-            json.WriteString("Name", limit.Name);
-            json.WriteNumber("Hard", limit.Hard);
-            json.WriteNumber("Soft", limit.Soft);
-            json.WriteEndObject();
-        });
-        json.NumberIfAny("OomScoreAdj", spec.OomScoreAdj);
-        json.WriteEndObject();
-    }
-
-    public static ContainerSpec Read(GoObject body)
-    {
-        var spec = new ContainerSpec
-        {
-            Image = body.String("Image"),
-            Hostname = body.String("Hostname"),
-            Dir = body.String("Dir"),
-            User = body.String("User"),
-            Init = body.OptionalBool("Init"),
-            StopSignal = body.String("StopSignal"),
-            Tty = body.Bool("TTY"),
-            OpenStdin = body.Bool("OpenStdin"),
-            ReadOnly = body.Bool("ReadOnly"),
-            StopGracePeriod = body.OptionalInt64("StopGracePeriod", "time.Duration") is { } grace ? GoTime.Duration(grace) : null,
-            Isolation = ReadIsolation(body.String("Isolation")),
-            OomScoreAdj = body.Int64("OomScoreAdj"),
-        };
-        spec.Labels.Add(body.Map("Labels"));
-        spec.Command.Add(body.Strings("Command"));
-        spec.Args.Add(body.Strings("Args"));
-        spec.Env.Add(body.Strings("Env"));
-        spec.Groups.Add(body.Strings("Groups"));
-        spec.Hosts.Add(body.Strings("Hosts"));
-        spec.Sysctls.Add(body.Map("Sysctls"));
-        spec.CapabilityAdd.Add(body.Strings("CapabilityAdd"));
-        spec.CapabilityDrop.Add(body.Strings("CapabilityDrop"));
-        spec.Privileges = body.Object("Privileges", "Privileges") is { } privileges ? ReadPrivileges(privileges) : null;
-        spec.Healthcheck = body.Object("Healthcheck", "HealthConfig") is { } health ? ReadHealth(health) : null;
-        foreach (var mount in body.Objects("Mounts", "Mount"))
-        {
-            spec.Mounts.Add(MountJson.Read(mount));
-        }
-
-        foreach (var secret in body.Objects("Secrets", "SecretReference"))
-        {
-            spec.Secrets.Add(ReadSecret(secret));
-        }
-
-        foreach (var config in body.Objects("Configs", "ConfigReference"))
-        {
-            spec.Configs.Add(ReadConfig(config));
-        }
-
-        foreach (var limit in body.Objects("Ulimits", "Ulimit"))
-        {
-            spec.Ulimits.Add(new ContainerSpec.Types.Ulimit { Name = limit.String("Name"), Soft = limit.Int64("Soft"), Hard = limit.Int64("Hard") });
-        }
-
-        if (body.Object("DNSConfig", "DNSConfig") is { } dns)
-        {
-            spec.DnsConfig = new ContainerSpec.Types.DNSConfig();
-            spec.DnsConfig.Nameservers.Add(dns.Strings("Nameservers"));
-            spec.DnsConfig.Search.Add(dns.Strings("Search"));
-            spec.DnsConfig.Options.Add(dns.Strings("Options"));
-        }
-
-        return spec;
-    }
-
-    private static ContainerSpec.Types.Isolation ReadIsolation(string word) => word.ToLowerInvariant() switch
-    {
-        "process" => ContainerSpec.Types.Isolation.Process,
-        "hyperv" => ContainerSpec.Types.Isolation.Hyperv,
-        _ => ContainerSpec.Types.Isolation.Default,
+        { "Test", h => h.Test },
+        { "Interval", h => h.Interval, (h, v) => h.Interval = v },
+        { "Timeout", h => h.Timeout, (h, v) => h.Timeout = v },
+        { "StartPeriod", h => h.StartPeriod, (h, v) => h.StartPeriod = v },
+        { "StartInterval", h => h.StartInterval, (h, v) => h.StartInterval = v },
+        { "Retries", h => h.Retries, (h, v) => h.Retries = v },
     };
 
-    public static void WriteHealth(Utf8JsonWriter json, HealthConfig? health)
+    private static readonly JsonTable<ContainerSpec.Types.DNSConfig> s_dns = new("DNSConfig")
     {
-        if (health is null)
-        {
-            return;
-        }
+        { "Nameservers", d => d.Nameservers },
+        { "Search", d => d.Search },
+        { "Options", d => d.Options },
+    };
 
-        json.WriteStartObject("Healthcheck");
-        json.StringListIfAny("Test", health.Test);
-        json.NumberIfAny("Interval", GoTime.Nanoseconds(health.Interval));
-        json.NumberIfAny("Timeout", GoTime.Nanoseconds(health.Timeout));
-        json.NumberIfAny("StartPeriod", GoTime.Nanoseconds(health.StartPeriod));
-        json.NumberIfAny("StartInterval", GoTime.Nanoseconds(health.StartInterval));
-        json.NumberIfAny("Retries", (long)health.Retries);
-        json.WriteEndObject();
-    }
-
-    public static HealthConfig ReadHealth(GoObject body)
+    private static readonly JsonTable<SecretReference> s_secret = new("SecretReference")
     {
-        var health = new HealthConfig
-        {
-            Interval = ReadDuration(body, "Interval"),
-            Timeout = ReadDuration(body, "Timeout"),
-            StartPeriod = ReadDuration(body, "StartPeriod"),
-            StartInterval = ReadDuration(body, "StartInterval"),
-            Retries = (int)Math.Clamp(body.Int64("Retries", "int"), int.MinValue, int.MaxValue),
-        };
-        health.Test.Add(body.Strings("Test"));
-        return health;
-    }
+        { "File*", File("SecretReferenceFileTarget"), s => s.File, (s, v) => s.File = v },
+        { "SecretID!", s => s.SecretId, (s, v) => s.SecretId = v },
+        { "SecretName!", s => s.SecretName, (s, v) => s.SecretName = v },
+    };
 
-    private static Duration? ReadDuration(GoObject body, string name) =>
-        body.Int64(name, "time.Duration") is not 0 and var nanoseconds ? GoTime.Duration(nanoseconds) : null;
+    private static readonly JsonTable<ConfigReference> s_config = new("ConfigReference")
+    {
+        { "File", File("ConfigReferenceFileTarget"), c => c.File, (c, v) => c.File = v },
+        { "Runtime", new("ConfigReferenceRuntimeTarget"), c => c.Runtime, (c, v) => c.Runtime = v },
+        { "ConfigID!", c => c.ConfigId, (c, v) => c.ConfigId = v },
+        { "ConfigName!", c => c.ConfigName, (c, v) => c.ConfigName = v },
+        (body, _) => ConversionException.ThrowIf(body.Has("File") == body.Has("Runtime"), OneTarget),
+    };
+
+    private static readonly JsonTable<ContainerSpec.Types.Ulimit> s_ulimit = new("Ulimit")
+    {
+        { "Name!", u => u.Name, (u, v) => u.Name = v },
+        { "Hard!", u => u.Hard, (u, v) => u.Hard = v },
+        { "Soft!", u => u.Soft, (u, v) => u.Soft = v },
+    };
+
+    public static readonly JsonTable<ContainerSpec> Table = new("ContainerSpec")
+    {
+        { "Image", c => c.Image, (c, v) => c.Image = v },
+        { "Labels", c => c.Labels },
+        { "Command", c => c.Command },
+        { "Args", c => c.Args },
+        { "Hostname", c => c.Hostname, (c, v) => c.Hostname = v },
+        { "Env", c => c.Env },
+        { "Dir", c => c.Dir, (c, v) => c.Dir = v },
+        { "User", c => c.User, (c, v) => c.User = v },
+        { "Groups", c => c.Groups },
+        { "Privileges", PrivilegesJson.Table, c => c.Privileges, (c, v) => c.Privileges = v },
+        { "Init", c => c.Init, (c, v) => c.Init = v },
+        { "StopSignal", c => c.StopSignal, (c, v) => c.StopSignal = v },
+        { "TTY", c => c.Tty, (c, v) => c.Tty = v },
+        { "OpenStdin", c => c.OpenStdin, (c, v) => c.OpenStdin = v },
+        { "ReadOnly", c => c.ReadOnly, (c, v) => c.ReadOnly = v },
+        { "Mounts", MountJson.Table, c => c.Mounts },
+        { "StopGracePeriod*", c => c.StopGracePeriod, (c, v) => c.StopGracePeriod = v },
+        { "Healthcheck", s_health, c => c.Healthcheck, (c, v) => c.Healthcheck = v },
+        { "Hosts", c => c.Hosts },
+        { "DNSConfig", s_dns, c => c.DnsConfig, (c, v) => c.DnsConfig = v },
+        { "Secrets", s_secret, c => c.Secrets },
+        { "Configs", s_config, c => c.Configs },
+        { "Isolation", new("default process hyperv", ignoreCase: true), c => c.Isolation, (c, v) => c.Isolation = v },
+        { "Sysctls", c => c.Sysctls },
+        { "CapabilityAdd", c => c.CapabilityAdd },
+        { "CapabilityDrop", c => c.CapabilityDrop },
+        { "Ulimits", s_ulimit, c => c.Ulimits },
+        { "OomScoreAdj", c => c.OomScoreAdj, (c, v) => c.OomScoreAdj = v },
+    };
+
+    public static void WriteHealth(Utf8JsonWriter json, HealthConfig? health) => s_health.Write(json, "Healthcheck", health);
+
+    public static HealthConfig ReadHealth(GoObject body) => s_health.Read(body);
+
+    private static JsonTable<FileTarget> File(string goType) => new(goType)
+    {
+        { "Name!", f => f.Name, (f, v) => f.Name = v },
+        { "UID!", f => f.Uid, (f, v) => f.Uid = v },
+        { "GID!", f => f.Gid, (f, v) => f.Gid = v },
+        { "Mode!", f => f.Mode, (f, v) => f.Mode = v },
+    };
 }

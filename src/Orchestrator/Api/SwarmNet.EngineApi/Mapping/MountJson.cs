@@ -4,151 +4,70 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Mapping;
 
-/// <summary>A mount, both ways. Consistency is accepted and not shown, as in Docker.</summary>
+/// <summary>A mount. Consistency is accepted and not shown, as in Docker.</summary>
 internal static class MountJson
 {
-    public static void Write(Utf8JsonWriter json, Mount mount)
+    private static readonly WordTable<Mount.Types.MountType> s_types =
+        new("bind volume tmpfs npipe cluster", "invalid MountType: \"%s\"", ignoreCase: true);
+
+    private static readonly WordTable<Mount.Types.MountConsistency> s_consistencies =
+        new("default consistent cached delegated", "invalid MountConsistency: \"%s\"", ignoreCase: true);
+
+    private static readonly WordTable<Mount.Types.BindOptions.Types.MountPropagation> s_propagations =
+        new("rprivate private rshared shared rslave slave", "invalid MountPropagation: \"%s\"", ignoreCase: true);
+
+    private static readonly JsonTable<Mount.Types.BindOptions> s_bind = new("BindOptions")
     {
-        json.WriteStartObject();
-        json.WriteString("Type", mount.Type.ToString().ToLowerInvariant());
-        json.StringIfAny("Source", mount.Source);
-        json.StringIfAny("Target", mount.Target);
-        json.TrueIfSet("ReadOnly", mount.Readonly);
-        if (mount.BindOptions is { } bind)
-        {
-            json.WriteStartObject("BindOptions");
-            json.WriteString("Propagation", bind.Propagation.ToString().ToLowerInvariant());
-            json.TrueIfSet("NonRecursive", bind.Nonrecursive);
-            json.TrueIfSet("CreateMountpoint", bind.CreateMountpoint);
-            json.TrueIfSet("ReadOnlyNonRecursive", bind.ReadonlyNonrecursive);
-            json.TrueIfSet("ReadOnlyForceRecursive", bind.ReadonlyForceRecursive);
-            json.WriteEndObject();
-        }
+        { "Propagation", s_propagations, b => b.Propagation, (b, v) => b.Propagation = v },
+        { "NonRecursive", b => b.Nonrecursive, (b, v) => b.Nonrecursive = v },
+        { "CreateMountpoint", b => b.CreateMountpoint, (b, v) => b.CreateMountpoint = v },
+        { "ReadOnlyNonRecursive", b => b.ReadonlyNonrecursive, (b, v) => b.ReadonlyNonrecursive = v },
+        { "ReadOnlyForceRecursive", b => b.ReadonlyForceRecursive, (b, v) => b.ReadonlyForceRecursive = v },
+    };
 
-        if (mount.VolumeOptions is { } volume)
-        {
-            json.WriteStartObject("VolumeOptions");
-            json.TrueIfSet("NoCopy", volume.Nocopy);
-            json.MapIfAny("Labels", volume.Labels);
-            json.StringIfAny("Subpath", volume.Subpath);
-            CommonJson.DriverIfAny(json, "DriverConfig", volume.DriverConfig);
-            json.WriteEndObject();
-        }
-
-        if (mount.TmpfsOptions is { } tmpfs)
-        {
-            json.WriteStartObject("TmpfsOptions");
-            json.NumberIfAny("SizeBytes", tmpfs.SizeBytes);
-            json.NumberIfAny("Mode", (ulong)tmpfs.Mode);
-            WriteTmpfsOptions(json, tmpfs.Options);
-            json.WriteEndObject();
-        }
-
-        if (mount.Type == Mount.Types.MountType.Cluster)
-        {
-            json.WriteStartObject("ClusterOptions");
-            json.WriteEndObject();
-        }
-
-        json.WriteEndObject();
-    }
-
-    public static Mount Read(GoObject body)
+    private static readonly JsonTable<Mount.Types.VolumeOptions> s_volume = new("VolumeOptions")
     {
-        var type = body.String("Type");
-        if (!TryParse<Mount.Types.MountType>(type, out var kind))
-        {
-            throw new ConversionException($"invalid MountType: \"{type}\"");
-        }
+        { "NoCopy", o => o.Nocopy, (o, v) => o.Nocopy = v },
+        { "Labels", o => o.Labels },
+        { "Subpath", o => o.Subpath, (o, v) => o.Subpath = v },
+        { "DriverConfig", CommonJson.Driver, o => o.DriverConfig, (o, v) => o.DriverConfig = v },
+    };
 
-        var mount = new Mount
-        {
-            Type = kind,
-            Source = body.String("Source"),
-            Target = body.String("Target"),
-            Readonly = body.Bool("ReadOnly"),
-        };
-        var consistency = body.String("Consistency");
-        if (!TryParse<Mount.Types.MountConsistency>(consistency, out var wanted))
-        {
-            throw new ConversionException($"invalid MountConsistency: \"{consistency}\"");
-        }
-
-        mount.Consistency = wanted;
-        if (body.Object("BindOptions", "BindOptions") is { } bind)
-        {
-            mount.BindOptions = ReadBind(bind);
-        }
-
-        if (body.Object("VolumeOptions", "VolumeOptions") is { } volume)
-        {
-            mount.VolumeOptions = new Mount.Types.VolumeOptions
-            {
-                Nocopy = volume.Bool("NoCopy"),
-                Subpath = volume.String("Subpath"),
-                DriverConfig = CommonJson.ReadDriver(volume, "DriverConfig"),
-            };
-            mount.VolumeOptions.Labels.Add(volume.Map("Labels"));
-        }
-
-        if (body.Object("TmpfsOptions", "TmpfsOptions") is { } tmpfs)
-        {
-            mount.TmpfsOptions = new Mount.Types.TmpfsOptions
-            {
-                SizeBytes = tmpfs.Int64("SizeBytes"),
-                Mode = tmpfs.UInt32("Mode"),
-                Options = TmpfsMountOptions.Write(tmpfs.StringLists("Options")),
-            };
-        }
-
-        return mount;
-    }
-
-    private static Mount.Types.BindOptions ReadBind(GoObject bind)
+    private static readonly JsonTable<Mount.Types.TmpfsOptions> s_tmpfs = new("TmpfsOptions")
     {
-        var propagation = bind.String("Propagation");
-        if (!TryParse<Mount.Types.BindOptions.Types.MountPropagation>(propagation, out var wanted))
+        { "SizeBytes", t => t.SizeBytes, (t, v) => t.SizeBytes = v },
+        { "Mode", t => t.Mode, (t, v) => t.Mode = v },
         {
-            throw new ConversionException($"invalid MountPropagation: \"{propagation}\"");
-        }
+            (json, t) => json.ListIfAny("Options", TmpfsMountOptions.Read(t.Options) ?? [], WriteOption),
+            (body, t) => t.Options = TmpfsMountOptions.Write(body.StringLists("Options"))
+        },
+    };
 
-        return new Mount.Types.BindOptions
-        {
-            Propagation = wanted,
-            Nonrecursive = bind.Bool("NonRecursive"),
-            CreateMountpoint = bind.Bool("CreateMountpoint"),
-            ReadonlyNonrecursive = bind.Bool("ReadOnlyNonRecursive"),
-            ReadonlyForceRecursive = bind.Bool("ReadOnlyForceRecursive"),
-        };
-    }
-
-    private static void WriteTmpfsOptions(Utf8JsonWriter json, string options)
+    public static readonly JsonTable<Mount> Table = new("Mount")
     {
-        if (TmpfsMountOptions.Read(options) is not { Count: > 0 } lists)
-        {
-            return;
-        }
+        { "Type", s_types, m => m.Type, (m, v) => m.Type = v },
+        { "Source", m => m.Source, (m, v) => m.Source = v },
+        { "Target", m => m.Target, (m, v) => m.Target = v },
+        { "ReadOnly", m => m.Readonly, (m, v) => m.Readonly = v },
+        (body, m) => m.Consistency = s_consistencies.Read(body.String("Consistency")),
+        { "BindOptions", s_bind, m => m.BindOptions, (m, v) => m.BindOptions = v },
+        { "VolumeOptions", s_volume, m => m.VolumeOptions, (m, v) => m.VolumeOptions = v },
+        { "TmpfsOptions", s_tmpfs, m => m.TmpfsOptions, (m, v) => m.TmpfsOptions = v },
+        { "ClusterOptions", new("ClusterOptions"), m => m.Type == Mount.Types.MountType.Cluster },
+    };
 
-        json.WriteStartArray("Options");
-        foreach (var option in lists)
-        {
-            json.WriteStartArray();
-            foreach (var part in option)
-            {
-                json.WriteStringValue(part);
-            }
+    public static void Write(Utf8JsonWriter json, Mount mount) => Table.Write(json, mount);
 
-            json.WriteEndArray();
+    public static Mount Read(GoObject body) => Table.Read(body);
+
+    private static void WriteOption(Utf8JsonWriter json, IEnumerable<string> option)
+    {
+        json.WriteStartArray();
+        foreach (var part in option)
+        {
+            json.WriteStringValue(part);
         }
 
         json.WriteEndArray();
-    }
-
-    // An empty word is the enumeration's zero.
-    private static bool TryParse<T>(string word, out T value)
-        where T : struct, Enum
-    {
-        value = default;
-        return word.Length == 0 || (char.IsAsciiLetter(word[0]) && Enum.TryParse(word, ignoreCase: true, out value) && !word.Contains(',', StringComparison.Ordinal));
     }
 }

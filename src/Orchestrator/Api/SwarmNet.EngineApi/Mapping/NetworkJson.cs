@@ -81,7 +81,7 @@ internal static class NetworkJson
     {
         var spec = new NetworkSpec
         {
-            Annotations = CommonJson.ReadAnnotations(body),
+            Annotations = CommonJson.Annotations.Read(body),
             DriverConfig = new Driver { Name = body.String("Driver") },
             Ipv6Enabled = body.Bool("EnableIPv6"),
             Internal = body.Bool("Internal"),

@@ -7,78 +7,51 @@ namespace SwarmNet.EngineApi.Mapping;
 /// <summary>A node as <c>GET /nodes</c> shows it, and its specification back.</summary>
 internal static class NodeJson
 {
-    public static void Write(Utf8JsonWriter json, Node node)
+    private static readonly JsonTable<NodeSpec> s_spec = new()
     {
-        json.WriteStartObject();
-        CommonJson.Head(json, node.Id, node.Meta);
-        json.WriteStartObject("Spec");
-        CommonJson.Annotations(json, node.Spec?.Annotations);
-        json.WriteString("Role", Words.Of(node.Spec?.DesiredRole ?? NodeRole.Worker));
-        json.WriteString("Availability", Words.Of(node.Spec?.Availability ?? NodeAvailability.Active));
-        json.WriteEndObject();
-        WriteDescription(json, node.Description ?? new NodeDescription());
-        json.WriteStartObject("Status");
-        json.WriteString("State", Words.Of(node.Status?.State ?? NodeState.Unknown));
-        json.StringIfAny("Message", node.Status?.Message);
-        json.StringIfAny("Addr", node.Status?.Addr);
-        json.WriteEndObject();
-        if (FeatureLevel.VersionOf(node) is { Length: > 0 } version)
-        {
-            json.WriteStartObject("SwarmNet");
-            json.WriteString("Version", version);
-            json.WriteNumber("FeatureLevel", FeatureLevel.Of(node));
-            json.WriteEndObject();
-        }
+        { CommonJson.Annotations, s => s.Annotations, (s, v) => s.Annotations = v },
+        { "Role", Words.Roles, s => s.DesiredRole, (s, v) => s.DesiredRole = v },
+        { "Availability", Words.Availabilities, s => s.Availability, (s, v) => s.Availability = v },
+    };
 
-        if (node.ManagerStatus is { } manager)
-        {
-            json.WriteStartObject("ManagerStatus");
-            json.TrueIfSet("Leader", manager.Leader);
-            json.WriteString("Reachability", Words.Of(manager.Reachability));
-            json.StringIfAny("Addr", manager.Addr);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndObject();
-    }
-
-    /// <summary>Reads a node's specification. Membership is not a client's to change and stays accepted.</summary>
-    public static NodeSpec ReadSpec(GoObject body)
+    private static readonly JsonTable<EngineDescription> s_engine = new()
     {
-        var role = body.String("Role");
-        var availability = body.String("Availability");
-        return new NodeSpec
-        {
-            Annotations = CommonJson.ReadAnnotations(body),
-            Membership = NodeMembership.Accepted,
-            DesiredRole = Words.ParseRole(role) ?? throw new ConversionException($"invalid Role: \"{role}\""),
-            Availability = Words.ParseAvailability(availability) ?? throw new ConversionException($"invalid Availability: \"{availability}\""),
-        };
-    }
+        { "EngineVersion", e => e.EngineVersion },
+        { "Labels", e => e.Labels },
+        { "Plugins", new() { { "Type", p => p.Type }, { "Name", p => p.Name } }, e => e.Plugins },
+    };
 
-    private static void WriteDescription(Utf8JsonWriter json, NodeDescription description)
+    private static readonly JsonTable<NodeDescription> s_description = new()
     {
-        json.WriteStartObject("Description");
-        json.StringIfAny("Hostname", description.Hostname);
-        json.WritePropertyName("Platform");
-        CommonJson.Platform(json, description.Platform ?? new Platform());
-        json.WriteStartObject("Resources");
-        json.NumberIfAny("NanoCPUs", description.Resources?.NanoCpus ?? 0);
-        json.NumberIfAny("MemoryBytes", description.Resources?.MemoryBytes ?? 0);
-        CommonJson.GenericResources(json, "GenericResources", description.Resources?.Generic ?? []);
-        json.WriteEndObject();
-        json.WriteStartObject("Engine");
-        json.StringIfAny("EngineVersion", description.Engine?.EngineVersion);
-        json.MapIfAny("Labels", description.Engine?.Labels ?? []);
-        json.ListIfAny("Plugins", description.Engine?.Plugins ?? [], static (json, plugin) =>
-        {
-            json.WriteStartObject();
-            json.StringIfAny("Type", plugin.Type);
-            json.StringIfAny("Name", plugin.Name);
-            json.WriteEndObject();
-        });
-        json.WriteEndObject();
-        ClusterJson.WriteTls(json, description.TlsInfo ?? new NodeTLSInfo());
-        json.WriteEndObject();
-    }
+        { "Hostname", d => d.Hostname },
+        { "Platform!", CommonJson.Platform, d => d.Platform },
+        { "Resources!", CommonJson.Resources, d => d.Resources },
+        { "Engine!", s_engine, d => d.Engine },
+        { "TLSInfo!", CommonJson.Tls, d => d.TlsInfo },
+    };
+
+    private static readonly JsonTable<ManagerStatus> s_manager = new()
+    {
+        { "Leader", m => m.Leader },
+        { "Reachability", Words.Reachabilities, m => m.Reachability },
+        { "Addr", m => m.Addr },
+    };
+
+    private static readonly JsonTable<Node> s_version = new() { { "Version", FeatureLevel.VersionOf }, { "FeatureLevel!", FeatureLevel.Of } };
+
+    private static readonly JsonTable<Node> s_node = new()
+    {
+        { "ID!", n => n.Id },
+        { CommonJson.Meta, n => n.Meta },
+        { "Spec!", s_spec, n => n.Spec },
+        { "Description!", s_description, n => n.Description },
+        { "Status!", new() { { "State", s => Words.Of(s.State) }, { "Message", s => s.Message }, { "Addr", s => s.Addr } }, n => n.Status },
+        { "SwarmNet", s_version, n => FeatureLevel.VersionOf(n).Length > 0 },
+        { "ManagerStatus", s_manager, n => n.ManagerStatus },
+    };
+
+    public static void Write(Utf8JsonWriter json, Node node) => s_node.Write(json, node);
+
+    /// <summary>Membership is not a client's to change and stays accepted.</summary>
+    public static NodeSpec ReadSpec(GoObject body) => s_spec.Read(body, new() { Membership = NodeMembership.Accepted });
 }

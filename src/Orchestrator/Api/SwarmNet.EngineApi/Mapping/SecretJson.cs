@@ -5,49 +5,35 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Mapping;
 
-/// <summary>Secrets and configs, both ways. A secret's data goes in and never comes out.</summary>
+/// <summary>Secrets and configs. A secret's data goes in and never comes out.</summary>
 internal static class SecretJson
 {
-    public static void Write(Utf8JsonWriter json, Secret secret)
+    private static readonly JsonTable<SecretSpec> s_secretSpec = new()
     {
-        json.WriteStartObject();
-        CommonJson.Head(json, secret.Id, secret.Meta);
-        json.WriteStartObject("Spec");
-        CommonJson.Annotations(json, secret.Spec?.Annotations);
-        CommonJson.DriverIfAny(json, "Driver", secret.Spec?.Driver);
-        CommonJson.DriverIfAny(json, "Templating", secret.Spec?.Templating);
-        json.WriteEndObject();
-        json.WriteEndObject();
-    }
-
-    public static void Write(Utf8JsonWriter json, Config config)
-    {
-        json.WriteStartObject();
-        CommonJson.Head(json, config.Id, config.Meta);
-        json.WriteStartObject("Spec");
-        CommonJson.Annotations(json, config.Spec?.Annotations);
-        if (config.Spec is { Data.IsEmpty: false } spec)
-        {
-            json.WriteBase64String("Data", spec.Data.Span);
-        }
-
-        CommonJson.DriverIfAny(json, "Templating", config.Spec?.Templating);
-        json.WriteEndObject();
-        json.WriteEndObject();
-    }
-
-    public static SecretSpec ReadSecret(GoObject body) => new()
-    {
-        Annotations = CommonJson.ReadAnnotations(body),
-        Data = UnsafeByteOperations.UnsafeWrap(body.Bytes("Data")),
-        Driver = CommonJson.ReadDriver(body, "Driver"),
-        Templating = CommonJson.ReadDriver(body, "Templating"),
+        { CommonJson.Annotations, s => s.Annotations, (s, v) => s.Annotations = v },
+        { "Data", _ => ByteString.Empty, (s, v) => s.Data = v },
+        { "Driver", CommonJson.Driver, s => s.Driver, (s, v) => s.Driver = v },
+        { "Templating", CommonJson.Driver, s => s.Templating, (s, v) => s.Templating = v },
     };
 
-    public static ConfigSpec ReadConfig(GoObject body) => new()
+    private static readonly JsonTable<ConfigSpec> s_configSpec = new()
     {
-        Annotations = CommonJson.ReadAnnotations(body),
-        Data = UnsafeByteOperations.UnsafeWrap(body.Bytes("Data")),
-        Templating = CommonJson.ReadDriver(body, "Templating"),
+        { CommonJson.Annotations, c => c.Annotations, (c, v) => c.Annotations = v },
+        { "Data", c => c.Data, (c, v) => c.Data = v },
+        { "Templating", CommonJson.Driver, c => c.Templating, (c, v) => c.Templating = v },
     };
+
+    private static readonly JsonTable<Secret> s_secret =
+        new() { { "ID!", s => s.Id }, { CommonJson.Meta, s => s.Meta }, { "Spec!", s_secretSpec, s => s.Spec } };
+
+    private static readonly JsonTable<Config> s_config =
+        new() { { "ID!", c => c.Id }, { CommonJson.Meta, c => c.Meta }, { "Spec!", s_configSpec, c => c.Spec } };
+
+    public static void Write(Utf8JsonWriter json, Secret secret) => s_secret.Write(json, secret);
+
+    public static void Write(Utf8JsonWriter json, Config config) => s_config.Write(json, config);
+
+    public static SecretSpec ReadSecret(GoObject body) => s_secretSpec.Read(body);
+
+    public static ConfigSpec ReadConfig(GoObject body) => s_configSpec.Read(body);
 }

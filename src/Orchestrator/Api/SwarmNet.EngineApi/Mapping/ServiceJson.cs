@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Manager.Control;
 using SwarmNet.Protocol;
@@ -9,6 +8,28 @@ namespace SwarmNet.EngineApi.Mapping;
 /// <summary>A service as <c>GET /services</c> shows it.</summary>
 internal static class ServiceJson
 {
+    private static readonly JsonTable<Endpoint> s_endpoint = new()
+    {
+        { "Spec", ServiceSpecJson.Endpoint, e => e.Spec },
+        { "Spec", new(), e => e.Spec is null },
+        { "Ports", ServiceSpecJson.Port, e => e.Ports },
+        { "VirtualIPs", new() { { "NetworkID", a => a.NetworkId }, { "Addr", a => a.Addr } }, e => e.VirtualIps },
+    };
+
+    private static readonly JsonTable<UpdateStatus> s_update = new()
+    {
+        { "State", u => Words.Of(u.State) },
+        { "StartedAt", u => u.StartedAt },
+        { "CompletedAt", u => u.CompletedAt },
+        { "Message", u => u.Message },
+    };
+
+    private static readonly JsonTable<JobStatus> s_job = new()
+    {
+        { "JobIteration!", CommonJson.Version, j => j.JobIteration },
+        { "LastExecution!", j => j.LastExecution },
+    };
+
     /// <summary>Writes the service.</summary>
     /// <param name="json">The writer.</param>
     /// <param name="service">The object of the store.</param>
@@ -16,17 +37,14 @@ internal static class ServiceJson
     /// <param name="insertDefaults">Fill unset fields with the values that apply.</param>
     public static void Write(Utf8JsonWriter json, Service service, ServiceTaskCounts? status = null, bool insertDefaults = false)
     {
-        var spec = service.Spec ?? new ServiceSpec();
+        var spec = service.Spec ?? new();
         json.WriteStartObject();
-        CommonJson.Head(json, service.Id, service.Meta);
+        json.WriteString("ID", service.Id);
+        CommonJson.Meta.WriteMembers(json, service.Meta);
         ServiceSpecJson.Write(json, "Spec", insertDefaults ? ServiceDefaults.Apply(spec) : spec);
-        if (service.PreviousSpec is { } previous)
-        {
-            ServiceSpecJson.Write(json, "PreviousSpec", previous);
-        }
-
-        EndpointJson.Write(json, service.Endpoint);
-        WriteUpdateStatus(json, service.UpdateStatus);
+        ServiceSpecJson.Write(json, "PreviousSpec", service.PreviousSpec);
+        s_endpoint.Write(json, "Endpoint", service.Endpoint ?? new());
+        s_update.Write(json, "UpdateStatus", service.UpdateStatus);
         if (status is { } counts)
         {
             json.WriteStartObject("ServiceStatus");
@@ -37,37 +55,7 @@ internal static class ServiceJson
             json.WriteEndObject();
         }
 
-        if (service.JobStatus is { } job)
-        {
-            json.WriteStartObject("JobStatus");
-            CommonJson.Version(json, "JobIteration", job.JobIteration);
-            json.WriteString("LastExecution", GoTime.Format(job.LastExecution));
-            json.WriteEndObject();
-        }
-
+        s_job.Write(json, "JobStatus", service.JobStatus);
         json.WriteEndObject();
-    }
-
-    private static void WriteUpdateStatus(Utf8JsonWriter json, UpdateStatus? status)
-    {
-        if (status is null)
-        {
-            return;
-        }
-
-        json.WriteStartObject("UpdateStatus");
-        json.StringIfAny("State", Words.Of(status.State));
-        TimeIfSet(json, "StartedAt", status.StartedAt);
-        TimeIfSet(json, "CompletedAt", status.CompletedAt);
-        json.StringIfAny("Message", status.Message);
-        json.WriteEndObject();
-    }
-
-    private static void TimeIfSet(Utf8JsonWriter json, string name, Timestamp? time)
-    {
-        if (time is { Seconds: not 0 })
-        {
-            json.WriteString(name, GoTime.Format(time));
-        }
     }
 }

@@ -4,55 +4,68 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Mapping;
 
-/// <summary>A task as <c>GET /tasks</c> shows it.</summary>
+/// <summary>A task as <c>GET /tasks</c> shows it, with its networks in the form of moby's <c>swarm.Network</c>.</summary>
 internal static class TaskJson
 {
-    public static void Write(Utf8JsonWriter json, SwarmTask task)
+    private static readonly JsonTable<IPAMOptions> s_ipam = new()
     {
-        json.WriteStartObject();
-        CommonJson.Head(json, task.Id, task.Meta);
-        CommonJson.Annotations(json, task.Annotations);
-        TaskSpecJson.Write(json, "Spec", task.Spec ?? new TaskSpec(), withRuntime: false);
-        json.StringIfAny("ServiceID", task.ServiceId);
-        json.NumberIfAny("Slot", task.Slot);
-        json.StringIfAny("NodeID", task.NodeId);
-        WriteStatus(json, task.Status ?? new TaskStatus());
-        json.WriteString("DesiredState", Words.Of(task.DesiredState));
-        json.ListIfAny("NetworksAttachments", task.Networks, static (json, attachment) =>
-        {
-            json.WriteStartObject();
-            SwarmNetworkJson.Write(json, "Network", attachment.Network ?? new Network());
-            json.StringListIfAny("Addresses", attachment.Addresses);
-            json.WriteEndObject();
-        });
-        CommonJson.GenericResources(json, "GenericResources", task.AssignedGenericResources);
-        if (task.JobIteration is { } iteration)
-        {
-            CommonJson.Version(json, "JobIteration", iteration);
-        }
+        { "Driver!", CommonJson.Driver, i => i.Driver },
+        { "Configs", new() { { "Subnet", c => c.Subnet }, { "Range", c => c.Range }, { "Gateway", c => c.Gateway } }, i => i.Configs },
+    };
 
-        json.WriteEndObject();
-    }
-
-    private static void WriteStatus(Utf8JsonWriter json, TaskStatus status)
+    private static readonly JsonTable<NetworkSpec> s_networkSpec = new()
     {
-        json.WriteStartObject("Status");
-        json.WriteString("Timestamp", GoTime.Format(status.Timestamp));
-        json.WriteString("State", Words.Of(status.State));
-        json.StringIfAny("Message", status.Message);
-        json.StringIfAny("Err", status.Err);
-        if (status.Container is { } container)
-        {
-            json.WriteStartObject("ContainerStatus");
-            json.WriteString("ContainerID", container.ContainerId);
-            json.WriteNumber("PID", container.Pid);
-            json.WriteNumber("ExitCode", container.ExitCode);
-            json.WriteEndObject();
-        }
+        { CommonJson.Annotations, n => n.Annotations },
+        { "DriverConfiguration", CommonJson.Driver, n => n.DriverConfig },
+        { "IPv6Enabled", n => n.Ipv6Enabled },
+        { "Internal", n => n.Internal },
+        { "Attachable", n => n.Attachable },
+        { "Ingress", n => n.Ingress },
+        { "IPAMOptions", s_ipam, n => n.Ipam },
+        { "Scope", _ => "swarm" },
+    };
 
-        json.WriteStartObject("PortStatus");
-        json.ListIfAny("Ports", status.PortStatus?.Ports ?? [], EndpointJson.WritePort);
-        json.WriteEndObject();
-        json.WriteEndObject();
-    }
+    private static readonly JsonTable<Network> s_network = new()
+    {
+        { "ID!", n => n.Id },
+        { CommonJson.Meta, n => n.Meta },
+        { "Spec!", s_networkSpec, n => n.Spec },
+        { "DriverState!", CommonJson.Driver, n => n.DriverState },
+        { "IPAMOptions", s_ipam, n => n.Ipam },
+    };
+
+    private static readonly JsonTable<ContainerStatus> s_container = new()
+    {
+        { "ContainerID!", c => c.ContainerId },
+        { "PID!", c => c.Pid },
+        { "ExitCode!", c => c.ExitCode },
+    };
+
+    private static readonly JsonTable<TaskStatus> s_status = new()
+    {
+        { "Timestamp!", s => s.Timestamp },
+        { "State", Words.TaskStates, s => s.State },
+        { "Message", s => s.Message },
+        { "Err", s => s.Err },
+        { "ContainerStatus", s_container, s => s.Container },
+        { "PortStatus!", new() { { "Ports", ServiceSpecJson.Port, p => p.Ports } }, s => s.PortStatus },
+    };
+
+    private static readonly JsonTable<SwarmTask> s_task = new()
+    {
+        { "ID!", t => t.Id },
+        { CommonJson.Meta, t => t.Meta },
+        { CommonJson.Annotations, t => t.Annotations },
+        { "Spec!", TaskSpecJson.Table, t => t.Spec },
+        { "ServiceID", t => t.ServiceId },
+        { "Slot", t => t.Slot },
+        { "NodeID", t => t.NodeId },
+        { "Status!", s_status, t => t.Status },
+        { "DesiredState", Words.TaskStates, t => t.DesiredState },
+        { "NetworksAttachments", new() { { "Network!", s_network, a => a.Network }, { "Addresses", a => a.Addresses } }, t => t.Networks },
+        { "GenericResources", CommonJson.GenericResource, t => t.AssignedGenericResources },
+        { "JobIteration", CommonJson.Version, t => t.JobIteration },
+    };
+
+    public static void Write(Utf8JsonWriter json, SwarmTask task) => s_task.Write(json, task);
 }

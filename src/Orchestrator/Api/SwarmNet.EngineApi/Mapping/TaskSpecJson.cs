@@ -1,276 +1,67 @@
-using System.Text.Json;
-using Google.Protobuf.Collections;
-using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Mapping;
 
-/// <summary>What a task runs and where, both ways.</summary>
+/// <summary>What a task runs and where.</summary>
 internal static class TaskSpecJson
 {
-    /// <summary>Writes the specification.</summary>
-    /// <param name="json">The writer.</param>
-    /// <param name="name">Property name.</param>
-    /// <param name="spec">The specification.</param>
-    /// <param name="withRuntime">Docker names the runtime in services and not in tasks.</param>
-    public static void Write(Utf8JsonWriter json, string name, TaskSpec spec, bool withRuntime)
+    public static readonly JsonTable<NetworkAttachmentConfig> Network = new("NetworkAttachmentConfig")
     {
-        json.WriteStartObject(name);
-        switch (spec.RuntimeCase)
-        {
-            case TaskSpec.RuntimeOneofCase.Container:
-                ContainerSpecJson.Write(json, spec.Container);
-                break;
-            case TaskSpec.RuntimeOneofCase.Attachment:
-                json.WriteStartObject("NetworkAttachmentSpec");
-                json.WriteString("ContainerID", spec.Attachment.ContainerId);
-                json.WriteEndObject();
-                break;
-        }
+        { "Target", n => n.Target, (n, v) => n.Target = v },
+        { "Aliases", n => n.Aliases },
+        { "DriverOpts", n => n.DriverAttachmentOpts },
+    };
 
-        WriteResources(json, spec);
-        WriteRestart(json, spec.Restart);
-        WritePlacement(json, spec.Placement);
-        WriteNetworks(json, spec.Networks);
-        CommonJson.DriverIfAny(json, "LogDriver", spec.LogDriver);
-        json.WriteNumber("ForceUpdate", spec.ForceUpdate);
-        if (withRuntime)
-        {
-            json.StringIfAny("Runtime", Words.RuntimeOf(spec));
-        }
-
-        json.WriteEndObject();
-    }
-
-    /// <summary>Reads the specification; a null body is an empty object.</summary>
-    public static TaskSpec Read(GoObject? body)
+    // The API shows the container's limit of processes among the resources, so these two tables are about the whole task.
+    private static readonly JsonTable<TaskSpec> s_limits = new("Limit")
     {
-        var runtime = body?.String("Runtime") ?? "";
-        var container = body?.Object("ContainerSpec", "ContainerSpec");
-        if (body is not { } template || container is null || runtime is not ("" or "container"))
-        {
-            throw new ConversionException(runtime switch
-            {
-                "plugin" => PluginRefusals.PluginServices,
-                "attachment" => $"invalid Runtime: \"{runtime}\"",
-                _ => "mismatched Runtime and *Spec fields",
-            });
-        }
+        { "NanoCPUs", t => t.Resources.Limits.NanoCpus, (t, v) => t.Resources.Limits.NanoCpus = v },
+        { "MemoryBytes", t => t.Resources.Limits.MemoryBytes, (t, v) => t.Resources.Limits.MemoryBytes = v },
+        { "Pids", t => t.Container?.PidsLimit ?? 0, (t, v) => t.Container?.PidsLimit = v },
+    };
 
-        var spec = new TaskSpec { Container = ContainerSpecJson.Read(container.Value) };
-        ReadResources(template, spec);
-        spec.Restart = template.Object("RestartPolicy", "RestartPolicy") is { } restart ? ReadRestart(restart) : null;
-        spec.Placement = template.Object("Placement", "Placement") is { } placement ? ReadPlacement(placement) : null;
-        ReadNetworks(template, spec.Networks);
-        spec.LogDriver = CommonJson.ReadDriver(template, "LogDriver");
-        spec.ForceUpdate = template.UInt64("ForceUpdate");
-        return spec;
-    }
-
-    public static void WriteNetworks(Utf8JsonWriter json, RepeatedField<NetworkAttachmentConfig> networks) =>
-        json.ListIfAny("Networks", networks, static (json, network) =>
-        {
-            json.WriteStartObject();
-            json.StringIfAny("Target", network.Target);
-            json.StringListIfAny("Aliases", network.Aliases);
-            json.MapIfAny("DriverOpts", network.DriverAttachmentOpts);
-            json.WriteEndObject();
-        });
-
-    public static void ReadNetworks(GoObject body, RepeatedField<NetworkAttachmentConfig> networks)
+    private static readonly JsonTable<TaskSpec> s_resources = new("ResourceRequirements")
     {
-        foreach (var network in body.Objects("Networks", "NetworkAttachmentConfig"))
-        {
-            var config = new NetworkAttachmentConfig { Target = network.String("Target") };
-            config.Aliases.Add(network.Strings("Aliases"));
-            config.DriverAttachmentOpts.Add(network.Map("DriverOpts"));
-            networks.Add(config);
-        }
-    }
+        { "Limits", s_limits, t => t.Resources.Limits is not null, t => t.Resources.Limits = new() },
+        { "Reservations", CommonJson.Resources, t => t.Resources.Reservations, (t, v) => t.Resources.Reservations = v },
+        { "SwapBytes", t => t.Resources.SwapBytes, (t, v) => t.Resources.SwapBytes = v },
+        { "MemorySwappiness", t => t.Resources.MemorySwappiness, (t, v) => t.Resources.MemorySwappiness = v },
+        (_, t) => ConversionException.ThrowIf(
+            t.Resources is { SwapBytes: not null, Limits: not { MemoryBytes: > 0 } }, "memory swap provided, but no memory-limit was set"),
+    };
 
-    /// <summary>Writes the restart policy.</summary>
-    public static void WriteRestart(Utf8JsonWriter json, RestartPolicy? restart)
+    private static readonly JsonTable<RestartPolicy> s_restart = new("RestartPolicy")
     {
-        if (restart is null)
-        {
-            return;
-        }
+        { "Condition", new("none on-failure any", "invalid RestartCondition: \"%s\"", "any"), r => r.Condition, (r, v) => r.Condition = v },
+        { "Delay*", r => r.Delay, (r, v) => r.Delay = v },
+        { "MaxAttempts!", r => r.MaxAttempts, (r, v) => r.MaxAttempts = v },
+        { "Window*", r => r.Window, (r, v) => r.Window = v },
+    };
 
-        json.WriteStartObject("RestartPolicy");
-        json.WriteString("Condition", restart.Condition switch
-        {
-            RestartPolicy.Types.Condition.RestartOnNone => "none",
-            RestartPolicy.Types.Condition.RestartOnFailure => "on-failure",
-            _ => "any",
-        });
-        DurationIfSet(json, "Delay", restart.Delay);
-        json.WriteNumber("MaxAttempts", restart.MaxAttempts);
-        DurationIfSet(json, "Window", restart.Window);
-        json.WriteEndObject();
-    }
-
-    private static void WriteResources(Utf8JsonWriter json, TaskSpec spec)
+    private static readonly JsonTable<SpreadOver> s_spread = new("SpreadOver")
     {
-        if (spec.Resources is not { } resources)
-        {
-            return;
-        }
+        { "SpreadDescriptor!", s => s.SpreadDescriptor, (s, v) => s.SpreadDescriptor = v },
+    };
 
-        json.WriteStartObject("Resources");
-        if (resources.Limits is { } limits)
-        {
-            json.WriteStartObject("Limits");
-            json.NumberIfAny("NanoCPUs", limits.NanoCpus);
-            json.NumberIfAny("MemoryBytes", limits.MemoryBytes);
-            json.NumberIfAny("Pids", spec.Container?.PidsLimit ?? 0);
-            json.WriteEndObject();
-        }
-
-        if (resources.Reservations is { } reservations)
-        {
-            json.WriteStartObject("Reservations");
-            json.NumberIfAny("NanoCPUs", reservations.NanoCpus);
-            json.NumberIfAny("MemoryBytes", reservations.MemoryBytes);
-            CommonJson.GenericResources(json, "GenericResources", reservations.Generic);
-            json.WriteEndObject();
-        }
-
-        if (resources.SwapBytes is { } swap)
-        {
-            json.WriteNumber("SwapBytes", swap);
-        }
-
-        if (resources.MemorySwappiness is { } swappiness)
-        {
-            json.WriteNumber("MemorySwappiness", swappiness);
-        }
-
-        json.WriteEndObject();
-    }
-
-    private static void ReadResources(GoObject template, TaskSpec spec)
+    private static readonly JsonTable<Placement> s_placement = new("Placement")
     {
-        if (template.Object("Resources", "ResourceRequirements") is not { } body)
-        {
-            return;
-        }
+        { "Constraints", p => p.Constraints },
+        { "Preferences", new("PlacementPreference") { { "Spread*", s_spread, p => p.Spread, (p, v) => p.Spread = v } }, p => p.Preferences },
+        (_, p) => p.Preferences.Where(empty => empty.Spread is null).ToList().ForEach(empty => p.Preferences.Remove(empty)),
+        { "MaxReplicas", p => p.MaxReplicas, (p, v) => p.MaxReplicas = v },
+        { "Platforms", CommonJson.Platform, p => p.Platforms },
+    };
 
-        var resources = spec.Resources = new ResourceRequirements();
-        if (body.Object("Limits", "Limit") is { } limits)
-        {
-            resources.Limits = new Resources { NanoCpus = limits.Int64("NanoCPUs"), MemoryBytes = limits.Int64("MemoryBytes") };
-            spec.Container.PidsLimit = limits.Int64("Pids");
-        }
-
-        if (body.Object("Reservations", "Resources") is { } reservations)
-        {
-            resources.Reservations = new Resources { NanoCpus = reservations.Int64("NanoCPUs"), MemoryBytes = reservations.Int64("MemoryBytes") };
-            foreach (var resource in reservations.Objects("GenericResources", "GenericResource"))
-            {
-                resources.Reservations.Generic.Add(ReadGeneric(resource));
-            }
-        }
-
-        resources.SwapBytes = body.OptionalInt64("SwapBytes");
-        resources.MemorySwappiness = body.OptionalInt64("MemorySwappiness");
-        if (resources.SwapBytes is not null && resources.Limits is not { MemoryBytes: > 0 })
-        {
-            throw new ConversionException("memory swap provided, but no memory-limit was set");
-        }
-    }
-
-    private static GenericResource ReadGeneric(GoObject body)
+    public static readonly JsonTable<TaskSpec> Table = new("TaskSpec")
     {
-        var resource = new GenericResource();
-        if (body.Object("NamedResourceSpec", "NamedGenericResource") is { } named)
-        {
-            resource.NamedResourceSpec = new NamedGenericResource { Kind = named.String("Kind"), Value = named.String("Value") };
-        }
-        else if (body.Object("DiscreteResourceSpec", "DiscreteGenericResource") is { } discrete)
-        {
-            resource.DiscreteResourceSpec = new DiscreteGenericResource { Kind = discrete.String("Kind"), Value = discrete.Int64("Value") };
-        }
-
-        return resource;
-    }
-
-    private static RestartPolicy ReadRestart(GoObject body)
-    {
-        var condition = body.String("Condition");
-        return new RestartPolicy
-        {
-            Condition = condition switch
-            {
-                "none" => RestartPolicy.Types.Condition.RestartOnNone,
-                "on-failure" => RestartPolicy.Types.Condition.RestartOnFailure,
-                "" or "any" => RestartPolicy.Types.Condition.RestartOnAny,
-                _ => throw new ConversionException($"invalid RestartCondition: \"{condition}\""),
-            },
-            Delay = body.OptionalInt64("Delay", "time.Duration") is { } delay ? GoTime.Duration(delay) : null,
-            Window = body.OptionalInt64("Window", "time.Duration") is { } window ? GoTime.Duration(window) : null,
-            MaxAttempts = body.UInt64("MaxAttempts"),
-        };
-    }
-
-    private static void WritePlacement(Utf8JsonWriter json, Placement? placement)
-    {
-        if (placement is null)
-        {
-            return;
-        }
-
-        json.WriteStartObject("Placement");
-        json.StringListIfAny("Constraints", placement.Constraints);
-        json.ListIfAny("Preferences", placement.Preferences, static (json, preference) =>
-        {
-            json.WriteStartObject();
-            if (preference.Spread is { } spread)
-            {
-                json.WriteStartObject("Spread");
-                json.WriteString("SpreadDescriptor", spread.SpreadDescriptor);
-                json.WriteEndObject();
-            }
-            else
-            {
-                json.WriteNull("Spread");
-            }
-
-            json.WriteEndObject();
-        });
-        json.NumberIfAny("MaxReplicas", placement.MaxReplicas);
-        json.ListIfAny("Platforms", placement.Platforms, CommonJson.Platform);
-        json.WriteEndObject();
-    }
-
-    private static Placement ReadPlacement(GoObject body)
-    {
-        var placement = new Placement { MaxReplicas = body.UInt64("MaxReplicas") };
-        placement.Constraints.Add(body.Strings("Constraints"));
-        foreach (var preference in body.Objects("Preferences", "PlacementPreference"))
-        {
-            if (preference.Object("Spread", "SpreadOver") is { } spread)
-            {
-                placement.Preferences.Add(new PlacementPreference
-                {
-                    Spread = new SpreadOver { SpreadDescriptor = spread.String("SpreadDescriptor") },
-                });
-            }
-        }
-
-        foreach (var platform in body.Objects("Platforms", "Platform"))
-        {
-            placement.Platforms.Add(new Platform { Architecture = platform.String("Architecture"), Os = platform.String("OS") });
-        }
-
-        return placement;
-    }
-
-    private static void DurationIfSet(Utf8JsonWriter json, string name, Duration? duration)
-    {
-        if (duration is not null)
-        {
-            json.WriteNumber(name, GoTime.Nanoseconds(duration));
-        }
-    }
+        { "ContainerSpec", ContainerSpecJson.Table, t => t.Container, (t, v) => t.Container = v },
+        { "NetworkAttachmentSpec", new() { { "ContainerID!", a => a.ContainerId } }, t => t.Attachment },
+        { "Resources", s_resources, t => t.Resources is not null, t => t.Resources = new() },
+        { "RestartPolicy", s_restart, t => t.Restart, (t, v) => t.Restart = v },
+        { "Placement", s_placement, t => t.Placement, (t, v) => t.Placement = v },
+        { "Networks", Network, t => t.Networks },
+        { "LogDriver", CommonJson.Driver, t => t.LogDriver, (t, v) => t.LogDriver = v },
+        { "ForceUpdate!", t => t.ForceUpdate, (t, v) => t.ForceUpdate = v },
+    };
 }

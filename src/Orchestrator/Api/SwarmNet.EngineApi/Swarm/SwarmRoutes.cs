@@ -154,6 +154,6 @@ internal sealed class SwarmRoutes(ISwarmNode node, Func<ClusterAccess> cluster)
     private static NodeAvailability Availability(GoObject body) => body.String("Availability") switch
     {
         "" => NodeAvailability.Active,
-        var word => Words.ParseAvailability(word) ?? throw new ApiException(400, $"invalid Availability: \"{word}\""),
+        var word => Words.Availabilities.Parse(word) ?? throw new ApiException(400, $"invalid Availability: \"{word}\""),
     };
 }
