@@ -31,18 +31,8 @@ internal static class ContainerConverter
             Labels = Labels(service, stack),
             Command = service[clearsEntrypoint ? "command" : "entrypoint"].Texts is { } command and not [""] ? command : null,
             Args = clearsEntrypoint ? null : service["command"].Texts,
-            Hostname = service["hostname"].Text,
             Env = service["environment"].Entries.Select(Variable).Order(StringComparer.Ordinal).OrNull(),
-            Dir = service["working_dir"].Text,
-            User = service["user"].Text,
-            Groups = service["group_add"].Texts,
             Privileges = Privileges(service, stack),
-            Init = service["init"].Switch,
-            StopSignal = service["stop_signal"].Text,
-            StopGracePeriod = service["stop_grace_period"].Duration,
-            TTY = service["tty"].TrueOrNull,
-            OpenStdin = service["stdin_open"].TrueOrNull,
-            ReadOnly = service["read_only"].TrueOrNull,
             Mounts = MountConverter.Convert(service, stack).OrNull(),
             Healthcheck = Healthcheck(service["healthcheck"]),
             Hosts = service["extra_hosts"].Texts?.Select(host => host.Split(':', 2)).Select(host => $"{host[1]} {host[0]}").ToList(),
@@ -59,7 +49,6 @@ internal static class ContainerConverter
             CapabilityAdd = add.OrNull(),
             CapabilityDrop = drop.OrNull(),
             Ulimits = service["ulimits"].Entries.Select(limit => new Ulimit { Name = limit.Key, Soft = limit["soft"].Number!.Value, Hard = limit["hard"].Number!.Value }).OrNull(),
-            OomScoreAdj = service["oom_score_adj"].Number,
         };
     }
 

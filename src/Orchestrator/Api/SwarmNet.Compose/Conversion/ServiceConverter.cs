@@ -15,6 +15,12 @@ internal static class ServiceConverter
         var isJob = mode.GlobalJob is not null || mode.ReplicatedJob is not null;
         var isOnHost = !service["networks"].Keys.Any() && service.Among("network_mode", "host") is not null;
         var container = ContainerConverter.Convert(service, stack, standInImage);
+        var task = new TaskSpec { ContainerSpec = container, Resources = Resources(service) };
+        foreach (var row in ServiceKeys.All)
+        {
+            row.Import(service, task);
+        }
+
         if (standInImage is not null)
         {
             ContainerConverter.StandIn(container, ends: isJob || order.IsAwaitedToEnd(service));
@@ -42,6 +48,10 @@ internal static class ServiceConverter
         }
 
         var log = new SwarmDriver { Name = service["logging"]["driver"].Text, Options = service["logging"]["options"].Pairs };
+        task.RestartPolicy = Restart(service, mustEnd: !isJob && order.IsAwaitedToEnd(service));
+        task.Placement = Placement(service);
+        task.Networks = isOnHost ? [new() { Target = "host" }] : Networks(service, stack);
+        task.LogDriver = log is { Name: null, Options: null } ? null : log;
         return new ServiceSpec
         {
             Name = stack.Scoped(service.Key),
@@ -50,15 +60,7 @@ internal static class ServiceConverter
             UpdateConfig = isJob ? null : Update(deploy["update_config"]) ?? (order.IsAwaitedToEnd(service) ? Unwatched() : null),
             RollbackConfig = isJob ? null : Update(deploy["rollback_config"]),
             EndpointSpec = new() { Mode = deploy["endpoint_mode"].Text ?? "vip", Ports = Once(ports.Select(port => port.Port)) },
-            TaskTemplate = new TaskSpec
-            {
-                ContainerSpec = container,
-                Resources = Resources(service),
-                RestartPolicy = Restart(service, mustEnd: !isJob && order.IsAwaitedToEnd(service)),
-                Placement = Placement(service),
-                Networks = isOnHost ? [new() { Target = "host" }] : Networks(service, stack),
-                LogDriver = log is { Name: null, Options: null } ? null : log,
-            },
+            TaskTemplate = task,
         };
     }
 

@@ -24,19 +24,9 @@ internal static class ContainerExporter
             ("labels", Pairs(labels, StackLabels.Namespace)),
             ("entrypoint", Texts(container.Command)),
             ("command", Texts(container.Args)),
-            ("hostname", Text(container.Hostname)),
             ("environment", Map((container.Env ?? []).Select(variable => variable.Split('=', 2))
                 .Select(parts => (parts[0], (Node?)(parts is [_, var value] ? Node.Scalar(default, value) : Node.Null(default)))))),
-            ("working_dir", Text(container.Dir)),
-            ("user", Text(container.User)),
-            ("group_add", Texts(container.Groups)),
             ("security_opt", Texts(SecurityOptions(container.Privileges).OfType<string>())),
-            ("init", Switch(container.Init)),
-            ("stop_signal", Text(container.StopSignal)),
-            ("stop_grace_period", Duration(container.StopGracePeriod)),
-            ("tty", IfTrue(container.TTY)),
-            ("stdin_open", IfTrue(container.OpenStdin)),
-            ("read_only", IfTrue(container.ReadOnly)),
             ("volumes", List(container.Mounts, mount => Mount(mount, stack))),
             ("healthcheck", Healthcheck(container.Healthcheck)),
             ("extra_hosts", Texts(container.Hosts?.Select(host => host.Split(' ', 2)).Select(host => $"{host[^1]}:{host[0]}"))),
@@ -49,8 +39,7 @@ internal static class ContainerExporter
             ("sysctls", Pairs(container.Sysctls)),
             ("cap_add", Texts(container.CapabilityAdd)),
             ("cap_drop", Texts(container.CapabilityDrop)),
-            ("ulimits", Map((container.Ulimits ?? []).Select(limit => (limit.Name, Map(("soft", Number(limit.Soft)), ("hard", Number(limit.Hard))))))),
-            ("oom_score_adj", Number(container.OomScoreAdj)));
+            ("ulimits", Map((container.Ulimits ?? []).Select(limit => (limit.Name, Map(("soft", Number(limit.Soft)), ("hard", Number(limit.Hard))))))));
     }
 
     private static string?[] SecurityOptions(Privileges? privileges) =>

@@ -13,7 +13,8 @@ internal static class ServiceExporter
         var task = service.TaskTemplate ?? new();
         var dependencies = Dependencies(service, stack);
         var words = DeployWords.All.Where(word => word.TextIn(service.Labels) is { Length: > 0 }).ToList();
-        return ContainerExporter.Export(task.ContainerSpec ?? new(), stack).With(
+        var container = ContainerExporter.Export(task.ContainerSpec ?? new(), stack);
+        return container.With(ServiceKeys.All.Select(row => (row.Key, row.Export(task)))).With(
             ("depends_on", dependencies),
             ("logging", Map(("driver", Text(task.LogDriver?.Name)), ("options", Pairs(task.LogDriver?.Options)))),
             ("platform", task.Placement?.Platforms is [var only] ? Text($"{only.OS}/{only.Architecture}".TrimEnd('/')) : null),

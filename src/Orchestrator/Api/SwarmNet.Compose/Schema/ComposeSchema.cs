@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using SwarmNet.Compose.Conversion;
 using SwarmNet.Compose.Notation;
 using SwarmNet.Compose.Yaml;
 using SwarmNet.Grammar;
@@ -142,20 +143,19 @@ internal static partial class ComposeSchema
 
     public static readonly Shape Service = new ObjectShape
     {
-        { "image hostname domainname user working_dir stop_signal isolation platform network_mode container_name mac_address runtime", Text },
+        ServiceKeys.All.Select(row => (row.Key, row.Shape)),
+        { "image domainname isolation platform network_mode container_name mac_address runtime", Text },
         { "cgroup_parent cgroupns_mode cpuset cpu_rt_period cpu_rt_runtime ipc pid uts userns_mode volume_driver pull_refresh_after", Text },
-        { "attach init oom_kill_disable privileged read_only stdin_open tty use_api_socket", Switch },
-        { "cap_add cap_drop device_cgroup_rules dns_opt expose external_links group_add links profiles volumes_from", s_texts },
+        { "attach oom_kill_disable privileged use_api_socket", Switch },
+        { "cap_add cap_drop device_cgroup_rules dns_opt expose external_links links profiles volumes_from", s_texts },
         { "security_opt", new ListShape(new ValueShape(ShortForms.SecurityOption)) },
         { "dns dns_search tmpfs", OneOrMore(Text) },
         { "annotations environment labels storage_opt sysctls", s_pairs },
         { "cpu_count cpu_percent cpu_shares mem_swappiness scale", Count },
         { "cpu_period cpu_quota pids_limit", Integer },
-        { "oom_score_adj", Whole("a number from -1000 to 1000", -1000, 1000) },
         { "cpus", Cpus },
         { "mem_limit mem_reservation shm_size", Size },
         { "memswap_limit", SwapSize },
-        { "stop_grace_period", Duration },
         { "command entrypoint", s_command },
         { "cgroup", OneOf("host", "private") },
         { "restart", Matching("no, always, on-failure[:COUNT] or unless-stopped", Restart()) },
@@ -226,12 +226,8 @@ internal static partial class ComposeSchema
         Identity = file => (file["target"] ?? file["source"])?.Text is var target && target is ['/', ..] ? target : folder + target,
     };
 
-    private static MapShape Resources(params (string Names, Shape Shape)[] options)
-    {
-        var resource = new ObjectShape(ShortForms.External) { { "name", Text }, { "external", Switch }, { "labels", s_pairs } };
-        Array.ForEach(options, option => resource.Add(option.Names, option.Shape));
-        return new MapShape(resource) { OfNames = true };
-    }
+    private static MapShape Resources(params (string Names, Shape Shape)[] options) =>
+        new(new ObjectShape(ShortForms.External) { { "name", Text }, { "external", Switch }, { "labels", s_pairs }, options }) { OfNames = true };
 
     [GeneratedRegex(@"\A(no|always|unless-stopped|on-failure(:[0-9]{1,9})?|)\z")]
     private static partial Regex Restart();
