@@ -25,4 +25,8 @@ internal static class Convergence
 
         return false;
     }
+
+    /// <summary>The IDs of the nodes that are not down.</summary>
+    public static HashSet<string> NodesUp(CliContext context) =>
+        [.. context.Client.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down").Select(node => node.Text("ID"))];
 }

@@ -7,7 +7,7 @@ namespace SwarmNet.Cli.Commands.Progress;
 /// <param name="since">A version of the store from then: what failed before has nothing to do with the drain.</param>
 internal sealed class DrainedTask(Json first, long since)
 {
-    private string? _successorId;
+    private readonly SlotTracker _successor = new();
 
     public string ServiceId => first.Text("ServiceID");
 
@@ -21,7 +21,7 @@ internal sealed class DrainedTask(Json first, long since)
     public bool Look(List<Json> slot, bool isNodeDown, Names names)
     {
         var own = slot.Where(task => task.Text("ID") == first.Text("ID")).DefaultIfEmpty(Json.Absent).First();
-        var isToldToStop = !own.Exists || TaskState.Desired(own) > TaskState.Complete;
+        var isToldToStop = !own.Exists || !TaskState.IsWanted(own);
         var hasEnded = !own.Exists || TaskState.IsTerminal(TaskState.Actual(own));
         var isReplaced = Slot > 0 && !first.At("JobIteration").Exists;
         var (successor, isSettled) = isReplaced ? Successor(slot, names) : ("", true);
@@ -37,8 +37,12 @@ internal sealed class DrainedTask(Json first, long since)
         var others = slot.Where(task => task.Text("NodeID") != first.Text("NodeID")).OrderByDescending(task => task.Time("CreatedAt")).ToList();
         var live = others.FindAll(task => !TaskState.IsTerminal(TaskState.Desired(task)));
         var failed = others.FindAll(task => task.Text("Status", "State") is "failed" or "rejected" or "complete" && task.Number("Version", "Index") > since);
-        var isAnother = live.Count > 0 && _successorId is not null && !slot.Exists(task => task.Text("ID") == _successorId);
-        _successorId ??= live.Select(task => task.Text("ID")).FirstOrDefault();
+        if (live.Count > 0)
+        {
+            _successor.Observe(live);
+        }
+
+        var isAnother = live.Count > 0 && _successor.Ends > 0 && !slot.Exists(task => task.Text("ID") == _successor.Ended.Text("ID"));
         return (live.FindAll(TaskState.IsRunning), live, failed) switch
         {
             ([var runs, ..], _, _) => ($"the new task runs on {names.Node(runs.Text("NodeID"))}", true),

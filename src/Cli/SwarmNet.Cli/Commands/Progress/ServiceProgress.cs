@@ -1,156 +1,93 @@
-using System.Globalization;
-using System.Text.Json;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
 /// <summary>Waits until a service is what its spec says, showing how it gets there, then watches that it stays so.</summary>
-internal static class ServiceProgress
+internal sealed class ServiceProgress(CliContext context, ProgressDisplay display, string name)
 {
-    /// <summary>Above this many tasks there are no lines of single tasks.</summary>
-    public const int MaxBars = 20;
+    private readonly TaskLines _lines = new(display);
+    private TimeSpan _monitor = TimeSpan.FromSeconds(5);
+    private long _convergedAt;
+    private bool _converged;
+    private bool _rollback;
+    private string? _rollbackMessage;
 
-    private static readonly TimeSpan s_defaultMonitor = TimeSpan.FromSeconds(5);
-
-    public static void Overall(ProgressDisplay display, long running, long wanted, bool rollback) =>
-        display.Show("overall progress", $"{(rollback ? "rolling back update: " : "")}{running} out of {wanted} tasks");
-
-    public static int Wait(CliContext context, string service, bool quiet) =>
-        new Loop(context, new ProgressDisplay(context, quiet), service).Run();
-
-    private sealed class Loop
+    public static int Wait(CliContext context, string service, bool quiet)
     {
-        private readonly CliContext _context;
-        private readonly ProgressDisplay _display;
-        private readonly string _service;
-        private IProgressUpdater? _updater;
-        private TimeSpan _monitor = s_defaultMonitor;
-        private long _convergedAt;
-        private bool _converged;
-        private bool _rollback;
-        private string? _lastWords;
-
-        public Loop(CliContext context, ProgressDisplay display, string service)
+        var display = new ProgressDisplay(context, quiet);
+        var progress = new ServiceProgress(context, display, service);
+        if (!Convergence.Wait(context, progress.Step) && !progress._converged)
         {
-            _context = context;
-            _display = display;
-            _service = service;
+            display.Message($"Operation continuing in background.\nUse `{context.ProgramName} service ps {service}` to check progress.");
         }
 
-        public int Run()
-        {
-            if (!Convergence.Wait(_context, Step) && !_converged)
-            {
-                _display.Message("Operation continuing in background.");
-                _display.Message($"Use `{_context.ProgramName} service ps {_service}` to check progress.");
-            }
+        display.Flush();
+        return 0;
+    }
 
-            _display.Flush();
-            return 0;
+    /// <summary>True when there is nothing more to wait for.</summary>
+    private bool Step()
+    {
+        var service = ServiceCommands.Get(context.Client, name);
+        _monitor = service.Number("Spec", "UpdateConfig", "Monitor") is not 0 and var monitor ? TimeSpan.FromTicks(monitor / 100) : _monitor;
+        if (IsUpdateOver(service.Text("UpdateStatus", "State"), service.Text("UpdateStatus", "Message")))
+        {
+            return true;
         }
 
-        private bool Step()
+        if (_converged && context.Time.GetElapsedTime(_convergedAt) >= _monitor)
         {
-            var client = _context.Client;
-            var service = ServiceCommands.Get(client, _service);
-            var monitor = service.Number("Spec", "UpdateConfig", "Monitor");
-            _monitor = monitor != 0 ? TimeSpan.FromTicks(monitor / 100) : _monitor;
-            _updater ??= Updater(service.At("Spec", "Mode"));
-            if (ReadUpdateStatus(service.At("UpdateStatus")))
+            Show($"Service {name} converged");
+            if (_rollbackMessage is not null)
             {
-                return true;
+                display.Message($"rollback: {_rollbackMessage}");
             }
 
-            if (_converged && _context.Time.GetElapsedTime(_convergedAt) >= _monitor)
-            {
-                _display.Show("verify", $"Service {_service} converged");
-                if (_lastWords is not null)
-                {
-                    _display.Message($"rollback: {_lastWords}");
-                }
-
-                return true;
-            }
-
-            var filters = new Filters().Add("service", service.Text("ID")).Add("_up-to-date", "true");
-            var tasks = client.Get(filters.AppendTo("/tasks")).Items().ToList();
-            var nodes = client.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down").Select(node => node.Text("ID")).ToHashSet();
-            var wasConverged = _converged;
-            _converged = _updater.Update(service, tasks, nodes, _rollback);
-            return Verify(service.At("Spec", "Mode"), wasConverged);
+            return true;
         }
 
-        /// <summary>True when there is nothing more to wait for.</summary>
-        private bool Verify(Json mode, bool wasConverged)
+        var tasks = context.Client.Get(new Filters().Add("service", service.Text("ID")).Add("_up-to-date", "true").AppendTo("/tasks")).Items();
+        var wasConverged = _converged;
+        _converged = _lines.Update(service, tasks, Convergence.NodesUp(context), _rollback);
+        if (_converged && _lines.IsJob)
         {
-            if (!_converged)
-            {
-                if (wasConverged)
-                {
-                    _display.Show("verify", "Detected task failure");
-                }
-
-                return false;
-            }
-
-            if (mode.At("ReplicatedJob").Exists || mode.At("GlobalJob").Exists)
-            {
-                _display.Message("job complete");
-                return true;
-            }
-
-            if (!wasConverged)
-            {
-                _convergedAt = _context.Time.GetTimestamp();
-            }
-
-            var left = _monitor - _context.Time.GetElapsedTime(_convergedAt);
-            if (left >= TimeSpan.Zero)
-            {
-                var seconds = Math.Max(1, (long)Math.Ceiling(left.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
-                _display.Show("verify", $"Waiting {seconds} seconds to verify that tasks are stable...");
-            }
-
-            return false;
+            display.Message("job complete");
+            return true;
         }
 
-        private bool ReadUpdateStatus(Json status)
+        if (_converged)
         {
-            var message = status.Text("Message");
-            switch (status.Text("State"))
+            _convergedAt = wasConverged ? _convergedAt : context.Time.GetTimestamp();
+            if (_monitor - context.Time.GetElapsedTime(_convergedAt) is { Ticks: >= 0 } left)
             {
-                case "updating":
-                    _rollback = false;
-                    return false;
-                case "completed":
-                    return !_converged;
-                case "paused":
-                    throw new CliException($"service update paused: {message}");
-                case "rollback_started":
-                    if (!_rollback && message.Length > 0)
-                    {
-                        _display.Show("rollback", message);
-                    }
-
-                    _rollback = true;
-                    return false;
-                case "rollback_paused":
-                    throw new CliException($"service rollback paused: {message}");
-                case "rollback_completed":
-                    _lastWords = _converged ? _lastWords : message;
-                    _rollback = true;
-                    return false;
-                default:
-                    return false;
+                Show($"Waiting {Math.Max(1, (long)Math.Ceiling(left.TotalSeconds))} seconds to verify that tasks are stable...");
             }
         }
+        else if (wasConverged)
+        {
+            Show("Detected task failure");
+        }
 
-        private IProgressUpdater Updater(Json mode) =>
-            mode.At("Replicated").Exists ? new ReplicatedProgress(_display)
-            : mode.At("Global").Exists ? new GlobalProgress(_display)
-            : mode.At("ReplicatedJob").Exists ? new JobProgress(_display, global: false)
-            : mode.At("GlobalJob").Exists ? new JobProgress(_display, global: true)
-            : throw new CliException("unrecognized service mode");
+        return false;
+
+        void Show(string text) => display.Show("verify", text);
+    }
+
+    private bool IsUpdateOver(string state, string message)
+    {
+        switch (state)
+        {
+            case "paused" or "rollback_paused":
+                throw new CliException($"service {(state == "paused" ? "update" : "rollback")} paused: {message}");
+            case "rollback_started" when !_rollback && message.Length > 0:
+                display.Show("rollback", message);
+                break;
+            case "rollback_completed" when !_converged:
+                _rollbackMessage = message;
+                break;
+        }
+
+        _rollback = state is "rollback_started" or "rollback_completed" || (_rollback && state != "updating");
+        return state == "completed" && !_converged;
     }
 }

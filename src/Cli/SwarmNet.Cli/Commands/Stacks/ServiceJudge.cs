@@ -1,3 +1,4 @@
+using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -7,8 +8,7 @@ namespace SwarmNet.Cli.Commands.Stacks;
 /// <param name="isChanged">The deploy has created or updated it.</param>
 internal sealed class ServiceJudge(string id, bool isChanged)
 {
-    private Dictionary<string, SlotJudge> _slots = [];
-    private Json _service = Json.Absent;
+    private readonly ConvergenceTracker _tracker = new();
     private bool _wasUpdating;
     private bool _wasRollingBack;
 
@@ -16,62 +16,48 @@ internal sealed class ServiceJudge(string id, bool isChanged)
 
     public string Name { get; private set; } = id;
 
-    private Json Mode => _service.At("Spec", "Mode");
+    private Json Service => _tracker.Service;
 
-    private bool IsJob => Mode.At("ReplicatedJob").Exists || Mode.At("GlobalJob").Exists;
-
-    private bool IsGlobal => Mode.At("Global").Exists || Mode.At("GlobalJob").Exists;
-
-    private string UpdateState => _service.Text("UpdateStatus", "State");
+    private string UpdateState => Service.Text("UpdateStatus", "State");
 
     private bool IsUpdating => UpdateState is "updating" or "rollback_started";
 
-    private long Wanted => IsGlobal ? _service.Number("ServiceStatus", "DesiredTasks") + _service.Number("ServiceStatus", "CompletedTasks")
-        : IsJob ? Mode.Number("ReplicatedJob", "TotalCompletions") : Mode.Number("Replicated", "Replicas");
+    private long Wanted => _tracker.IsGlobal
+        ? Service.Number("ServiceStatus", "DesiredTasks") + Service.Number("ServiceStatus", "CompletedTasks")
+        : _tracker.Replicas;
 
     /// <summary>Takes the service, absent when it is gone, and its tasks; true when a slot has got further than ever.</summary>
     public bool Observe(Json service, IEnumerable<Json> tasks, DateTimeOffset now)
     {
-        var isOld = !isChanged && !_service.Exists;
-        _service = service;
+        var isFurther = _tracker.Observe(service, tasks, now, isOld: !isChanged && !Service.Exists);
         Name = service.Exists ? service.Text("Spec", "Name") : Name;
         _wasUpdating |= IsUpdating;
         if (UpdateState == "rollback_started" && !_wasRollingBack)
         {
             // The tasks may be those of either specification.
             _wasRollingBack = true;
-            _slots.Clear();
+            _tracker.Slots.Clear();
             return true;
-        }
-
-        var iteration = service.Number("JobStatus", "JobIteration", "Index");
-        var (before, isFurther) = (_slots, false);
-        _slots = [];
-        foreach (var slot in tasks.Where(task => task.Text("DesiredState") != "remove" && task.Number("JobIteration", "Index") == iteration)
-            .OrderBy(task => task.Number("Slot")).GroupBy(task => IsGlobal ? task.Text("NodeID") : task.At("Slot").Raw()))
-        {
-            _slots[slot.Key] = before.GetValueOrDefault(slot.Key) ?? new SlotJudge();
-            isFurther |= _slots[slot.Key].Observe(slot, isOld, now);
         }
 
         return isFurther;
     }
 
-    /// <summary>How it stands. <paramref name="isAwaited"/>: another service waits for it to complete. For the rest see <see cref="SlotJudge.Judge"/>.</summary>
+    /// <summary>How it stands. <paramref name="isAwaited"/>: another service waits for it to complete. For the rest see <see cref="SlotCheck.Judge"/>.</summary>
     public Verdict Judge(bool isAwaited, IReadOnlySet<string> known, DateTimeOffset movedAt, DateTimeOffset now)
     {
-        if (!_service.Exists)
+        if (!Service.Exists)
         {
             return new(Standing.Failed, "was removed meanwhile");
         }
 
-        if (_service.Text("ServiceStatus", "Standby") is { Length: > 0 } standby)
+        if (Service.Text("ServiceStatus", "Standby") is { Length: > 0 } standby)
         {
             return new(Standing.Done, standby);
         }
 
-        var mustComplete = IsJob || (isAwaited && SlotJudge.MayEnd(_service.At("Spec", "TaskTemplate")));
-        var slots = _slots.Values.Select(slot => slot.Judge(mustComplete, known, movedAt, now)).ToList();
+        var mustComplete = _tracker.IsJob || (isAwaited && SlotCheck.MayEnd(Service.At("Spec", "TaskTemplate")));
+        var slots = _tracker.Slots.Values.Select(slot => SlotCheck.Judge(slot, mustComplete, known, movedAt, now)).ToList();
         var complete = slots.Count(slot => slot is { Standing: Standing.Done, Text: "complete" });
         var isComplete = complete > 0 && complete >= Wanted;
         if (FailedUpdate(isComplete) is { } failure)
@@ -83,10 +69,10 @@ internal sealed class ServiceJudge(string id, bool isChanged)
         var isDone = slots.Count(slot => slot.Standing == Standing.Done) >= Wanted;
         var verdict = !isDone && slots.Where(slot => !IsBeforeItsTurn(slot)).MaxBy(slot => slot.Standing) is { Standing: not Standing.Done } open ? open
             : IsUpdating ? new(Standing.Moving, UpdateState == "updating" ? "updating" : "rolling back")
-            : !isDone ? new(now - movedAt >= SlotJudge.LongPatience ? Standing.Failed : Standing.Stalled, "waiting for tasks of the new specification")
+            : !isDone ? new(now - movedAt >= SlotCheck.LongTimeout ? Standing.Failed : Standing.Stalled, "waiting for tasks of the new specification")
             : Wanted > 0 ? new(Standing.Done, isComplete ? "complete" : "running")
-            : new Verdict(Standing.Done, IsGlobal ? "no node matches" : "no tasks wanted") { IsWarning = IsGlobal };
-        return verdict with { Text = $"{complete + (mustComplete ? 0 : _slots.Values.Count(slot => slot.IsRunning))}/{Wanted} {verdict.Text}" };
+            : new Verdict(Standing.Done, _tracker.IsGlobal ? "no node matches" : "no tasks wanted") { IsWarning = _tracker.IsGlobal };
+        return verdict with { Text = $"{complete + (mustComplete ? 0 : _tracker.Slots.Values.Count(slot => slot.IsRunning))}/{Wanted} {verdict.Text}" };
     }
 
     // Where an update returns to an earlier specification, the tasks that ended under it are still listed.
@@ -98,7 +84,7 @@ internal sealed class ServiceJudge(string id, bool isChanged)
         {
             // The swarm also pauses for a task that was meant to end.
             "paused" when isComplete => null,
-            "paused" or "rollback_paused" => _service.Text("UpdateStatus", "Message"),
+            "paused" or "rollback_paused" => Service.Text("UpdateStatus", "Message"),
             "rollback_completed" when isChanged || _wasUpdating => "update rolled back",
             _ => null,
         };

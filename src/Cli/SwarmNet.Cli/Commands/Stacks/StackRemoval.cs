@@ -120,7 +120,7 @@ internal sealed class StackRemoval(CliContext context, string stack)
     {
         for (var start = context.Time.GetTimestamp(); StackLabel.List(_client, "/tasks", stack) is { Count: > 0 } tasks; Thread.Sleep(s_interval))
         {
-            var up = _client.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down").Select(node => node.Text("ID")).ToHashSet();
+            var up = Convergence.NodesUp(context);
             var leaving = tasks.FindAll(task => task.Text("NodeID").Length == 0 || up.Contains(task.Text("NodeID")) || TaskState.IsTerminal(TaskState.Actual(task)));
             if (leaving.Count == 0)
             {

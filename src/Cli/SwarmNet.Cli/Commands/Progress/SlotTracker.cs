@@ -1,0 +1,58 @@
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands.Progress;
+
+/// <summary>Follows the tasks of one slot from poll to poll. It counts their ends itself, because the swarm may keep no history.</summary>
+internal sealed class SlotTracker
+{
+    private static readonly TimeSpan s_stable = TimeSpan.FromSeconds(5);
+
+    private int _furthest;
+    private TimeSpan _longestLife;
+
+    /// <summary>The task that counts: the newest one that is not told to stop, else the newest.</summary>
+    public Json Current { get; private set; } = Json.Absent;
+
+    /// <summary>The last task that was replaced while it was wanted.</summary>
+    public Json Ended { get; private set; } = Json.Absent;
+
+    public int Ends { get; private set; }
+
+    public DateTimeOffset EndedAt { get; private set; }
+
+    public DateTimeOffset StateSince { get; private set; }
+
+    public bool IsRunning => TaskState.IsRunning(Current);
+
+    /// <summary>To count as stable, a task has to outlive those before it.</summary>
+    public bool IsStable(DateTimeOffset now) => IsRunning && now - StateSince >= s_stable + _longestLife;
+
+    /// <summary>Takes the slot's tasks; true when it is stable, or complete, for the first time.</summary>
+    /// <param name="tasks">At least one.</param>
+    /// <param name="now">The client's clock.</param>
+    /// <param name="isOld">They were there before the command, so the time that they have run already counts.</param>
+    public bool Observe(IEnumerable<Json> tasks, DateTimeOffset now = default, bool isOld = false)
+    {
+        var newestFirst = tasks.OrderByDescending(TaskState.IsWanted).ThenByDescending(task => task.Time("CreatedAt")).ToList();
+        var newest = newestFirst[0];
+        var isReplaced = Current.Exists && newest.Text("ID") != Current.Text("ID");
+        if (isReplaced && TaskState.IsWanted(Current))
+        {
+            (Ends, EndedAt, Ended) = (Ends + 1, now, newestFirst.Find(task => task.Text("ID") == Current.Text("ID")) ?? Current);
+        }
+
+        if (isReplaced || TaskState.Actual(newest) != TaskState.Actual(Current))
+        {
+            _longestLife = IsRunning && now - StateSince > _longestLife ? now - StateSince : _longestLife;
+            StateSince = isOld && newest.Time("Status", "Timestamp") is var since && since < now ? since : now;
+        }
+
+        Current = newest;
+
+        // The states on the way do not count: which of them a poll catches in a slot that keeps failing is luck.
+        var reached = TaskState.Actual(newest) == TaskState.Complete || IsStable(now) ? TaskState.Actual(newest) : 0;
+        var isFurther = reached > _furthest;
+        _furthest = Math.Max(reached, _furthest);
+        return isFurther;
+    }
+}

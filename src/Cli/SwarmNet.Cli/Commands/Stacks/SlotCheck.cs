@@ -1,0 +1,79 @@
+using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Protocol;
+using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary>Decides whether a slot has converged in a deploy, may still do so, or has failed.</summary>
+internal static class SlotCheck
+{
+    /// <summary>For what nothing explains, and for services of other stacks, whose progress is not seen.</summary>
+    public static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
+
+    private const int ManyEnds = 3;
+
+    // Enough for the leader to act on what it knows.
+    private static readonly TimeSpan s_shortTimeout = TimeSpan.FromSeconds(3);
+
+    // A task that is stopping may hold a port or memory for its grace period.
+    private static readonly TimeSpan s_nodeTimeout = TimeSpan.FromSeconds(15);
+
+    // A database without a health check runs long before it answers.
+    private static readonly TimeSpan s_crashTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>How the slot stands.</summary>
+    /// <param name="slot">Its tasks so far.</param>
+    /// <param name="mustComplete">To run is not enough.</param>
+    /// <param name="known">The names of the services that are watched.</param>
+    /// <param name="movedAt">When anything in the stack last got on.</param>
+    /// <param name="now">The client's clock.</param>
+    public static Verdict Judge(SlotTracker slot, bool mustComplete, IReadOnlySet<string> known, DateTimeOffset movedAt, DateTimeOffset now)
+    {
+        var task = slot.Current;
+        var (state, error) = (task.Text("Status", "State"), task.Text("Status", "Err"));
+        if (state == "complete" && (task.At("JobIteration").Exists || MayEnd(task.At("Spec"))))
+        {
+            return new(Standing.Done, "complete");
+        }
+
+        if (!TaskState.IsWanted(task))
+        {
+            // Its replacement would have been stored in the same step.
+            return new(After(s_shortTimeout), $"failed for good: {Reason(task)}") { IsOver = true };
+        }
+
+        if (!mustComplete && slot.IsStable(now))
+        {
+            return new(Standing.Done, "running");
+        }
+
+        // One that is wanted ready waits for its predecessor, which may have what it needs.
+        if (state is "new" or "pending" && task.Text("DesiredState") != "ready")
+        {
+            var timeout = ServiceDependency.FromReason(error) is not { } awaited ? (error.Length > 0 ? s_nodeTimeout : LongTimeout)
+                : known.Contains(awaited.Service) || error != awaited.Reason() ? s_shortTimeout : LongTimeout;
+            return new(After(timeout), error.Length > 0 ? error : "pending");
+        }
+
+        if (slot.Ends == 0)
+        {
+            return new(Standing.Moving, !slot.IsRunning ? state : mustComplete ? "running" : "verifying");
+        }
+
+        var isRejected = slot.Ended.Text("Status", "State") == "rejected";
+        var isHopeless = slot.Ends >= ManyEnds && slot.EndedAt - movedAt >= (isRejected ? s_shortTimeout : s_crashTimeout);
+        var ends = $"{(isRejected ? "rejected" : "ended")} {(slot.Ends == 1 ? "once" : $"{slot.Ends} times")}";
+        return new(isHopeless ? Standing.Failed : Standing.Stalled, $"{ends}: {Reason(slot.Ended)}");
+
+        Standing After(TimeSpan timeout) => now - movedAt >= timeout && now - slot.StateSince >= timeout ? Standing.Failed : Standing.Stalled;
+    }
+
+    /// <summary>Whether a task of this template that ends with 0 is left at that.</summary>
+    public static bool MayEnd(Json template) => template.Text("RestartPolicy", "Condition") is "none" or "on-failure";
+
+    /// <summary>Why a task is over.</summary>
+    private static string Reason(Json task) => task.Text("Status", "Err") is { Length: > 0 } error ? error
+        : task.Text("Status", "State") == "complete" ? "exit code 0, where it was expected to keep running"
+        : $"its last known state is {task.Text("Status", "State")}";
+}
