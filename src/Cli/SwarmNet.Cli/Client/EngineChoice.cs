@@ -35,15 +35,15 @@ internal sealed class EngineChoice
 
     public static void AddFlags(FlagSet flags)
     {
-        flags.Add("config", "", FlagKind.Text, "string", "Location of client config files (default $DOCKER_CONFIG, or ~/.docker)");
-        flags.Add(
-            "context", "c", FlagKind.Text, "string",
+        flags.AddText("config", "Location of client config files (default $DOCKER_CONFIG, or ~/.docker)");
+        flags.AddText(
+            "context,c",
             "Name of the context to use to connect to the daemon (overrides DOCKER_HOST env var and default context set with \"docker context use\")");
-        flags.Add("host", "H", FlagKind.List, "list", "Daemon socket to connect to (default $SWARM_HOST, $DOCKER_HOST, or unix:///run/swarmnet/swarm.sock)");
+        flags.AddList("host,H", "Daemon socket to connect to (default $SWARM_HOST, $DOCKER_HOST, or unix:///run/swarmnet/swarm.sock)");
         flags.Bool("tls", "", "Use TLS; implied by --tlsverify");
-        flags.Add("tlscacert", "", FlagKind.Text, "string", "Trust certs signed only by this CA (default ca.pem in $DOCKER_CERT_PATH, or in --config)");
-        flags.Add("tlscert", "", FlagKind.Text, "string", "Path to TLS certificate file (default cert.pem there)");
-        flags.Add("tlskey", "", FlagKind.Text, "string", "Path to TLS key file (default key.pem there)");
+        flags.AddText("tlscacert", "Trust certs signed only by this CA (default ca.pem in $DOCKER_CERT_PATH, or in --config)");
+        flags.AddText("tlscert", "Path to TLS certificate file (default cert.pem there)");
+        flags.AddText("tlskey", "Path to TLS key file (default key.pem there)");
         flags.Bool("tlsverify", "", "Use TLS and verify the remote (default $DOCKER_TLS_VERIFY)");
     }
 

@@ -19,8 +19,8 @@ internal static class UiCommand
         Arguments = ArgumentCount.None,
         Flags = flags =>
         {
-            flags.Add("cert", "", FlagKind.Text, "string", "PEM file of the TLS certificate for --listen");
-            flags.Add("key", "", FlagKind.Text, "string", "PEM file of its key");
+            flags.AddText("cert", "PEM file of the TLS certificate for --listen");
+            flags.AddText("key", "PEM file of its key");
             flags.Add("listen", "", FlagKind.Text, "ip:port", "Serve HTTPS on this address, with login by access token");
             flags.Add("port", "p", FlagKind.Text, "port", "Port on 127.0.0.1 for the one-time link (default: a free one)", "0");
             flags.Bool("write", "", "Allow terminals, scaling and deploying (default: read-only)");

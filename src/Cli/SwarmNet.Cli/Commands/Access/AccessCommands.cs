@@ -48,17 +48,17 @@ internal static class AccessCommands
 
     private static void CreateFlags(FlagSet flags)
     {
-        flags.Add("cert-dir", "", FlagKind.Text, "string", "Make a client certificate instead of a token, in this folder (for $DOCKER_CERT_PATH)");
-        flags.Add("expires", "", FlagKind.Duration, "duration", "Lifetime of the grant (default: never)");
-        flags.Add("network", "", FlagKind.List, "list", "Overlay network outside the stacks that their services may join");
-        flags.Add("publish", "p", FlagKind.List, "list", "Port or range (8000-8099) that their services may publish");
-        flags.Add("role", "", FlagKind.Text, "string", "read-only, deploy, operate or admin (default \"read-only\")", "read-only");
-        flags.Add("stack", "", FlagKind.List, "list", "Stack that the deploy role may manage");
+        flags.AddText("cert-dir", "Make a client certificate instead of a token, in this folder (for $DOCKER_CERT_PATH)");
+        flags.AddDuration("expires", "Lifetime of the grant (default: never)");
+        flags.AddList("network", "Overlay network outside the stacks that their services may join");
+        flags.AddList("publish,p", "Port or range (8000-8099) that their services may publish");
+        flags.AddText("role", "read-only, deploy, operate or admin", "read-only");
+        flags.AddList("stack", "Stack that the deploy role may manage");
     }
 
     private static void ListFlags(FlagSet flags)
     {
-        flags.Add("format", "", FlagKind.Text, "string", "Format output: table, json, or a Go template");
+        flags.AddText("format", "Format output: table, json, or a Go template");
         flags.Bool("quiet", "q", "Only display names");
     }
 

@@ -23,12 +23,12 @@ internal static class AuditCommand
 
     private static void Flags(FlagSet flags)
     {
-        flags.Add("format", "", FlagKind.Text, "string", "Format output: table, json, or a Go template");
-        flags.Add("node", "", FlagKind.Text, "string", "Show the log of this node (default: those of all managers)");
-        flags.Add("since", "", FlagKind.Text, "string", "Show entries since a timestamp (2026-01-02T15:04:05Z) or a duration ago (30m)");
-        flags.Add("tail", "n", FlagKind.Int, "int", "Number of entries to show from the end (default 100)", "100");
-        flags.Add("until", "", FlagKind.Text, "string", "Show entries until a timestamp or a duration ago");
-        flags.Add("who", "", FlagKind.Text, "string", "Only show this caller: a grant's name, or uid=N");
+        flags.AddText("format", "Format output: table, json, or a Go template");
+        flags.AddText("node", "Show the log of this node (default: those of all managers)");
+        flags.AddText("since", "Show entries since a timestamp (2026-01-02T15:04:05Z) or a duration ago (30m)");
+        flags.AddInt("tail,n", "Number of entries to show from the end", "100");
+        flags.AddText("until", "Show entries until a timestamp or a duration ago");
+        flags.AddText("who", "Only show this caller: a grant's name, or uid=N");
     }
 
     /// <summary>1 when a part of the log is missing.</summary>

@@ -7,15 +7,15 @@ internal static class NodeFlags
 {
     public static void Ls(FlagSet flags)
     {
-        flags.Add("filter", "f", FlagKind.List, "filter", "Filter output based on conditions provided", check: FlagChecks.Filter);
-        flags.Add("format", "", FlagKind.Text, "string", FlagTexts.ListFormat);
+        flags.AddFilter();
+        flags.AddText("format", FlagTexts.ListFormat);
         flags.Bool("quiet", "q", "Only display IDs");
     }
 
     public static void Ps(FlagSet flags)
     {
-        flags.Add("filter", "f", FlagKind.List, "filter", "Filter output based on conditions provided", check: FlagChecks.Filter);
-        flags.Add("format", "", FlagKind.Text, "string", "Pretty-print tasks using a Go template");
+        flags.AddFilter();
+        flags.AddText("format", "Pretty-print tasks using a Go template");
         flags.Bool("no-resolve", "", "Do not map IDs to Names");
         flags.Bool("no-trunc", "", "Do not truncate output");
         flags.Bool("quiet", "q", "Only display task IDs");
@@ -23,21 +23,18 @@ internal static class NodeFlags
 
     public static void Inspect(FlagSet flags)
     {
-        flags.Add("format", "f", FlagKind.Text, "string", FlagTexts.InspectFormat);
+        flags.AddText("format,f", FlagTexts.InspectFormat);
         flags.Bool("pretty", "", "Print the information in a human friendly format");
     }
 
-    public static void Rm(FlagSet flags)
-    {
-        flags.Bool("force", "f", "Force remove a node from the swarm");
-    }
+    public static void Rm(FlagSet flags) => flags.Bool("force", "f", "Force remove a node from the swarm");
 
     public static void Update(FlagSet flags)
     {
-        flags.Add("availability", "", FlagKind.Text, "string", "Availability of the node (\"active\", \"pause\", \"drain\")");
+        flags.AddText("availability", "Availability of the node (\"active\", \"pause\", \"drain\")");
         flags.Bool("detach", "d", "Do not wait for a drain to end");
-        flags.Add("label-add", "", FlagKind.List, "list", "Add or update a node label (\"key=value\")");
-        flags.Add("label-rm", "", FlagKind.List, "list", "Remove a node label if exists");
-        flags.Add("role", "", FlagKind.Text, "string", "Role of the node (\"worker\", \"manager\")");
+        flags.AddList("label-add", "Add or update a node label (\"key=value\")");
+        flags.AddList("label-rm", "Remove a node label if exists");
+        flags.AddText("role", "Role of the node (\"worker\", \"manager\")");
     }
 }

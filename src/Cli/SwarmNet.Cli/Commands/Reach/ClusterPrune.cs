@@ -24,7 +24,7 @@ internal static class ClusterPrune
             flags.Bool("cluster", "", "Prune all nodes (required)");
             flags.Bool("dry-run", "", "Only show what would be removed");
             flags.Bool("force", "f", "Do not prompt for confirmation");
-            flags.Add("format", "", FlagKind.Text, "string", FlagTexts.ListFormat);
+            flags.AddText("format", FlagTexts.ListFormat);
             flags.Bool("volumes", "", "Remove unused anonymous volumes too");
         },
         Run = Run,

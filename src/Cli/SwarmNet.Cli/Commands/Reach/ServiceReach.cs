@@ -17,8 +17,8 @@ internal static class ServiceReach
         Flags = flags =>
         {
             ContainerFlags.Exec(flags);
-            flags.Add("node", "", FlagKind.Text, "string", "Use a task on this node");
-            flags.Add("slot", "", FlagKind.UInt, "uint", "Use the task in this slot (default the lowest)");
+            flags.AddText("node", "Use a task on this node");
+            flags.AddUInt("slot", "Use the task in this slot (default the lowest)");
         },
         Run = RunInTask,
         Complete = ServiceCommands.ServiceNames,

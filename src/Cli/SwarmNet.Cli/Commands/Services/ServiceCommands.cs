@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
@@ -97,7 +96,7 @@ internal static class ServiceCommands
     private static int Create(Invocation invocation)
     {
         var client = invocation.Context.Client;
-        var spec = new ServiceSpecBuilder(invocation, client).Build();
+        var spec = ServiceSpecUpdater.Create(invocation);
         var unpinned = invocation.Flags.IsSet("no-resolve-image") ? null : ImagePin.Pin(invocation, spec);
         var created = client.Post("/services/create", spec, EngineJson.Default.ServiceSpec, Credentials(invocation, spec));
         PrintWarnings(invocation, created, unpinned);
@@ -187,20 +186,9 @@ internal static class ServiceCommands
 
     private static string? Find(List<Json> services, string name)
     {
-        foreach (var service in services)
+        if ((services.Find(service => service.Text("ID") == name) ?? services.Find(service => service.Text("Spec", "Name") == name)) is { } exact)
         {
-            if (service.Text("ID") == name)
-            {
-                return name;
-            }
-        }
-
-        foreach (var service in services)
-        {
-            if (service.Text("Spec", "Name") == name)
-            {
-                return service.Text("ID");
-            }
+            return exact.Text("ID");
         }
 
         var byPrefix = services.Where(service => service.Text("ID").StartsWith(name, StringComparison.Ordinal)).ToList();
@@ -212,13 +200,11 @@ internal static class ServiceCommands
         };
     }
 
-    private static int Rollback(Invocation invocation) => SendRollback(invocation, invocation.Args[0], query: "rollback=previous&");
-
-    private static int SendRollback(Invocation invocation, string name, string query)
+    private static int Rollback(Invocation invocation)
     {
-        var client = invocation.Context.Client;
+        var (client, name) = (invocation.Context.Client, invocation.Args[0]);
         var service = Get(client, name);
-        PrintWarnings(invocation, client.Post($"/services/{service.Text("ID")}/update?{query}version={service.Number("Version", "Index")}", service.At("Spec").ToNode()));
+        PrintWarnings(invocation, client.Post(UpdatePath(service, "rollback=previous&"), service.At("Spec").ToNode()));
         invocation.Out.WriteLine(name);
         return invocation.Flags.IsSet("detach") ? 0 : ServiceProgress.Wait(invocation.Context, name, invocation.Flags.IsSet("quiet"));
     }
@@ -239,7 +225,7 @@ internal static class ServiceCommands
                 throw new CliException("other flags may not be combined with --rollback");
             }
 
-            return SendRollback(invocation, name, "rollback=previous&");
+            return Rollback(invocation);
         }
 
         var client = invocation.Context.Client;
@@ -261,7 +247,7 @@ internal static class ServiceCommands
 
         files.Store(service.Text("ID"));
         var auth = flags.IsSet("with-registry-auth") ? "" : "registryAuthFrom=spec&";
-        PrintWarnings(invocation, client.Post($"/services/{service.Text("ID")}/update?{auth}version={service.Number("Version", "Index")}", changed, credentials), unpinned);
+        PrintWarnings(invocation, client.Post(UpdatePath(service, auth), changed, credentials), unpinned);
         invocation.Out.WriteLine(name);
         return flags.IsSet("detach") ? 0 : ServiceProgress.Wait(invocation.Context, name, flags.IsSet("quiet"));
     }
@@ -340,8 +326,10 @@ internal static class ServiceCommands
 
     /// <summary>Updates a service that was just read, and does not wait.</summary>
     public static void Change(Invocation invocation, Json service, Action<ServiceSpec> change) => PrintWarnings(invocation, invocation.Context.Client.Post(
-        string.Create(CultureInfo.InvariantCulture, $"/services/{service.Text("ID")}/update?version={service.Number("Version", "Index")}"),
-        SpecEdit.Change(service.At("Spec").ToNode(), EngineJson.Default.ServiceSpec, change)));
+        UpdatePath(service), SpecEdit.Change(service.At("Spec").ToNode(), EngineJson.Default.ServiceSpec, change)));
+
+    private static string UpdatePath(Json service, string query = "") =>
+        $"/services/{service.Text("ID")}/update?{query}version={service.Number("Version", "Index")}";
 
     /// <summary>Old specs have their networks on the service, where the type has none any more.</summary>
     private static JsonObject WithNetworksOnTheTask(JsonObject spec)

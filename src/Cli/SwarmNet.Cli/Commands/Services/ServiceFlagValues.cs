@@ -2,7 +2,6 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -15,65 +14,6 @@ internal static class ServiceFlagValues
 
     private static string Filled(string variable) =>
         variable.Contains('=', StringComparison.Ordinal) || System.Environment.GetEnvironmentVariable(variable) is not { } value ? variable : $"{variable}={value}";
-
-    /// <summary>The policy with the flags that were given written in; null when there was none and no flag asks for one.</summary>
-    public static SwarmRestartPolicy? RestartPolicy(FlagSet flags, SwarmRestartPolicy? policy)
-    {
-        if (!flags.ChangedAny("restart-condition", "restart-delay", "restart-max-attempts", "restart-window"))
-        {
-            return policy;
-        }
-
-        policy ??= new() { Condition = "any", Delay = TimeSpan.FromSeconds(5) };
-        if (flags.Changed("restart-condition"))
-        {
-            policy.Condition = flags.Text("restart-condition");
-        }
-
-        if (flags.Changed("restart-max-attempts"))
-        {
-            policy.MaxAttempts = flags.UInt("restart-max-attempts");
-        }
-
-        policy.Delay = Duration(flags, "restart-delay", policy.Delay);
-        policy.Window = Duration(flags, "restart-window", policy.Window);
-        return policy;
-    }
-
-    /// <summary>The update or rollback configuration; <paramref name="prefix"/> is <c>update</c> or <c>rollback</c>. Null as for the restart policy.</summary>
-    public static SwarmUpdateConfig? UpdateConfig(FlagSet flags, string prefix, SwarmUpdateConfig? config)
-    {
-        if (!flags.ChangedAny(
-            $"{prefix}-parallelism", $"{prefix}-delay", $"{prefix}-monitor", $"{prefix}-failure-action", $"{prefix}-max-failure-ratio", $"{prefix}-order"))
-        {
-            return config;
-        }
-
-        config ??= new() { Parallelism = 1, FailureAction = "pause", Monitor = TimeSpan.FromSeconds(5), Order = "stop-first" };
-        if (flags.Changed($"{prefix}-parallelism"))
-        {
-            config.Parallelism = flags.UInt($"{prefix}-parallelism");
-        }
-
-        if (flags.Changed($"{prefix}-failure-action"))
-        {
-            config.FailureAction = flags.Text($"{prefix}-failure-action");
-        }
-
-        if (flags.Changed($"{prefix}-max-failure-ratio"))
-        {
-            config.MaxFailureRatio = (float)flags.Float($"{prefix}-max-failure-ratio");
-        }
-
-        if (flags.Changed($"{prefix}-order"))
-        {
-            config.Order = flags.Text($"{prefix}-order");
-        }
-
-        config.Delay = Duration(flags, $"{prefix}-delay", config.Delay);
-        config.Monitor = Duration(flags, $"{prefix}-monitor", config.Monitor);
-        return config;
-    }
 
     public static HealthcheckConfig? Healthcheck(FlagSet flags, HealthcheckConfig? check)
     {
@@ -99,41 +39,12 @@ internal static class ServiceFlagValues
             check.Test = ["CMD-SHELL", flags.Text("health-cmd")];
         }
 
-        if (flags.Changed("health-retries"))
-        {
-            check.Retries = flags.Int("health-retries");
-        }
-
-        check.Interval = Duration(flags, "health-interval", check.Interval);
-        check.Timeout = Duration(flags, "health-timeout", check.Timeout);
-        check.StartPeriod = Duration(flags, "health-start-period", check.StartPeriod);
-        check.StartInterval = Duration(flags, "health-start-interval", check.StartInterval);
+        check.Retries = flags.Or(check.Retries, "health-retries", flags.Int);
+        check.Interval = flags.Or(check.Interval, "health-interval", flags.Duration);
+        check.Timeout = flags.Or(check.Timeout, "health-timeout", flags.Duration);
+        check.StartPeriod = flags.Or(check.StartPeriod, "health-start-period", flags.Duration);
+        check.StartInterval = flags.Or(check.StartInterval, "health-start-interval", flags.Duration);
         return check;
-    }
-
-    /// <summary>Limits and reservations with the flags that were given written in. Null as for the restart policy.</summary>
-    public static ResourceRequirements? Resources(FlagSet flags, ResourceRequirements? resources)
-    {
-        if (flags.ChangedAny("limit-cpu", "limit-memory", "limit-pids"))
-        {
-            var limits = (resources ??= new()).Limits ??= new();
-            limits.NanoCPUs = Cpus("limit-cpu", limits.NanoCPUs);
-            limits.MemoryBytes = Bytes("limit-memory", limits.MemoryBytes);
-            limits.Pids = flags.Changed("limit-pids") ? flags.Int("limit-pids") : limits.Pids;
-        }
-
-        if (flags.ChangedAny("reserve-cpu", "reserve-memory"))
-        {
-            var reservations = (resources ??= new()).Reservations ??= new();
-            reservations.NanoCPUs = Cpus("reserve-cpu", reservations.NanoCPUs);
-            reservations.MemoryBytes = Bytes("reserve-memory", reservations.MemoryBytes);
-        }
-
-        return resources;
-
-        long? Cpus(string flag, long? current) => flags.Changed(flag) ? Quantity.NanoCpus(flags.Text(flag)) : current;
-
-        long? Bytes(string flag, long? current) => flags.Changed(flag) ? Quantity.Bytes(flags.Text(flag)) : current;
     }
 
     public static IEnumerable<GenericResource> GenericResources(IEnumerable<string> pairs)
@@ -154,7 +65,7 @@ internal static class ServiceFlagValues
     }
 
     public static IEnumerable<Ulimit> Ulimits(IEnumerable<string> texts) => texts.Select(Protocol.UlimitOption.Parse)
-        .GroupBy(limit => limit.Name).Select(group => group.Last()).OrderBy(limit => limit.Name, StringComparer.Ordinal)
+        .LastBy(limit => limit.Name).OrderBy(limit => limit.Name, StringComparer.Ordinal)
         .Select(limit => new Ulimit { Name = limit.Name, Hard = limit.Hard, Soft = limit.Soft });
 
     /// <summary><c>config://ID</c>, <c>file://NAME</c> or <c>registry://NAME</c>.</summary>
@@ -168,5 +79,13 @@ internal static class ServiceFlagValues
     /// <summary>A line of the hosts file for each <c>name:address</c>.</summary>
     public static IEnumerable<string> Hosts(IEnumerable<string> texts) => texts.Select(FlagChecks.SplitHost).Select(host => $"{host.Address} {host.Name}");
 
-    private static TimeSpan? Duration(FlagSet flags, string flag, TimeSpan? current) => flags.Changed(flag) ? flags.Duration(flag) : current;
+    /// <summary>The value of a flag that was given, else the current one.</summary>
+    public static T? Or<T>(this FlagSet flags, T? current, string name, Func<string, T?> get)
+        where T : class => flags.Changed(name) ? get(name) : current;
+
+    public static T? Or<T>(this FlagSet flags, T? current, string name, Func<string, T> get)
+        where T : struct => flags.Changed(name) ? get(name) : current;
+
+    /// <summary>The last item of each key, in the place of the first.</summary>
+    public static IEnumerable<T> LastBy<T>(this IEnumerable<T> items, Func<T, string> key) => items.GroupBy(key).Select(same => same.Last());
 }

@@ -6,179 +6,176 @@ using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
 
-/// <summary>Writes the flags of <c>service update</c> into a service's spec; what no flag names stays as it is.</summary>
-internal sealed class ServiceSpecUpdater
+/// <summary>Writes the flags of <c>service create</c> or <c>update</c> into a spec; what no flag names stays as it is.</summary>
+internal sealed class ServiceSpecUpdater(FlagSet flags, EngineClient client, ServiceSpec spec, bool isNew = false)
 {
-    private readonly FlagSet _flags;
-    private readonly AddAndRemove _parts;
-    private readonly ServiceSpec _spec;
-    private readonly TaskSpec _task;
-    private readonly ServiceReferences _references;
+    private readonly ListFlags _lists = new(flags, isNew);
+    private readonly TaskSpec _task = spec.TaskTemplate ??= new();
+    private readonly ServiceReferences _references = new(client);
 
-    public ServiceSpecUpdater(FlagSet flags, EngineClient client, ServiceSpec spec)
+    /// <summary>The spec of a new service: the flags, applied to the empty spec that Docker's CLI sends.</summary>
+    public static ServiceSpec Create(Invocation invocation)
     {
-        _flags = flags;
-        _parts = new AddAndRemove(flags);
-        _spec = spec;
-        _task = spec.TaskTemplate ??= new();
-        _references = new ServiceReferences(client);
+        var spec = new ServiceSpec
+        {
+            Name = invocation.Flags.Text("name"),
+            Mode = NewMode(invocation.Flags),
+            EndpointSpec = new() { Mode = "vip" },
+            TaskTemplate = new()
+            {
+                ContainerSpec = new() { Image = invocation.Args[0], Args = invocation.Args.Skip(1).ToListOrNull(), Init = false },
+                Resources = new() { Limits = new() },
+            },
+        };
+        new ServiceSpecUpdater(invocation.Flags, invocation.Context.Client, spec, isNew: true).Apply();
+        return spec;
     }
 
     public void Apply()
     {
+        var container = _task.ContainerSpec ??= new();
+        new ServiceOptions(flags, spec, isNew).Visit();
+        new ContainerSpecUpdater(flags, _lists, container).Apply();
         UpdateMode();
-        new ContainerSpecUpdater(_flags, _task.ContainerSpec ??= new(), _references).Apply();
-        _task.ContainerSpec.Labels = LabelFlag.Apply(LabelFlag.OfService, _flags, _task.ContainerSpec.Labels, ofContainer: true);
         UpdateTask();
-        _spec.UpdateConfig = ServiceFlagValues.UpdateConfig(_flags, "update", _spec.UpdateConfig);
-        _spec.RollbackConfig = ServiceFlagValues.UpdateConfig(_flags, "rollback", _spec.RollbackConfig);
-        UpdateEndpoint();
-        _spec.Labels = LabelFlag.Apply(LabelFlag.OfService, _flags, _parts.Map(_spec.Labels, "label-add", "label-rm"))!;
-        CliExtension.CompleteAll(_spec, _flags);
-        if (_flags.IsSet("force"))
+        UpdatePorts();
+
+        // Last, so that whatever can be refused here is refused before the engine is asked for anything.
+        _task.Networks = _lists.Edit("network", _task.Networks, Networks, MergeNetworks);
+        container.Secrets = _lists.Edit("secret", container.Secrets, _references.Secrets, (items, added, removed) =>
+            Removal.WithoutObjects(items, removed, "secret", secret => (secret.SecretID, secret.SecretName)).Concat(added));
+        container.Configs = _lists.Edit("config", container.Configs, _references.Configs, (items, added, removed) =>
+            Removal.WithoutObjects(items, removed, "config", config => (config.ConfigID, config.ConfigName)).Concat(added));
+        container.Labels = LabelFlag.Apply(LabelFlag.OfService, flags, container.Labels, ofContainer: true);
+        spec.Labels = LabelFlag.Apply(LabelFlag.OfService, flags, _lists.Map("label", spec.Labels))!;
+        CliExtension.CompleteAll(spec, flags);
+        if (!isNew && flags.IsSet("force"))
         {
             _task.ForceUpdate++;
         }
     }
 
+    private static ServiceMode NewMode(FlagSet flags)
+    {
+        var replicas = flags.Changed("replicas") ? flags.UInt("replicas") : (ulong?)null;
+        return flags.Text("mode") switch
+        {
+            "global" or "global-job" when replicas is not null => throw OnlyReplicated("replicas"),
+            "global" or "global-job" when flags.UInt("replicas-max-per-node") > 0 => throw OnlyReplicated("replicas-max-per-node"),
+            "global" => new() { Global = new() },
+            "global-job" => new() { GlobalJob = new() },
+            "replicated" => new() { Replicated = new() { Replicas = replicas } },
+            "replicated-job" => new() { ReplicatedJob = new() { MaxConcurrent = replicas ?? 1, TotalCompletions = replicas ?? 1 } },
+            var mode => throw new CliException($"Unknown mode: {mode}, only replicated and global supported"),
+        };
+
+        static CliException OnlyReplicated(string flag) => new($"{flag} can only be used with replicated or replicated-job mode");
+    }
+
     private void UpdateMode()
     {
-        if (_flags.Changed("replicas"))
+        if (!isNew && flags.Changed("replicas"))
         {
-            var replicated = _spec.Mode?.Replicated ?? throw new CliException("replicas can only be used with replicated mode");
-            replicated.Replicas = _flags.UInt("replicas");
+            var replicated = spec.Mode?.Replicated ?? throw new CliException("replicas can only be used with replicated mode");
+            replicated.Replicas = flags.UInt("replicas");
         }
 
-        if (_flags.Changed("max-concurrent"))
+        if (flags.Changed("max-concurrent"))
         {
-            var job = _spec.Mode?.ReplicatedJob ?? throw new CliException("max-concurrent can only be used with replicated-job mode");
-            job.MaxConcurrent = _flags.UInt("max-concurrent");
+            var job = spec.Mode?.ReplicatedJob ?? throw new CliException("max-concurrent can only be used with replicated-job mode");
+            job.MaxConcurrent = flags.UInt("max-concurrent");
+        }
+
+        if (isNew && spec.Mode is { Replicated: null, Global: null } && (spec.UpdateConfig ?? spec.RollbackConfig) is not null)
+        {
+            throw new CliException("update and rollback configuration is not supported for jobs");
         }
     }
 
     private void UpdateTask()
     {
-        _task.Resources = ServiceFlagValues.Resources(_flags, _task.Resources);
-        UpdateGenericResources();
-        _task.RestartPolicy = ServiceFlagValues.RestartPolicy(_flags, _task.RestartPolicy);
-        if (_flags.ChangedAny("constraint-add", "constraint-rm", "placement-pref-add", "placement-pref-rm", "replicas-max-per-node"))
+        if (_lists.Changed("generic-resource"))
         {
-            var placement = _task.Placement ??= new();
-            placement.Constraints = _parts.List(placement.Constraints, "constraint-add", "constraint-rm", Removal.IsConstraint);
-            UpdatePreferences(placement);
-            if (_flags.Changed("replicas-max-per-node"))
-            {
-                placement.MaxReplicas = _flags.UInt("replicas-max-per-node");
-            }
+            var reserved = (_task.Resources ??= new()).Reservations ??= new();
+            reserved.GenericResources = _lists.Edit("generic-resource", reserved.GenericResources, ServiceFlagValues.GenericResources, Merge);
         }
 
-        UpdateNetworks();
-        if (_flags.Changed("log-driver"))
+        if (_lists.Changed("constraint", "placement-pref"))
         {
-            _task.LogDriver = ServiceSpecBuilder.LogDriver(_flags);
+            var placement = _task.Placement ??= new();
+            placement.Constraints = _lists.Texts("constraint", placement.Constraints, Removal.IsConstraint);
+            placement.Preferences = _lists.Edit(
+                "placement-pref", placement.Preferences, texts => texts.Select(ServiceFlagValues.Preference),
+                (items, added, removed) => items.Where(item => !removed.Contains($"spread={item.Spread?.SpreadDescriptor}")).Concat(added));
+        }
+
+        if (isNew ? flags.Text("log-driver").Length > 0 : flags.Changed("log-driver"))
+        {
+            _task.LogDriver = new() { Name = flags.Text("log-driver"), Options = KeyValue.ToDictionary(flags.List("log-opt")) };
         }
     }
 
-    private void UpdateGenericResources()
+    private static List<GenericResource> Merge(IList<GenericResource> items, IEnumerable<GenericResource> added, IReadOnlyList<string> removed)
     {
-        if (!_flags.ChangedAny("generic-resource-add", "generic-resource-rm"))
+        var resources = items.Concat(added).LastBy(Kind).ToList();
+        foreach (var kind in removed.Select(meant => KeyValue.Cut(meant, out _)))
         {
-            return;
-        }
-
-        var reservations = (_task.Resources ??= new()).Reservations ??= new();
-        var resources = new Dictionary<string, GenericResource>(StringComparer.Ordinal);
-        foreach (var resource in (reservations.GenericResources ?? []).Concat(ServiceFlagValues.GenericResources(_flags.List("generic-resource-add"))))
-        {
-            resources[resource.DiscreteResourceSpec?.Kind ?? resource.NamedResourceSpec?.Kind ?? ""] = resource;
-        }
-
-        foreach (var kind in _flags.List("generic-resource-rm").Select(meant => KeyValue.Cut(meant, out _)))
-        {
-            if (!resources.Remove(kind))
+            if (resources.RemoveAll(resource => Kind(resource) == kind) == 0)
             {
                 throw new CliException($"could not find generic-resource `{kind}` to remove it");
             }
         }
 
-        reservations.GenericResources = resources.Values.ToListOrNull();
+        return resources;
+
+        static string Kind(GenericResource resource) => resource.DiscreteResourceSpec?.Kind ?? resource.NamedResourceSpec?.Kind ?? "";
     }
 
-    private void UpdatePreferences(Placement placement)
+    private IEnumerable<NetworkAttachmentConfig> Networks(IReadOnlyList<string> texts)
     {
-        if (_flags.ChangedAny("placement-pref-add", "placement-pref-rm"))
+        var networks = texts.Select(text => NetworkParser.Parse(text)).ToList();
+        networks.ForEach(network => network.Target = _references.NetworkId(network.Target!));
+        return isNew ? networks.OrderBy(network => network.Target, StringComparer.Ordinal) : networks;
+    }
+
+    private IEnumerable<NetworkAttachmentConfig> MergeNetworks(
+        IList<NetworkAttachmentConfig> items, IEnumerable<NetworkAttachmentConfig> added, IReadOnlyList<string> removed)
+    {
+        var gone = removed.Select(_references.NetworkId).ToHashSet();
+        var networks = items.Where(network => !gone.Contains(network.Target ?? "")).ToList();
+        foreach (var (network, text) in added.Zip(_lists.Added("network")))
         {
-            var removed = _flags.List("placement-pref-rm").Select(text => ServiceFlagValues.Preference(text).Spread!.SpreadDescriptor).ToList();
-            placement.Preferences = (placement.Preferences ?? []).Where(preference => !removed.Contains(preference.Spread?.SpreadDescriptor ?? ""))
-                .Concat(_flags.List("placement-pref-add").Select(ServiceFlagValues.Preference)).ToListOrNull();
+            networks.Add(networks.Exists(other => other.Target == network.Target)
+                ? throw new CliException($"service is already attached to network {NetworkParser.Parse(text).Target}")
+                : network);
         }
+
+        return networks.OrderBy(network => network.Target, StringComparer.Ordinal);
     }
 
-    private void UpdateNetworks()
+    private void UpdatePorts()
     {
-        if (!_flags.ChangedAny("network-add", "network-rm"))
+        if (!_lists.Changed("publish"))
         {
             return;
         }
 
-        var removed = _flags.List("network-rm").Select(_references.NetworkId).ToHashSet(StringComparer.Ordinal);
-        var networks = (_task.Networks ?? []).Where(network => !removed.Contains(network.Target ?? "")).ToList();
-        foreach (var network in _flags.List("network-add").Select(text => NetworkParser.Parse(text)))
+        var endpoint = spec.EndpointSpec ??= new();
+        endpoint.Ports = _lists.Edit("publish", endpoint.Ports, texts => texts.SelectMany(PortParser.Parse), (items, added, removed) =>
         {
-            var name = network.Target!;
-            network.Target = _references.NetworkId(name);
-            if (networks.Any(other => other.Target == network.Target))
+            var ports = items.DistinctBy(PortParser.SortKey).ToList();
+            foreach (var meant in removed.SelectMany(PortParser.Parse))
             {
-                throw new CliException($"service is already attached to network {name}");
+                // By target port, as Docker does; one number that is none is a published port.
+                if (ports.RemoveAll(port => Matches(port, port.TargetPort)) == 0 && meant.PublishedPort is null)
+                {
+                    ports.RemoveAll(port => Matches(port, port.PublishedPort));
+                }
+
+                bool Matches(PortConfig port, uint? number) => (port.Protocol ?? "tcp") == meant.Protocol && number == meant.TargetPort;
             }
 
-            networks.Add(network);
-        }
-
-        _task.Networks = networks.OrderBy(network => network.Target, StringComparer.Ordinal).ToListOrNull();
+            return ports.Concat(added).LastBy(PortParser.SortKey).OrderBy(PortParser.SortKey, StringComparer.Ordinal);
+        });
     }
-
-    private void UpdateEndpoint()
-    {
-        if (!_flags.ChangedAny("endpoint-mode", "publish-add", "publish-rm"))
-        {
-            return;
-        }
-
-        var endpoint = _spec.EndpointSpec ??= new();
-        if (_flags.Changed("endpoint-mode"))
-        {
-            endpoint.Mode = _flags.Text("endpoint-mode");
-        }
-
-        var ports = new Dictionary<string, PortConfig>(StringComparer.Ordinal);
-        foreach (var port in endpoint.Ports ?? [])
-        {
-            ports.TryAdd(PortParser.SortKey(port), port);
-        }
-
-        foreach (var port in _flags.List("publish-rm").SelectMany(PortParser.Parse))
-        {
-            // By target port, as Docker does; one number that is none is a published port.
-            var meant = ports.Where(item => Matches(item.Value, port, item.Value.TargetPort)).ToList();
-            if (meant.Count == 0 && port.PublishedPort is null)
-            {
-                meant = [.. ports.Where(item => Matches(item.Value, port, item.Value.PublishedPort))];
-            }
-
-            meant.ForEach(item => ports.Remove(item.Key));
-        }
-
-        foreach (var port in _flags.List("publish-add").SelectMany(PortParser.Parse))
-        {
-            ports[PortParser.SortKey(port)] = port;
-        }
-
-        if (_flags.ChangedAny("publish-add", "publish-rm"))
-        {
-            endpoint.Ports = ports.OrderBy(item => item.Key, StringComparer.Ordinal).Select(item => item.Value).ToListOrNull();
-        }
-    }
-
-    private static bool Matches(PortConfig port, PortConfig pattern, uint? number) => (port.Protocol ?? "tcp") == pattern.Protocol && number == pattern.TargetPort;
 }

@@ -21,7 +21,7 @@ internal static class DaemonCommand
         Arguments = ArgumentCount.None,
         Flags = flags =>
         {
-            flags.Add("config-file", "", FlagKind.Text, "string", $"Configuration file (default \"{DaemonConfiguration.DefaultFile}\", if it is there)");
+            flags.AddText("config-file", $"Configuration file (default \"{DaemonConfiguration.DefaultFile}\", if it is there)");
             flags.Bool("validate", "", "Check the configuration and quit");
             flags.Bool("withdraw", "", "While the daemon is stopped, stop all containers and remove their networks; the node stays in the swarm");
             foreach (var setting in DaemonSetting.All)

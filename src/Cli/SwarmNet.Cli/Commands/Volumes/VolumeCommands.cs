@@ -54,8 +54,8 @@ internal static class VolumeCommands
     // Cluster volumes (CSI) are not offered: their flags are left out.
     private static void CreateFlags(FlagSet flags)
     {
-        flags.Add("driver", "d", FlagKind.Text, "string", "Specify volume driver name (default \"local\")", "local");
-        flags.Add("label", "", FlagKind.List, "list", "Set metadata for a volume", check: FlagChecks.Label);
+        flags.AddText("driver,d", "Specify volume driver name", "local");
+        flags.AddList("label", "Set metadata for a volume", FlagChecks.Label);
         flags.Add("opt", "o", FlagKind.Map, "map", "Set driver specific options (default map[])");
         // Of before the argument; Docker's CLI takes it still and does not show it.
         flags.Add(new Flag("name", "", FlagKind.Text, "string", "Specify volume name") { Hidden = true });
@@ -63,8 +63,8 @@ internal static class VolumeCommands
 
     private static void ListFlags(FlagSet flags)
     {
-        flags.Add("filter", "f", FlagKind.List, "filter", "Provide filter values (e.g. \"dangling=true\")", check: FlagChecks.Filter);
-        flags.Add("format", "", FlagKind.Text, "string", FlagTexts.ListFormat);
+        flags.AddFilter("Provide filter values (e.g. \"dangling=true\")");
+        flags.AddText("format", FlagTexts.ListFormat);
         flags.Bool("quiet", "q", "Only display volume names");
     }
 

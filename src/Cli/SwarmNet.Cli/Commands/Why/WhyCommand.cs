@@ -16,9 +16,9 @@ internal static class WhyCommand
         Arguments = ArgumentCount.Between(0, 1),
         Flags = flags =>
         {
-            flags.Add("format", "f", FlagKind.Text, "string", FlagTexts.InspectFormat);
-            flags.Add("from", "", FlagKind.Text, "service", "Explain how the name resolves in this service's tasks");
-            flags.Add("type", "", FlagKind.Text, "string", "Look only for a \"service\", \"task\", \"node\" or \"network\"");
+            flags.AddText("format,f", FlagTexts.InspectFormat);
+            flags.AddText("from", "Explain how the name resolves in this service's tasks", type: "service");
+            flags.AddText("type", "Look only for a \"service\", \"task\", \"node\" or \"network\"");
         },
         Complete = context => [.. ServiceCommands.ServiceNames(context), .. context.Client.Get("/nodes").Items().Select(node => node.Text("Description", "Hostname")), .. NetworkCommands.NetworkNames(context)],
         Run = Run,
