@@ -140,6 +140,25 @@ public sealed class DispatcherTests
         await RefusedAsync(StatusCode.Aborted, () => session.ReadAsync(cancellationToken), "node must disconnect");
     }
 
+    [TestCase(4, 14)]
+    [TestCase(20, 22)]
+    [TestCase(3600, 22)]
+    public async Task Time_in_which_the_leader_stood_still_does_not_count_against_a_node(
+        int seconds, int leastLeft, CancellationToken cancellationToken)
+    {
+        var time = new ManualTime();
+        await using var manager = await TestManager.StartAsync(time);
+        using var node = await manager.AddNodeAsync("node1");
+        using var session = new DispatcherClient(node).Session(Hello(), cancellationToken: cancellationToken);
+        await session.ReadAsync(cancellationToken);
+
+        time.StandStill(TimeSpan.FromSeconds(seconds));
+
+        var start = time.GetUtcNow();
+        await time.AdvanceUntilAsync(() => manager.State("node1") == NodeState.Down, TimeSpan.FromHours(1), cancellationToken);
+        Assert.That(time.GetUtcNow() - start, Is.GreaterThanOrEqualTo(TimeSpan.FromSeconds(leastLeft)));
+    }
+
     [Test]
     public async Task A_node_that_leaves_is_down_at_once(CancellationToken cancellationToken)
     {

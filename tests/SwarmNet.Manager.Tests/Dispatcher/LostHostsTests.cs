@@ -68,6 +68,31 @@ public sealed class LostHostsTests
         return witness.Noted;
     }
 
+    [TestCase(Reachability.Unreachable, false, ExpectedResult = 3.5)]
+    [TestCase(Reachability.Unreachable, true, ExpectedResult = 30)]
+    [TestCase(Reachability.Reachable, false, ExpectedResult = 30)]
+    [TestCase(null, false, ExpectedResult = 30)]
+    public async Task<double> After_an_election_Raft_is_the_witness_for_a_manager_without_a_session(Reachability? inRaft, bool hostAnswers)
+    {
+        await using var manager = await TestManager.StartAsync();
+        var node = TestManager.Node("node1");
+        node.Status = new NodeStatus { Addr = s_host.ToString() };
+        node.ManagerStatus = inRaft is { } reachability ? new ManagerStatus { RaftId = 1, Reachability = reachability } : null;
+        await manager.CreateAsync(node);
+        var (sessions, witness, tick) = (new SessionTable(), new Witness { HostAnswers = _ => hostAnswers }, TimeSpan.FromSeconds(0.25));
+        sessions.Expect("node1", default, TimeSpan.FromSeconds(30));
+        var hosts = new LostHosts(witness, sessions, new());
+        for (var now = TimeSpan.Zero; ; now += tick)
+        {
+            witness.Now = now.TotalSeconds;
+            hosts.Look(manager.Store.View, now, tick, TimeSpan.FromSeconds(5));
+            if (sessions.TakeExpired(now).Count > 0)
+            {
+                return witness.Now;
+            }
+        }
+    }
+
     private double Run(Witness witness, int period = 5, bool beatsOnRequest = true, int beatAt = 0, int stalledUntil = 0)
     {
         var (sessions, tick, every) = (new SessionTable(), TimeSpan.FromSeconds(0.25), TimeSpan.FromSeconds(period));

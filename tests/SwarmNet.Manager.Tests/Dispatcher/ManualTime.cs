@@ -46,6 +46,13 @@ public sealed class ManualTime : TimeProvider
         Locked(() => _now = target);
     }
 
+    /// <summary>Moves on as for a process that is stopped: timers fire late, when all of the time has passed.</summary>
+    public void StandStill(TimeSpan duration)
+    {
+        Locked(() => _now += duration);
+        Advance(TimeSpan.Zero);
+    }
+
     /// <summary>Moves on in small steps until the condition holds; at most for <paramref name="limit"/> of its own time.</summary>
     public async Task AdvanceUntilAsync(Func<bool> condition, TimeSpan limit, CancellationToken cancellationToken)
     {

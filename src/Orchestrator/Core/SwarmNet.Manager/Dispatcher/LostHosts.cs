@@ -7,7 +7,9 @@ namespace SwarmNet.Manager.Dispatcher;
 
 /// <summary>
 /// Ends a session before its grace is over when three witnesses agree: the gossip has lost the host, the host answers no probe while another one does, and a
-/// heartbeat is overdue. After one sign of life the grace holds, until the gossip finds the host and loses it again. Not thread-safe.
+/// heartbeat is overdue. After one sign of life the grace holds, until the gossip finds the host and loses it again.
+/// A manager that has no session since the election, such as the last leader, owes no heartbeat: there Raft is the third witness.
+/// Not thread-safe.
 /// </summary>
 internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, NodeSignals sessionSignals)
 {
@@ -50,7 +52,11 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
 
             if (inquiry.Controls.Count(IsAnswered) * tick >= patience)
             {
-                sessions.Lose(session, inquiry.Beats, now);
+                if (!session.IsExpected || view.Nodes.Get(session.NodeId)?.ManagerStatus?.Reachability == Reachability.Unreachable)
+                {
+                    sessions.Lose(session, inquiry.Beats, now);
+                }
+
                 continue;
             }
 
@@ -101,7 +107,8 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
         (var before, _inquiries) = (_inquiries, []);
         foreach (var node in view.Nodes.All)
         {
-            if (hosts.TryGetValue(node.Status?.Addr ?? "", out var host) && sessions.Of(node.Id) is { } session)
+            if (hosts.TryGetValue(node.Status?.Addr ?? "", out var host)
+                && (sessions.Of(node.Id) ?? (node.ManagerStatus is null ? null : sessions.Expected(node.Id))) is { } session)
             {
                 if (!before.TryGetValue(session, out var inquiry))
                 {

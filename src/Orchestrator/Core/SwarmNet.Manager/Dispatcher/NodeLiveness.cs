@@ -13,6 +13,9 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
 {
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(250);
 
+    // A tick that comes this late shows that the leader was not running: stopped, swapped out, or on a frozen virtual machine.
+    private static readonly TimeSpan s_standstill = TimeSpan.FromSeconds(1);
+
     private readonly long _started = time.GetTimestamp();
 
     // Monotonic: a clock that is set must not take nodes down.
@@ -74,11 +77,19 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
     {
         try
         {
+            var now = Now;
             while (true)
             {
                 await Task.Delay(s_tick, time, cancellationToken);
-                lostHosts?.Look(store.View, Now, s_tick, Period);
-                var expired = sessions.TakeExpired(Now);
+                (var last, now) = (now, Now);
+                if (now - last - s_tick is var late && late >= s_standstill)
+                {
+                    sessions.Excuse(late, now, Grace(Period));
+                    StoodStill((long)late.TotalMilliseconds);
+                }
+
+                lostHosts?.Look(store.View, now, s_tick, Period);
+                var expired = sessions.TakeExpired(now);
                 lostHosts?.Testify(store.View, expired);
                 try
                 {
@@ -186,6 +197,9 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
 
     [LoggerMessage(2102, LogLevel.Warning, "Node {NodeId} is down: {Reason}.")]
     private partial void NodeDown(string nodeId, string reason);
+
+    [LoggerMessage(2141, LogLevel.Warning, "The leader stood still for {Milliseconds} ms. That time does not count against the nodes.")]
+    private partial void StoodStill(long milliseconds);
 
     [LoggerMessage(2103, LogLevel.Warning, "{Count} nodes without heartbeat could not be marked as down: {Reason}")]
     private partial void NodesNotMarked(int count, string reason);

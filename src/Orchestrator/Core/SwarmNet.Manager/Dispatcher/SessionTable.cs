@@ -14,6 +14,10 @@ internal sealed class SessionTable
     /// <summary>A pause of this length since its last registration clears a node's count.</summary>
     public static readonly TimeSpan RegistrationWindow = TimeSpan.FromSeconds(8);
 
+    // An agent gives a heartbeat up after 5 s, and then waits up to 8 s between two attempts at a new session.
+    private static readonly TimeSpan s_agentTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_agentBackoff = TimeSpan.FromSeconds(8);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<string, NodeSession> _sessions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (int Count, TimeSpan Last)> _registrations = new(StringComparer.Ordinal);
@@ -101,6 +105,33 @@ internal sealed class SessionTable
         }
     }
 
+    /// <summary>The placeholder of a node that has not come back since the election, or null.</summary>
+    public NodeSession? Expected(string nodeId)
+    {
+        lock (_lock)
+        {
+            return _sessions.TryGetValue(nodeId, out var session) && session.IsExpected ? session : null;
+        }
+    }
+
+    /// <summary>
+    /// The leader could hear nobody for <paramref name="standstill"/>, so every session gets that time back. Nodes that must have given
+    /// their sessions up meanwhile get a whole grace, and the time to reconnect.
+    /// </summary>
+    public void Excuse(TimeSpan standstill, TimeSpan now, TimeSpan grace)
+    {
+        lock (_lock)
+        {
+            foreach (var session in _sessions.Values.Where(session => !session.HasLeft))
+            {
+                var end = standstill >= s_agentTimeout && session.BeatDueAt < now ? now + s_agentBackoff + grace
+                    : session.ExpiresAt + standstill < now + grace ? session.ExpiresAt + standstill
+                    : now + grace;
+                session.ExpiresAt = end > session.ExpiresAt ? end : session.ExpiresAt;
+            }
+        }
+    }
+
     /// <summary>Puts the session's end off; the next beat is due after <paramref name="period"/>.</summary>
     public void Beat(NodeSession session, TimeSpan now, TimeSpan grace, TimeSpan period, bool beatsOnRequest)
     {
@@ -113,12 +144,12 @@ internal sealed class SessionTable
         }
     }
 
-    /// <summary>Makes a heartbeat due now, if the node beats on request. Returns its beats so far.</summary>
+    /// <summary>Makes a heartbeat due now, if the node beats on request or is only expected. Returns its beats so far.</summary>
     public long AskForBeat(NodeSession session, TimeSpan now)
     {
         lock (_lock)
         {
-            if (session.BeatsOnRequest)
+            if (session.BeatsOnRequest || session.IsExpected)
             {
                 session.BeatDueAt = now;
                 session.BeatsAsked++;
