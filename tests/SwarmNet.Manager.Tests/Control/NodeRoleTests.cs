@@ -108,7 +108,20 @@ internal sealed class NodeRoleTests
             + "It must be demoted to worker before removal";
         Assert.That(await RefusalOf(() => _fixture.Control.RemoveNodeAsync("m2", true, default)), Is.EqualTo(Text));
         await SetRoleAsync("m2", NodeRole.Worker);
-        Assert.That(await RefusalOf(() => _fixture.Control.RemoveNodeAsync("m2", true, default)), Is.EqualTo(Text));
+        var refusal = RefusalOf(() => _fixture.Control.RemoveNodeAsync("m2", true, default));
+        await _time.AdvanceUntilAsync(() => refusal.IsCompleted, TimeSpan.FromHours(1), default);
+        Assert.That(await refusal, Is.EqualTo(Text));
+    }
+
+    [Test]
+    public async Task A_removal_waits_for_a_demotion_that_is_under_way()
+    {
+        await _fixture.Create(Manager("m1", 'L'), Manager("m2", 'r'));
+        await SetRoleAsync("m2", NodeRole.Worker);
+        var removal = _fixture.Control.RemoveNodeAsync("m2", true, default);
+        await _fixture.Store.UpdateAsync(t => t.Update(new Node(t.View.Nodes.Get("m2")!) { ManagerStatus = null }), default);
+        await removal;
+        Assert.That(_fixture.View.Nodes.Get("m2"), Is.Null);
     }
 
     [Test]

@@ -140,6 +140,31 @@ public sealed class ManagersTests
     }
 
     [Test]
+    public async Task A_newcomer_that_is_struck_off_before_it_has_its_vote_asks_again(CancellationToken cancellationToken)
+    {
+        await using var managers = await TestManagers.StartAsync(1);
+        var store = managers.Leader.Store;
+        var join = managers.JoinAsync(2);
+        await Wait.Until(store, view => view.Nodes.All.Any(IsNewcomer), "it is accepted");
+
+        // What a demotion and a second promotion leave behind. On a slow machine the vote may come first.
+        await store.UpdateAsync(
+            transaction =>
+            {
+                foreach (var node in transaction.View.Nodes.All.Where(IsNewcomer).Where(node => node.ManagerStatus.Reachability == Reachability.Unknown))
+                {
+                    transaction.Update(new Node(node) { ManagerStatus = null });
+                }
+            },
+            cancellationToken);
+
+        var second = await join;
+        Assert.That(store.View.Nodes.Get(second.NodeId)!.ManagerStatus, Is.Not.Null);
+
+        static bool IsNewcomer(Node node) => node.ManagerStatus is { Leader: false };
+    }
+
+    [Test]
     public async Task A_leader_can_be_demoted(CancellationToken cancellationToken)
     {
         await using var managers = await TestManagers.StartAsync(3);

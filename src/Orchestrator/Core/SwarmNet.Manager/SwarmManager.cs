@@ -235,6 +235,11 @@ public sealed class SwarmManager : IAsyncDisposable
     /// <summary>Docker's sentence, and what it leaves open: which managers are missing, and what to do.</summary>
     private ControlException NoLeader()
     {
+        if (!_raft.Status.Membership.Voters.Contains(_identity.RaftId))
+        {
+            return new ControlException(StatusCode.Unknown, $"{StoreException.NotLeader().Message} {ManagerMembership.NoVote}");
+        }
+
         var others = _connections.Peers.All.Where(peer => peer.RaftId != _identity.RaftId).ToList();
         var missing = others.Where(peer => !_connections.Transport.IsConnected(peer.RaftId)).ToList();
         if (missing.Count == 0)

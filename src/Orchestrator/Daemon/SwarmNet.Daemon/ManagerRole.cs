@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
 using SwarmNet.Manager;
 using SwarmNet.Manager.AtRest;
+using SwarmNet.Manager.Raft;
 using SwarmNet.Protocol;
 using SwarmNet.Raft;
 
@@ -25,7 +26,11 @@ internal sealed partial class ManagerRole(NodePlace place)
     public SwarmManager? Current => _manager;
 
     /// <summary>What is wrong with this node's manager; empty when nothing is, or there is none to be.</summary>
-    public string Problem => _manager is { DiskProblem.Length: > 0 } full ? full.DiskProblem : _error.Length > 0 ? _error : _manager?.LeaderProblem ?? "";
+    public string Problem => _manager is { DiskProblem.Length: > 0 } full ? full.DiskProblem
+        : _error.Length > 0 ? _error
+        : place.Member?.Session.Node is { } node && _manager is { HasLeader: false } lone && lone.Membership.IsStruckOff(node)
+            ? ManagerMembership.NoVote
+        : _manager?.LeaderProblem ?? "";
 
     /// <summary>What opened the manager last, or would open it again.</summary>
     public UnlockKey? UnlockKey { get; set; }

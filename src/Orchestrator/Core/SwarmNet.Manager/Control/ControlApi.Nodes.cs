@@ -66,10 +66,11 @@ public sealed partial class ControlApi
 
     /// <summary>
     /// Removes a node: its certificate is blocked, its tasks become orphans. A node that is ready is refused unless
-    /// <paramref name="force"/>; a member of Raft always is. The removed object.
+    /// <paramref name="force"/>; a member of Raft always is, but one that is being demoted is waited for. The removed object.
     /// </summary>
     public async Task<Node> RemoveNodeAsync(string id, bool force, CancellationToken cancellationToken)
     {
+        await WaitForDemotionAsync(id, cancellationToken);
         var removed = await WriteAsync(
             transaction =>
             {
@@ -87,6 +88,24 @@ public sealed partial class ControlApi
         }
 
         return removed;
+    }
+
+    private async Task WaitForDemotionAsync(string id, CancellationToken cancellationToken)
+    {
+        using var changes = store.Watch(change => change.Subject is null or Node);
+        using var timeout = new CancellationTokenSource(PromotionPatience, store.Time);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        try
+        {
+            while (store.View.Nodes.Get(id) is { Spec.DesiredRole: NodeRole.Worker, ManagerStatus.RaftId: not 0 })
+            {
+                await changes.Events.ReadAsync(waiting.Token);
+            }
+        }
+        catch (Exception end) when (end is ChannelClosedException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            // It is still a member, which the removal says.
+        }
     }
 
     /// <summary>Promoting is always granted; what is left of it happens on the node. Demoting must leave a swarm that can go on.</summary>

@@ -10,6 +10,12 @@ namespace SwarmNet.Manager.Raft;
 /// <summary>This manager as a member of the Raft cluster: joining it, and keeping the other members' addresses.</summary>
 public sealed partial class ManagerMembership
 {
+    /// <summary>What a manager says of itself between its promotion and its vote.</summary>
+    public const string NoVote = "This node is becoming a manager and has no vote yet: wait a moment, or use another manager.";
+
+    // An acceptance is void if the node is demoted before it has its vote, and nobody tells it so.
+    private const int PollsPerAcceptance = 8;
+
     private static readonly TimeSpan s_askPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_maxAskPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(10);
@@ -39,16 +45,25 @@ public sealed partial class ManagerMembership
     private async Task AskUntilMemberAsync(IReadOnlyList<string> managers, bool isStruckOff, CancellationToken cancellationToken)
     {
         var pause = s_askPause;
-        var isAccepted = false;
-        while ((isStruckOff && !isAccepted) || !IsMember)
+        var pollsLeft = 0;
+        while (isStruckOff || !IsMember)
         {
-            if (!_manager.IsLeader && !isAccepted)
+            // A stopped manager must not put its Raft id in the place of its successor's.
+            ObjectDisposedException.ThrowIf(_manager.Completion.IsCompleted, _manager);
+            if (pollsLeft > 0)
             {
-                isAccepted = await AskAsync(managers, cancellationToken);
-                pause = isAccepted || pause >= s_maxAskPause ? pause : 2 * pause;
+                pollsLeft--;
+            }
+            else if (!_manager.IsLeader && await AskAsync(managers, cancellationToken))
+            {
+                (isStruckOff, pollsLeft, pause) = (false, PollsPerAcceptance, s_askPause);
+            }
+            else if (!_manager.IsLeader && pause < s_maxAskPause)
+            {
+                pause *= 2;
             }
 
-            await Task.Delay(isAccepted ? s_askPause : pause, _options.TimeProvider, cancellationToken);
+            await Task.Delay(pause, _options.TimeProvider, cancellationToken);
         }
     }
 
