@@ -53,7 +53,7 @@ internal sealed record DockerConfig(string Folder)
     {
         try
         {
-            return Json.Parse(File.ReadAllBytes(path));
+            return Json.Parse(BoundedInput.Bytes(path));
         }
         catch (JsonException error)
         {

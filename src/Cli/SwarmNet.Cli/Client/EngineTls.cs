@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using SwarmNet.Cli.CommandLine;
 
 namespace SwarmNet.Cli.Client;
 
@@ -24,7 +25,7 @@ internal sealed record EngineTls(string? Authority, string? Certificate, string?
         var options = new SslClientAuthenticationOptions { TargetHost = targetHost };
         if (Certificate is not null && Key is not null)
         {
-            options.ClientCertificates = [X509Certificate2.CreateFromPemFile(Certificate, Key)];
+            options.ClientCertificates = [X509Certificate2.CreateFromPem(BoundedInput.Text(Certificate), BoundedInput.Text(Key))];
         }
 
         if (!Verify)
@@ -34,7 +35,7 @@ internal sealed record EngineTls(string? Authority, string? Certificate, string?
         else if (Authority is not null)
         {
             options.CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            options.CertificateChainPolicy.CustomTrustStore.ImportFromPemFile(Authority);
+            options.CertificateChainPolicy.CustomTrustStore.ImportFromPem(BoundedInput.Text(Authority));
         }
 
         var stream = new SslStream(inner);

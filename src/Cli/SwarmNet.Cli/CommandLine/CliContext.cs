@@ -11,9 +11,17 @@ internal sealed class CliContext : IDisposable
 
     public string ProgramName { get; init; } = "swarm";
 
-    public required TextWriter Out { get; init; }
+    /// <summary>Standard output as text, with control characters escaped.</summary>
+    public required TextWriter Out { get; init => field = new PrintableWriter(value); }
 
-    public required TextWriter Error { get; init; }
+    /// <summary>Standard error, likewise.</summary>
+    public required TextWriter Error { get; init => field = new PrintableWriter(value); }
+
+    /// <summary><see cref="Out"/> without the escaping, for the program's own escape sequences.</summary>
+    public TextWriter RawOut => ((PrintableWriter)Out).Raw;
+
+    /// <summary>Whether <c>--debug</c> was given.</summary>
+    public bool IsDebug { get; private set; }
 
     /// <summary>Standard input as bytes; opened on first use.</summary>
     public required Func<Stream> OpenInput { get; init; }
@@ -53,6 +61,7 @@ internal sealed class CliContext : IDisposable
     public int? ApplyGlobalFlags(FlagSet flags)
     {
         EngineChoice = new EngineChoice(flags, Environment);
+        IsDebug = flags.IsSet("debug");
         if (flags.IsSet("version"))
         {
             Out.WriteLine($"{ProgramName} version {BuildInfo.Version}, build {BuildInfo.Commit}");

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using SwarmNet.Cli.Client;
 using SwarmNet.Compose;
 using SwarmNet.Linux;
@@ -52,9 +53,18 @@ internal sealed class CommandRunner
             // "... | head" has seen enough: the code of a program that SIGPIPE ends, which is silent too.
             return 141;
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ComposeException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ComposeException or FormatException
+            or CryptographicException)
         {
             _context.Error.WriteLine(error.Message);
+            return 1;
+        }
+        catch (Exception error)
+        {
+            var program = _context.ProgramName;
+            _context.Error.WriteLine(_context.IsDebug
+                ? error.ToString()
+                : $"{program}: unexpected error: {error.Message}\nRun '{program} --debug ...' for the details that a bug report needs.");
             return 1;
         }
         finally

@@ -8,7 +8,16 @@ namespace SwarmNet.Cli.CommandLine;
 /// <param name="Args">Arguments that are no flags.</param>
 internal sealed record Invocation(CliContext Context, Command Command, string Path, FlagSet Flags, IReadOnlyList<string> Args)
 {
-    public TextWriter Out => Context.Out;
+    private static readonly string[] s_escapes = ["\e", @"\033", @"\x1b", @"\u001b"];
+
+    /// <summary>
+    /// Standard output. What the user's own template yields is not escaped when a program reads it, nor when the template has escape
+    /// sequences itself.
+    /// </summary>
+    public TextWriter Out => Flags.Changed("format") && Flags.Text("format") is var format && format.Contains("{{", StringComparison.Ordinal)
+        && (!Context.OutputIsTerminal || s_escapes.Any(escape => format.Contains(escape, StringComparison.OrdinalIgnoreCase)))
+        ? Context.RawOut
+        : Context.Out;
 
     public TextWriter Error => Context.Error;
 

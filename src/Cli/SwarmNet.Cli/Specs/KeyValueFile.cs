@@ -15,7 +15,7 @@ internal static class KeyValueFile
         }
 
         var result = new List<string>();
-        foreach (var line in File.ReadLines(file).Select(line => line.TrimStart()))
+        foreach (var line in BoundedInput.Text(file).Split('\n', '\r').Select(line => line.TrimStart()))
         {
             if (line.Length == 0 || line[0] == '#')
             {

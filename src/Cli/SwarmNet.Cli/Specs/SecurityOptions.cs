@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 
 namespace SwarmNet.Cli.Specs;
@@ -36,7 +37,7 @@ internal static class SecurityOptions
     {
         try
         {
-            return JsonNode.Parse(File.ReadAllBytes(file))!.ToJsonString();
+            return JsonNode.Parse(BoundedInput.Bytes(file))!.ToJsonString();
         }
         catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -101,7 +101,7 @@ internal static class SwarmSpec
                     break;
                 case "cacert":
                     result.CACert = File.Exists(value)
-                        ? File.ReadAllText(value)
+                        ? BoundedInput.Text(value)
                         : throw new FormatException($"unable to read CA cert for external CA: open {value}: no such file or directory");
                     break;
                 default:

@@ -12,6 +12,8 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
     /// <summary>Read when it is there; another one must be there.</summary>
     public const string DefaultFile = "/etc/swarmnet/daemon.json";
 
+    private const int MaxFileBytes = 256 << 10;
+
     /// <summary>Reads all of it. Throws <see cref="FormatException"/> with a sentence that names the setting.</summary>
     public DaemonOptions Load()
     {
@@ -51,7 +53,12 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
 
         try
         {
-            using var document = JsonDocument.Parse(System.IO.File.ReadAllBytes(File));
+            using var input = System.IO.File.OpenRead(File);
+            var content = new byte[MaxFileBytes + 1];
+            var length = input.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
+            using var document = length <= MaxFileBytes
+                ? JsonDocument.Parse(content.AsMemory(0, length))
+                : throw new FormatException($"{File} is larger than the limit of {MaxFileBytes >> 10} KiB");
             return document.RootElement.ValueKind == JsonValueKind.Object
                 ? document.RootElement.EnumerateObject().ToDictionary(Find, Values)
                 : throw new FormatException($"{File} holds no JSON object");

@@ -152,7 +152,7 @@ internal static class ContainerWatch
             var found = read();
             if (!isOnce && invocation.Context.OutputIsTerminal)
             {
-                invocation.Out.Write(ClearScreen);
+                invocation.Context.RawOut.Write(ClearScreen);
             }
 
             var exitCode = show(found);

@@ -1,4 +1,3 @@
-using System.Text;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
@@ -47,8 +46,10 @@ internal static class RegistryCommands
         var key = CredentialStore.Key(invocation.Args.Count > 0 ? invocation.Args[0] : "");
         if (flags.IsSet("password-stdin"))
         {
-            using var input = new StreamReader(invocation.Context.OpenInput(), Encoding.UTF8);
-            password = user.Length > 0 ? input.ReadToEnd().TrimEnd('\n', '\r') : throw new CliException("Must provide --username with --password-stdin");
+            using var input = invocation.Context.OpenInput();
+            password = user.Length > 0
+                ? BoundedInput.Text(input, "STDIN").TrimEnd('\n', '\r')
+                : throw new CliException("Must provide --username with --password-stdin");
         }
 
         var known = user.Length + password.Length == 0 ? store.Find(key) : null;
@@ -101,8 +102,7 @@ internal static class RegistryCommands
     {
         invocation.Out.Write(text);
         invocation.Out.Flush();
-        using var reader = new StreamReader(invocation.Context.OpenInput(), Encoding.UTF8);
-        return (reader.ReadLine() ?? "").Trim();
+        return BoundedInput.Line(invocation.Context);
     }
 
     private static int LogOut(Invocation invocation)

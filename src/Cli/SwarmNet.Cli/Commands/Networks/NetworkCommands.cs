@@ -279,8 +279,7 @@ internal static class NetworkCommands
     {
         invocation.Out.Write(warning + "\nAre you sure you want to continue? [y/N] ");
         invocation.Out.Flush();
-        using var reader = new StreamReader(invocation.Context.OpenInput());
-        return reader.ReadLine()?.Trim().Equals("y", StringComparison.OrdinalIgnoreCase) == true;
+        return BoundedInput.Line(invocation.Context).Equals("y", StringComparison.OrdinalIgnoreCase);
     }
 
     private static int Connect(Invocation invocation)

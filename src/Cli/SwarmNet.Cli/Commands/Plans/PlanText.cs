@@ -152,6 +152,6 @@ internal static class PlanText
     {
         var plain = string.Concat(text.Select(c => char.IsControl(c) ? GoText.Quote(c.ToString())[1..^1] : c.ToString()));
         var isColoured = colour.Length > 0 && context.OutputIsTerminal && string.IsNullOrEmpty(context.Environment("NO_COLOR"));
-        context.Out.WriteLine(isColoured ? $"\e[{colour}m{plain}\e[0m" : plain);
+        context.RawOut.WriteLine(isColoured ? $"\e[{colour}m{plain}\e[0m" : plain);
     }
 }

@@ -10,6 +10,7 @@ namespace SwarmNet.Cli.Commands.Progress;
 internal sealed class ProgressDisplay
 {
     private readonly TextWriter _out;
+    private readonly TextWriter _raw;
     private readonly bool _terminal;
     private readonly bool _bars;
     private readonly bool _quiet;
@@ -17,7 +18,7 @@ internal sealed class ProgressDisplay
 
     public ProgressDisplay(CliContext context, bool quiet)
     {
-        _out = context.Out;
+        (_out, _raw) = (context.Out, context.RawOut);
         _terminal = context.OutputIsTerminal;
         _bars = context.Width > 110;
         _quiet = quiet;
@@ -50,7 +51,7 @@ internal sealed class ProgressDisplay
         }
 
         var up = (_lines.Count - line).ToString(CultureInfo.InvariantCulture);
-        _out.Write($"\e[{up}A\e[2K\r{id}: {action} {Bar(current, total)}\r\e[{up}B");
+        _raw.Write($"\e[{up}A\e[2K\r{PrintableWriter.Escape($"{id}: {action}")} {Bar(current, total)}\r\e[{up}B");
         _out.Flush();
     }
 

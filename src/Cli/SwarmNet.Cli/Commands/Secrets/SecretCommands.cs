@@ -13,6 +13,9 @@ namespace SwarmNet.Cli.Commands;
 /// <summary><c>swarm secret ...</c> and <c>swarm config ...</c>, which differ in little.</summary>
 internal sealed class SecretCommands
 {
+    // Fits a request in base64. The daemon names its own, lower limit.
+    private const int MaxReadBytes = 4 << 20;
+
     private readonly string _kind;
     private readonly GoType _type;
 
@@ -158,10 +161,8 @@ internal sealed class SecretCommands
                 invocation.Error.Flush();
             }
 
-            using var buffer = new MemoryStream();
             using var input = invocation.Context.OpenInput();
-            input.CopyTo(buffer);
-            data = buffer.ToArray();
+            data = BoundedInput.Bytes(input, "STDIN", MaxReadBytes);
         }
         else if (Directory.Exists(file))
         {
@@ -170,7 +171,7 @@ internal sealed class SecretCommands
         else
         {
             data = File.Exists(file)
-                ? File.ReadAllBytes(file)
+                ? BoundedInput.Bytes(file, MaxReadBytes)
                 : throw new CliException($"{prefix}error reading from {file}: open {file}: no such file or directory");
         }
 

@@ -40,7 +40,7 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     /// <summary>A saved plan, if the swarm would still do the same for it. Tasks come and go meanwhile, and do not count.</summary>
     public static StackPlan Load(EngineClient client, string file)
     {
-        var saved = Parse(File.ReadAllBytes(file));
+        var saved = Parse(BoundedInput.Bytes(file, maxBytes: 64 << 20));
         if (saved.Text("Format") != Format || saved.At("Request").ValueKind != JsonValueKind.Object)
         {
             throw new CliException($"{file} is not a plan: \"stack plan --output FILE\" writes one");

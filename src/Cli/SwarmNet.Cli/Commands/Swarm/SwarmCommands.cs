@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
@@ -315,8 +314,7 @@ internal static class SwarmCommands
             invocation.Out.Flush();
         }
 
-        using var reader = new StreamReader(invocation.Context.OpenInput(), Encoding.UTF8);
-        return (reader.ReadLine() ?? "").Trim();
+        return BoundedInput.Line(invocation.Context);
     }
 
     private static int Ca(Invocation invocation)
@@ -346,8 +344,8 @@ internal static class SwarmCommands
         {
             SwarmSpec.MergeCa(spec, flags);
             var ca = spec.CAConfig ??= new();
-            ca.SigningCACert = flags.Changed("ca-cert") ? File.ReadAllText(flags.Text("ca-cert")) : null;
-            ca.SigningCAKey = flags.Changed("ca-key") ? File.ReadAllText(flags.Text("ca-key")) : null;
+            ca.SigningCACert = flags.Changed("ca-cert") ? BoundedInput.Text(flags.Text("ca-cert")) : null;
+            ca.SigningCAKey = flags.Changed("ca-key") ? BoundedInput.Text(flags.Text("ca-key")) : null;
             ca.ForceRotate = flags.Changed("ca-cert") ? ca.ForceRotate : (ca.ForceRotate ?? 0) + 1;
         });
         Post(client, changed, swarm);

@@ -1,0 +1,64 @@
+using SwarmNet.Cli.CommandLine;
+
+namespace SwarmNet.Cli.Tests;
+
+internal sealed class HostileInputTests
+{
+    private const string Node = """
+        {"ID":"n1","Spec":{"Role":"worker","Availability":"active","Labels":{"a":"\u001b]0;x\u0007"}},
+         "Description":{"Hostname":"\u001b[2J\u009b1m\rx"},"Status":{"State":"ready"}}
+        """;
+
+    [TestCase("secret create s /dev/zero", "4 MiB")]
+    [TestCase("config create c /dev/zero", "4 MiB")]
+    [TestCase("run --env-file /dev/zero busybox", "8 MiB")]
+    [TestCase("service create --env-file /dev/zero --no-resolve-image busybox", "8 MiB")]
+    [TestCase("daemon --validate --config-file /dev/zero", "256 KiB")]
+    public void An_endless_file_is_refused_with_the_limit(string command, string limit)
+    {
+        using var engine = new CannedEngine();
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var result = new Cli("swarm").Run(engine, command.Split(' '));
+        Assert.That(result.Error, Does.Contain($"/dev/zero is larger than the limit of {limit}"));
+        Assert.That(result.ExitCode, Is.Not.Zero);
+        Assert.That(GC.GetAllocatedBytesForCurrentThread() - before, Is.LessThan(64 << 20));
+    }
+
+    [Test]
+    public void An_endless_answer_is_refused()
+    {
+        using var engine = new CannedEngine();
+        Assert.That(new Cli { Input = new byte[100_000] }.Run(engine, "network", "prune").Error, Does.Contain("limit of 65536 characters"));
+    }
+
+    [TestCase("node ls", false)]
+    [TestCase("node inspect n1", false)]
+    [TestCase("node inspect --pretty n1", false)]
+    [TestCase("node ls --format {{.Hostname}}", true)]
+    public void Control_characters_are_escaped(string command, bool isTerminal)
+    {
+        var result = RunWithNode(command, isTerminal);
+        Assert.That(result.Out, Does.Contain(@"\u001b[2J\u009b1m"), result.Error);
+        Assert.That(result.Out.Where(c => char.IsControl(c) && c is not ('\n' or '\t')), Is.Empty);
+    }
+
+    [Test]
+    public void A_template_gives_a_program_the_exact_value() =>
+        Assert.That(RunWithNode("node ls --format {{.Hostname}}", isTerminal: false).Out, Is.EqualTo("\e[2J\u009b1m\rx\n"));
+
+    [Test]
+    public void An_unexpected_error_has_a_stack_trace_only_with_debug([Values] bool isDebug)
+    {
+        var broken = new Command { Use = "broken", Short = "", Run = _ => throw new InvalidOperationException("it broke") };
+        var root = new Command { Use = "swarm", Short = "", Flags = SwarmCli.Root.Flags, Commands = [broken] };
+        var result = new Cli { Root = root }.Run(null, isDebug ? ["--debug", "broken"] : ["broken"]);
+        Assert.That((result.ExitCode, result.Error.Contains("   at ", StringComparison.Ordinal)), Is.EqualTo((1, isDebug)));
+        Assert.That(result.Error, Does.Contain("it broke"));
+    }
+
+    private static Cli.Result RunWithNode(string command, bool isTerminal)
+    {
+        using var engine = new CannedEngine().On("GET /nodes", $"[{Node}]").On("GET /nodes/n1", Node).On("GET /info", "{}");
+        return new Cli(terminal: isTerminal).Run(engine, command.Split(' '));
+    }
+}
