@@ -123,7 +123,7 @@ internal sealed class StoppingTests
         var web = new SimService(_cluster, Specs.Replicated("web", 2));
         Assert.That((await web.ForecastAsync(Stop)).Stop, Is.EqualTo(new[] { "web.1", "web.2" }));
         web.Update(Stop);
-        var changed = await web.ForecastAsync(spec => (spec.Replicated.Replicas, spec.Task.Container.Image) = (1_000_000, "busybox:2"));
+        var changed = await web.ForecastAsync(spec => (spec.Replicated.Replicas, spec.Task.Container.Image) = (100_000, "busybox:2"));
         Assert.That((changed.Start, changed.Replace.Count, changed.Warnings.Count), Is.EqualTo((0, 0, 0)));
         Assert.That((await web.ForecastAsync(Start)).Start, Is.EqualTo(2));
     }

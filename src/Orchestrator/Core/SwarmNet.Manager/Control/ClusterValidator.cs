@@ -11,6 +11,9 @@ internal static class ClusterValidator
 {
     private const int MaxExternalCas = 8;
 
+    private static readonly TimeSpan s_minHeartbeat = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_maxHeartbeat = TimeSpan.FromHours(24);
+
     /// <summary>Checks a new swarm, or the successor of <paramref name="stored"/>.</summary>
     public static void Check(ClusterSpec spec, ClusterSpec? stored = null)
     {
@@ -20,6 +23,12 @@ internal static class ClusterValidator
         }
 
         ServiceValidator.CheckNotNegative(spec.Dispatcher?.HeartbeatPeriod, "heartbeat time period cannot be a negative duration");
+        if (spec.Dispatcher?.HeartbeatPeriod is { } period && !period.Equals(stored?.Dispatcher?.HeartbeatPeriod)
+            && period is not { Seconds: 0, Nanos: 0 } && (period.ToTimeSpan() < s_minHeartbeat || period.ToTimeSpan() > s_maxHeartbeat))
+        {
+            throw Refuse.Invalid("the heartbeat period must be between 100ms and 24h");
+        }
+
         if (ReachPolicy.Of(spec) is null
             && spec.Annotations.Labels[ReachPolicy.Label] != stored?.Annotations?.Labels.GetValueOrDefault(ReachPolicy.Label))
         {

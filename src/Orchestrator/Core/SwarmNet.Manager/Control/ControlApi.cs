@@ -42,6 +42,7 @@ public sealed partial class ControlApi(ClusterStore store)
         {
             var (stored, wanted) = (before.Get(changed!), transaction.View.Get(changed!));
             Admission?.Invoke(before, stored, wanted);
+            SwarmLimits.CheckChange(transaction.View, stored, wanted);
             FeatureGate.CheckChange(transaction.View, stored, wanted);
         }
 
@@ -51,6 +52,7 @@ public sealed partial class ControlApi(ClusterStore store)
     private static ControlException Translate(StoreException e) => e.Error switch
     {
         StoreError.NameConflict => Refuse.Exists(NameConflictText(e)),
+        StoreError.TooLarge => Refuse.Invalid($"{e.Message}: one change may store at most {StoreTransaction.MaxBytes} bytes"),
         _ => new ControlException(StatusCode.Unknown, e.Message),
     };
 

@@ -21,7 +21,7 @@ internal static class ServiceValidator
     /// <summary>Checks a new service, or the successor of <paramref name="stored"/>.</summary>
     public static void Check(ServiceSpec spec, ServiceSpec? stored = null)
     {
-        if (spec.CalculateSize() is > MaxBytes and var size)
+        if (spec.CalculateSize() is > MaxBytes and var size && size > (stored?.CalculateSize() ?? 0))
         {
             throw Refuse.Invalid($"the service's specification has {size} bytes, and at most {MaxBytes} can be: put what is long into configs, and mount them");
         }

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -68,7 +69,8 @@ internal static class JobPlanner
         }
 
         var total = (long)job.TotalCompletions;
-        var start = Math.Min((long)job.MaxConcurrent - active, total - completed - active);
+        var concurrent = Math.Min((long)job.MaxConcurrent, SwarmLimits.TaskCeiling(view, service.Spec));
+        var start = Math.Min(concurrent - active, total - completed - active);
         for (ulong number = 0; start > 0 && number < (ulong)total; number++)
         {
             var former = slots.GetValueOrDefault(number);

@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Scheduler;
 using SwarmNet.Manager.Store;
@@ -62,7 +63,9 @@ internal static class ReplicatedPlanner
         var used = occupied.Select(slot => slot.Number).ToHashSet();
         var former = dead.ToDictionary(slot => slot.Number);
         var number = 0UL;
-        for (var missing = (long)service.Spec.Replicated.Replicas - occupied.Count; missing > 0; missing--)
+        var wanted = (long)service.Spec.Replicated.Replicas;
+        wanted = wanted > occupied.Count ? Math.Min(wanted, SwarmLimits.TaskCeiling(view, service.Spec)) : wanted;
+        for (var missing = wanted - occupied.Count; missing > 0; missing--)
         {
             do
             {

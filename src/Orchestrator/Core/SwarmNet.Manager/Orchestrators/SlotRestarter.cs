@@ -56,7 +56,7 @@ internal static class SlotRestarter
             }
 
             // One that failed while it waited for its own delay: that delay first.
-            if (lost is { DesiredState: TaskState.Ready } && lost.IsFinished() && StartsAt(view, slot, lost) is var start && start > now)
+            if (lost is { DesiredState: TaskState.Ready } && lost.IsFinished() && StartsAt(view, slot, lost, now) is var start && start > now)
             {
                 plan.LookAgain(start);
                 isCovered = true;
@@ -86,7 +86,7 @@ internal static class SlotRestarter
                 continue;
             }
 
-            if (StartsAt(view, slot, task) is var start && start <= now)
+            if (StartsAt(view, slot, task, now) is var start && start <= now)
             {
                 plan.SetDesired(task, RunState(task));
             }
@@ -114,7 +114,7 @@ internal static class SlotRestarter
     }
 
     /// <summary>When a waiting task may start: after its delay and after the old tasks have stopped, for which it waits a limited time.</summary>
-    private static DateTimeOffset StartsAt(StoreView view, Slot slot, SwarmTask task)
+    private static DateTimeOffset StartsAt(StoreView view, Slot slot, SwarmTask task, DateTimeOffset now)
     {
         var created = task.CreatedAt();
         var due = task.Lineage?.StartAfter?.ToDateTimeOffset() ?? created;
@@ -124,7 +124,9 @@ internal static class SlotRestarter
         {
             if (other.Id != task.Id && other.DesiredState > RunState(other) && IsStopping(view, other))
             {
-                var limit = created + StopTimeout + ManagerExtension.TimeBeforeSignalOf(other);
+                // A node that reports that it cannot stop the task knows that it still runs.
+                var limit = other.Status is { State: TaskState.Running, Details.Obstacle.Length: > 0 } ? now + StopTimeout
+                    : created + StopTimeout + ManagerExtension.TimeBeforeSignalOf(other);
                 due = limit > due ? limit : due;
             }
         }

@@ -10,6 +10,9 @@ internal sealed partial class ReconcilerLoop(ClusterStore store, IReconciler rec
 {
     private static readonly TimeSpan RetryAfterFault = TimeSpan.FromSeconds(1);
 
+    // A timer cannot wait for more than 49 days, and users choose longer delays.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
+
     /// <summary>Runs until cancelled or until this manager no longer leads. A fault of the reconciler restarts it from scratch.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -100,7 +103,7 @@ internal sealed partial class ReconcilerLoop(ClusterStore store, IReconciler rec
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var read = events.WaitToReadAsync(stop.Token).AsTask();
-        var first = await Task.WhenAny(read, Task.Delay(due, time, stop.Token));
+        var first = await Task.WhenAny(read, Task.Delay(due < LongestWait ? due : LongestWait, time, stop.Token));
         await stop.CancelAsync();
         cancellationToken.ThrowIfCancellationRequested();
         return first != read || await read;

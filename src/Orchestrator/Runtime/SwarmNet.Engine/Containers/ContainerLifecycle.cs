@@ -61,7 +61,9 @@ internal sealed partial class ContainerLifecycle(
 
         try
         {
-            await supervision.WaitAsync(grace ?? container.File.Config.Spec.StopGracePeriod?.ToTimeSpan() ?? options.DefaultStopGrace, time, cancellationToken);
+            // A timer cannot wait for much more than 49 days.
+            var limit = grace ?? container.File.Config.Spec.StopGracePeriod?.ToTimeSpan() ?? options.DefaultStopGrace;
+            await supervision.WaitAsync(limit.TotalDays > 49 ? Timeout.InfiniteTimeSpan : limit, time, cancellationToken);
         }
         catch (TimeoutException)
         {

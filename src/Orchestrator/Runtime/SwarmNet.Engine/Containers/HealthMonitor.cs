@@ -36,8 +36,11 @@ internal sealed record HealthSettings(
     private static TimeSpan Pick(Duration? service, long? imageNanoseconds, int defaultSeconds)
     {
         var own = service?.ToTimeSpan() ?? TimeSpan.Zero;
-        return own > TimeSpan.Zero ? own
+        var chosen = own > TimeSpan.Zero ? own
             : imageNanoseconds > 0 ? TimeSpan.FromTicks(imageNanoseconds.Value / 100) : TimeSpan.FromSeconds(defaultSeconds);
+
+        // A timer cannot wait for much longer.
+        return chosen.TotalDays < 49 ? chosen : TimeSpan.FromDays(49);
     }
 }
 
