@@ -67,13 +67,14 @@ internal sealed class ContainerCopyTests
     }
 
     [Test]
-    public void A_name_that_cannot_be_read_is_an_error_that_says_what_is_copied()
+    public void A_truncated_archive_is_an_error_that_says_what_is_copied()
     {
         using var archive = Archive(new PaxTarEntry(TarEntryType.RegularFile, "first"), new PaxTarEntry(TarEntryType.RegularFile, "two\nlines"));
+        archive.SetLength(archive.Length - 1100);
 
         Assert.That(
             () => new FileArchive(new CopyTarget(_folder, null)).Unpack(archive),
-            Throws.TypeOf<CliException>().With.Message.StartsWith("all up to \"first\" is copied, and what follows cannot be read, such as a long name with a line feed in it: "));
+            Throws.TypeOf<CliException>().With.Message.EqualTo("all up to \"first\" is copied, and what follows cannot be read: unexpected EOF"));
         Assert.That(File.Exists($"{_folder}/first"));
     }
 

@@ -129,15 +129,6 @@ internal sealed class HostileTreeTests
         Assert.That(File.ReadAllText(_host["root/copy/link"]), Is.EqualTo("more"));
     }
 
-    [Test]
-    public void A_file_that_grows_or_shrinks_has_the_size_that_was_said([Values(3, 20)] int size)
-    {
-        using var stream = new SizedStream(new MemoryStream("0123456789"u8.ToArray()), size);
-        using var copy = new MemoryStream();
-        stream.CopyTo(copy);
-        Assert.That(copy.ToArray(), Is.EqualTo("0123456789\0\0\0\0\0\0\0\0\0\0"u8[..size].ToArray()));
-    }
-
     /// <summary>Makes "folder" a folder at one moment, and a link to the host's at the next.</summary>
     private void Swap(CancellationToken ending)
     {

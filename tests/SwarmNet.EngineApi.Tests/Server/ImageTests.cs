@@ -186,7 +186,7 @@ internal sealed class ImageTests
         await using var engine = await TestEngine.StartAsync(null, options => options with { Images = store });
         var answer = await engine.SendAsync("POST", "/v1.47/images/load", "frob", "application/x-tar");
         Assert.That((answer.Status, answer.Body), Is.EqualTo((200, """
-            {"errorDetail":{"message":"the image archive is not a tar archive that can be read: Unable to read beyond the end of the stream."},"error":"the image archive is not a tar archive that can be read: Unable to read beyond the end of the stream."}
+            {"errorDetail":{"message":"the image archive is not a tar archive that can be read: unexpected EOF"},"error":"the image archive is not a tar archive that can be read: unexpected EOF"}
 
             """.ReplaceLineEndings("\r\n").TrimEnd(' '))));
     }

@@ -1,10 +1,14 @@
+using Microsoft.Win32.SafeHandles;
 using Tmds.Linux;
 using static SwarmNet.Linux.LibCExtras;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Linux;
 
-/// <summary>What the framework cannot make of a path or tell of it: devices, pipes, owners, attributes. No last link is followed; errors are <see cref="LinuxException"/>.</summary>
+/// <summary>
+/// File operations that the framework lacks: devices, pipes, owners, attributes, and names that are not UTF-8 (<see cref="PathEncoding"/>).
+/// No last link is followed; errors are <see cref="LinuxException"/>.
+/// </summary>
 public static unsafe class FileNodes
 {
     // linux/limits.h XATTR_LIST_MAX
@@ -26,6 +30,60 @@ public static unsafe class FileNodes
         using CString name = new(path);
         statx status;
         return statx(AT_FDCWD, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, &status) == 0 ? status : null;
+    }
+
+    /// <summary>Whether a path is a directory, or a link to one.</summary>
+    public static bool IsDirectory(string path) => TryGetStatus(path + "/") is not null;
+
+    /// <summary>Creates a directory and its missing parents with mode 0755, less the umask. It may exist already.</summary>
+    public static void CreateDirectory(string path)
+    {
+        if (IsDirectory(path))
+        {
+            return;
+        }
+
+        if (Path.GetDirectoryName(path) is { Length: > 0 } parent)
+        {
+            CreateDirectory(parent);
+        }
+
+        using CString name = new(path);
+        if (mkdir(name, 0x1ED) != 0 && LinuxException.LastErrno is var errno && !IsDirectory(path))
+        {
+            throw new LinuxException($"mkdir {path}", errno);
+        }
+    }
+
+    /// <summary>The names in a directory, in ordinal order. A link to a directory is followed.</summary>
+    public static IReadOnlyList<string> List(string path)
+    {
+        using var directory = FileDescriptor.Open(path, O_RDONLY | O_DIRECTORY);
+        var reader = new FolderReader(directory, stackalloc byte[8 << 10]);
+        var names = new List<string>();
+        while (reader.TryRead(out var name))
+        {
+            names.Add(PathEncoding.GetString(name[..^1]));
+        }
+
+        names.Sort(StringComparer.Ordinal);
+        return reader.Error is Errno.None or Errno.ENOENT ? names : throw new LinuxException($"list {path}", reader.Error);
+    }
+
+    /// <summary>Creates a file with mode 0600 where nothing is yet, for writing without a buffer.</summary>
+    public static FileStream Create(string path) => Open(path, O_WRONLY | O_CREAT | O_EXCL, FileAccess.Write);
+
+    /// <summary>Opens a file for reading without a buffer.</summary>
+    public static FileStream OpenRead(string path) => Open(path, O_RDONLY | O_NOFOLLOW, FileAccess.Read);
+
+    /// <summary>The target of a symbolic link; null when there is no link.</summary>
+    public static string? TryReadLink(string path)
+    {
+        const int MaxPath = 4096;
+        using CString name = new(path);
+        byte* text = stackalloc byte[MaxPath];
+        int length = (int)readlinkat(AT_FDCWD, name, text, MaxPath);
+        return length < 0 ? null : PathEncoding.GetString(new ReadOnlySpan<byte>(text, length));
     }
 
     /// <summary>lchown(2).</summary>
@@ -75,19 +133,22 @@ public static unsafe class FileNodes
         fixed (byte* at = names)
         {
             int length = (int)llistxattr(name, at, (nuint)names.Length);
-            return length <= 0 ? [] : System.Text.Encoding.UTF8.GetString(names, 0, length).Split('\0', StringSplitOptions.RemoveEmptyEntries);
+            return length <= 0 ? [] : PathEncoding.GetString(names.AsSpan(0, length)).Split('\0', StringSplitOptions.RemoveEmptyEntries);
         }
     }
 
-    /// <summary>The value of an extended attribute of at most 256 bytes; null when the file has none, or the file system knows none.</summary>
+    /// <summary>The value of an extended attribute; null when the file has none, or the file system knows none.</summary>
     public static byte[]? TryGetAttribute(string path, string attribute)
     {
-        const int MaxBytes = 256;
         using CString name = new(path);
         using CString key = new(attribute);
-        byte* value = stackalloc byte[MaxBytes];
-        int length = (int)lgetxattr(name, key, value, MaxBytes);
-        return length < 0 ? null : new ReadOnlySpan<byte>(value, length).ToArray();
+        int length = (int)lgetxattr(name, key, null, 0);
+        byte[] value = new byte[Math.Max(length, 1)];
+        fixed (byte* at = value)
+        {
+            length = length <= 0 ? length : (int)lgetxattr(name, key, at, (nuint)value.Length);
+            return length < 0 ? null : value[..length];
+        }
     }
 
     /// <summary>Makes or replaces an extended attribute.</summary>
@@ -107,6 +168,14 @@ public static unsafe class FileNodes
         return ticks < 0
             ? new timespec { tv_sec = seconds - 1, tv_nsec = (int)(ticks + TimeSpan.TicksPerSecond) * 100 }
             : new timespec { tv_sec = seconds, tv_nsec = (int)ticks * 100 };
+    }
+
+    private static FileStream Open(string path, int flags, FileAccess access)
+    {
+        using CString name = new(path);
+        int fd = open(name, flags | O_CLOEXEC, S_IRUSR | S_IWUSR);
+        Check(Math.Min(fd, 0), "open", path);
+        return new FileStream(new SafeFileHandle(fd, ownsHandle: true), access, bufferSize: 0);
     }
 
     private static void Check(int result, string call, string path)

@@ -19,6 +19,9 @@ internal unsafe ref struct FolderReader
         _ = lseek(folder.Number, 0, SEEK_SET);
     }
 
+    /// <summary>Why <see cref="TryRead"/> ended early, if it did.</summary>
+    public Errno Error { get; private set; }
+
     /// <summary>The next name with the zero that ends it, valid until the next call; false at the end, or when the folder cannot be read.</summary>
     public bool TryRead(out ReadOnlySpan<byte> name)
     {
@@ -31,6 +34,7 @@ internal unsafe ref struct FolderReader
                     var length = (int)getdents64(_folder.Number, at, (nuint)_buffer.Length);
                     if (length <= 0)
                     {
+                        Error = length < 0 ? LinuxException.LastErrno : Errno.None;
                         name = default;
                         return false;
                     }

@@ -1,4 +1,3 @@
-using System.Text;
 using Tmds.Linux;
 using static SwarmNet.Linux.LibCExtras;
 using static Tmds.Linux.LibC;
@@ -58,17 +57,12 @@ public sealed unsafe class ScopedFile : IDisposable
         using CString empty = new("");
         var text = stackalloc byte[MaxPath];
         var length = (int)readlinkat(_node.Number, empty, text, MaxPath);
-        return length >= 0 ? Encoding.UTF8.GetString(text, length) : throw new LinuxException("readlinkat", LinuxException.LastErrno);
+        return length >= 0 ? PathEncoding.GetString(new ReadOnlySpan<byte>(text, length))
+            : throw new LinuxException("readlinkat", LinuxException.LastErrno);
     }
 
-    /// <summary>Names in the folder, in order.</summary>
-    /// <exception cref="IOException">One is no text (UTF-8), or the folder cannot be read.</exception>
-    public IReadOnlyList<string> List()
-    {
-        string[] names = [.. Directory.EnumerateFileSystemEntries(Path).Select(path => System.IO.Path.GetFileName(path)!).Order(StringComparer.Ordinal)];
-        return Array.Find(names, static name => name.Contains('\uFFFD', StringComparison.Ordinal)) is { } damaged
-            ? throw new IOException($"the file name \"{damaged}\" is not UTF-8") : names;
-    }
+    /// <summary>Names in the folder, in order and in <see cref="PathEncoding"/>.</summary>
+    public IReadOnlyList<string> List() => FileNodes.List(Path);
 
     /// <summary>Extended attributes (xattr(7)); of links none.</summary>
     public IReadOnlyDictionary<string, byte[]> ReadAttributes()
@@ -79,7 +73,7 @@ public sealed unsafe class ScopedFile : IDisposable
         fixed (byte* at = buffer)
         {
             var length = IsLink ? 0 : (int)listxattr(path, at, MaxAttributeBytes);
-            foreach (var name in length <= 0 ? [] : Encoding.UTF8.GetString(buffer, 0, length).Split('\0', StringSplitOptions.RemoveEmptyEntries))
+            foreach (var name in length <= 0 ? [] : PathEncoding.GetString(buffer.AsSpan(0, length)).Split('\0', StringSplitOptions.RemoveEmptyEntries))
             {
                 using CString key = new(name);
                 if ((int)getxattr(path, key, at, MaxAttributeBytes) is >= 0 and var size)

@@ -29,7 +29,7 @@ public sealed unsafe class ScopedTree(FileDescriptor root) : IDisposable
         if (Find(path) is not { } found)
         {
             using var above = OpenFolder(Path.GetDirectoryName(path)!);
-            Directory.CreateDirectory($"{above.Path}/{Path.GetFileName(path)}");
+            FileNodes.CreateDirectory($"{above.Path}/{Path.GetFileName(path)}");
             found = Open(path);
         }
 

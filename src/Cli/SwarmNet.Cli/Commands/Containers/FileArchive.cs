@@ -1,8 +1,6 @@
-using System.Formats.Tar;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Linux;
-using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Cli.Commands;
@@ -22,22 +20,28 @@ internal sealed class FileArchive(CopyTarget target)
     /// <summary>Writes an archive of a file or a whole folder, which has the given name in it.</summary>
     public static void Pack(Stream output, string source, string name)
     {
-        // Not pax: what .NET reads of that has no line feeds in names.
-        using var writer = new TarWriter(output, TarEntryFormat.Gnu, leaveOpen: true);
+        var writer = new ArchiveWriter(output);
         Add(writer, source, name);
+        writer.Finish();
     }
 
     public void Unpack(Stream archive)
     {
-        using var reader = new TarReader(archive, leaveOpen: true);
+        var reader = new ArchiveReader(archive);
         var last = "";
-        while (Next(reader, last) is { } entry)
+        try
         {
-            if (entry.EntryType != TarEntryType.GlobalExtendedAttributes)
+            while (reader.Next() is { } entry)
             {
-                Write(entry, Resolve(entry.Name));
+                Write(reader, entry, Resolve(entry.Name));
                 last = entry.Name;
             }
+        }
+        catch (InvalidDataException e)
+        {
+            var copied = last.Length > 0 ? $"all up to {GoText.Quote(last)} is copied, and what follows"
+                : "nothing is copied: what the engine sent";
+            throw new CliException($"{copied} cannot be read: {e.Message}");
         }
 
         foreach (var (path, time) in Enumerable.Reverse(_folders))
@@ -46,79 +50,81 @@ internal sealed class FileArchive(CopyTarget target)
         }
     }
 
-    private static TarEntry? Next(TarReader reader, string last)
+    private static void Add(ArchiveWriter writer, string path, string name)
     {
-        try
+        using var file = new ScopedFile(FileDescriptor.Open(path, O_PATH | O_NOFOLLOW));
+        writer.Add(file, name, attribute => attribute == "security.capability");
+        foreach (var child in file.IsFolder ? file.List() : [])
         {
-            return reader.GetNextEntry();
-        }
-        catch (InvalidDataException e)
-        {
-            var copied = last.Length > 0 ? $"all up to {GoText.Quote(last)} is copied, and what follows" : "nothing is copied: what the engine sent";
-            throw new CliException($"{copied} cannot be read, such as a long name with a line feed in it: {e.Message}");
+            Add(writer, $"{path}/{child}", $"{name}/{child}");
         }
     }
 
-    private static void Add(TarWriter writer, string path, string name)
+    private void Write(ArchiveReader reader, ArchiveEntry entry, string path)
     {
-        var status = FileNodes.TryGetStatus(path) ?? throw new CliException($"lstat {path}: no such file or directory");
-        var type = status.stx_mode & S_IFMT;
-        if (type == S_IFSOCK)
+        if (_links.Remove(path))
         {
-            // Archives have none.
-            return;
+            FileTree.Remove(path);
         }
 
-        writer.WriteEntry(path, name);
-        if (type == S_IFDIR)
-        {
-            foreach (var child in Directory.EnumerateFileSystemEntries(path).Order(StringComparer.Ordinal))
-            {
-                Add(writer, child, $"{name}/{Path.GetFileName(child)}");
-            }
-        }
-    }
-
-    private void Write(TarEntry entry, string path)
-    {
-        var isFolder = Directory.Exists(path) && new FileInfo(path).LinkTarget is null;
-        if (entry.EntryType == TarEntryType.Directory)
+        var there = FileNodes.TryGetStatus(path);
+        if (entry.Type == ArchiveEntryType.Directory)
         {
             if (path == _root)
             {
                 return;
             }
 
-            if (!isFolder && Path.Exists(path) && !Directory.Exists(path))
+            if (there is not null && !FileNodes.IsDirectory(path))
             {
                 throw new CliException($"cannot overwrite non-directory {GoText.Quote(path)} with directory {GoText.Quote(_root)}");
             }
 
-            Directory.CreateDirectory(path);
-            File.SetUnixFileMode(path, entry.Mode);
-            _folders.Add((path, entry.ModificationTime));
+            FileNodes.CreateDirectory(path);
+            FileNodes.ChangeMode(path, entry.Mode);
+            _folders.Add((path, entry.Modified));
             return;
         }
 
-        if (isFolder)
+        if (there is { } old && S_ISDIR(old.stx_mode))
         {
             throw new CliException($"cannot overwrite directory {GoText.Quote(path)} with non-directory {GoText.Quote(_root)}");
         }
 
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        File.Delete(path);
-        switch (entry.EntryType)
+        FileNodes.CreateDirectory(Path.GetDirectoryName(path)!);
+        FileTree.Remove(path);
+        WriteNode(reader, entry, path);
+        if (FileNodes.TryReadLink(path) is null)
         {
-            case TarEntryType.SymbolicLink:
-                File.CreateSymbolicLink(path, entry.LinkName);
-                _links.Add(path);
+            FileNodes.ChangeMode(path, entry.Mode);
+        }
+        else
+        {
+            _links.Add(path);
+        }
+
+        FileNodes.ChangeTimes(path, entry.Modified);
+    }
+
+    private void WriteNode(ArchiveReader reader, ArchiveEntry entry, string path)
+    {
+        switch (entry.Type)
+        {
+            case ArchiveEntryType.SymbolicLink:
+                FileNodes.LinkSymbolically(entry.LinkName, path);
                 break;
-            case TarEntryType.HardLink:
-                Link(Resolve(entry.LinkName), path);
+            case ArchiveEntryType.HardLink:
+                FileNodes.Link(Resolve(entry.LinkName), path);
+                break;
+            case ArchiveEntryType.CharacterDevice or ArchiveEntryType.BlockDevice or ArchiveEntryType.Fifo:
+                FileNodes.Make(path, entry.FileType, LibCExtras.makedev(entry.Device.Major, entry.Device.Minor));
                 break;
             default:
-                entry.ExtractToFile(path, overwrite: false);
-                File.SetUnixFileMode(path, entry.Mode);
+                using (var file = FileNodes.Create(path))
+                {
+                    reader.CopyTo(file);
+                }
+
                 break;
         }
     }
@@ -140,15 +146,5 @@ internal sealed class FileArchive(CopyTarget target)
         }
 
         return path;
-    }
-
-    private static unsafe void Link(string existing, string path)
-    {
-        using CString from = new(existing);
-        using CString to = new(path);
-        if (link(from, to) != 0)
-        {
-            LinuxException.ThrowLast($"link {existing} {path}");
-        }
     }
 }

@@ -96,9 +96,9 @@ public sealed class ContainerFiles : IDisposable
             new TreeUnpacker(_root, folder, new UnpackOptions(keepsKinds, user is null ? null : (user.Uid, user.Gid))).Unpack(archive, cancellationToken);
             _tell("extract-to-dir");
         }
-        catch (InvalidDataException e)
+        catch (Exception e) when (Images.Decompression.IsDamage(e))
         {
-            throw new ContainerException($"the archive cannot be read, such as a long name with a line feed in it: {e.Message}", inner: e);
+            throw new ContainerException($"the archive cannot be read: {e.Message}", inner: e);
         }
         catch (IOException e) when (e.HResult == (int)Errno.EROFS)
         {

@@ -48,7 +48,7 @@ internal sealed class ContainerMaker(
             WorkingFolder = spec.Dir.Length > 0 ? spec.Dir : defaults?.WorkingDir is { Length: > 0 } folder ? folder : "/",
             User = user,
             Labels = new Dictionary<string, string>([.. (defaults?.Labels ?? new Dictionary<string, string>()).Where(l => !spec.Labels.ContainsKey(l.Key)), .. spec.Labels]),
-            Lower = string.Join(':', image.Config.RootFs.DiffIds.Select(LayerStore.Name).Reverse().Distinct()),
+            Lower = string.Join(':', image.MountedLayers.Select(LayerStore.Name).Reverse().Distinct()),
             Cgroup = Cgroups.PathOf(options.CgroupParent, id),
             StopSignal = StopSignal(spec, defaults),
         };
@@ -76,7 +76,7 @@ internal sealed class ContainerMaker(
     /// <summary>The image's file tree, for names of users and folders.</summary>
     public LayerView ViewOf(Container container) => ViewOf(images.Find(container.File.ImageId));
 
-    private LayerView ViewOf(ImageRecord? image) => new([.. image?.Config.RootFs.DiffIds.Select(images.Layers.PathOf) ?? []]);
+    private LayerView ViewOf(ImageRecord? image) => new([.. image?.MountedLayers.Select(images.Layers.PathOf) ?? []]);
 
     /// <summary>What depends on the network: namespace, hosts, name servers. Stored at once with the options that it follows from, where those are new.</summary>
     public static void Connect(Container container, Sandbox sandbox, HostOptions? host = null)

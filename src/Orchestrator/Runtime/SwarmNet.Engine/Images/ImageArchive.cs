@@ -1,4 +1,3 @@
-using System.Formats.Tar;
 using System.Text.Json;
 using SwarmNet.Linux;
 
@@ -8,18 +7,19 @@ namespace SwarmNet.Engine.Images;
 internal sealed class ImageArchive(string folder)
 {
     /// <summary>Unpacks the outer archive's files. Blocks.</summary>
-    public void Unpack(Stream archive, CancellationToken cancellationToken)
+    public void Unpack(string file, CancellationToken cancellationToken)
     {
         try
         {
-            using var reader = new TarReader(archive);
-            while (reader.GetNextEntry() is { } entry)
+            using var archive = Decompression.Open(File.OpenRead(file));
+            var reader = new ArchiveReader(archive);
+            while (reader.Next() is { } entry)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                Write(entry);
+                Write(reader, entry);
             }
         }
-        catch (Exception e) when (e is InvalidDataException or EndOfStreamException or FormatException)
+        catch (Exception e) when (Decompression.IsDamage(e))
         {
             throw new ImageException(ImageError.Invalid, $"the image archive is not a tar archive that can be read: {e.Message}", e);
         }
@@ -88,7 +88,7 @@ internal sealed class ImageArchive(string folder)
             : throw Invalid($"the manifest {descriptor.Digest} has no image for linux/{Platforms.GoArchitecture}");
     }
 
-    private bool HasBlob(OciDescriptor descriptor) => File.Exists(ScopedPath.Resolve(folder, BlobPath(descriptor.Digest), followLast: true));
+    private bool HasBlob(OciDescriptor descriptor) => Find(BlobPath(descriptor.Digest)) is not null;
 
     private byte[] ReadAll(string name)
     {
@@ -103,40 +103,33 @@ internal sealed class ImageArchive(string folder)
         return bytes;
     }
 
-    private FileStream? TryOpen(string name)
+    private FileStream? TryOpen(string name) => Find(name) is { } path ? FileNodes.OpenRead(path) : null;
+
+    private string? Find(string name)
     {
         var path = ScopedPath.Resolve(folder, name, followLast: true);
-        return File.Exists(path) ? new FileStream(path, FileMode.Open, FileAccess.Read) : null;
+        return FileNodes.TryGetStatus(path) is null || FileNodes.IsDirectory(path) ? null : path;
     }
 
     // Old archives share layers by symbolic links; reading resolves them within the folder.
-    private void Write(TarEntry entry)
+    private void Write(ArchiveReader reader, ArchiveEntry entry)
     {
         var path = ScopedPath.Resolve(folder, entry.Name, followLast: false);
-        if (path == folder)
+        if (path == folder || entry.Type is not (ArchiveEntryType.File or ArchiveEntryType.SymbolicLink or ArchiveEntryType.HardLink))
         {
             return;
         }
 
-        switch (entry.EntryType)
+        FileNodes.CreateDirectory(Path.GetDirectoryName(path)!);
+        FileTree.Remove(path);
+        if (entry.Type == ArchiveEntryType.File)
         {
-            case TarEntryType.Directory:
-                Directory.CreateDirectory(path);
-                break;
-            case TarEntryType.RegularFile or TarEntryType.V7RegularFile:
-                Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-                File.Delete(path);
-                using (var file = new FileStream(path, FileMode.CreateNew, FileAccess.Write))
-                {
-                    entry.DataStream?.CopyTo(file, 1 << 18);
-                }
-
-                break;
-            case TarEntryType.SymbolicLink:
-                Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-                File.Delete(path);
-                FileNodes.LinkSymbolically(entry.LinkName, path);
-                break;
+            using var file = FileNodes.Create(path);
+            reader.CopyTo(file);
+        }
+        else
+        {
+            FileNodes.LinkSymbolically(entry.Type == ArchiveEntryType.HardLink ? "/" + entry.LinkName : entry.LinkName, path);
         }
     }
 }

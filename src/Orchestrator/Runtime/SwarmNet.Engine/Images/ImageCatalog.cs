@@ -97,13 +97,13 @@ internal sealed partial class ImageCatalog
         Save(_images.Remove(image.Id));
         File.Delete(ConfigPath(image.Id));
         Manifests.Remove(image.Id);
-        return RemoveUnused(image.Config.RootFs.DiffIds);
+        return [.. RemoveUnused(image.MountedLayers).Intersect(image.Config.RootFs.DiffIds)];
     }
 
     /// <summary>Deletes and returns those of the layers that no image has.</summary>
     public List<string> RemoveUnused(IEnumerable<string> layers)
     {
-        var unused = layers.Except(_images.Values.SelectMany(image => image.Config.RootFs.DiffIds)).ToList();
+        var unused = layers.Except(_images.Values.SelectMany(image => image.MountedLayers)).ToList();
         unused.ForEach(Layers.Remove);
         return unused;
     }
@@ -144,9 +144,9 @@ internal sealed partial class ImageCatalog
         foreach (var (id, names) in repositories.Images)
         {
             // Without its layers an image cannot run: it is as if it had never been loaded.
-            if (configs.TryGetValue(id, out var json) && Record(id, json, names) is var record && record.Config.RootFs.DiffIds.All(Layers.Contains))
+            if (configs.TryGetValue(id, out var json) && ImageStore.ParseConfig(json).RootFs.DiffIds.All(Layers.Contains))
             {
-                images = images.SetItem(id, record);
+                images = images.SetItem(id, Record(id, json, names));
             }
             else
             {
@@ -157,7 +157,7 @@ internal sealed partial class ImageCatalog
         if (images.Count == repositories.Images.Count)
         {
             // What a pull or a load had brought when it was cut off. Where an image is damaged nobody knows which layers its containers use.
-            Layers.RemoveOthers(images.Values.SelectMany(image => image.Config.RootFs.DiffIds).ToHashSet(StringComparer.Ordinal));
+            Layers.RemoveOthers(images.Values.SelectMany(image => image.MountedLayers).ToHashSet(StringComparer.Ordinal));
         }
 
         return images;
@@ -173,7 +173,12 @@ internal sealed partial class ImageCatalog
     {
         var config = ImageStore.ParseConfig(json);
         var sizes = config.RootFs.DiffIds.Select(Layers.SizeBytes).ToList();
-        return new ImageRecord(id, names.RepoTags, names.RepoDigests, sizes.Sum(), config, json) { LayerBytes = sizes, Parent = names.Parent ?? "" };
+        return new ImageRecord(id, names.RepoTags, names.RepoDigests, sizes.Sum(), config, json)
+        {
+            LayerBytes = sizes,
+            Parent = names.Parent ?? "",
+            MountedLayers = Layers.Stack(config.RootFs.DiffIds),
+        };
     }
 
     private void Save(Snapshot images)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using SwarmNet.Linux;
 using Tmds.Linux;
 using static SwarmNet.Linux.LibCExtras;
@@ -77,7 +78,7 @@ internal static unsafe class ImageFolderCopy
 
         if (S_ISLNK(status.stx_mode))
         {
-            using CString text = new(new FileInfo(source).LinkTarget);
+            using CString text = new(FileNodes.TryReadLink(source));
             if (symlinkat(text, target.Number, path) != 0)
             {
                 return NullWhenTaken("symlink", name);
@@ -117,11 +118,10 @@ internal static unsafe class ImageFolderCopy
 
         try
         {
-            using (var content = File.OpenHandle(source))
             using (var copy = new FileStream(new Microsoft.Win32.SafeHandles.SafeFileHandle(file.Number, ownsHandle: false), FileAccess.Write, 0))
-            using (var reader = new FileStream(content, FileAccess.Read, 0))
+            using (var reader = FileNodes.OpenRead(source))
             {
-                reader.CopyTo(copy, 1 << 18);
+                CopyData(reader, copy);
             }
 
             SetOwner(file, source, status);
@@ -142,23 +142,35 @@ internal static unsafe class ImageFolderCopy
         }
     }
 
+    /// <summary>Holes stay holes, so that a sparse file cannot fill the disk.</summary>
+    private static void CopyData(FileStream source, FileStream target)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(1 << 18);
+        var offset = 0L;
+        while (SparseFile.FindData(source.SafeFileHandle, offset) is { } data
+            && RandomAccess.Read(source.SafeFileHandle, buffer, data) is > 0 and var count)
+        {
+            RandomAccess.Write(target.SafeFileHandle, buffer.AsSpan(0, count), data);
+            offset = data + count;
+        }
+
+        ArrayPool<byte>.Shared.Return(buffer);
+        target.SetLength(source.Length);
+    }
+
     /// <summary>Owner first: changing it takes the set-user-id bit and the capabilities away.</summary>
     private static void SetOwner(FileDescriptor file, string source, in statx status)
     {
         Check(fchown(file.Number, status.stx_uid, status.stx_gid), "fchown", source);
         Check(fchmod(file.Number, (ushort)(status.stx_mode & ModeBits)), "fchmod", source);
-        foreach (var name in FileNodes.ListAttributes(source))
+        ArchivedAttributes.Apply(ArchivedAttributes.Read(source), (name, value) =>
         {
-            // trusted.* is the overlay's own.
-            if ((name == "security.capability" || name.StartsWith("user.", StringComparison.Ordinal)) && FileNodes.TryGetAttribute(source, name) is { } value)
+            using CString key = new(name);
+            fixed (byte* at = value)
             {
-                using CString key = new(name);
-                fixed (byte* at = value)
-                {
-                    Check(fsetxattr(file.Number, key, at, (nuint)value.Length, 0), "fsetxattr", source);
-                }
+                Check(fsetxattr(file.Number, key, at, (nuint)value.Length, 0), "fsetxattr", source);
             }
-        }
+        });
 
         var times = stackalloc[] { Time(status), Time(status) };
         Check(futimens(file.Number, times), "futimens", source);

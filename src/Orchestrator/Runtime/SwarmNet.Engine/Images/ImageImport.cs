@@ -43,11 +43,7 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
     {
         Directory.CreateDirectory(_folder, LayerStore.OwnerOnly);
         var archive = new ImageArchive(_folder);
-        using (var outer = LayerStore.Decompress(File.OpenRead(ArchivePath)))
-        {
-            archive.Unpack(outer, cancellationToken);
-        }
-
+        archive.Unpack(ArchivePath, cancellationToken);
         File.Delete(ArchivePath);
         var loaded = new List<LoadedImage>();
         foreach (var image in archive.Images())

@@ -20,6 +20,9 @@ public sealed record ImageRecord(
 
     /// <summary>The image of the container that it was made from; empty when it was made elsewhere.</summary>
     public string Parent { get; init; } = "";
+
+    /// <summary>See <see cref="LayerStore.Stack"/>.</summary>
+    internal IReadOnlyList<string> MountedLayers { get; init; } = [];
 }
 
 /// <summary>One line of what <c>load</c> answers.</summary>

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Text;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Images;
 
@@ -42,7 +43,7 @@ internal sealed class LayerArchive : ForwardStream
             _rest -= count;
             return count > 0 ? count : throw LayerStore.Changed(_diffId);
         }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or EndOfStreamException or InvalidDataException)
+        catch (Exception e) when (e is LinuxException { Errno: Errno.ENOENT or Errno.ENOTDIR or Errno.ELOOP } or EndOfStreamException or InvalidDataException)
         {
             // Somebody has removed the image, or parts of it.
             throw LayerStore.Changed(_diffId);
@@ -64,14 +65,16 @@ internal sealed class LayerArchive : ForwardStream
     private bool Next()
     {
         Leave();
-        switch (_parts.BaseStream.ReadByte())
+        var kind = _parts.BaseStream.ReadByte();
+        switch (kind)
         {
             case LayerRecord.Bytes:
                 (_part, _rest) = (_parts.BaseStream, _parts.Read7BitEncodedInt());
                 return true;
-            case LayerRecord.File:
-                _part = new FileStream(_folder + _parts.ReadString(), FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
+            case LayerRecord.File or LayerRecord.Extent:
+                _part = FileNodes.OpenRead(_folder + PathEncoding.GetString(_parts.ReadBytes(_parts.Read7BitEncodedInt())));
                 _rest = _parts.Read7BitEncodedInt64();
+                _part.Position = kind == LayerRecord.Extent ? _parts.Read7BitEncodedInt64() : 0;
                 return true;
             case -1:
                 return false;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Text;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Images;
 
@@ -16,6 +17,9 @@ internal sealed class LayerRecord : ForwardStream
 
     /// <summary>A part that is a file of the layer.</summary>
     public const byte File = 1;
+
+    /// <summary>As <see cref="File"/>, followed by an offset: a part of a sparse file.</summary>
+    public const byte Extent = 2;
 
     private readonly Stream _archive;
     private readonly FileStream _file;
@@ -52,25 +56,25 @@ internal sealed class LayerRecord : ForwardStream
     }
 
     /// <summary>Copies a file's content out of the archive.</summary>
-    /// <param name="content">It, as the archive's reader gives it.</param>
+    /// <param name="reader">The archive's reader, at the file.</param>
     /// <param name="target">Where it goes.</param>
     /// <param name="path">The file's path in the layer.</param>
-    public void Copy(Stream content, FileStream target, string path)
+    public void Copy(ArchiveReader reader, FileStream target, string path)
     {
-        var start = _length;
         _isInFile = true;
-        content.CopyTo(target, 1 << 18);
+        reader.CopyTo(target);
         _isInFile = false;
-        if (_length - start != target.Length)
+        var name = PathEncoding.GetBytes(path);
+        foreach (var (offset, length) in reader.Extents)
         {
-            throw new InvalidOperationException($"the archive's reader took {_length - start} bytes for a file of {target.Length}");
-        }
-
-        if (target.Length > 0)
-        {
-            _parts.Write(File);
-            _parts.Write(path);
-            _parts.Write7BitEncodedInt64(target.Length);
+            _parts.Write(offset == 0 ? File : Extent);
+            _parts.Write7BitEncodedInt(name.Length);
+            _parts.Write(name);
+            _parts.Write7BitEncodedInt64(length);
+            if (offset != 0)
+            {
+                _parts.Write7BitEncodedInt64(offset);
+            }
         }
     }
 

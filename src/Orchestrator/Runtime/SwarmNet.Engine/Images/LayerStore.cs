@@ -19,6 +19,7 @@ internal sealed class LayerStore
     private const string SizeSuffix = ".size";
     private const string RecordSuffix = ".record";
     private const string BlobsSuffix = ".blobs";
+    private const string ImpliedSuffix = ".implied";
     private const int MostBlobs = 16;
 
     private readonly Lock _placing = new();
@@ -74,7 +75,7 @@ internal sealed class LayerStore
         Directory.CreateDirectory(incoming, (UnixFileMode)0x1ED);
         try
         {
-            using var record = new LayerRecord(Decompress(archive), incoming + RecordSuffix);
+            using var record = new LayerRecord(Decompression.Open(archive), incoming + RecordSuffix);
             using var content = new HashingStream(record);
             var unpacker = new LayerUnpacker(incoming, record);
             unpacker.Unpack(content, cancellationToken);
@@ -86,17 +87,50 @@ internal sealed class LayerStore
 
             record.Complete();
             DurableFile.SyncTree(incoming); // before anything says that the layer is whole
-            Place(incoming, diffId, unpacker.SizeBytes, record.IsWhole);
+            Place(incoming, diffId, unpacker.SizeBytes, record.IsWhole, string.Join('\0', unpacker.Implied));
             return diffId;
         }
-        catch (InvalidDataException e)
+        catch (Exception e) when (Decompression.IsDamage(e))
         {
-            throw new ImageException(ImageError.Invalid, $"a layer cannot be decompressed: {e.Message}", e);
+            throw new ImageException(ImageError.Invalid, $"a layer is not a tar archive that can be read: {e.Message}", e);
         }
         finally
         {
             FileTree.Remove(incoming);
             File.Delete(incoming + RecordSuffix);
+        }
+    }
+
+    /// <summary>
+    /// The layers to mount for an image, lowest first: its own, and one more if it has none or if <see cref="ImpliedDirectories"/> need a
+    /// correction. That one is created here, and has no archive.
+    /// </summary>
+    public IReadOnlyList<string> Stack(IReadOnlyList<string> diffIds)
+    {
+        var extra = ImageStore.Digest(Encoding.ASCII.GetBytes("directories " + string.Join(' ', diffIds)));
+        if (Contains(extra))
+        {
+            return [.. diffIds, extra];
+        }
+
+        var plan = new ImpliedDirectories([.. diffIds.Select(PathOf)], [.. diffIds.Select(Implied)]).Plan();
+        if (plan.Count == 0 && diffIds.Count > 0)
+        {
+            return diffIds;
+        }
+
+        var incoming = Path.Combine(Folder, Incoming + Guid.NewGuid().ToString("N"));
+        try
+        {
+            FileNodes.CreateDirectory(incoming);
+            ImpliedDirectories.Write(plan, incoming);
+            DurableFile.SyncTree(incoming);
+            Place(incoming, extra, 0, isRecorded: false, "");
+            return [.. diffIds, extra];
+        }
+        finally
+        {
+            FileTree.Remove(incoming);
         }
     }
 
@@ -143,7 +177,7 @@ internal sealed class LayerStore
     public static ImageException Changed(string diffId) =>
         new(ImageError.Conflict, $"the files of layer {diffId} are not what they were: pull or load its image again, if need be after removing it");
 
-    private void Place(string incoming, string diffId, long bytes, bool isRecorded)
+    private void Place(string incoming, string diffId, long bytes, bool isRecorded, string implied)
     {
         // A pull and a load may bring the same layer at the same time.
         lock (_placing)
@@ -157,6 +191,11 @@ internal sealed class LayerStore
                     if (isRecorded)
                     {
                         File.Move(incoming + RecordSuffix, RecordPath(diffId));
+                    }
+
+                    if (implied.Length > 0)
+                    {
+                        DurableFile.Replace(PathOf(diffId) + ImpliedSuffix, PathEncoding.GetBytes(implied), DurableFile.Public);
                     }
 
                     Directory.Move(incoming, PathOf(diffId));
@@ -218,19 +257,8 @@ internal sealed class LayerStore
         }
     }
 
-    /// <summary>The archive's uncompressed bytes, by what it begins with.</summary>
-    public static Stream Decompress(Stream archive)
-    {
-        var magic = new byte[4];
-        var count = archive.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false);
-        var whole = new StreamWithHead(magic.AsMemory(0, count), archive);
-        return magic.AsSpan(0, count) switch
-        {
-            [0x1f, 0x8b, ..] => new GZipStream(whole, CompressionMode.Decompress),
-            [0x28, 0xb5, 0x2f, 0xfd] => new ZstdSharp.DecompressionStream(whole, leaveOpen: false),
-            _ => whole,
-        };
-    }
+    private HashSet<string> Implied(string diffId) => !File.Exists(PathOf(diffId) + ImpliedSuffix) ? []
+        : [.. PathEncoding.GetString(File.ReadAllBytes(PathOf(diffId) + ImpliedSuffix)).Split('\0', StringSplitOptions.RemoveEmptyEntries)];
 
     private string SizePath(string diffId) => PathOf(diffId) + SizeSuffix;
 
@@ -240,7 +268,7 @@ internal sealed class LayerStore
 
     private static void Delete(string layer)
     {
-        foreach (var suffix in (string[])[SizeSuffix, RecordSuffix, BlobsSuffix])
+        foreach (var suffix in (string[])[SizeSuffix, RecordSuffix, BlobsSuffix, ImpliedSuffix])
         {
             File.Delete(layer + suffix);
         }

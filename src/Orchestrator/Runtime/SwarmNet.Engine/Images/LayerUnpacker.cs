@@ -1,6 +1,5 @@
-using System.Formats.Tar;
-using System.Text;
 using SwarmNet.Linux;
+using Tmds.Linux;
 using static SwarmNet.Linux.LibCExtras;
 using static Tmds.Linux.LibC;
 
@@ -11,151 +10,212 @@ namespace SwarmNet.Engine.Images;
 /// <c>.wh.name</c> becomes the character device 0:0 <c>name</c>, an opaque marker the attribute <c>trusted.overlay.opaque</c>.
 /// Keeps owners, modes, times, hard links, devices and attributes. Writes nothing outside the folder, whatever the archive says.
 /// </summary>
+/// <remarks>Paths are in <see cref="PathEncoding"/>. <c>System.IO</c> would open another file than the one that was checked.</remarks>
 /// <param name="root">The folder.</param>
 /// <param name="record">Is told which bytes of the archive become which file.</param>
 internal sealed class LayerUnpacker(string root, LayerRecord record)
 {
     private const string WhiteoutPrefix = ".wh.";
     private const string OpaqueMarker = ".wh..wh..opq";
-    internal const string AttributePrefix = "SCHILY.xattr.";
-    private const UnixFileMode FolderMode = (UnixFileMode)0x1ED; // 0755
 
     // Writing into a folder changes its time, so folders get theirs at the end.
     private readonly List<(string Path, DateTimeOffset Time)> _folderTimes = [];
+    private readonly HashSet<string> _whiteouts = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _implied = new(StringComparer.Ordinal);
 
     /// <summary>Bytes of all regular files so far.</summary>
     public long SizeBytes { get; private set; }
 
-    /// <summary>Unpacks <paramref name="archive"/>, which is read to its last entry. Blocks.</summary>
-    /// <exception cref="ImageException">The archive is damaged, or names something impossible.</exception>
-    public void Unpack(Stream archive, CancellationToken cancellationToken)
+    /// <summary>Paths in the layer of the directories that have no entry of their own.</summary>
+    public IEnumerable<string> Implied => _implied.Select(path => path[root.Length..]);
+
+    /// <summary>Sets owner, attributes and mode in this order, because a change of owner drops capabilities and set-id bits.</summary>
+    public static void SetMetadata(string path, uint uid, uint gid, ushort mode, IEnumerable<KeyValuePair<string, byte[]>> attributes)
     {
-        try
+        // A hard link can name a symbolic link, or a file whose capabilities are not repeated in the link's entry.
+        var status = FileNodes.TryGetStatus(path)!.Value;
+        if (status.stx_uid != uid || status.stx_gid != gid)
         {
-            using var reader = new TarReader(archive, leaveOpen: true);
-            while (reader.GetNextEntry() is { } entry)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                Write(entry);
-            }
-        }
-        catch (Exception e) when (e is InvalidDataException or EndOfStreamException or FormatException or NotSupportedException)
-        {
-            throw new ImageException(ImageError.Invalid, $"a layer is not a tar archive that can be read: {e.Message}", e);
+            FileNodes.ChangeOwner(path, uid, gid);
         }
 
-        foreach (var (path, time) in Enumerable.Reverse(_folderTimes))
+        ArchivedAttributes.Apply(attributes, (name, value) => FileNodes.SetAttribute(path, name, value));
+        if (!S_ISLNK(status.stx_mode))
+        {
+            FileNodes.ChangeMode(path, mode);
+        }
+    }
+
+    /// <summary>Unpacks <paramref name="archive"/>, which is read to its last entry. Blocks.</summary>
+    /// <exception cref="InvalidDataException">The archive is damaged.</exception>
+    /// <exception cref="ImageException">It names something impossible.</exception>
+    public void Unpack(Stream archive, CancellationToken cancellationToken)
+    {
+        var reader = new ArchiveReader(archive);
+        while (reader.Next() is { } entry)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            Write(reader, entry);
+        }
+
+        foreach (var (path, time) in _folderTimes)
         {
             // A later entry may have put a link, which can lead anywhere, or a file in the place of a folder on the way.
-            if (Directory.Exists(path) && ScopedPath.Resolve(root, path[root.Length..], followLast: true) == path)
+            if (IsFolder(FileNodes.TryGetStatus(path)) && ScopedPath.Resolve(root, path[root.Length..], followLast: true) == path)
             {
                 FileNodes.ChangeTimes(path, time);
             }
         }
     }
 
-    private void Write(TarEntry entry)
+    private static bool IsFolder(statx? status) => status is { } there && S_ISDIR(there.stx_mode);
+
+    private static void MakeOpaque(string folder) => FileNodes.SetAttribute(folder, "trusted.overlay.opaque", "y"u8);
+
+    // As in Docker, ".." is removed from the text before any link is followed.
+    private string Resolve(string name) => ScopedPath.Resolve(root, Path.GetFullPath("/" + name), followLast: false);
+
+    private void Write(ArchiveReader reader, ArchiveEntry entry)
     {
-        if (entry.EntryType is TarEntryType.GlobalExtendedAttributes)
+        var path = Resolve(entry.Name);
+        if (path != root)
         {
-            return;
-        }
-
-        var path = ScopedPath.Resolve(root, entry.Name, followLast: false);
-        if (path == root)
-        {
-            WriteOwner(root, entry);
-            return;
-        }
-
-        var parent = Path.GetDirectoryName(path)!;
-        Directory.CreateDirectory(parent, FolderMode);
-        var name = Path.GetFileName(path);
-        if (name.StartsWith(WhiteoutPrefix, StringComparison.Ordinal))
-        {
-            WriteWhiteout(parent, name);
-            return;
-        }
-
-        if (WriteNode(entry, path))
-        {
-            WriteOwner(path, entry);
-        }
-    }
-
-    private void WriteWhiteout(string parent, string name)
-    {
-        if (name == OpaqueMarker)
-        {
-            FileNodes.SetAttribute(parent, "trusted.overlay.opaque", "y"u8);
-        }
-        else if (!name.StartsWith(WhiteoutPrefix + WhiteoutPrefix, StringComparison.Ordinal))
-        {
-            var path = Path.Combine(parent, name[WhiteoutPrefix.Length..]);
-            if (path == parent || Path.GetFileName(path) is ".." or ".")
+            var (parent, name) = (Path.GetDirectoryName(path)!, Path.GetFileName(path));
+            MakeParents(parent);
+            if (name.StartsWith(WhiteoutPrefix, StringComparison.Ordinal))
             {
-                throw new ImageException(ImageError.Invalid, $"a layer has the whiteout {name}, which names no file");
+                WriteWhiteout(parent, name);
+                return;
             }
 
-            Clear(path);
-            FileNodes.Make(path, S_IFCHR);
+            WriteNode(reader, entry, path);
+        }
+        else if (entry.Type != ArchiveEntryType.Directory)
+        {
+            return;
+        }
+
+        _implied.Remove(path);
+        SetMetadata(path, entry.Uid, entry.Gid, entry.Mode, entry.Attributes);
+        if (entry.Type == ArchiveEntryType.Directory)
+        {
+            _folderTimes.Add((path, entry.Modified));
+        }
+        else
+        {
+            FileNodes.ChangeTimes(path, entry.Modified);
         }
     }
 
-    /// <summary>False when the entry shares its inode, owner and mode with another.</summary>
-    private bool WriteNode(TarEntry entry, string path)
+    private void MakeParents(string folder)
     {
-        switch (entry.EntryType)
+        var missing = new Stack<string>();
+        for (; folder != root && !IsFolder(FileNodes.TryGetStatus(folder)); folder = Path.GetDirectoryName(folder)!)
         {
-            case TarEntryType.Directory:
-                if (!Directory.Exists(path) || new FileInfo(path).LinkTarget is not null)
+            missing.Push(folder);
+        }
+
+        foreach (var path in missing)
+        {
+            if (!_whiteouts.Contains(path))
+            {
+                _implied.Add(FileNodes.TryGetStatus(path) is null ? path
+                    : throw new ImageException(ImageError.Invalid, $"a layer has files in {path[root.Length..]}, which is not a directory"));
+            }
+
+            MakeFolder(path);
+            SetMetadata(path, 0, 0, 0x1ED, []);
+        }
+    }
+
+    private void MakeFolder(string path)
+    {
+        var isDeletedBelow = _whiteouts.Contains(path);
+        Clear(path);
+        FileNodes.CreateDirectory(path);
+        if (isDeletedBelow)
+        {
+            MakeOpaque(path);
+        }
+    }
+
+    // A whiteout hides only what lower layers have, wherever it stands in the archive.
+    private void WriteWhiteout(string parent, string name)
+    {
+        var hidden = name[WhiteoutPrefix.Length..];
+        if (name == OpaqueMarker)
+        {
+            MakeOpaque(parent);
+        }
+        else if (hidden is "" or "." or "..")
+        {
+            throw new ImageException(ImageError.Invalid, $"a layer has the whiteout {name}, which names no file");
+        }
+        else if (!hidden.StartsWith(WhiteoutPrefix, StringComparison.Ordinal))
+        {
+            var path = $"{parent}/{hidden}";
+            var own = FileNodes.TryGetStatus(path);
+            if (own is null)
+            {
+                FileNodes.Make(path, S_IFCHR);
+                _whiteouts.Add(path);
+            }
+            else if (IsFolder(own))
+            {
+                MakeOpaque(path);
+                _implied.Remove(path);
+            }
+        }
+    }
+
+    private void WriteNode(ArchiveReader reader, ArchiveEntry entry, string path)
+    {
+        switch (entry.Type)
+        {
+            case ArchiveEntryType.Directory:
+                if (!IsFolder(FileNodes.TryGetStatus(path)))
                 {
-                    Clear(path);
-                    Directory.CreateDirectory(path, FolderMode);
+                    MakeFolder(path);
                 }
 
-                return true;
-            case TarEntryType.RegularFile or TarEntryType.V7RegularFile or TarEntryType.ContiguousFile:
+                break;
+            case ArchiveEntryType.File:
                 Clear(path);
-                using (var file = new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, 1))
+                using (var file = FileNodes.Create(path))
                 {
-                    if (entry.DataStream is { } content)
-                    {
-                        record.Copy(content, file, path[root.Length..]);
-                    }
-
-                    SizeBytes += file.Length;
+                    record.Copy(reader, file, path[root.Length..]);
                 }
 
-                return true;
-            case TarEntryType.SymbolicLink:
+                SizeBytes += entry.Size;
+                break;
+            case ArchiveEntryType.SymbolicLink:
                 Clear(path);
                 FileNodes.LinkSymbolically(entry.LinkName, path);
-                return true;
-            case TarEntryType.HardLink:
-                var existing = ScopedPath.Resolve(root, entry.LinkName, followLast: false);
-                if (existing != path)
+                break;
+            case ArchiveEntryType.HardLink:
+                if (Resolve(entry.LinkName) is var existing && (existing != path || FileNodes.TryGetStatus(path) is null))
                 {
                     Clear(path);
                     FileNodes.Link(existing, path);
                 }
 
-                return false;
-            case TarEntryType.CharacterDevice or TarEntryType.BlockDevice or TarEntryType.Fifo:
+                break;
+            case ArchiveEntryType.CharacterDevice or ArchiveEntryType.BlockDevice or ArchiveEntryType.Fifo:
                 Clear(path);
-                MakeNode((PosixTarEntry)entry, path);
-                return true;
+                FileNodes.Make(path, entry.FileType, makedev(entry.Device.Major, entry.Device.Minor));
+                break;
             default:
-                throw new ImageException(ImageError.Invalid, $"a layer has an entry of type {entry.EntryType} ({entry.Name}), which no image should have");
+                throw new ImageException(ImageError.Invalid, $"unhandled tar header type {(int)entry.Type} in a layer ({entry.Name})");
         }
     }
 
     // What is there came out of this very archive.
     private void Clear(string path)
     {
+        _whiteouts.Remove(path);
         if (FileNodes.TryGetStatus(path) is { } there)
         {
-            if (S_ISREG(there.stx_mode) || S_ISDIR(there.stx_mode))
+            if ((S_ISREG(there.stx_mode) && there.stx_size > 0) || (S_ISDIR(there.stx_mode) && FileNodes.List(path).Count > 0))
             {
                 record.Break();
             }
@@ -163,58 +223,4 @@ internal sealed class LayerUnpacker(string root, LayerRecord record)
             FileTree.Remove(path);
         }
     }
-
-    private static void MakeNode(PosixTarEntry entry, string path)
-    {
-        var type = entry.EntryType switch
-        {
-            TarEntryType.CharacterDevice => S_IFCHR,
-            TarEntryType.BlockDevice => S_IFBLK,
-            _ => S_IFIFO,
-        };
-        var device = type == S_IFIFO ? 0 : makedev((uint)entry.DeviceMajor, (uint)entry.DeviceMinor);
-        FileNodes.Make(path, type, device);
-    }
-
-    private void WriteOwner(string path, TarEntry entry)
-    {
-        FileNodes.ChangeOwner(path, (uint)entry.Uid, (uint)entry.Gid);
-        if (entry.EntryType != TarEntryType.SymbolicLink)
-        {
-            FileNodes.ChangeMode(path, (ushort)entry.Mode);
-        }
-
-        foreach (var (name, value) in Attributes(entry))
-        {
-            FileNodes.SetAttribute(path, name, value);
-        }
-
-        if (entry.EntryType == TarEntryType.Directory)
-        {
-            _folderTimes.Add((path, entry.ModificationTime));
-        }
-        else
-        {
-            FileNodes.ChangeTimes(path, entry.ModificationTime);
-        }
-    }
-
-    /// <summary>Extended attributes that an archive may give a file.</summary>
-    /// <exception cref="ImageException">One that the archive's reader has damaged.</exception>
-    internal static IEnumerable<(string Name, byte[] Value)> Attributes(TarEntry entry) =>
-        from attribute in (entry as PaxTarEntry)?.ExtendedAttributes ?? new Dictionary<string, string>()
-        where attribute.Key.StartsWith(AttributePrefix, StringComparison.Ordinal)
-        let name = attribute.Key[AttributePrefix.Length..]
-        where IsKept(name)
-        select (name, AttributeBytes(name, attribute.Value));
-
-    /// <summary>trusted.* belongs to overlayfs: a layer must not make its own whiteouts or redirects.</summary>
-    internal static bool IsKept(string attribute) => attribute == "security.capability" || attribute.StartsWith("user.", StringComparison.Ordinal);
-
-    // The reader decodes records as UTF-8, but a capability is binary: one with a byte above 0x7f (for example setuid's)
-    // arrives damaged, and is refused rather than written wrong.
-    private static byte[] AttributeBytes(string name, string value) =>
-        name != "security.capability" || !value.Contains('\uFFFD', StringComparison.Ordinal)
-            ? Encoding.UTF8.GetBytes(value)
-            : throw new ImageException(ImageError.Invalid, "a layer has a file capability that this tar reader cannot read (bytes above 0x7f)");
 }

@@ -27,20 +27,21 @@ internal sealed class LayerView(IReadOnlyList<string> layers)
         }
 
         var status = FileNodes.TryGetStatus(file)!.Value;
-        return S_ISREG(status.stx_mode) && status.stx_size <= MaxTextBytes
-            ? File.ReadAllText(file)
+        using var text = S_ISREG(status.stx_mode) && status.stx_size <= MaxTextBytes
+            ? new StreamReader(FileNodes.OpenRead(file))
             : throw new ImageException(ImageError.Invalid, $"{path} of the image is no file of at most 1 MiB");
+        return text.ReadToEnd();
     }
 
     /// <summary>The path free of links when the image has a folder there; null otherwise.</summary>
-    public string? FindFolder(string path) => Find(path) is var (canonical, file) && file is not null && Directory.Exists(file) ? canonical : null;
+    public string? FindFolder(string path) => Find(path) is var (canonical, file) && file is not null && FileNodes.IsDirectory(file) ? canonical : null;
 
     /// <summary>The path free of links, whether the image has something there or not.</summary>
     public string Resolve(string path) => Find(path).Canonical;
 
     /// <summary>The names in a folder, its path free of links; those of lower layers that do not show among them, which <see cref="Locate"/> knows.</summary>
     public IEnumerable<string> List(string folder) =>
-        layers.Select(layer => layer + folder).Where(Directory.Exists).SelectMany(Directory.EnumerateFileSystemEntries).Select(path => Path.GetFileName(path)!).Distinct();
+        layers.Select(layer => layer + folder).Where(FileNodes.IsDirectory).SelectMany(FileNodes.List).Distinct();
 
     /// <summary>Where on this host the entry is that shows at a path free of links; null when there is none.</summary>
     public string? Locate(string path) => Lookup([.. Names(path)]);
@@ -49,7 +50,6 @@ internal sealed class LayerView(IReadOnlyList<string> layers)
     {
         var todo = new Stack<string>(Names(path).Reverse());
         var done = new List<string>();
-        string? file = layers.Count > 0 ? layers[^1] : null;
         var links = 0;
         while (todo.TryPop(out var name))
         {
@@ -60,15 +60,14 @@ internal sealed class LayerView(IReadOnlyList<string> layers)
             }
 
             done.Add(name);
-            file = Lookup(done);
-            if (file is not null && FileNodes.TryGetStatus(file) is { } status && S_ISLNK(status.stx_mode))
+            if (Lookup(done) is { } file && FileNodes.TryGetStatus(file) is { } status && S_ISLNK(status.stx_mode))
             {
                 if (++links > MaxLinks)
                 {
                     return ("", null);
                 }
 
-                var target = new FileInfo(file).LinkTarget!;
+                var target = FileNodes.TryReadLink(file)!;
                 done.RemoveAt(done.Count - 1);
                 if (target.StartsWith('/'))
                 {
@@ -82,7 +81,7 @@ internal sealed class LayerView(IReadOnlyList<string> layers)
             }
         }
 
-        return ("/" + string.Join('/', done), done.Count == 0 ? layers.Count > 0 ? layers[^1] : null : file);
+        return ("/" + string.Join('/', done), Lookup(done));
     }
 
     private static IEnumerable<string> Names(string path) => path.Split('/').Where(n => n.Length > 0 && n != ".");
@@ -92,7 +91,7 @@ internal sealed class LayerView(IReadOnlyList<string> layers)
     {
         for (var i = layers.Count - 1; i >= 0; i--)
         {
-            var path = layers[i];
+            var (path, isOpaque) = (layers[i], false);
             for (var n = 0; n < names.Count; n++)
             {
                 path += "/" + names[n];
@@ -117,11 +116,13 @@ internal sealed class LayerView(IReadOnlyList<string> layers)
                     return null;
                 }
 
-                // What lower layers have in an opaque folder does not show. Its own entry, one step on, still does.
-                if (FileNodes.TryGetAttribute(path, "trusted.overlay.opaque") is [(byte)'y'] && FileNodes.TryGetStatus(path + "/" + names[n + 1]) is null)
-                {
-                    return null;
-                }
+                // What lower layers have in an opaque folder does not show.
+                isOpaque |= FileNodes.TryGetAttribute(path, "trusted.overlay.opaque") is [(byte)'y'];
+            }
+
+            if (isOpaque || names.Count == 0)
+            {
+                return isOpaque ? null : path;
             }
         }
 

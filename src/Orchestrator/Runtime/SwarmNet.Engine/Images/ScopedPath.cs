@@ -1,3 +1,5 @@
+using SwarmNet.Linux;
+
 namespace SwarmNet.Engine.Images;
 
 /// <summary>
@@ -7,14 +9,20 @@ namespace SwarmNet.Engine.Images;
 internal static class ScopedPath
 {
     private const int MaxLinks = 40;
+    private const int MaxPathLength = 4096;
 
     /// <summary>
     /// The absolute host path of <paramref name="path"/> under <paramref name="root"/>. Links in the parent folders are followed,
     /// the last name only when <paramref name="followLast"/>. Names that do not exist stand for themselves.
     /// </summary>
-    /// <exception cref="ImageException">More than 40 links: a loop.</exception>
+    /// <exception cref="ImageException">More than 40 links, which is a loop, or more than 4096 characters.</exception>
     public static string Resolve(string root, string path, bool followLast)
     {
+        if (path.Length > MaxPathLength)
+        {
+            throw new ImageException(ImageError.Invalid, $"the path {path[..64]}… has more than {MaxPathLength} characters");
+        }
+
         var todo = new Stack<string>();
         Push(todo, path);
         var done = new List<string>();
@@ -37,7 +45,7 @@ internal static class ScopedPath
                 break;
             }
 
-            if (new FileInfo(Join(root, done)).LinkTarget is { } target)
+            if (FileNodes.TryReadLink(Join(root, done)) is { } target)
             {
                 if (++links > MaxLinks)
                 {

@@ -1,7 +1,5 @@
-using System.Formats.Tar;
 using SwarmNet.Engine.Images;
 using SwarmNet.Linux;
-using Tmds.Linux;
 using static SwarmNet.Linux.LibCExtras;
 using static Tmds.Linux.LibC;
 
@@ -22,15 +20,15 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
     /// <summary>Reads the archive to its end; plain, gzip or zstd. Blocks.</summary>
     public void Unpack(Stream archive, CancellationToken cancellationToken)
     {
-        using var content = LayerStore.Decompress(archive);
-        using var reader = new TarReader(content, leaveOpen: true);
-        while (reader.GetNextEntry() is { } entry)
+        using var content = Decompression.Open(archive);
+        var reader = new ArchiveReader(content);
+        while (reader.Next() is { } entry)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (entry.EntryType is not TarEntryType.GlobalExtendedAttributes && PathOf(entry.Name) is var path && path != folder)
+            if (PathOf(entry.Name) is var path && path != folder)
             {
                 using var above = tree.OpenFolder(Path.GetDirectoryName(path)!);
-                Write(entry, path, $"{above.Path}/{Path.GetFileName(path)}");
+                Write(reader, entry, path, $"{above.Path}/{Path.GetFileName(path)}");
             }
         }
 
@@ -50,12 +48,13 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
             : names.Length == 0 ? folder : folder.TrimEnd('/') + "/" + string.Join('/', names);
     }
 
+    /// <param name="reader">The archive.</param>
     /// <param name="entry">What to write.</param>
     /// <param name="path">Its path in the container.</param>
     /// <param name="place">The same by the descriptor of its folder, for calls that follow no link at the end.</param>
-    private void Write(TarEntry entry, string path, string place)
+    private void Write(ArchiveReader reader, ArchiveEntry entry, string path, string place)
     {
-        var isFolder = entry.EntryType == TarEntryType.Directory;
+        var isFolder = entry.Type == ArchiveEntryType.Directory;
         var there = FileNodes.TryGetStatus(place);
         if (there is { } old)
         {
@@ -77,23 +76,23 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
             }
         }
 
-        switch (entry.EntryType)
+        switch (entry.Type)
         {
-            case TarEntryType.Directory:
+            case ArchiveEntryType.Directory:
                 if (there is null)
                 {
-                    Directory.CreateDirectory(place);
+                    FileNodes.CreateDirectory(place);
                 }
 
-                _folderTimes.Add((path, entry.ModificationTime));
+                _folderTimes.Add((path, entry.Modified));
                 break;
-            case TarEntryType.RegularFile or TarEntryType.V7RegularFile or TarEntryType.ContiguousFile:
-                WriteFile(entry, place);
+            case ArchiveEntryType.File:
+                WriteFile(reader, entry, place);
                 return;
-            case TarEntryType.SymbolicLink:
+            case ArchiveEntryType.SymbolicLink:
                 FileNodes.LinkSymbolically(entry.LinkName, place);
                 break;
-            case TarEntryType.HardLink:
+            case ArchiveEntryType.HardLink:
                 var existing = PathOf(entry.LinkName);
                 using (var above = tree.Open(Path.GetDirectoryName(existing)!))
                 {
@@ -101,15 +100,15 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
                 }
 
                 return;
-            case TarEntryType.CharacterDevice or TarEntryType.BlockDevice or TarEntryType.Fifo when entry is PosixTarEntry node:
-                FileNodes.Make(place, TypeOf(entry), makedev((uint)node.DeviceMajor, (uint)node.DeviceMinor));
+            case ArchiveEntryType.CharacterDevice or ArchiveEntryType.BlockDevice or ArchiveEntryType.Fifo:
+                FileNodes.Make(place, entry.FileType, makedev(entry.Device.Major, entry.Device.Minor));
                 break;
             default:
-                throw new ContainerException($"the archive has an entry of type {entry.EntryType} ({entry.Name}), which is no file");
+                throw new ContainerException($"unhandled tar header type {(int)entry.Type} in the archive ({entry.Name})");
         }
 
         using var made = new ScopedFile(Open(place));
-        if ((made.Status.stx_mode & S_IFMT) != TypeOf(entry))
+        if ((made.Status.stx_mode & S_IFMT) != entry.FileType)
         {
             throw new ContainerException($"{path} was replaced while it was written", ContainerError.Conflict);
         }
@@ -117,37 +116,24 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
         SetAttributes(made, entry);
     }
 
-    private void WriteFile(TarEntry entry, string place)
+    private void WriteFile(ArchiveReader reader, ArchiveEntry entry, string place)
     {
         // A new file: one that the container has put there meanwhile makes this fail, be it a link or not.
-        using var file = new FileStream(place, FileMode.CreateNew, FileAccess.Write, FileShare.None, 1);
-        entry.DataStream?.CopyTo(file, 1 << 18);
+        using var file = FileNodes.Create(place);
+        reader.CopyTo(file);
         using var made = new ScopedFile(new FileDescriptor((int)file.SafeFileHandle.DangerousGetHandle(), ownsHandle: false));
         SetAttributes(made, entry);
     }
 
-    private void SetAttributes(ScopedFile made, TarEntry entry)
+    private void SetAttributes(ScopedFile made, ArchiveEntry entry)
     {
-        var (uid, gid) = options.Owner ?? ((uint)entry.Uid, (uint)entry.Gid);
-        made.SetOwner(uid, gid, (ushort)entry.Mode);
-        foreach (var (name, value) in LayerUnpacker.Attributes(entry))
-        {
-            made.SetAttribute(name, value);
-        }
-
-        made.SetTimes(entry.ModificationTime);
+        var (uid, gid) = options.Owner ?? (entry.Uid, entry.Gid);
+        made.SetOwner(uid, gid, entry.Mode);
+        ArchivedAttributes.Apply(entry.Attributes, (name, value) => made.SetAttribute(name, value));
+        made.SetTimes(entry.Modified);
     }
 
     private static FileDescriptor Open(string place) => FileDescriptor.Open(place, O_PATH | O_NOFOLLOW);
-
-    private static mode_t TypeOf(TarEntry entry) => entry.EntryType switch
-    {
-        TarEntryType.Directory => S_IFDIR,
-        TarEntryType.SymbolicLink => S_IFLNK,
-        TarEntryType.CharacterDevice => S_IFCHR,
-        TarEntryType.BlockDevice => S_IFBLK,
-        _ => S_IFIFO,
-    };
 }
 
 /// <summary>How an archive is unpacked.</summary>
