@@ -7,7 +7,8 @@ namespace SwarmNet.Cli.Tests;
 [TestFixture]
 internal sealed class UsageTests
 {
-    private static readonly string[] s_newFlags = ["--health-start-interval", "--oom-score-adj", "--allow-privileged", "--privileged", "--device", "--device-add", "--device-rm", "--dry-run", "--cluster", "--reach"];
+    private static readonly string[] s_newFlags = ["--health-start-interval", "--oom-score-adj", "--allow-privileged", "--privileged", "--device", "--device-add", "--device-rm", "--dry-run", "--cluster", "--reach",
+        "--memory-swap", "--memory-swappiness"];
 
     public static IEnumerable<Transcript> Refusals() => Transcript.Read("00-usage-errors.txt")
         .Where(step => !step.Error.StartsWith("Error response from daemon", StringComparison.Ordinal)

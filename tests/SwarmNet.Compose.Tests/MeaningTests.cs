@@ -42,6 +42,20 @@ public class MeaningTests
     [TestCase("bundle", "'Ports':[{'Protocol':'tcp','TargetPort':80,'PublishMode':'ingress'}]}}],'Networks':[{'Name':'shop_back','Driver':'overlay'")]
     public void Options_become_the_specification(string folder, string part) => Assert.That(Show(Load(Corpus.Text(folder)).ToStack()), Does.Contain(part));
 
+    [TestCase("mem_limit: 64m, memswap_limit: 96m", 32L << 20)]
+    [TestCase("mem_limit: 64m, memswap_limit: 64m", 0L)]
+    [TestCase("deploy: {resources: {limits: {memory: 64m}}}, memswap_limit: -1", -1L)]
+    [TestCase("mem_limit: 64m, memswap_limit: 32m", null)]
+    [TestCase("memswap_limit: 96m", null)]
+    public void The_swap_limit_is_what_exceeds_the_memory_limit(string keys, long? swap)
+    {
+        var stack = Load($"services: {{web: {{image: x, {keys} }} }}").ToStack();
+
+        Assert.That(stack.Services[0].TaskTemplate!.Resources!.SwapBytes, Is.EqualTo(swap));
+        Assert.That(Load(stack.ToYaml()).ToStack().Services[0].TaskTemplate!.Resources!.SwapBytes, Is.EqualTo(swap));
+        Assert.That(stack.Warnings.Any(warning => warning.ToString().Contains("memswap_limit", StringComparison.Ordinal)), Is.EqualTo(swap is null));
+    }
+
     [Test]
     public void Our_words_under_deploy_are_labels_and_are_exported_as_words()
     {

@@ -232,6 +232,30 @@ internal sealed class ServiceFieldTests
         Assert.That(created, Does.Contain(warning));
     }
 
+    [TestCase("\"SwapBytes\": -1", 201, "1 of the swarm's nodes")]
+    [TestCase("\"MemorySwappiness\": 0", 201, "needs cgroup v1")]
+    [TestCase("\"SwapBytes\": -2", 400, "invalid swap value -2")]
+    [TestCase("\"SwapBytes\": 9223372036854775807", 400, "invalid swap value")]
+    [TestCase("\"MemorySwappiness\": 101", 400, "invalid memory swappiness 101")]
+    public async Task Swap_options_are_checked_and_nodes_that_ignore_them_are_counted(string option, int expected, string text)
+    {
+        var snapshot = new StoreSnapshot { VersionIndex = 1 };
+        snapshot.Nodes.Add(((string[])["28.5.2", "29.0.0"]).Select(version => new Node
+        {
+            Id = version,
+            Spec = new() { Annotations = new() },
+            Status = new(),
+            Description = new() { Engine = new() { EngineVersion = version } },
+        }));
+        await using var engine = await TestEngine.StartManagerAsync(snapshot);
+        var spec = $$"""{"TaskTemplate": {"ContainerSpec": {"Image": "a"}, "Resources": {"Limits": {"MemoryBytes": 8388608}, {{option}} } } }""";
+
+        var (status, body, _) = await engine.SendAsync("POST", "/services/create", spec);
+
+        Assert.That(status, Is.EqualTo(expected), body);
+        Assert.That(body, Does.Contain(text));
+    }
+
     [Test]
     public void The_API_has_a_name_for_every_other_field()
     {

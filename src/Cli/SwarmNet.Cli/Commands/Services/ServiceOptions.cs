@@ -40,7 +40,11 @@ internal sealed class ServiceOptions(FlagSet flags, ServiceSpec? spec, bool isNe
             v => (Template.Placement ??= new()).MaxReplicas = v);
 
         Parsed("limit-cpu", "decimal", "Limit CPUs", Quantity.NanoCpus, v => Limits.NanoCPUs = v);
-        Parsed("limit-memory", "bytes", "Limit Memory", Quantity.Bytes, v => Limits.MemoryBytes = v);
+        Parsed("limit-memory", "bytes", "Limit Memory", Quantity.Bytes, LimitMemory);
+        Parsed("memory-swap", "bytes", "Swap Bytes (-1 for unlimited)", Quantity.Swap, v => Resources.SwapBytes = v);
+        Row(
+            "memory-swappiness", FlagKind.Int, "int", "Tune memory swappiness (0-100), -1 to reset to default",
+            flags.Int, v => Resources.MemorySwappiness = v == -1 ? null : v, "-1");
         Row("limit-pids", FlagKind.Int, "int", "Limit maximum number of processes (default 0 = unlimited)", flags.Int, v => Limits.Pids = v);
         Parsed("reserve-cpu", "decimal", "Reserve CPUs", Quantity.NanoCpus, v => Reservations.NanoCPUs = v);
         Parsed("reserve-memory", "bytes", "Reserve Memory", Quantity.Bytes, v => Reservations.MemoryBytes = v);
@@ -56,6 +60,9 @@ internal sealed class ServiceOptions(FlagSet flags, ServiceSpec? spec, bool isNe
 
     private static SwarmUpdateConfig DefaultRollout() =>
         new() { Parallelism = 1, FailureAction = "pause", Monitor = TimeSpan.FromSeconds(5), Order = "stop-first" };
+
+    // The swap limit goes with the memory limit, without which it is refused.
+    private void LimitMemory(long bytes) => (Limits.MemoryBytes, Resources.SwapBytes) = (bytes, bytes == 0 ? null : Resources.SwapBytes);
 
     private void Rollout(string kind, Func<SwarmUpdateConfig> config)
     {

@@ -28,7 +28,22 @@ internal static class ServiceKeys
         s_flag.Of("read_only", c => c.ReadOnly, (c, v) => c.ReadOnly = v),
         new Kind<long?>(ValueShape.Whole("a number from -1000 to 1000", -1000, 1000), option => option.Number, v => Values.Number(v))
             .Of("oom_score_adj", c => c.OomScoreAdj, (c, v) => c.OomScoreAdj = v),
+        new("memswap_limit", ValueShape.SwapSize, ImportSwap, task => Values.Size(task.Resources switch
+        {
+            { SwapBytes: { } swap, Limits.MemoryBytes: { } memory } => swap < 0 ? -1 : memory + swap,
+            _ => null,
+        })),
     ];
+
+    /// <summary>Compose counts memory and swap together, and the API counts swap alone.</summary>
+    private static void ImportSwap(Option service, TaskSpec task)
+    {
+        var total = ValueShape.ParseWhole(service.Node?["memswap_limit"]?.Text ?? "");
+        if (task.Resources?.Limits?.MemoryBytes is > 0 and var memory && (total == -1 || total >= memory))
+        {
+            task.Resources.SwapBytes = service["memswap_limit"].Number == -1 ? -1 : total - memory;
+        }
+    }
 
     /// <summary><c>Import</c> gets the whole service: a key that it does not ask for is reported as ignored.</summary>
     internal sealed record Row(string Key, Shape Shape, Action<Option, TaskSpec> Import, Func<TaskSpec, Node?> Export);

@@ -155,7 +155,6 @@ internal static partial class ComposeSchema
         { "cpu_period cpu_quota pids_limit", Integer },
         { "cpus", Cpus },
         { "mem_limit mem_reservation shm_size", Size },
-        { "memswap_limit", SwapSize },
         { "command entrypoint", s_command },
         { "cgroup", OneOf("host", "private") },
         { "restart", Matching("no, always, on-failure[:COUNT] or unless-stopped", Restart()) },

@@ -63,7 +63,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         {
             json.WriteStartObject();
             json.WriteString("ID", service.Id);
-            json.StringListIfAny("Warnings", ServiceWarnings.Of(spec));
+            json.StringListIfAny("Warnings", ServiceWarnings.Of(spec, access.View.Nodes.All));
             json.WriteEndObject();
         });
     }
@@ -93,7 +93,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            if (ServiceWarnings.Of(spec) is { Count: > 0 } warnings)
+            if (ServiceWarnings.Of(spec, access.View.Nodes.All) is { Count: > 0 } warnings)
             {
                 json.StringList("Warnings", warnings);
             }

@@ -28,6 +28,7 @@ internal static class ServiceValidator
 
         NameRules.CheckDnsName(spec.Annotations);
         CheckTask(spec.Annotations, spec.Task ?? new TaskSpec());
+        CheckSwap(spec.Task?.Resources, stored?.Task?.Resources);
         CheckMode(spec);
         CheckUpdate(spec.Update);
         CheckEndpoint(spec.Endpoint);
@@ -84,6 +85,20 @@ internal static class ServiceValidator
         if (resources.MemoryBytes != 0 && resources.MemoryBytes < MinMemoryBytes)
         {
             throw Refuse.Invalid($"invalid memory value {resources.MemoryBytes}: Must be at least 4MiB");
+        }
+    }
+
+    // Earlier releases stored any value, and such a service can still be updated.
+    private static void CheckSwap(ResourceRequirements? resources, ResourceRequirements? stored)
+    {
+        if (resources?.SwapBytes is { } swap && swap != stored?.SwapBytes && (swap < -1 || swap > long.MaxValue - resources.Limits?.MemoryBytes))
+        {
+            throw Refuse.Invalid($"invalid swap value {swap}: Must be a size, or -1 for unlimited");
+        }
+
+        if (resources?.MemorySwappiness is (< -1 or > 100) and var swappiness && swappiness != stored?.MemorySwappiness)
+        {
+            throw Refuse.Invalid($"invalid memory swappiness {swappiness}: Must be from 0 to 100, or -1 for the default");
         }
     }
 
