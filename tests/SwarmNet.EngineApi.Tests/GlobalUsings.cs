@@ -1,3 +1,4 @@
+global using SwarmNet.Features;
 global using SwarmTask = SwarmNet.Protocol.Task;
 global using Task = System.Threading.Tasks.Task;
 global using TaskStatus = SwarmNet.Protocol.TaskStatus;

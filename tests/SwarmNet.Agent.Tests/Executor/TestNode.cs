@@ -39,9 +39,13 @@ internal sealed class TestNode : IAsyncDisposable
 
     public TaskDatabase Database => _database;
 
-    public static async Task<TestNode> StartAsync(Func<ContainerEngineOptions, ContainerEngineOptions>? change = null)
+    private Func<StoppingTask, CancellationToken, Task<string>>? BeforeSignal { get; init; }
+
+    public static async Task<TestNode> StartAsync(
+        Func<ContainerEngineOptions, ContainerEngineOptions>? change = null,
+        Func<StoppingTask, CancellationToken, Task<string>>? beforeSignal = null)
     {
-        var node = new TestNode();
+        var node = new TestNode { BeforeSignal = beforeSignal };
         await node.UpAsync(change);
         await node._images.ImportAsync(BusyboxTar(), "busybox", null, ["CMD [\"sh\"]", "ENV FROM_IMAGE=1"], null, CancellationToken.None);
         return node;
@@ -216,7 +220,9 @@ internal sealed class TestNode : IAsyncDisposable
         Engine = new ContainerEngine(change?.Invoke(options) ?? options, _images);
         await Engine.ResumeAsync(CancellationToken.None);
         _executor = new ContainerExecutor(
-            new ContainerExecutorOptions { RunFolder = options.RunFolder, Hostname = options.Hostname, DrainDelay = TimeSpan.Zero }, Engine, Network);
+            new() { RunFolder = options.RunFolder, Hostname = options.Hostname, DrainDelay = TimeSpan.Zero, BeforeSignal = BeforeSignal },
+            Engine,
+            Network);
         _database = TaskDatabase.Open(Path.Combine(State, "worker"));
         Worker = new Worker(_executor, _database);
         await Worker.StartAsync(CancellationToken.None);

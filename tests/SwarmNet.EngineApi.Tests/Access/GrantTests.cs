@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.EngineApi.Tests.Support;
-using SwarmNet.Manager.Access;
+using SwarmNet.Features.Access;
 using SwarmNet.Manager.Dispatcher;
 
 namespace SwarmNet.EngineApi.Tests.Access;

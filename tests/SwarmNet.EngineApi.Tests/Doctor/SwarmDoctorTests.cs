@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using SwarmNet.EngineApi.Doctor;
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Tests.Doctor;

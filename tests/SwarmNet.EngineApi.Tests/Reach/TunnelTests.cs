@@ -1,6 +1,6 @@
 using Grpc.Core;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Manager.Dispatcher;
-using SwarmNet.Manager.Reach;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Tests.Reach;
@@ -26,7 +26,7 @@ internal sealed class TunnelTests
         await using var manager = await StartAsync(new ManualTime());
         using var a = manager.Channel(manager.Issue(SwarmRoles.Worker, "a"));
         using var b = manager.Channel(manager.Issue(SwarmRoles.Worker, "b"));
-        var opening = manager.Endpoint.Tunnels.OpenAsync("a", ReachLevel.All, cancellationToken);
+        var opening = manager.Endpoint.Items.Get<NodeTunnels>()!.OpenAsync("a", ReachLevel.All, cancellationToken);
         using var requests = new TunnelBroker.TunnelBrokerClient(a).ListenTunnelRequests(new ListenTunnelRequestsRequest(), cancellationToken: cancellationToken);
         await requests.ResponseStream.MoveNext(cancellationToken);
 
@@ -52,8 +52,8 @@ internal sealed class TunnelTests
         await using var manager = await StartAsync(time);
         for (var round = 0; round < 2; round++)
         {
-            var waiting = Enumerable.Repeat("a", NodeTunnels.MaxPerNode).Append("b").Select(node => manager.Endpoint.Tunnels.OpenAsync(node, ReachLevel.All, cancellationToken)).ToList();
-            await RefusedAsync(manager.Endpoint.Tunnels.OpenAsync("a", ReachLevel.All, cancellationToken), StatusCode.ResourceExhausted);
+            var waiting = Enumerable.Repeat("a", NodeTunnels.MaxPerNode).Append("b").Select(node => manager.Endpoint.Items.Get<NodeTunnels>()!.OpenAsync(node, ReachLevel.All, cancellationToken)).ToList();
+            await RefusedAsync(manager.Endpoint.Items.Get<NodeTunnels>()!.OpenAsync("a", ReachLevel.All, cancellationToken), StatusCode.ResourceExhausted);
             time.Advance(TimeSpan.FromSeconds(10));
             foreach (var opening in waiting)
             {

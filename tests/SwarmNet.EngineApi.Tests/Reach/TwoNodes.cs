@@ -1,11 +1,13 @@
 using System.Net.Sockets;
 using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
 using SwarmNet.Engine.Tests;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.EngineApi.Tests.Server;
 using SwarmNet.EngineApi.Tests.Support;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Protocol;
@@ -41,7 +43,7 @@ internal sealed class TwoNodes : IAgentHost, IAsyncDisposable
             Manager = manager,
             Worker = await TestEngine.StartAsync(null, options => options with { Containers = new FakeContainers(ContainerTests.Running) }),
             Api = await TestEngine.StartOverAsync(
-                new ClusterAccess(manager.Store, new ControlApi(manager.Store), TestManager.ManagerId) { Tunnels = manager.Endpoint.Tunnels },
+                new ClusterAccess(manager.Store, new ControlApi(manager.Store), TestManager.ManagerId) { Tunnels = manager.Endpoint.Items.Get<NodeTunnels>() },
                 options => options with { Containers = new FakeContainers(ContainerTests.Running with { Id = new string('c', 64), Pid = 5 }) }),
         };
         var hostile = Path.Combine(nodes._folder.Path, "s");
@@ -53,7 +55,7 @@ internal sealed class TwoNodes : IAgentHost, IAsyncDisposable
             Security = NodeSecurity.Create(nodes._folder.Path, manager.Issue(SwarmRoles.Worker, "worker")),
             Host = nodes,
             Managers = [manager.Address],
-            TunnelSocket = isHostile ? hostile : EngineApiServer.TunnelSocketBeside(nodes.Worker.Socket),
+            Features = [new TunnelOpener(isHostile ? hostile : EngineApiServer.TunnelSocketBeside(nodes.Worker.Socket), NullLogger.Instance)],
             Loggers = new TestLogs(),
         });
         await nodes._session.SessionEstablished.WaitAsync(Limit);

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.EngineApi.Tests.Support;
-using SwarmNet.EngineApi.Traffic;
+using SwarmNet.Features.Diagnostics.Traffic;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;

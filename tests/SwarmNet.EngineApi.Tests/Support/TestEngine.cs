@@ -60,7 +60,7 @@ internal sealed class TestEngine : IAsyncDisposable
     public static async Task<TestEngine> StartManagerAsync(
         StoreSnapshot snapshot, Func<EngineApiOptions, EngineApiOptions>? configure = null, Node? self = null, string error = "")
     {
-        var store = new ClusterStore(TimeProvider.System);
+        var store = new ClusterStore(TimeProvider.System, TestFeatures.All);
         store.RestoreSnapshot(snapshot.VersionIndex, new MemoryStream(Google.Protobuf.MessageExtensions.ToByteArray(snapshot)));
         store.Start(new LocalProposer(store, snapshot.VersionIndex));
         var peers = self is null

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Grpc.Net.Client;
-using SwarmNet.Ca;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Protocol;

@@ -3,7 +3,6 @@ using Google.Protobuf;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Tests.Simulation;
-using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Certificates;
@@ -56,7 +55,7 @@ public sealed class RootRotatorTests
     }
 
     [Test]
-    public async Task A_node_that_is_down_holds_it_up_until_it_is_removed_and_why_says_so()
+    public async Task A_node_that_is_down_holds_it_up_until_it_is_removed()
     {
         var down = (await AddAsync(3))[0];
         _swarm.UpdateNode(down, node => node.Status.State = NodeState.Down);
@@ -64,7 +63,6 @@ public sealed class RootRotatorTests
         Assert.That(Asked, Has.Count.EqualTo(2).And.No.Member(down));
         await RenewAsync(Asked);
         Assert.That(Root.RootRotation, Is.Not.Null);
-        Assert.That(new NodeReasons(_swarm.View, _swarm.Now).Of(_swarm.View.Nodes.Get(down)!).Select(reason => reason.Text), Has.Member("the rotation of the root certificate waits for it"));
         _swarm.Commit(transaction => transaction.Remove(transaction.View.Nodes.Get(down)!));
         Pass();
         Assert.That(Root.RootRotation, Is.Null);

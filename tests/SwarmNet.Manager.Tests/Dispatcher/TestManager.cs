@@ -24,7 +24,7 @@ public sealed class TestManager : IAsyncDisposable
     {
         _time = time;
         Ca = RootCa.Create(time.GetUtcNow());
-        Store = new ClusterStore(time);
+        Store = new ClusterStore(time, TestFeatures.All);
         Store.Start(new DirectProposer(this));
         Certificate = Issue(SwarmRoles.Manager, ManagerId);
         _listen = new IPEndPoint(address, 0);

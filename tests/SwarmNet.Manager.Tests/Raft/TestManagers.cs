@@ -97,6 +97,7 @@ internal sealed class TestManagers : IAsyncDisposable
 
     private SwarmManagerOptions Options(int number, string? advertise = null, NodeSecurity? security = null, bool forceNewCluster = false) => new()
     {
+        Features = TestFeatures.All,
         StateDirectory = Folder(number),
         AdvertiseAddr = advertise ?? Address(number),
         Security = security,

@@ -1,7 +1,5 @@
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Manager.Dependencies;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Reconcile;
@@ -74,8 +72,8 @@ internal sealed class SimCluster : IAsyncDisposable
         _leader.Clear();
         IReconciler[] reconcilers =
         [
-            new ClusterAllocator(), new StartGate(), new TaskScheduler(StartGate.Holds), new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
-            new FileReconciler(), new RootRotator(), .. ManagerExtension.All.SelectMany(extension => extension.Reconcilers(() => NewId("t"))),
+            new ClusterAllocator(), new TaskScheduler(TaskStates.IsHeld), new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
+            new FileReconciler(), new RootRotator(), .. View.Features.SelectMany(feature => feature.Reconcilers()),
         ];
         foreach (var reconciler in reconcilers)
         {
@@ -125,7 +123,7 @@ internal sealed class SimCluster : IAsyncDisposable
         {
             Id = id,
             Spec = spec,
-            IsGated = DependencyRules.Of(spec).Count > 0,
+            IsGated = spec.Annotations.Labels.GetValueOrDefault(ServiceDependency.Label) is { Length: > 0 },
             SpecVersion = new Protocol.Version(),
             JobStatus = spec.ReplicatedJob is null && spec.GlobalJob is null ? null : new JobStatus { JobIteration = new Protocol.Version() },
         }));

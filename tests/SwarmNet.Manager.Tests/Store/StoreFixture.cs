@@ -9,7 +9,7 @@ internal sealed class StoreFixture : IAsyncDisposable
     /// <summary><paramref name="clock"/> is the store's instead of <see cref="Time"/>: one with timers.</summary>
     public StoreFixture(TimeProvider? clock = null)
     {
-        Store = new ClusterStore(clock ?? Time);
+        Store = new ClusterStore(clock ?? Time, TestFeatures.All);
         Log = new MemoryLog(Store);
         Store.Start(Log);
     }

@@ -3,10 +3,14 @@ using SwarmNet.Cli.CommandLine;
 
 namespace SwarmNet.Cli.Extensions;
 
-/// <summary>The commands and flags of something that Docker's swarm does not have: one folder below this one, which enters itself as its part in the manager does.</summary>
-internal abstract partial class CliExtension
+/// <summary>The commands and flags of something that Docker's swarm does not have: one folder below this one.</summary>
+internal abstract class CliExtension
 {
-    public static IReadOnlyList<CliExtension> All { get; } = Collect();
+    public static IReadOnlyList<CliExtension> All { get; } =
+    [
+        new Draining.DrainingExtension(), new Schedules.ScheduleCommands(), new Rebalancing.RebalancingExtension(),
+        new Stopping.StoppingCommands(), new Invitations.InvitationsExtension(), new PortScopes.PortScopesExtension(),
+    ];
 
     /// <summary>Whether <see cref="Complete"/> keeps the address of a <c>--publish</c>, which is refused otherwise.</summary>
     public virtual bool KeepsHostIp => false;
@@ -48,28 +52,4 @@ internal abstract partial class CliExtension
     protected virtual void Complete(ServiceSpec spec, FlagSet flags)
     {
     }
-
-    private static List<CliExtension> Collect()
-    {
-        List<CliExtension> all = [];
-        AddDraining(all);
-        AddSchedules(all);
-        AddRebalancing(all);
-        AddStopping(all);
-        AddInvitations(all);
-        AddPortScopes(all);
-        return all;
-    }
-
-    static partial void AddDraining(List<CliExtension> all);
-
-    static partial void AddSchedules(List<CliExtension> all);
-
-    static partial void AddRebalancing(List<CliExtension> all);
-
-    static partial void AddStopping(List<CliExtension> all);
-
-    static partial void AddInvitations(List<CliExtension> all);
-
-    static partial void AddPortScopes(List<CliExtension> all);
 }

@@ -9,9 +9,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Audit;
-using SwarmNet.EngineApi.Doctor;
+using SwarmNet.EngineApi.Diagnostics;
 using SwarmNet.EngineApi.Events;
-using SwarmNet.EngineApi.Extensions;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Live;
 using SwarmNet.EngineApi.Logs;
@@ -20,8 +19,9 @@ using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.EngineApi.Traffic;
-using SwarmNet.EngineApi.Why;
+using SwarmNet.Features.Diagnostics.Doctor;
+using SwarmNet.Features.Diagnostics.Traffic;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Linux;
 
 namespace SwarmNet.EngineApi;
@@ -183,7 +183,9 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services).All),
             .. new EventRoutes(options.Events, options.Time).All,
-            .. ApiExtension.All.SelectMany(extension => extension.Routes(options, cluster)),
+            .. new ScheduleRoutes(cluster).All,
+            .. ApiRoute.OfSwarm(new RebalanceRoutes(cluster, options.Time).All),
+            .. ApiRoute.OfSwarm(new InvitationRoutes(cluster, options.Time).All),
         ];
     }
 

@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Http;
-using SwarmNet.Agent.Doctor;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Manager;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Protocol;
@@ -119,10 +119,3 @@ public sealed record SwarmJoin(
 /// <param name="Force">Also while the swarm of the backup still answers somewhere.</param>
 public sealed record SwarmRestore(
     ReadOnlyMemory<byte> Backup, UnlockKey? UnlockKey, string ListenAddr, string AdvertiseAddr, string DataPathAddr, bool Force);
-
-/// <summary>An error with the HTTP status and the text that Docker clients expect.</summary>
-public sealed class ApiException(int status, string message) : Exception(message)
-{
-    /// <summary>HTTP status code.</summary>
-    public int Status { get; } = status;
-}

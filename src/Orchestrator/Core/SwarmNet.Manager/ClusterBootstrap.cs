@@ -4,7 +4,6 @@ using SwarmNet.Ca;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.KeyManager;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -117,7 +116,7 @@ internal static class ClusterBootstrap
     {
         cluster.DefaultAddressPool.AddRange(options.DefaultAddressPool.DefaultIfEmpty(DefaultPools.Usual));
         DefaultPools.Check(cluster);
-        ManagerExtension.CheckAll(extension => extension.Complete(cluster));
+        Refuse.ByFeatures(options.Features, feature => feature.Prepare(cluster));
     }
 
     private static Node NewNode(SwarmManagerOptions options, ManagerIdentity identity, Certificate certificate) => new()

@@ -3,8 +3,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Manager.Dependencies;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.KeyManager;
 using SwarmNet.Manager.NewNodes;
@@ -28,8 +26,9 @@ internal sealed class LeaderServices : IAsyncDisposable
         var (time, loggers) = (options.TimeProvider, options.LoggerFactory ?? NullLoggerFactory.Instance);
         IReconciler[] reconcilers =
         [
-            new ClusterAllocator(), new StartGate(), new Scheduler.TaskScheduler(StartGate.Holds), new ServiceReconciler(), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
-            new KeyRotator(_random), new RootRotator(), new FileReconciler(), .. ManagerExtension.All.SelectMany(extension => extension.Reconcilers(Protocol.Identifiers.New)),
+            new ClusterAllocator(), new Scheduler.TaskScheduler(TaskStates.IsHeld), new ServiceReconciler(), new TaskReaper(),
+            new ConstraintEnforcer(), new NodeMonitor(), new KeyRotator(_random), new RootRotator(), new FileReconciler(),
+            .. options.Features.SelectMany(feature => feature.Reconcilers()),
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());
         _loops =

@@ -13,9 +13,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Manager.Health;
 using SwarmNet.Manager.Logs;
-using SwarmNet.Manager.Reach;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 using SwarmNet.Raft;
@@ -23,7 +21,7 @@ using SwarmNet.Raft;
 namespace SwarmNet.Manager;
 
 /// <summary>
-/// A manager's port 2377, over mutual TLS: Raft's connections by their ALPN name, Health, tunnels, and the leader's services, which a manager that does not
+/// A manager's port 2377, over mutual TLS: Raft's connections by their ALPN name, Health, and the leader's services, which a manager that does not
 /// lead passes on to the one that does. Every manager listens all the time; a term of leadership begins and ends on top of that.
 /// </summary>
 public sealed class ManagerEndpoint : IAsyncDisposable
@@ -46,8 +44,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         _limits = new CallerLimits(options.Time);
         _connections = new OpenConnections(options.Certificate);
         var protocols = new Dictionary<string, ConnectionDelegate> { [RaftTransport.ApplicationProtocol] = _connections.Connect(AcceptRaftAsync) };
-        Tunnels = new NodeTunnels(options, () => LocalEndPoint);
-        _app = ManagerHost.Build(options, Tunnels, () => _term ?? throw new RpcException(NotLeader), _logger, listen =>
+        _app = ManagerHost.Build(this, _logger, listen =>
         {
             listen.UseSwarmTls(options.Certificate, options.AcceptRaft is null ? null : protocols);
             listen.Use(_limits.Connect);
@@ -56,14 +53,18 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         _app.Use(IdentifyAsync);
         _app.UseRouting();
         _app.Use(AdmitAsync);
-        ManagerHost.MapServices(_app);
+        ManagerHost.MapServices(_app, options.Store.View.Features);
     }
 
     /// <summary>Output of tasks anywhere in the swarm; null on a manager that does not lead.</summary>
     public LogBrokerService? Logs => _term?.Logs;
 
-    /// <summary>Connections to the Engine API of other nodes.</summary>
-    public NodeTunnels Tunnels { get; }
+    /// <summary>What features keep with this port, by type.</summary>
+    public IFeatureCollection Items { get; } = new FeatureCollection();
+
+    internal ManagerEndpointOptions Options => _options;
+
+    internal ManagerTerm Term => _term ?? throw new RpcException(NotLeader);
 
     /// <summary>The address listened on, with the real port.</summary>
     public IPEndPoint LocalEndPoint { get; private set; } = null!;
@@ -131,7 +132,6 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         }
         finally
         {
-            Tunnels.Dispose();
             await _app.StopAsync(cancellationToken);
         }
     }
@@ -190,7 +190,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
     /// </summary>
     private async Task AdmitAsync(HttpContext http, RequestDelegate next)
     {
-        if (http.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is not { Method.FullName: var path } method)
+        if (http.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is not { Method.FullName: var path })
         {
             // Answered Unimplemented, or no gRPC at all.
             await next(http);
@@ -214,7 +214,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         do
         {
             changed = Changed;
-            if (_term is not null || method.ServiceType == typeof(HealthService) || method.ServiceType == typeof(TunnelService))
+            if (_term is not null || http.GetEndpoint()!.Metadata.GetMetadata<ManagerHost.ServedByFollowers>() is not null)
             {
                 if (isForwarded && !IsKnownManager(http))
                 {

@@ -178,7 +178,7 @@ public static partial class ManagerFactory
         Func<ClusterStore, RaftNode, Task<NodeSecurity>> prepare,
         CancellationToken cancellationToken)
     {
-        var store = new ClusterStore(options.TimeProvider);
+        var store = new ClusterStore(options.TimeProvider, options.Features);
         var connections = new RaftConnections(
             identity.RaftId, options.ForceNewCluster ? [] : identity.Peers, options.LoggerFactory?.CreateLogger("SwarmNet.Raft.Transport"));
         RaftNode? raft = null;

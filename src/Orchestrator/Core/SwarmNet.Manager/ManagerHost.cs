@@ -9,19 +9,18 @@ using SwarmNet.Manager.Attachments;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Health;
-using SwarmNet.Manager.Images;
 using SwarmNet.Manager.Logs;
 using SwarmNet.Manager.Raft;
-using SwarmNet.Manager.Reach;
 
 namespace SwarmNet.Manager;
 
 /// <summary>The web server behind a manager's port: HTTP/2 only, with limits that suit long streams, and the gRPC services.</summary>
 internal static class ManagerHost
 {
-    /// <summary>Adds the services that belong to a term of leadership, as <paramref name="term"/> finds it when a call comes, and the others.</summary>
-    public static WebApplication Build(ManagerEndpointOptions options, NodeTunnels tunnels, Func<ManagerTerm> term, ILogger logger, Action<ListenOptions> listen)
+    /// <summary>Those services that belong to a term of leadership are looked up when a call comes.</summary>
+    public static WebApplication Build(ManagerEndpoint endpoint, ILogger logger, Action<ListenOptions> listen)
     {
+        var options = endpoint.Options;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         if (options.Loggers is not null)
@@ -40,11 +39,13 @@ internal static class ManagerHost
             .AddSingleton(new NodeCaService(options.Store, options.Certificate, options.Time))
             .AddSingleton(new ResourceAllocatorService(options.Store))
             .AddSingleton(new MembershipService(options.Store, options.Certificate))
-            .AddSingleton(new TunnelService(tunnels))
-            .AddTransient(_ => term().Dispatcher)
-            .AddTransient(_ => term().Tunnels)
-            .AddTransient(_ => term().Images)
-            .AddTransient(_ => term().Logs);
+            .AddTransient(_ => endpoint.Term.Dispatcher)
+            .AddTransient(_ => endpoint.Term.Logs);
+        foreach (var feature in options.Store.View.Features)
+        {
+            feature.AddServices(builder.Services, endpoint);
+        }
+
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
         {
             Limit(kestrel);
@@ -58,18 +59,19 @@ internal static class ManagerHost
     }
 
     /// <summary>Maps the services: behind whatever was added to <paramref name="app"/> before.</summary>
-    public static void MapServices(WebApplication app)
+    public static void MapServices(WebApplication app, IEnumerable<ManagerFeature> features)
     {
-        app.MapGrpcService<HealthService>();
+        app.MapGrpcService<HealthService>().WithMetadata(new ServedByFollowers());
         app.MapGrpcService<CaService>();
         app.MapGrpcService<NodeCaService>();
         app.MapGrpcService<ResourceAllocatorService>();
         app.MapGrpcService<MembershipService>();
         app.MapGrpcService<DispatcherService>();
         app.MapGrpcService<LogBrokerService>();
-        app.MapGrpcService<ImageBrokerService>();
-        app.MapGrpcService<TunnelBrokerService>();
-        app.MapGrpcService<TunnelService>();
+        foreach (var feature in features)
+        {
+            feature.MapServices(app);
+        }
     }
 
     private static void Limit(KestrelServerOptions options)
@@ -92,6 +94,9 @@ internal static class ManagerHost
         options.Limits.Http2.InitialStreamWindowSize = 256 << 10;
         options.Limits.Http2.InitialConnectionWindowSize = 2 * options.Limits.Http2.MaxStreamsPerConnection * options.Limits.Http2.InitialStreamWindowSize;
     }
+
+    /// <summary>Marks a service whose calls every manager answers itself, instead of passing them on to the leader.</summary>
+    public sealed class ServedByFollowers;
 
     /// <summary>The process's signals are not the port's business.</summary>
     private sealed class NoLifetime : IHostLifetime

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using SwarmNet.Ca;
 using SwarmNet.Linux;
 using SwarmNet.Manager.Raft;
 

@@ -1,8 +1,7 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Dispatcher;
-using SwarmNet.Manager.Images;
 using SwarmNet.Manager.Logs;
-using SwarmNet.Manager.Reach;
 
 namespace SwarmNet.Manager;
 
@@ -10,22 +9,23 @@ namespace SwarmNet.Manager;
 internal sealed class ManagerTerm : IDisposable
 {
     private readonly CancellationTokenSource _ended = new();
+    private readonly CancellationToken _endedToken;
+    private readonly ConcurrentDictionary<Type, object> _services = new();
 
     private ManagerTerm(ManagerEndpointOptions options, ILogger logger)
     {
         Dispatcher = new DispatcherService(options.Store, options.Certificate().Identity.NodeId, options.Time, options.Random, options.Witness, logger, _ended.Token);
         Logs = new LogBrokerService(options.Store, _ended.Token);
-        Images = new ImageBrokerService(options.Store, options.Time, _ended.Token);
-        Tunnels = new TunnelBrokerService(options.Store, _ended.Token);
+        _endedToken = _ended.Token;
     }
 
     public DispatcherService Dispatcher { get; }
 
     public LogBrokerService Logs { get; }
 
-    public ImageBrokerService Images { get; }
-
-    public TunnelBrokerService Tunnels { get; }
+    /// <summary>A feature's service for this term. The token that it is made with is cancelled when the term ends.</summary>
+    public T Get<T>(Func<CancellationToken, T> create)
+        where T : class => (T)_services.GetOrAdd(typeof(T), _ => create(_endedToken));
 
     /// <summary>Starts the dispatcher's term. Throws <see cref="Store.StoreException"/> when this manager leads no more.</summary>
     public static async Task<ManagerTerm> StartAsync(ManagerEndpointOptions options, ILogger logger, CancellationToken cancellationToken)

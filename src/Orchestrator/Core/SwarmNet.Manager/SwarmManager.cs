@@ -9,7 +9,6 @@ using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Logs;
 using SwarmNet.Manager.Raft;
-using SwarmNet.Manager.Reach;
 using SwarmNet.Manager.Store;
 using SwarmNet.Raft;
 
@@ -80,13 +79,13 @@ public sealed class SwarmManager : IAsyncDisposable
     public bool IsLeader => Leadership.IsLeader;
 
     /// <summary>Output of tasks anywhere in the swarm; null on a manager that does not lead.</summary>
-    public LogBrokerService? Logs => Leadership.Endpoint?.Logs;
+    public LogBrokerService? Logs => Endpoint?.Logs;
 
-    /// <summary>Connections to the Engine API of other nodes; null before <see cref="ListenAsync"/>.</summary>
-    public NodeTunnels? Tunnels => Leadership.Endpoint?.Tunnels;
+    /// <summary>The port; null before <see cref="ListenAsync"/>.</summary>
+    public ManagerEndpoint? Endpoint => Leadership.Endpoint;
 
     /// <summary>The address that the port listens on; null before <see cref="ListenAsync"/>.</summary>
-    public IPEndPoint? LocalEndPoint => Leadership.Endpoint?.LocalEndPoint;
+    public IPEndPoint? LocalEndPoint => Endpoint?.LocalEndPoint;
 
     /// <summary>Ends when the manager is disposed; faults when its log could not go on: dispose and open it again.</summary>
     public Task Completion => _raft.Completion;
@@ -254,7 +253,7 @@ public sealed class SwarmManager : IAsyncDisposable
             + "Start them again; if they are lost for good, run \"swarm init --force-new-cluster\" here.");
     }
 
-    private void OnCertificateChanged(NodeCertificate certificate) => Leadership.Endpoint?.ReviewConnections();
+    private void OnCertificateChanged(NodeCertificate certificate) => Endpoint?.ReviewConnections();
 
     private void OnStatusChanged(RaftStatus status) => Leadership.Refresh();
 }

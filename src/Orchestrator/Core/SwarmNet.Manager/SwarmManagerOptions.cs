@@ -60,6 +60,9 @@ public sealed record SwarmManagerOptions
     /// <summary>Tries new nodes that answer probes; while there is none, they are admitted after 30 s.</summary>
     public Func<AdmissionTrial?> Trial { get; init; } = () => null;
 
+    /// <summary>What this manager does beyond SwarmKit.</summary>
+    public IReadOnlyList<ManagerFeature> Features { get; init; } = [];
+
     /// <summary>The clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
-using SwarmNet.Ca;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Daemon;

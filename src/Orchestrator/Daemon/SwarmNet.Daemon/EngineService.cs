@@ -5,8 +5,8 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
+using SwarmNet.Features.Metrics;
 using SwarmNet.Linux;
-using SwarmNet.Manager;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Daemon;

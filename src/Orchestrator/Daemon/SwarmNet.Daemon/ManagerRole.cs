@@ -38,6 +38,7 @@ internal sealed partial class ManagerRole(NodePlace place)
     /// <summary>What every manager of this node is made with.</summary>
     public SwarmManagerOptions Options(string advertiseAddr) => new()
     {
+        Features = FeatureList.All,
         StateDirectory = place.Options.SwarmState,
         AdvertiseAddr = advertiseAddr,
         Api = () => place.ForwardedApi,

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
-using SwarmNet.Agent.Doctor;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Session;
@@ -9,6 +8,10 @@ using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
+using SwarmNet.Features.Diagnostics.Doctor;
+using SwarmNet.Features.Draining;
+using SwarmNet.Features.ImageRelay;
+using SwarmNet.Features.RemoteAccess;
 
 namespace SwarmNet.Daemon;
 
@@ -116,6 +119,7 @@ internal sealed class Membership : IAsyncDisposable
             await network.RemoveLeftoversAsync([.. database.Tasks.Values], cancellationToken);
             engine.ContainerNetworks.Swarm = executor.Attachments;
             await worker.StartAsync(cancellationToken);
+            var tunnels = new TunnelOpener(EngineApiServer.TunnelSocketBeside(current.AtStart.Socket), loggers.CreateLogger<TunnelOpener>());
             var session = Own(AgentSession.Start(new AgentSessionOptions
             {
                 StateDirectory = current.AtStart.SwarmState,
@@ -127,8 +131,7 @@ internal sealed class Membership : IAsyncDisposable
                 NewHosts = () => gossip.NewHosts,
                 LostHosts = new GossipWitness(() => gossip.Node).Lost,
                 Logs = new TaskLogs(engine.Containers),
-                Images = images,
-                TunnelSocket = EngineApiServer.TunnelSocketBeside(current.AtStart.Socket),
+                Features = images is null ? [tunnels] : [images, tunnels],
                 Digests = gossip.Digests,
                 IsJoining = isJoining,
                 Loggers = loggers,
@@ -195,7 +198,8 @@ internal sealed class Membership : IAsyncDisposable
             EngineVersion = engine.Version,
             DaemonVersion = EngineApi.ProductVersion.Current.Version,
             Plugins = engine.Plugins,
-            PeerImages = images,
+            ImageFallback = images is null ? null : images.TakeAsync,
+            BeforeSignal = TaskDrain.BeforeSignalAsync,
             Logger = loggers.CreateLogger<ContainerExecutor>(),
         },
         engine.Containers,

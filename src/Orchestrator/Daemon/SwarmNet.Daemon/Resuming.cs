@@ -1,8 +1,6 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
-using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Manager;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Protocol;
 

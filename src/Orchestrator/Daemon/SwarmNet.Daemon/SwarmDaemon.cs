@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using SwarmNet.Daemon.Shutdown;
 using SwarmNet.Daemon.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
@@ -10,7 +11,7 @@ using SwarmNet.Overlay.Balancing;
 namespace SwarmNet.Daemon;
 
 /// <summary>The daemon as a process: on the generic host, which tells systemd of its states and answers signals.</summary>
-public static partial class SwarmDaemon
+public static class SwarmDaemon
 {
     /// <summary>
     /// Runs until the process is told to end. Throws <see cref="FormatException"/> when the configuration is wrong or this host cannot do what it asks for, and
@@ -52,8 +53,10 @@ public static partial class SwarmDaemon
             })
             .AddHostedService(services => services.GetRequiredService<EngineService>())
             .AddHostedService<MemoryTrimService>()
-            .AddHostedService<ReloadService>();
-        AddDraining(builder.Services);
+            .AddHostedService<ReloadService>()
+
+            // After the engine, so that it is stopped before it.
+            .AddHostedService<ShutdownService>();
         if (SystemdHelpers.IsSystemdService())
         {
             builder.Services.AddHostedService<WatchdogService>();
@@ -85,9 +88,6 @@ public static partial class SwarmDaemon
 
         engine.Edge.RemoveUnused();
     }
-
-    // A folder below Extensions; its services are stopped before the engine's.
-    static partial void AddDraining(IServiceCollection services);
 
     private static DaemonOptions Load(DaemonConfiguration configuration) => string.Equals(Environment.UserName, "root", StringComparison.Ordinal)
         ? configuration.Load()

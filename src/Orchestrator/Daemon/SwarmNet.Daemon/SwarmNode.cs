@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using SwarmNet.Agent.Doctor;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
@@ -8,6 +7,7 @@ using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Manager;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Raft;

@@ -1,5 +1,4 @@
 using System.Text;
-using SwarmNet.Ca;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;

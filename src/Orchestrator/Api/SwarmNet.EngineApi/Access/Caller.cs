@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using SwarmNet.Manager.Access;
+using SwarmNet.Features.Access;
 using SwarmNet.Manager.Control;
 using SwarmNet.Protocol;
 

@@ -6,8 +6,8 @@ using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Access;
 using SwarmNet.Grammar;
-using SwarmNet.Manager.Access;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Access;

@@ -1,4 +1,3 @@
-using SwarmNet.EngineApi.Extensions;
 using SwarmNet.EngineApi.Http;
 using static SwarmNet.EngineApi.Access.RouteRights;
 
@@ -48,7 +47,9 @@ internal static class RouteTable
         .. For(Admin | Quiet, "GET /plugins", "GET /images/search", "GET /swarmnet/access", "GET /swarmnet/audit", "GET /swarmnet/node/{part*}"),
         .. For(Admin | Quiet, "POST /swarmnet/node/facts", "POST /swarmnet/node/probes/{part*}", "DELETE /swarmnet/node/probes/{token}"),
 
-        .. ApiExtension.All.SelectMany(extension => extension.Rights).SelectMany(entry => For(entry.Rights, entry.Route)),
+        .. For(Everybody | Quiet, "GET /swarmnet/services/{id}/runs", "GET /swarmnet/rebalance", "GET /swarmnet/services/{id}/rebalance"),
+        .. For(Deploy | Operate, "POST /swarmnet/services/{id}/rebalance"),
+        .. For(Admin | Quiet, "GET /swarmnet/invitations"),
     ];
 
     /// <summary>Of a path without its version.</summary>

@@ -3,9 +3,9 @@ using System.Net.Sockets;
 using System.Text.Json;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Manager.Access;
+using SwarmNet.Features.Access;
+using SwarmNet.Features.RemoteAccess;
 
 namespace SwarmNet.EngineApi.Access;
 

@@ -1,4 +1,4 @@
-using SwarmNet.EngineApi.Why;
+using SwarmNet.EngineApi.Diagnostics;
 using SwarmNet.Manager.Store;
 
 namespace SwarmNet.EngineApi.Events;

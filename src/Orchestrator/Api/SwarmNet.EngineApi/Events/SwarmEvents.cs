@@ -1,8 +1,8 @@
 using System.Globalization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.EngineApi.Extensions;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -79,10 +79,7 @@ internal static class SwarmEvents
             "updatestate",
             Words.Of(before.UpdateStatus?.State ?? default),
             Words.Of(after.UpdateStatus?.State ?? default));
-        foreach (var extension in ApiExtension.All)
-        {
-            extension.Compare(attributes, before, after);
-        }
+        ScheduleRoutes.Compare(attributes, before, after);
     }
 
     private static void Compare(Dictionary<string, string> attributes, Node before, Node after)

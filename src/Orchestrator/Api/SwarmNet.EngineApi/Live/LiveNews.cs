@@ -1,7 +1,7 @@
 using System.Text.Json;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Store;
-using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Live;

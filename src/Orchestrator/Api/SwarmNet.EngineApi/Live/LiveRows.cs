@@ -1,9 +1,9 @@
 using System.Text.Json;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
-using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Live;

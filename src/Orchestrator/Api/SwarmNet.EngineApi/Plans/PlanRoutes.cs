@@ -2,7 +2,7 @@ using System.Text.Json;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Manager.Planning;
+using SwarmNet.Features.Planning;
 
 namespace SwarmNet.EngineApi.Plans;
 

@@ -3,9 +3,9 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Planning;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
-using SwarmNet.Manager.Planning;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Plans;

@@ -1,8 +1,9 @@
 using System.Net;
 using Google.Protobuf;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Features.Planning;
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
-using SwarmNet.Manager.Planning;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -62,7 +63,7 @@ internal static class SpecDifference
 
     private static ServiceSpec Named(StoreView view, ServiceSpec given)
     {
-        var spec = SwarmDraft.Canonical(given);
+        var spec = ServiceDefaults.Canonical(given);
         foreach (var network in spec.Task.Networks.Concat(spec.Networks))
         {
             network.Target = view.Networks.Get(network.Target)?.Spec.Annotations.Name ?? network.Target;

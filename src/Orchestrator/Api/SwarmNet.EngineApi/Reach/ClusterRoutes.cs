@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
 

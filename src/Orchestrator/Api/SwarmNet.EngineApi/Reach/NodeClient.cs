@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using Grpc.Core;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Reach;

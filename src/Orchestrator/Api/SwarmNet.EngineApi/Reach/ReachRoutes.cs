@@ -6,6 +6,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Reach;

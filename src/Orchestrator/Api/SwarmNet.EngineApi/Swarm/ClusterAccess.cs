@@ -1,6 +1,6 @@
 using SwarmNet.EngineApi.Http;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Reach;
 using SwarmNet.Manager.Store;
 
 namespace SwarmNet.EngineApi.Swarm;
@@ -19,7 +19,7 @@ internal sealed record ClusterAccess(ClusterStore Store, ControlApi Control, str
 
     /// <summary>The manager of this node. Throws the 503 that tells why there is none.</summary>
     public static ClusterAccess Of(ISwarmNode node) => node.Manager is { } manager
-        ? new ClusterAccess(manager.Store, manager.Control, manager.NodeId) { Tunnels = manager.Tunnels }
+        ? new ClusterAccess(manager.Store, manager.Control, manager.NodeId) { Tunnels = manager.Endpoint?.Items.Get<NodeTunnels>() }
         : throw new ApiException(503, Refusal(node.Status));
 
     /// <summary>The writes that the caller of a request may make.</summary>

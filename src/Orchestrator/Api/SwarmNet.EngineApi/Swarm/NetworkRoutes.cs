@@ -7,7 +7,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
-using SwarmNet.Manager.Allocator;
+using SwarmNet.Features.Diagnostics;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;

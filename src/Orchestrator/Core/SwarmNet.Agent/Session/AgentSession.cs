@@ -26,7 +26,6 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     private readonly SessionBackoff _backoff;
     private readonly ManagerWatch _watch;
     private readonly CertificateRenewer _renewer;
-    private readonly TunnelOpener? _tunnels;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _established = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -44,7 +43,6 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         _watch = new ManagerWatch(options, _managers);
         _renewer = new CertificateRenewer(
             options.Security, () => [.. _managers.All.Select(options.AddressOf)], options.Time, options.Random, _logger);
-        _tunnels = options.TunnelSocket is { } socket ? new TunnelOpener(socket, options, _logger) : null;
         var known = RemoteManagersFile.Load(options.StateDirectory, _logger);
         foreach (var peer in known.Concat(options.Managers.Where(address => known.All(peer => peer.Addr != address)).Select(address => new Peer { Addr = address })))
         {
@@ -55,7 +53,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
             Task.Run(() => RunSessionsAsync(_stopping.Token)),
             Task.Run(() => RenewAsync(_stopping.Token)),
             new ManagerSearch(options, _managers, () => _isConnected, DescribeAgain, _logger).RunAsync(_stopping.Token),
-            _tunnels?.RunAsync(_stopping.Token) ?? Task.CompletedTask);
+            Task.WhenAll(options.Features.Select(feature => feature.RunAsync(options, _stopping.Token))));
     }
 
     /// <summary>Completes with the first session message: the node has joined. Faults only while joining, when the manager's certificate is not good.</summary>
@@ -174,11 +172,10 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         try
         {
             using var connection = new SessionConnection(
-                _options.AddressOf(peer), _options.Security.Certificate, _options.Host, _statuses, _options.Logs, _options.Images,
+                _options.AddressOf(peer), _options.Security.Certificate, _options.Host, _statuses, _options.Logs, _options.Features,
                 _options.Time, _logger, OnMessageAsync)
             {
                 Digests = _options.Digests,
-                Tunnels = _tunnels,
             };
             var session = connection.RunAsync(_sessionId, ending.Token);
             var lost = _watch.UntilLostAsync(peer, connection.AnswersAsync, ending.Token);

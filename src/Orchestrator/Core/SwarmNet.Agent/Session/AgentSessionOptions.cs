@@ -42,11 +42,8 @@ public sealed class AgentSessionOptions
     /// <summary>Where logs are read; null publishes nothing.</summary>
     public ILogSource? Logs { get; init; }
 
-    /// <summary>Images from and for other nodes; null for none.</summary>
-    public PeerImages? Images { get; init; }
-
-    /// <summary>The unix socket at which managers' tunnels to this node end; null opens none.</summary>
-    public string? TunnelSocket { get; init; }
+    /// <summary>What takes part in each session beyond SwarmKit.</summary>
+    public IReadOnlyList<ISessionFeature> Features { get; init; } = [];
 
     /// <summary>Questions for the digests of networks; null for none.</summary>
     public DigestExchange? Digests { get; init; }
@@ -66,7 +63,7 @@ public sealed class AgentSessionOptions
     /// <summary>
     /// Where to dial a manager. A worker may share its advertised address with another node's manager, so the role counts.
     /// </summary>
-    internal string AddressOf(Peer manager) =>
+    public string AddressOf(Peer manager) =>
         OwnManager is var (advertised, local) && Security.Certificate.Identity is { NodeRole: NodeRole.Manager } own
         && (manager.NodeId.Length > 0 ? manager.NodeId == own.NodeId : manager.Addr == advertised) ? local : manager.Addr;
 }

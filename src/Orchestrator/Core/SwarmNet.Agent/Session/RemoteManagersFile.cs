@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Logging;
-using SwarmNet.Ca;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
 

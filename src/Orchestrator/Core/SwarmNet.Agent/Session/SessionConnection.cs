@@ -8,7 +8,7 @@ namespace SwarmNet.Agent.Session;
 
 /// <summary>
 /// One session with one manager, from registration to its end: the session stream and, beside it on the same connection, heartbeats,
-/// assignments, status reports, log subscriptions and requests for images and tunnels. Whichever of them fails ends all.
+/// assignments, status reports, log subscriptions and the features. Whichever of them fails ends all.
 /// </summary>
 internal sealed partial class SessionConnection : IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed partial class SessionConnection : IDisposable
 
     private readonly GrpcChannel _channel;
     private readonly GrpcChannel _bulk;
-    private readonly PeerImages? _images;
+    private readonly IReadOnlyList<ISessionFeature> _features;
     private readonly Dispatcher.DispatcherClient _dispatcher;
     private readonly IAgentHost _host;
     private readonly StatusQueue _statuses;
@@ -35,7 +35,7 @@ internal sealed partial class SessionConnection : IDisposable
         IAgentHost host,
         StatusQueue statuses,
         ILogSource? logs,
-        PeerImages? images,
+        IReadOnlyList<ISessionFeature> features,
         TimeProvider time,
         ILogger logger,
         Func<SessionMessage, CancellationToken, ValueTask> onMessage)
@@ -44,14 +44,12 @@ internal sealed partial class SessionConnection : IDisposable
 
         // Assignments carry secrets and configs: whatever fits, as a stock agent takes it.
         _channel = SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate, maxResponseBytes: int.MaxValue);
-        (_images, _bulk) = (images, SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate));
+        (_features, _bulk) = (features, SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate));
         _dispatcher = new Dispatcher.DispatcherClient(_channel);
         _logs = new LogPublisher(new LogBroker.LogBrokerClient(_channel), certificate.Identity.NodeId, logs, logger);
     }
 
     public DigestExchange? Digests { get; init; }
-
-    public TunnelOpener? Tunnels { get; init; }
 
     /// <summary>The id that the manager gave, or the previous one until it has.</summary>
     public string SessionId { get; private set; } = "";
@@ -77,14 +75,13 @@ internal sealed partial class SessionConnection : IDisposable
 
         Task[] parts =
         [
-            // Before the assignments, whose tasks may need it.
-            _images?.RunAsync(new ImageBrokerLink(new(_channel), new(_bulk)), ending.Token) ?? Task.Delay(Timeout.Infinite, ending.Token),
+            // Before the assignments, whose tasks may need them.
+            .. _features.Select(feature => RunFeatureAsync(feature, ending.Token)),
             ReadMessagesAsync(messages, first.HeartbeatsAsked, ending.Token),
             HeartbeatAsync(ending.Token),
             AssignmentsAsync(ending.Token),
             ReportAsync(ending.Token),
             _logs.RunAsync(ending.Token),
-            Tunnels?.ListenAsync(new(_channel), ending.Token) ?? Task.Delay(Timeout.Infinite, ending.Token),
             WatchDescriptionAsync(description, ending.Token),
         ];
         var ended = await Task.WhenAny(parts);
@@ -114,11 +111,27 @@ internal sealed partial class SessionConnection : IDisposable
         _bulk.Dispose();
     }
 
+    private async Task RunFeatureAsync(ISessionFeature feature, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await feature.RunSessionAsync(_channel, _bulk, cancellationToken);
+        }
+        catch (RpcException refused) when (refused.StatusCode == StatusCode.Unimplemented)
+        {
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+        }
+    }
+
     private NodeDescription Describe()
     {
         var description = _host.Describe().Clone();
         description.TlsInfo = _certificate.TlsInfo;
-        description.OpensTunnels = Tunnels is not null;
+        foreach (var feature in _features)
+        {
+            feature.Describe(description);
+        }
+
         return description;
     }
 

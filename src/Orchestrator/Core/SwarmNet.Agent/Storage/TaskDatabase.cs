@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Win32.SafeHandles;
-using SwarmNet.Ca;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
 

@@ -118,6 +118,15 @@ public static class KnownLabels
         HasFlag = true,
     };
 
+    /// <summary><c>swarmnet.stopped</c>.</summary>
+    public static BooleanLabel Stopped { get; } = new("swarmnet.stopped")
+    {
+        Targets = Service,
+        Help = "Whether the service is stopped and has no tasks",
+        Default = "false",
+        SetBy = "`service stop`, `service start`",
+    };
+
     /// <summary>All of them, related ones together.</summary>
     public static IReadOnlyList<LabelDefinition> All { get; } =
     [
@@ -192,13 +201,7 @@ public static class KnownLabels
             Help = "Each new value starts one rebalancing",
             SetBy = "`service rebalance`",
         },
-        new BooleanLabel("swarmnet.stopped")
-        {
-            Targets = Service,
-            Help = "Whether the service is stopped and has no tasks",
-            Default = "false",
-            SetBy = "`service stop`, `service start`",
-        },
+        Stopped,
         new TextLabel("swarmnet.depends-on", "a list of SERVICE[:started|healthy|completed[:optional]]")
         {
             Targets = Service,

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -107,7 +106,7 @@ internal sealed class NetworkSegments
     }
 
     private static List<SubnetLimits> LimitsOf(StoreView view) =>
-        [.. ManagerExtension.All.Select(extension => extension.LimitSubnets(view)).OfType<SubnetLimits>()];
+        [.. view.Features.Select(feature => feature.LimitSubnets(view)).OfType<SubnetLimits>()];
 
     private static List<IPNetwork> SubnetsOf(IPAMOptions ipam) => [.. ipam.Configs.Select(static config => IPNetwork.Parse(config.Subnet))];
 

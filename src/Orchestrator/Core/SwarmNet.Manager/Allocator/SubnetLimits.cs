@@ -6,4 +6,4 @@ namespace SwarmNet.Manager.Allocator;
 /// <param name="Barred">No subnet is chosen that meets one of these.</param>
 /// <param name="Avoided">Nor one of these, while another is to be had: the widest are given up first.</param>
 /// <param name="Cure">What else helps when the pools are used up.</param>
-internal sealed record SubnetLimits(IReadOnlyList<IPNetwork> Barred, IReadOnlyList<IPNetwork> Avoided, string? Cure = null);
+public sealed record SubnetLimits(IReadOnlyList<IPNetwork> Barred, IReadOnlyList<IPNetwork> Avoided, string? Cure = null);

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using SwarmNet.Ca;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;

@@ -1,31 +1,30 @@
 using System.Security.Cryptography;
 using System.Text;
 using Grpc.Core;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Certificates;
 
-/// <summary>Which tokens let a stranger in: the swarm's two, and those of extensions. Whatever is wrong with one, the refusal is the same.</summary>
+/// <summary>Which tokens let a stranger in: the swarm's two, and those of features. Whatever is wrong with one, the refusal is the same.</summary>
 internal static class Joining
 {
     /// <summary>The role that a token gives. Throws InvalidArgument for one that gives none.</summary>
-    public static NodeRole RoleOf(string token, Cluster cluster, DateTimeOffset now)
+    public static NodeRole RoleOf(string token, Cluster cluster, IEnumerable<ManagerFeature> features, DateTimeOffset now)
     {
         // All comparisons run in full whatever the token, so that timing tells nothing about any.
         var (given, tokens) = (Encoding.UTF8.GetBytes(token), cluster.RootCa.JoinTokens);
         var isManager = tokens.Manager.Length > 0 && CryptographicOperations.FixedTimeEquals(given, Encoding.UTF8.GetBytes(tokens.Manager));
         var isWorker = tokens.Worker.Length > 0 && CryptographicOperations.FixedTimeEquals(given, Encoding.UTF8.GetBytes(tokens.Worker));
-        var other = ManagerExtension.All.Aggregate((NodeRole?)null, (found, extension) => extension.RoleOfToken(token, cluster, now) ?? found);
+        var other = features.Aggregate((NodeRole?)null, (found, feature) => feature.RoleOfToken(token, cluster, now) ?? found);
         return isManager ? NodeRole.Manager : isWorker ? NodeRole.Worker : other ?? throw Refusal();
     }
 
     /// <summary>Stores a new node, if its token still gives its role: it may have been replaced or used up while the certificate was signed.</summary>
     public static void Create(StoreTransaction transaction, string token, Node node)
     {
-        if (RoleOf(token, transaction.View.Cluster!, transaction.Now.ToDateTimeOffset()) != node.Role)
+        if (RoleOf(token, transaction.View.Cluster!, transaction.View.Features, transaction.Now.ToDateTimeOffset()) != node.Role)
         {
             throw Refusal();
         }
@@ -36,9 +35,9 @@ internal static class Joining
             throw new RpcException(new Status(StatusCode.InvalidArgument, tooOld));
         }
 
-        foreach (var extension in ManagerExtension.All)
+        foreach (var feature in transaction.View.Features)
         {
-            extension.Join(transaction, token, node);
+            feature.Join(transaction, token, node);
         }
 
         transaction.Create(node);

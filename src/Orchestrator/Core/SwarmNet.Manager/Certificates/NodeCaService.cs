@@ -32,7 +32,8 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
             return await RenewAsync(lapsed, digest, request.Csr, cluster, call.CancellationToken);
         }
 
-        return await CreateAsync(request, Joining.RoleOf(request.Token, cluster, time.GetUtcNow()), cluster, call.CancellationToken);
+        var role = Joining.RoleOf(request.Token, cluster, store.View.Features, time.GetUtcNow());
+        return await CreateAsync(request, role, cluster, call.CancellationToken);
     }
 
     private async Task<IssueNodeCertificateResponse> CreateAsync(

@@ -1,7 +1,6 @@
 using SwarmNet.Ca;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Control;
@@ -36,7 +35,6 @@ internal static class ClusterValidator
         }
 
         LabelRules.Check(LabelTargets.Swarm, spec.Annotations?.Labels, stored?.Annotations?.Labels);
-        ManagerExtension.CheckAll(extension => extension.Check(spec));
         if (spec.CaConfig is { } ca)
         {
             if (ca.SigningCaKey.Length > 0 && ca.SigningCaCert.Length == 0)

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using SwarmNet.Ca;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -40,7 +39,7 @@ public sealed partial class ControlApi
                 var cluster = AtVersion(current, version);
                 CheckVersion(read, version);
                 cluster.Spec = spec.Clone();
-                ManagerExtension.CheckAll(extension => extension.Complete(cluster));
+                Refuse.ByFeatures(transaction.View.Features, feature => feature.Prepare(cluster));
                 if (!ReferenceEquals(root, read.RootCa))
                 {
                     // A rotation may have ended meanwhile.

@@ -1,4 +1,3 @@
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -19,7 +18,7 @@ public sealed partial class ControlApi
                 }
 
                 NetworkValidator.CheckOverlap(transaction.View, spec);
-                ManagerExtension.CheckAll(extension => extension.Check(transaction.View, spec));
+                Refuse.ByFeatures(transaction.View.Features, feature => feature.Check(transaction.View, spec));
                 var network = new Network { Id = NewId(), Spec = spec.Clone() };
                 if (NetworkRules.IsNodeLocal(network))
                 {

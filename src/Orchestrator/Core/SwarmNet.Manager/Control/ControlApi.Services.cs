@@ -1,6 +1,4 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Manager.Dependencies;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -17,7 +15,7 @@ public sealed partial class ControlApi
             transaction =>
             {
                 CheckAgainstCluster(transaction.View, spec, serviceId: string.Empty);
-                var service = new Service { Id = NewId(), Spec = spec.Clone(), SpecVersion = new Protocol.Version(), IsGated = DependencyRules.Of(spec).Count > 0 };
+                var service = new Service { Id = NewId(), Spec = spec.Clone(), SpecVersion = new Protocol.Version() };
                 if (IsJob(spec))
                 {
                     service.JobStatus = new JobStatus { JobIteration = new Protocol.Version(), LastExecution = transaction.Now };
@@ -86,11 +84,11 @@ public sealed partial class ControlApi
         },
         cancellationToken);
 
-    private static ServiceSpec Completed(ServiceSpec given, ServiceSpec? stored)
+    private ServiceSpec Completed(ServiceSpec given, ServiceSpec? stored)
     {
         ServiceValidator.Check(given, stored);
         var spec = given.Clone();
-        ManagerExtension.CheckAll(extension => extension.Complete(spec));
+        Refuse.ByFeatures(store.View.Features, feature => feature.Prepare(spec));
         return spec;
     }
 
@@ -148,7 +146,7 @@ public sealed partial class ControlApi
 
         HostAccessPolicy.CheckService(view, spec);
         HostNetworkRules.Check(view, spec);
-        DependencyRules.Check(view, spec);
+        Refuse.ByFeatures(view.Features, feature => feature.Check(view, spec));
         PortConflicts.Check(view, spec.Endpoint, serviceId);
         if (NetworkRules.HasIngressPort(spec) && NetworkRules.FindIngress(view) is null)
         {

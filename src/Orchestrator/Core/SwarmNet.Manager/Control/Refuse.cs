@@ -19,6 +19,15 @@ internal static class Refuse
 
     public static ControlException Unknown(string message) => new(StatusCode.Unknown, message);
 
+    /// <summary>Runs a hook of each feature, as <see cref="Unreadable"/> does.</summary>
+    public static void ByFeatures(IEnumerable<ManagerFeature> features, Action<ManagerFeature> hook)
+    {
+        foreach (var feature in features)
+        {
+            Unreadable(() => hook(feature));
+        }
+    }
+
     /// <summary>Runs <paramref name="read"/>; its <see cref="FormatException"/> is an invalid argument.</summary>
     public static void Unreadable(Action read)
     {

@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Control;
@@ -34,6 +35,14 @@ public static class ServiceDefaults
         filled.Restart.Delay ??= Seconds(5);
         filled.Placement ??= new Placement();
         return filled;
+    }
+
+    /// <summary>A copy of <paramref name="spec"/> in the one form of all that mean the same.</summary>
+    public static ServiceSpec Canonical(ServiceSpec spec)
+    {
+        var canonical = Apply(spec);
+        canonical.Task = CanonicalTask.Of(canonical.Task);
+        return canonical;
     }
 
     private static UpdateConfig Fill(UpdateConfig? config)

@@ -1,6 +1,4 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Manager.Access;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.Orchestrators;
@@ -36,29 +34,13 @@ internal static class ServiceRevision
         ServiceHistory.Updated(service, before, now);
     }
 
-    /// <summary>The last step before a service is stored with a specification that it was given: extensions have their say.</summary>
+    /// <summary>The last step before a service is stored with a specification that it was given: features have their say.</summary>
     public static void Finish(StoreTransaction transaction, Service service)
     {
-        foreach (var extension in ManagerExtension.All)
+        foreach (var feature in transaction.View.Features)
         {
-            extension.Revise(transaction, service);
+            feature.Revise(transaction, service);
         }
-    }
-
-    /// <summary>An update that was only a command, such as "run now", is nothing to roll back: the specification before it stays the previous one.</summary>
-    public static void KeepPrevious(Service before, Service service)
-    {
-        if (Equals(before.Spec.Replicated, service.Spec.Replicated) && Equals(before.Spec.ReplicatedJob, service.Spec.ReplicatedJob) && OperateRules.RunsTheSame(before.Spec, service.Spec))
-        {
-            (service.PreviousSpec, service.PreviousSpecVersion) = (before.PreviousSpec?.Clone(), before.PreviousSpecVersion);
-        }
-    }
-
-    /// <summary>Says that no task follows from the change. A completed update is the one thing at which Docker's client stops waiting for tasks, in every mode.</summary>
-    public static void Complete(Service service, string message, Timestamp now)
-    {
-        service.UpdateStatus = new UpdateStatus { State = State.UpdateCompleted, Message = message, StartedAt = now, CompletedAt = now };
-        ServiceHistory.Follow(service, failure: null, now);
     }
 
     private static bool HaveSameTasks(ServiceSpec a, ServiceSpec b) =>

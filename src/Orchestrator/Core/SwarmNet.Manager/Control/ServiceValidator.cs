@@ -1,7 +1,6 @@
 using System.Globalization;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Grammar.Labels;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.Scheduler;
 using SwarmNet.Protocol;
 
@@ -42,7 +41,6 @@ internal static class ServiceValidator
         LabelRules.Check(LabelTargets.Service, spec.Annotations.Labels, stored?.Annotations?.Labels);
         LabelRules.Check(LabelTargets.Container, spec.Task?.Container?.Labels, stored?.Task?.Container?.Labels);
         Refuse.Unreadable(() => Orchestrators.MoveLabels.Check(spec));
-        ManagerExtension.CheckAll(extension => extension.Check(spec));
     }
 
     private static void CheckTask(Annotations service, TaskSpec task)

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
-using SwarmNet.Ca;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;

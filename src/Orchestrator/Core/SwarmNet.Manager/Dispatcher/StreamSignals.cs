@@ -50,7 +50,7 @@ internal sealed partial class StreamSignals(SessionTable sessions, ILogger logge
                     sessions.Remove(node.Id);
                     if (node.RemovalReason.Length > 0)
                     {
-                        NodeRemoved(node.Id, Why.Wording.Name(node), node.RemovalReason);
+                        NodeRemoved(node.Id, Wording.Name(node), node.RemovalReason);
                     }
                 }
 

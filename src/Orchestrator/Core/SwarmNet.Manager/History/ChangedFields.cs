@@ -1,5 +1,4 @@
 using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Planning;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.History;
@@ -31,7 +30,7 @@ internal static class ChangedFields
 
     public static List<string> Between(ServiceSpec before, ServiceSpec after)
     {
-        var (a, b) = (SwarmDraft.Canonical(before), SwarmDraft.Canonical(after));
+        var (a, b) = (ServiceDefaults.Canonical(before), ServiceDefaults.Canonical(after));
         return [.. Differing(s_ofContainer, a.Task.Container ?? new(), b.Task.Container ?? new()), .. Differing(s_ofService, a, b)];
     }
 

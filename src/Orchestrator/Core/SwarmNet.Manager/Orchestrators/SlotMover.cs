@@ -1,7 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
-using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Orchestrators;

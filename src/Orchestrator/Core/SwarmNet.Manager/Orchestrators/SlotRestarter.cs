@@ -1,5 +1,4 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Manager.Extensions;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -126,7 +125,7 @@ internal static class SlotRestarter
             {
                 // A node that reports that it cannot stop the task knows that it still runs.
                 var limit = other.Status is { State: TaskState.Running, Details.Obstacle.Length: > 0 } ? now + StopTimeout
-                    : created + StopTimeout + ManagerExtension.TimeBeforeSignalOf(other);
+                    : created + StopTimeout + new TimeSpan(view.Features.Sum(feature => feature.TimeBeforeSignal(other).Ticks));
                 due = limit > due ? limit : due;
             }
         }

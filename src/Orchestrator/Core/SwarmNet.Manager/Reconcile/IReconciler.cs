@@ -6,7 +6,7 @@ namespace SwarmNet.Manager.Reconcile;
 /// One concern of the leader as a state machine without IO: it sees the store's changes and the time, and answers with bounded batches
 /// of writes until nothing is left to do. All calls come from one loop (<see cref="ReconcilerLoop"/>, or a simulator).
 /// </summary>
-internal interface IReconciler
+public interface IReconciler
 {
     /// <summary>Whether the change can matter to this concern; pure, cheap, called from the store's apply loop.</summary>
     bool Wants(in StoreEvent change);

@@ -1,4 +1,4 @@
-using SwarmNet.Manager.Extensions;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Reconcile;
@@ -7,18 +7,7 @@ namespace SwarmNet.Manager.Reconcile;
 internal static class ServiceStates
 {
     /// <summary>It is to have no tasks until it is started.</summary>
-    public static bool IsStopped(this Service service)
-    {
-        for (var i = 0; i < ManagerExtension.All.Count; i++)
-        {
-            if (ManagerExtension.All[i].Stops(service.Spec))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    public static bool IsStopped(this Service service) => KnownLabels.Stopped.TextIn(service.Spec.Annotations?.Labels) == "true";
 
     /// <summary>It wants no tasks now: it is stopped, or between two runs.</summary>
     public static bool IsIdle(this Service service) => service.Runs is { Running: null } || service.IsStopped();

@@ -41,4 +41,7 @@ internal static class TaskStates
     }
 
     public static ulong Index(this Protocol.Version? version) => version?.Index ?? 0;
+
+    /// <summary>Whether the task must not be placed yet.</summary>
+    public static bool IsHeld(this SwarmTask task) => task.IsGated && task.Status.State == TaskState.Pending;
 }

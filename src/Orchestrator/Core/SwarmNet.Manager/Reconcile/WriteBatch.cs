@@ -6,7 +6,7 @@ namespace SwarmNet.Manager.Reconcile;
 /// Independent writes on their way into the store, in as many transactions as they need. One that does not get stored (its object has changed or is
 /// gone) is undone in its owner's memory. The owner learns of changes and plans again only when the whole batch is through.
 /// </summary>
-internal sealed class WriteBatch
+public sealed class WriteBatch
 {
     /// <summary>So many writes are worth a batch: more would keep the owner from hearing what happens meanwhile.</summary>
     public const int Enough = 2000;
@@ -15,6 +15,7 @@ internal sealed class WriteBatch
     private int _done;
     private int _applied;
 
+    /// <summary>The number of writes.</summary>
     public int Count => _items.Count;
 
     /// <summary>Whether all writes have been stored or undone.</summary>

@@ -1,6 +1,5 @@
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Upgrades;
-using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Scheduler;

@@ -57,7 +57,7 @@ public sealed partial class ClusterStore
             .. stored.Nodes, .. stored.Services, .. stored.Networks, .. stored.Tasks,
             .. stored.Clusters, .. stored.Secrets, .. stored.Configs,
         ];
-        var view = objects.Aggregate(StoreView.Empty, (view, value) => view.Set(value));
+        var view = objects.Aggregate(StoreView.Empty with { Features = _view.Features }, (view, value) => view.Set(value));
         Publish(view with { Index = stored.VersionIndex }, [new StoreEvent(StoreEventKind.Resync, null, null)]);
     }
 

@@ -17,10 +17,11 @@ public sealed partial class ClusterStore : IStateMachine, IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stopping = new();
     private volatile StoreWriter? _writer;
-    private volatile StoreView _view = StoreView.Empty;
+    private volatile StoreView _view;
 
     /// <summary>An empty store; <see cref="Start"/> makes it writable once Raft has replayed the log into it.</summary>
-    public ClusterStore(TimeProvider time) => _time = time;
+    public ClusterStore(TimeProvider time, IReadOnlyList<ManagerFeature>? features = null) =>
+        (_time, _view) = (time, StoreView.Empty with { Features = features ?? [] });
 
     /// <summary>A store that goes its own way from <paramref name="view"/>.</summary>
     internal ClusterStore(TimeProvider time, StoreView view) => (_time, _view) = (time, view);

@@ -33,6 +33,9 @@ public sealed record StoreView
     /// <summary>Configs, with their data.</summary>
     public StoreTable<Config> Configs { get; private init; } = StoreTable<Config>.Empty;
 
+    /// <summary>The features of the manager that has this store. They are not stored.</summary>
+    public IReadOnlyList<ManagerFeature> Features { get; internal init; } = [];
+
     /// <summary>Log index of the last transaction in this view.</summary>
     public ulong Index { get; internal init; }
 

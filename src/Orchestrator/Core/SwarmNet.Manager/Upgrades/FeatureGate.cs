@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
-using SwarmNet.Manager.Why;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Upgrades;

@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Diagnostics;
+using SwarmNet.Features.Diagnostics.Doctor;
+
+namespace SwarmNet.EngineApi.Diagnostics;
+
+/// <summary>Not Docker's: the examination of the swarm, which the manager that is asked leads itself, and each node's part in it.</summary>
+internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<ClusterAccess> cluster, SwarmDoctor doctor)
+{
+    private readonly Lock gate = new();
+    private readonly Dictionary<bool, Task<DoctorReport>> running = [];
+
+    public IEnumerable<ApiRoute> All =>
+    [
+        new("GET", "/swarmnet/doctor", request => ExamineAsync(request, repair: false)),
+        new("POST", "/swarmnet/doctor", request => ExamineAsync(request, repair: true)),
+        OfNode("POST", "/swarmnet/node/facts", FactsAsync),
+        OfNode("POST", "/swarmnet/node/probes/{token}", (request, probes) => WriteAsync(request, probes.Open(Token(request), Port(request)), DoctorJson.Default.ProbeEnd)),
+        OfNode("POST", "/swarmnet/node/probes/{token}/send", async (request, probes) =>
+            await WriteAsync(request, await probes.SendAsync(Token(request), await ReadAsync(request, DoctorJson.Default.ProbeOrder)), DoctorJson.Default.BooleanArray)),
+        OfNode("GET", "/swarmnet/node/probes/{token}", (request, probes) => WriteAsync(request, probes.Collect(Token(request)), DoctorJson.Default.ProbeResult)),
+        OfNode("DELETE", "/swarmnet/node/probes/{token}", (request, probes) =>
+        {
+            var result = probes.Collect(Token(request));
+            probes.Close(Token(request));
+            return WriteAsync(request, result, DoctorJson.Default.ProbeResult);
+        }),
+    ];
+
+    /// <summary>Who asks while an examination is under way gets its result, and who goes away does not end it: so askers cannot multiply the nodes' work.</summary>
+    private async Task ExamineAsync(ApiRequest request, bool repair)
+    {
+        var access = cluster();
+        Task<DoctorReport>? report;
+        lock (gate)
+        {
+            if (!running.TryGetValue(repair, out report) || report.IsCompleted)
+            {
+                running[repair] = report = doctor.ExamineAsync(access.View, access.NodeId, node.Manager?.HasLeader != false, repair, CancellationToken.None);
+            }
+        }
+
+        await WriteAsync(request, await report.WaitAsync(request.Aborted), DoctorJson.Default.DoctorReport);
+    }
+
+    private async Task FactsAsync(ApiRequest request, NodeProbes probes)
+    {
+        var question = await ReadAsync(request, DoctorJson.Default.FactsQuestion);
+        var subnets = question.Subnets.Select(text => IPNetwork.TryParse(text, out var subnet) ? subnet : throw new ApiException(400, $"\"{text}\" is no subnet: 10.0.1.0/24 would be one")).ToList();
+        if (question.Ports?.Count > FactsQuestion.MaxPorts)
+        {
+            throw new ApiException(400, $"a question names at most {FactsQuestion.MaxPorts} ports");
+        }
+
+        var facts = HostFacts.Read(engine.Version, engine.StateFolder, subnets, question.HasEncrypted ? probes.TunnelAddress.AddressFamily : null);
+        facts = facts.WithFirewall(question.Ports ?? [], probes.TunnelAddress);
+        var empty = node.Manager is { } manager ? EmptyFiles.In(manager.Store.View).Take(UpgradeFindings.MaxFiles).ToList() : null;
+        await WriteAsync(request, facts with { EmptyFiles = empty }, DoctorJson.Default.HostFacts);
+    }
+
+    private ApiRoute OfNode(string method, string pattern, Func<ApiRequest, NodeProbes, Task> handler) => new(method, pattern, async request =>
+    {
+        try
+        {
+            await handler(request, node.Probes ?? throw new ApiException(503, SwarmTexts.NotInSwarm));
+        }
+        catch (Exception error) when (error is ArgumentException or JsonException or InvalidOperationException)
+        {
+            throw new ApiException(error is InvalidOperationException ? 409 : 400, error.Message);
+        }
+    });
+
+    private static ulong Token(ApiRequest request) => ulong.TryParse(request["token"], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var token)
+        ? token
+        : throw new ApiException(400, "the token of a survey must be 16 hexadecimal digits");
+
+    private static ushort Port(ApiRequest request) => ushort.TryParse(request.Query("port"), CultureInfo.InvariantCulture, out var port) && port > 0
+        ? port
+        : throw new ApiException(400, "port must be the swarm's data path port, such as 4789");
+
+    private static async Task<T> ReadAsync<T>(ApiRequest request, JsonTypeInfo<T> type) =>
+        JsonSerializer.Deserialize((await request.ReadJsonAsync()).Span, type) ?? throw new ApiException(400, "the body must be a JSON object");
+
+    private static Task WriteAsync<T>(ApiRequest request, T value, JsonTypeInfo<T> type) => request.WriteJsonAsync(200, json => JsonSerializer.Serialize(json, value, type));
+}

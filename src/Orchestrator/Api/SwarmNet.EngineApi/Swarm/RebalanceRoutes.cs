@@ -1,0 +1,70 @@
+using System.Text.Json;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Json;
+using SwarmNet.Features.Rebalancing;
+using SwarmNet.Protocol;
+using State = SwarmNet.Protocol.RebalanceStatus.Types.State;
+
+namespace SwarmNet.EngineApi.Swarm;
+
+/// <summary>Not Docker's: what rebalancing would move, its beginning, and how it stands.</summary>
+internal sealed class RebalanceRoutes(Func<ClusterAccess> cluster, TimeProvider time)
+{
+    private const string Plan = "/swarmnet/rebalance";
+    private const string One = "/swarmnet/services/{id}/rebalance";
+
+    public IEnumerable<ApiRoute> All =>
+    [
+        new("GET", Plan, request => ForecastAsync(request, cluster(), time.GetUtcNow())),
+        new("GET", One, request => WriteStatusAsync(request, ObjectLookup.Service(cluster().View, request["id"]))),
+        new("POST", One, request => BeginAsync(request, cluster())),
+    ];
+
+    private static Task ForecastAsync(ApiRequest request, ClusterAccess cluster, DateTimeOffset now)
+    {
+        var (view, names) = (cluster.View, request.Http.Request.Query["service"]);
+        var services = names.Count > 0
+            ? names.Select(name => ObjectLookup.Service(view, name!)).DistinctBy(service => service.Id)
+            : view.Services.All.Where(service => service.Spec.Replicated is not null).OrderBy(service => service.Spec.Annotations.Name, StringComparer.Ordinal);
+        return request.WriteListAsync(Rebalance.Forecast(view, services, areNamed: names.Count > 0, now), Write);
+    }
+
+    private static async Task BeginAsync(ApiRequest request, ClusterAccess cluster)
+    {
+        var id = ObjectLookup.Service(cluster.View, request["id"]).Id;
+        await WriteStatusAsync(request, await Rebalance.BeginAsync(cluster.ControlFor(request), id, request.QueryBool("named"), request.Aborted));
+    }
+
+    private static Task WriteStatusAsync(ApiRequest request, Service service) => request.WriteJsonAsync(200, json =>
+    {
+        json.WriteStartObject();
+        if (service.Rebalance is { } status)
+        {
+            json.WriteString("State", status.State switch { State.Running => "running", State.Completed => "completed", _ => "stopped" });
+            json.WriteString("Message", status.Message);
+            json.WriteString("StartedAt", GoTime.Format(status.StartedAt));
+            json.WriteNumber("Moved", status.Moved);
+        }
+
+        json.WriteEndObject();
+    });
+
+    private static void Write(Utf8JsonWriter json, RebalanceForecast forecast)
+    {
+        json.WriteStartObject();
+        json.WriteString("ID", forecast.Service.Id);
+        json.WriteString("Name", forecast.Service.Spec.Annotations.Name);
+        json.WriteBoolean("Worthwhile", forecast.IsWorthwhile);
+        json.List("Moves", forecast.Moves, static (json, move) =>
+        {
+            json.WriteStartObject();
+            json.WriteString("Task", move.Name);
+            json.WriteString("TaskID", move.TaskId);
+            json.WriteString("From", move.From);
+            json.WriteString("To", move.To);
+            json.WriteEndObject();
+        });
+        json.StringList("Notes", forecast.Notes);
+        json.WriteEndObject();
+    }
+}

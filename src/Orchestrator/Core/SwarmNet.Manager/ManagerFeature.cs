@@ -1,0 +1,70 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using SwarmNet.Manager.Allocator;
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Manager;
+
+/// <summary>
+/// A manager's part of something that Docker's swarm does not have. It keeps no state. The daemon lists the features, and every
+/// <see cref="StoreView"/> carries that list. A hook refuses a change with a <see cref="Control.ControlException"/> or a
+/// <see cref="FormatException"/>.
+/// </summary>
+public abstract class ManagerFeature
+{
+    /// <summary>Checks what the registry of labels cannot, and writes what the feature's labels say into the fields.</summary>
+    public virtual void Prepare(ServiceSpec spec)
+    {
+    }
+
+    /// <inheritdoc cref="Prepare(ServiceSpec)"/>
+    public virtual void Prepare(Cluster cluster)
+    {
+    }
+
+    /// <summary>Refuses a specification that does not fit the other objects of the swarm.</summary>
+    public virtual void Check(StoreView view, ServiceSpec spec)
+    {
+    }
+
+    /// <inheritdoc cref="Check(StoreView, ServiceSpec)"/>
+    public virtual void Check(StoreView view, NetworkSpec spec)
+    {
+    }
+
+    /// <summary>Called in the transaction that gives a service a specification. It may still change the service, or refuse.</summary>
+    /// <param name="transaction">Its view has the service as it was, if it was.</param>
+    /// <param name="service">What is about to be stored.</param>
+    public virtual void Revise(StoreTransaction transaction, Service service)
+    {
+    }
+
+    /// <summary>The role that a join token of its own gives now; else null. Unauthenticated clients choose that text.</summary>
+    public virtual NodeRole? RoleOfToken(string token, Cluster cluster, DateTimeOffset now) => null;
+
+    /// <summary>Called in the transaction that makes a node, which it may still change. The token is valid, and may be anybody's.</summary>
+    public virtual void Join(StoreTransaction transaction, string token, Node node)
+    {
+    }
+
+    /// <summary>How long a task that is told to stop may take, by what its service asks for, until it gets its signal.</summary>
+    public virtual TimeSpan TimeBeforeSignal(SwarmTask task) => TimeSpan.Zero;
+
+    /// <summary>What the allocator must mind when it chooses a subnet now.</summary>
+    public virtual SubnetLimits? LimitSubnets(StoreView view) => null;
+
+    /// <summary>The loops that a leader runs for one term.</summary>
+    public virtual IEnumerable<IReconciler> Reconcilers() => [];
+
+    /// <summary>Registers gRPC services for the manager's port.</summary>
+    public virtual void AddServices(IServiceCollection services, ManagerEndpoint port)
+    {
+    }
+
+    /// <summary>Maps those services. <see cref="Certificates.CallRoles"/> says who may call them.</summary>
+    public virtual void MapServices(WebApplication app)
+    {
+    }
+}

@@ -1,0 +1,33 @@
+using SwarmNet.Features.DeadNodes;
+using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.Draining;
+using SwarmNet.Features.ImageRelay;
+using SwarmNet.Features.Invitations;
+using SwarmNet.Features.PortScopes;
+using SwarmNet.Features.Rebalancing;
+using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Schedules;
+using SwarmNet.Features.Stopping;
+using SwarmNet.Features.Subnets;
+using SwarmNet.Manager;
+
+namespace SwarmNet.Daemon;
+
+/// <summary>The features of every manager, in the order in which their hooks run.</summary>
+internal static class FeatureList
+{
+    public static IReadOnlyList<ManagerFeature> All { get; } =
+    [
+        new DrainingFeature(),
+        new SchedulesFeature(),
+        new RebalancingFeature(),
+        new StoppingFeature(),
+        new DeadNodesFeature(),
+        new InvitationsFeature(),
+        new SubnetsFeature(),
+        new PortScopesFeature(),
+        new DependenciesFeature(),
+        new ImageRelayFeature(),
+        new RemoteAccessFeature(),
+    ];
+}

@@ -1,0 +1,54 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Google.Protobuf;
+using SwarmNet.Manager.Certificates;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.Diagnostics.Doctor;
+
+/// <summary>Certificates near their end, by the store: so also those of nodes that cannot be asked. Pure.</summary>
+internal static class CertificateFindings
+{
+    public static IEnumerable<Finding> OfRoot(StoreView view, DateTimeOffset now)
+    {
+        if (Validity(view.Cluster?.RootCa?.CaCert) is var (_, end) && end - now < TimeSpan.FromDays(90))
+        {
+            yield return end > now
+                ? new(Finding.Warning, "certificate", "", $"the root certificate {Left(end - now)}", "'swarm ca --rotate' replaces it: no node is trusted beyond that day")
+                : new(Finding.Error, "certificate", "", $"the root certificate {Left(end - now)}", "move the services to a new swarm: no node is trusted any more");
+        }
+
+        if (RotationProgress.Of(view.Cluster) is { } rotation && view.Nodes.All.Count(node => node.Status?.State != NodeState.Ready && !rotation.HasMoved(node)) is > 0 and var away)
+        {
+            yield return new(
+                Finding.Warning, "certificate", "", $"the rotation of the root waits for nodes that are away ({away}), and the old root is still trusted", "bring them back, or remove them with 'swarm node rm'");
+        }
+    }
+
+    /// <summary>A node renews when a fifth of the time is left, at the latest.</summary>
+    public static IEnumerable<Finding> OfNode(ExaminedNode node, DateTimeOffset now)
+    {
+        if (Validity(node.Node.Certificate?.Certificate_) is var (start, end) && end - now < (end - start) / 6)
+        {
+            yield return end > now
+                ? new(Finding.Warning, "certificate", node.Name, $"its certificate {Left(end - now)} and was not renewed", "it renews by itself once it reaches the leader; its log says what fails")
+                : new(Finding.Error, "certificate", node.Name, $"its certificate {Left(end - now)}", "check the clock; within --cert-grace it renews by itself once it runs; later it joins again, without a leader after 'swarm init --force-new-cluster' on one manager");
+        }
+    }
+
+    private static string Left(TimeSpan left) => left <= TimeSpan.Zero ? "has expired" : left.Days < 2 ? $"expires in {(int)left.TotalHours} h" : $"expires in {left.Days} days";
+
+    private static (DateTimeOffset Start, DateTimeOffset End)? Validity(ByteString? pem)
+    {
+        try
+        {
+            using var certificate = pem is { IsEmpty: false } ? X509Certificate2.CreateFromPem(pem.ToStringUtf8()) : null;
+            return certificate is null ? null : (new DateTimeOffset(certificate.NotBefore), new DateTimeOffset(certificate.NotAfter));
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+}

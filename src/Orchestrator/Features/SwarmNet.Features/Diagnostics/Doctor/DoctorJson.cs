@@ -1,0 +1,30 @@
+using System.Text.Json.Serialization;
+
+namespace SwarmNet.Features.Diagnostics.Doctor;
+
+/// <summary>The doctor's answer: how many nodes answered, between how many pairs of them frames were sent, and what is wrong.</summary>
+internal sealed record DoctorReport(int Nodes, int Pairs, IReadOnlyList<Finding> Findings);
+
+internal sealed record FactsQuestion(IReadOnlyList<string> Subnets, bool HasEncrypted)
+{
+    public const int MaxPorts = 32;
+
+    /// <summary>What the node's firewall must let in; null from an earlier release.</summary>
+    public IReadOnlyList<string>? Ports { get; init; }
+}
+
+/// <summary>Of the answer of <c>/swarmnet/network/doctor</c>.</summary>
+internal sealed record NetworkDifferences(IReadOnlyList<NetworkDifference?> Findings);
+
+internal sealed record NetworkDifference(string Scope, string Object, string Difference, bool Repaired);
+
+[JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(DoctorReport))]
+[JsonSerializable(typeof(FactsQuestion))]
+[JsonSerializable(typeof(HostFacts))]
+[JsonSerializable(typeof(NetworkDifferences))]
+[JsonSerializable(typeof(ProbeEnd))]
+[JsonSerializable(typeof(ProbeOrder))]
+[JsonSerializable(typeof(ProbeResult))]
+[JsonSerializable(typeof(bool[]))]
+internal sealed partial class DoctorJson : JsonSerializerContext;

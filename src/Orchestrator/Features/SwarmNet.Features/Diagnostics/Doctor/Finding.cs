@@ -1,0 +1,34 @@
+namespace SwarmNet.Features.Diagnostics.Doctor;
+
+/// <summary>One thing that is wrong with a swarm.</summary>
+/// <param name="Severity"><see cref="Error"/> or <see cref="Warning"/>.</param>
+/// <param name="Check">One word for its kind.</param>
+/// <param name="Node">Host name; empty when it is no single node's.</param>
+/// <param name="Text">What was seen.</param>
+/// <param name="Cure">What to do.</param>
+/// <param name="Peer">The other node, where there is just one.</param>
+/// <param name="Repaired">Whether it was put right.</param>
+internal sealed record Finding(string Severity, string Check, string Node, string Text, string Cure, string? Peer = null, bool Repaired = false)
+{
+    /// <summary>Something does not work now.</summary>
+    public const string Error = "error";
+
+    /// <summary>Something works badly, will stop working, or could not be looked at.</summary>
+    public const string Warning = "warning";
+
+    private const int MaxLength = 600;
+    private const int MaxNames = 4;
+
+    /// <summary>Short and without control characters: workers have chosen parts of it.</summary>
+    public Finding Printable() => this with { Node = Clean(Node), Peer = Peer is null ? null : Clean(Peer), Text = Clean(Text), Cure = Clean(Cure) };
+
+    /// <summary><c>a, b and c</c>, or <c>a, b, c and 96 more</c>.</summary>
+    public static string Names(IEnumerable<string> names) => names.Distinct().Order(StringComparer.Ordinal).ToList() switch
+    {
+        [var one] => one,
+        { Count: > MaxNames } many => $"{string.Join(", ", many.Take(MaxNames - 1))} and {many.Count - MaxNames + 1} more",
+        var few => $"{string.Join(", ", few.SkipLast(1))} and {few[^1]}",
+    };
+
+    private static string Clean(string text) => string.Concat(text.EnumerateRunes().Take(MaxLength).Select(rune => System.Text.Rune.IsControl(rune) ? " " : rune.ToString()));
+}

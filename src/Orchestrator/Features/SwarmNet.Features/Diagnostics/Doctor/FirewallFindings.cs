@@ -1,0 +1,74 @@
+using System.Net;
+using SwarmNet.Engine.Firewall;
+using SwarmNet.Gossip;
+
+namespace SwarmNet.Features.Diagnostics.Doctor;
+
+/// <summary>Which chains of the nodes' firewalls block the swarm's traffic, and the commands that open them. Pure.</summary>
+internal static class FirewallFindings
+{
+    /// <summary>Of each list that a node sends.</summary>
+    private const int MaxItems = 40;
+
+    /// <summary>What the nodes must receive from each other.</summary>
+    public static List<string> Ports(Survey survey, bool hasEncrypted) =>
+    [
+        .. survey.Nodes.Select(ManagerPort).OfType<string>().Distinct().Take(FactsQuestion.MaxPorts / 2),
+        .. NodePorts(survey), .. hasEncrypted ? ["esp"] : Array.Empty<string>(),
+    ];
+
+    /// <summary>Nodes with the same chain and the same remedy share one finding.</summary>
+    public static IEnumerable<Finding> Of(Survey survey) => survey.Nodes
+        .SelectMany(node => OfNode(survey, node))
+        .GroupBy(finding => finding with { Node = "" }, finding => finding.Node)
+        .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Finding.Names(same)}: {same.Key.Text}" });
+
+    private static IEnumerable<Finding> OfNode(Survey survey, ExaminedNode node)
+    {
+        var blocks = (node.Facts?.FirewallBlocks ?? []).OfType<FirewallBlock>().Take(MaxItems)
+            .Where(block => block.IsForwarded
+                || (Needs(survey, node, block.Traffic) && (block.IsCertain || HasFailed(survey, node, block))));
+        foreach (var chain in blocks.GroupBy(block => (block.Chain, block.IsForwarded)))
+        {
+            // A closed port that matters now is an error of the probes already. They do not try ESP.
+            var isError = chain.Key.IsForwarded || (survey.Nodes.Count > 1 && chain.Any(block => block.Traffic == "esp"));
+            var verb = chain.All(block => block.IsCertain) ? "blocks" : "may block";
+            yield return new Finding(
+                isError ? Finding.Error : Finding.Warning,
+                "firewall",
+                node.Name,
+                $"the {chain.Key.Chain} {verb} {Finding.Names(chain.Select(block => block.Traffic))}"
+                    + (chain.Key.IsForwarded ? "" : " from other nodes"),
+                string.Join("; ", chain.Select(block => block.Command).Distinct()));
+        }
+
+        foreach (var error in (node.Facts?.FirewallErrors ?? []).OfType<string>().Take(MaxItems))
+        {
+            yield return new Finding(
+                Finding.Warning,
+                "firewall",
+                node.Name,
+                $"its firewall cannot be checked or opened for containers: {error}",
+                "install or repair iptables on that host");
+        }
+    }
+
+    private static string[] NodePorts(Survey survey) =>
+        [$"{GossipOptions.DefaultPort}/tcp", $"{GossipOptions.DefaultPort}/udp", $"{survey.DataPort}/udp"];
+
+    private static string? ManagerPort(ExaminedNode node) =>
+        IPEndPoint.TryParse(node.Node.ManagerStatus?.Addr ?? "", out var address) ? $"{address.Port}/tcp" : null;
+
+    private static bool Needs(Survey survey, ExaminedNode node, string port) =>
+        port == "esp" || port == ManagerPort(node) || NodePorts(survey).Contains(port);
+
+    /// <summary>A chain that admits some addresses only is usually right, so it is named only when a probe has failed.</summary>
+    private static bool HasFailed(Survey survey, ExaminedNode node, FirewallBlock block) => survey.Paths.Any(path => path.To == node
+        && ((block.Traffic == $"{survey.DataPort}/udp" && path is { HasFrames: true, Heard.LargestBytes: <= 0 })
+            || path.Closed.Exists(kind => block.Traffic == kind switch
+            {
+                PortKind.Manager => ManagerPort(node),
+                PortKind.GossipTcp => $"{GossipOptions.DefaultPort}/tcp",
+                _ => $"{GossipOptions.DefaultPort}/udp",
+            })));
+}

@@ -1,0 +1,136 @@
+using SwarmNet.Manager.NewNodes;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.Diagnostics.Doctor;
+
+/// <summary>What the nodes' own answers mean. Pure.</summary>
+internal static class NodeFindings
+{
+    /// <summary>Of each list that a node sends.</summary>
+    private const int MaxItems = 20;
+    private const long MiB = 1 << 20;
+
+    /// <summary>What several nodes have in the same words is one finding.</summary>
+    /// <param name="nodes">All nodes.</param>
+    /// <param name="subnets">By subnet, the name of its network; null for those that are handed out next.</param>
+    /// <param name="repair">Whether repairs were asked for.</param>
+    /// <param name="now">This manager's time.</param>
+    public static IEnumerable<Finding> Of(IReadOnlyList<ExaminedNode> nodes, IReadOnlyDictionary<string, string?> subnets, bool repair, DateTimeOffset now) => nodes
+        .SelectMany(node => State(node).Concat(Host(node, subnets)).Concat(Networks(node, repair)).Concat(CertificateFindings.OfNode(node, now)).Distinct())
+        .GroupBy(finding => finding with { Node = "" }, finding => finding.Node)
+        .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Finding.Names(same)}: {same.Key.Text}" })
+        .Concat(Clocks(nodes));
+
+    private static IEnumerable<Finding> State(ExaminedNode node)
+    {
+        if (node.Node.Status is { State: NodeState.Down } status)
+        {
+            yield return new(Finding.Error, "node", node.Name, $"down ({status.Message})", "start its host and daemon; if it is gone for good: swarm node rm NODE");
+            yield break;
+        }
+
+        if (node.Silence is { } silence)
+        {
+            yield return node.Node.Description is { AnswersProbes: false }
+                ? new(Finding.Warning, "node", node.Name, "not examined: a Docker engine, or an older version", "check it by hand, or run this version there")
+                : new(Finding.Error, "node", node.Name, $"not examined: {silence}", "see that its daemon runs and reaches this manager's port and a leader, and ask again");
+        }
+
+        if (node.Node.Admission is { LacksAddress: true } admission)
+        {
+            yield return new(
+                Finding.Error, "address", node.Name, AdmissionRules.Message(admission), "see \"Moved addresses\" in the runbook");
+        }
+        else if (node.Node.Admission is { IsHeld: true, Fault.Length: > 0 })
+        {
+            yield return new(
+                Finding.Warning,
+                "admission",
+                node.Name,
+                "failed the check at its join or at its new address, and gets no tasks that need overlay networks",
+                $"it is admitted by itself once it is cured; to admit it as it is: swarm node update --label-add {AdmissionRules.Label}=true NODE");
+        }
+
+        if (node.End is { Fault.Length: > 0 } end && node.Facts?.Lacks.Contains(new KernelLack(end.Fault, end.Cure)) != true)
+        {
+            yield return new(Finding.Error, "overlay", node.Name, end.Fault, end.Cure);
+        }
+
+        if (node.End is { Device: "" } && node.Node.Admission is not { LacksAddress: true })
+        {
+            yield return new(
+                Finding.Error, "address", node.Name, $"no link has its data path address {node.End.Address}", "give it back to the host, or see \"Moved addresses\" in the runbook");
+        }
+    }
+
+    private static IEnumerable<Finding> Host(ExaminedNode node, IReadOnlyDictionary<string, string?> subnets)
+    {
+        if (node.Facts is not { } facts)
+        {
+            yield break;
+        }
+
+        var isFull = facts.FreeBytes < 100 * MiB;
+        if (isFull || facts.FreeBytes < Math.Min(facts.TotalBytes / 10, 10_240 * MiB))
+        {
+            yield return new(
+                isFull ? Finding.Error : Finding.Warning,
+                "disk",
+                node.Name,
+                $"{facts.FreeBytes / MiB} MiB of {facts.TotalBytes / MiB} MiB are free for {facts.Folder}",
+                "make room; there 'swarm system df' shows what takes it, and 'swarm system prune' removes what is not used");
+        }
+
+        foreach (var lack in facts.Lacks.OfType<KernelLack>().Take(MaxItems))
+        {
+            yield return new(Finding.Error, "kernel", node.Name, lack.Text, lack.Cure);
+        }
+
+        foreach (var lack in (facts.OptionalLacks ?? []).OfType<KernelLack>().Take(MaxItems))
+        {
+            yield return new(Finding.Warning, "kernel", node.Name, lack.Text, lack.Cure);
+        }
+
+        // Of the subnets that no network has yet, the first.
+        foreach (var (subnet, network) in subnets.Where(subnet => facts.Collisions.ContainsKey(subnet.Key)).DistinctBy(subnet => subnet.Value).Take(MaxItems))
+        {
+            var other = facts.Collisions[subnet];
+            yield return network is null
+                ? new(Finding.Warning, "route", node.Name, $"the subnet {subnet}, which one of the next networks gets, overlaps {other}", "create networks with a --subnet of your choice")
+                : new(Finding.Error, "route", node.Name, $"the subnet {subnet} of network {network} overlaps {other}", "create the network again with another --subnet, or remove that from the host");
+        }
+    }
+
+    private static IEnumerable<Finding> Networks(ExaminedNode node, bool repair)
+    {
+        var all = (node.Network?.Findings ?? []).OfType<NetworkDifference>().OrderBy(difference => difference.Repaired).ToList();
+        return all.Take(MaxItems + 1).Select((difference, index) => new Finding(
+            Finding.Error,
+            "network",
+            node.Name,
+            index < MaxItems ? $"{difference.Scope}: {difference.Object} {difference.Difference}" : $"{all.Count - MaxItems} more differences",
+            difference.Repaired ? "" : repair ? "cure the other findings first; if it stays, replace the tasks: swarm service update --force SERVICE" : "swarm doctor --repair",
+            Repaired: difference.Repaired));
+    }
+
+    /// <summary>Against the median, for the manager that asks may be the one that is wrong; and only what the round trips cannot explain.</summary>
+    private static IEnumerable<Finding> Clocks(IReadOnlyList<ExaminedNode> nodes)
+    {
+        var clocks = nodes.Where(node => node.Clock is not null).Select(node => (node.Name, node.Clock!.Value.Ahead, node.Clock.Value.Uncertainty)).OrderBy(clock => clock.Ahead).ToList();
+        foreach (var clock in clocks)
+        {
+            var median = new[] { clocks[(clocks.Count - 1) / 2], clocks[clocks.Count / 2] }.MinBy(middle => middle.Ahead.Duration());
+            var seconds = (clock.Ahead - median.Ahead).TotalSeconds;
+            var certain = Math.Abs(seconds) - (clock.Uncertainty + median.Uncertainty).TotalSeconds;
+            if (certain > 1)
+            {
+                yield return new(
+                    certain > 300 ? Finding.Error : Finding.Warning,
+                    "clock",
+                    clock.Name,
+                    $"{clock.Name}: its clock is {Math.Abs(seconds):0.0} s {(seconds > 0 ? "ahead of" : "behind")} the others",
+                    "synchronize the hosts' clocks: timedatectl set-ntp true");
+            }
+        }
+    }
+}

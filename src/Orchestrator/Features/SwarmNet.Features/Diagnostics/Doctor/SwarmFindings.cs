@@ -1,0 +1,58 @@
+using SwarmNet.Manager.Allocator;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.Diagnostics.Doctor;
+
+/// <summary>What the store alone shows. Pure.</summary>
+internal static class SwarmFindings
+{
+    public static IEnumerable<Finding> Quorum(IReadOnlyList<ExaminedNode> nodes, bool hasLeader)
+    {
+        var managers = nodes.Where(node => node.Node.ManagerStatus is not null).ToList();
+        var lost = managers.Where(node => node.Node.ManagerStatus is { Leader: false, Reachability: Reachability.Unreachable }).Select(node => node.Name).ToList();
+        var majority = (managers.Count / 2) + 1;
+        if (!hasLeader)
+        {
+            yield return new(
+                Finding.Error,
+                "quorum",
+                "",
+                $"there is no leader: {majority} of the {managers.Count} managers must reach each other; what is said of other nodes may be out of date",
+                "bring managers back; if they are gone for good, on one that is left: swarm init --force-new-cluster");
+        }
+        else if (lost.Count > 0)
+        {
+            var spare = managers.Count - lost.Count - majority;
+            yield return new(
+                spare > 0 ? Finding.Warning : Finding.Error,
+                "quorum",
+                lost.Count == 1 ? lost[0] : "",
+                $"the leader does not reach {Finding.Names(lost)}: the swarm can lose {(spare > 0 ? $"{spare}" : "no")} more of its {managers.Count} managers",
+                "bring them back, or demote them and promote other nodes");
+        }
+        else if (managers.Count > 0 && managers.Count % 2 == 0)
+        {
+            yield return new(Finding.Warning, "quorum", "", $"{managers.Count} managers survive no more failures than {managers.Count - 1}", "promote or demote one node");
+        }
+    }
+
+    /// <summary>Networks and pools of which a tenth is left, or less.</summary>
+    public static IEnumerable<Finding> Pools(StoreView view)
+    {
+        foreach (var (network, used, left) in AddressSupply.Scarce(view))
+        {
+            if (AddressSupply.Remedy(view, network) is { } remedy)
+            {
+                var text = $"network {network.Spec.Annotations.Name} has {left} of {used + left} addresses left";
+                yield return new(left > 0 ? Finding.Warning : Finding.Error, "pool", "", text, remedy);
+            }
+        }
+
+        var enough = (AddressSupply.Overlays(view).Count() / 9) + 1;
+        if (AddressSupply.NextSubnets(view, enough).Count is var subnets && subnets < enough)
+        {
+            yield return new(Finding.Warning, "pool", "", $"subnets left in the default address pool: {subnets}", AddressShortage.PoolCure(view));
+        }
+    }
+}

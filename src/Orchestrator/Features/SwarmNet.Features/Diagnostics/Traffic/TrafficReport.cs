@@ -1,0 +1,15 @@
+using System.Text.Json.Serialization;
+using SwarmNet.Agent.Network.Traffic;
+
+namespace SwarmNet.Features.Diagnostics.Traffic;
+
+/// <summary>The traffic map of a swarm. <c>At</c> is when its oldest part was read.</summary>
+internal sealed record TrafficReport(DateTime At, IReadOnlyList<TrafficEdge> Edges, IReadOnlyList<MissingNode> Missing);
+
+/// <summary>A node, by id, whose share is not in the map.</summary>
+internal sealed record MissingNode(string Node, string Reason);
+
+[JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(TrafficReport))]
+[JsonSerializable(typeof(NodeTraffic))]
+internal sealed partial class TrafficJson : JsonSerializerContext;

@@ -1,0 +1,19 @@
+using SwarmNet.Manager;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.Diagnostics.Why;
+
+/// <summary>A feature that adds reasons to <c>why</c>.</summary>
+internal abstract class ExplainingFeature : ManagerFeature
+{
+    public static IEnumerable<Reason> Collect(StoreView view, Func<ExplainingFeature, IEnumerable<Reason>> explain) =>
+        view.Features.OfType<ExplainingFeature>().SelectMany(explain);
+
+    public virtual IEnumerable<Reason> Explain(StoreView view, Node node, DateTimeOffset now) => [];
+
+    public virtual IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => [];
+
+    /// <summary>The network's creator also gets these as a warning.</summary>
+    public virtual IEnumerable<Reason> Explain(StoreView view, Network network) => [];
+}

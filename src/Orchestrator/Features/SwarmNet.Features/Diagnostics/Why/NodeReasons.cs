@@ -1,0 +1,132 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using SwarmNet.Manager;
+using SwarmNet.Manager.Certificates;
+using SwarmNet.Manager.History;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+using Evidence = SwarmNet.Protocol.NodeOutage.Types.Evidence;
+
+namespace SwarmNet.Features.Diagnostics.Why;
+
+/// <summary>Why a node is down, flaps, or gets no tasks.</summary>
+internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
+{
+    private const int Flaps = 3;
+
+    private static readonly TimeSpan s_together = TimeSpan.FromSeconds(20);
+
+    public IEnumerable<Reason> Of(Node node)
+    {
+        var (name, status) = (Wording.Name(node), node.Status ?? new NodeStatus());
+
+        // One that is ready has a valid certificate: a manager may have signed its own, which the store does not have.
+        if (status.State != NodeState.Ready && Expiry(node) is { } expiry && expiry < now)
+        {
+            var demote = node.Role == NodeRole.Manager ? $"`swarm node demote {node.Id}` and " : "";
+            yield return new(
+                name,
+                $"its certificate expired {Wording.Span(now - expiry)} ago ({expiry:u}), so managers refuse its connections",
+                CertificateGrace.Covers(view.Cluster?.Spec, expiry, now)
+                    ? $"start its daemon before {expiry + CertificateGrace.Of(view.Cluster?.Spec):u}, and it renews by itself; a stock engine has to join again"
+                    : $"check the clocks; if they are right, run {demote}`swarm node rm --force {node.Id}` here, then `swarm leave --force` and `swarm join` there");
+        }
+
+        if (status.State != NodeState.Ready && RotationProgress.Of(view.Cluster)?.HasMoved(node) == false)
+        {
+            yield return new(name, "the rotation of the root certificate waits for it", $"bring it back, or `swarm node rm {node.Id}`");
+        }
+
+        if (status.State == NodeState.Down)
+        {
+            yield return Down(node, name);
+        }
+        else if (status.State != NodeState.Ready)
+        {
+            yield return new(
+                name, status.Message.Length > 0 ? status.Message : "has joined, but never opened a session", "wait a few heartbeats; then check that its daemon runs and reaches the managers' port (2377/tcp)");
+        }
+        else if (status.Message.Length > 0)
+        {
+            yield return new(name, status.Message, "see `swarm doctor`");
+        }
+
+        if (node.ManagerStatus is { Reachability: Reachability.Unreachable } manager)
+        {
+            var managers = view.Nodes.All.Where(other => other.ManagerStatus is not null).ToList();
+            var reachable = managers.Count(other => other.ManagerStatus.Reachability != Reachability.Unreachable);
+            yield return new(
+                name,
+                $"the leader does not reach this manager at {manager.Addr}: {reachable} of {managers.Count} are left, and the swarm needs {(managers.Count / 2) + 1}",
+                $"bring it back; if it is lost for good, run `swarm node demote {name}` and promote another node");
+        }
+
+        if (node.Outages.Any(outage => outage.UpAt is not null))
+        {
+            yield return Past(node, name);
+        }
+
+        if (node.Spec is { Availability: not NodeAvailability.Active and var availability })
+        {
+            yield return new(name, $"gets no tasks: its availability is {Wording.Of(availability)}", $"`swarm node update --availability active {name}`") { IsNote = true };
+        }
+    }
+
+    private Reason Down(Node node, string name)
+    {
+        if (node.Outages is not [.., { UpAt: null } outage])
+        {
+            return new(name, $"is down: {node.Status.Message}", Read(new NodeOutage(), node).Cure);
+        }
+
+        var (since, (text, cure)) = (outage.DownAt.ToDateTimeOffset(), Read(outage, node));
+        var others = view.Nodes.All.Where(other => other.Id != node.Id && outage.Evidence is not (Evidence.Left or Evidence.ShutDown)
+            && other.Outages.Any(its => its.Evidence is not (Evidence.Left or Evidence.ShutDown) && (its.DownAt.ToDateTimeOffset() - since).Duration() <= s_together)).ToList();
+        return new(name, $"down for {Wording.Span(now - since)}: {text}", cure)
+        {
+            Lines = others.Count == 0 ? [] : [$"{Wording.List(others.Select(Wording.Name))} went down at the same time: look at what they share, and at the leader's network"],
+        };
+    }
+
+    private Reason Past(Node node, string name)
+    {
+        var recent = node.Outages.Count(outage => now - outage.DownAt.ToDateTimeOffset() <= TimeSpan.FromHours(1));
+        var reason = recent < Flaps ? new Reason(name, "has been down before") { IsNote = true } : new Reason(
+            name,
+            $"flaps: down {(recent == NodeOutages.Kept ? "at least " : "")}{recent} times in the last hour",
+            $"drain it until it is fixed (`swarm node update --availability drain {name}`); on a slow link, allow more time (`swarm update --dispatcher-heartbeat 15s`)");
+        return reason with
+        {
+            Lines = [.. node.Outages.Where(outage => outage.UpAt is not null).Select(outage =>
+                $"{outage.DownAt.ToDateTimeOffset():u} for {Wording.Span((outage.UpAt - outage.DownAt).ToTimeSpan())}: {Read(outage, node).Text}")],
+        };
+    }
+
+    private static (string Text, string Cure) Read(NodeOutage outage, Node node)
+    {
+        var (silence, host) = (outage.AfterElection ? "it did not report to the new leader" : "its heartbeats stopped", node.Status?.Addr is { Length: > 0 } address ? address : "its host");
+        return outage.Evidence switch
+        {
+            Evidence.Left => ("it left the swarm", $"`swarm node rm {node.Id}`"),
+            Evidence.ShutDown => ("its host was shut down in order", $"start {host} again"),
+            Evidence.GossipAlive => ($"{silence}, but its daemon still gossiped", $"check that {host} reaches the managers' port (2377/tcp), and its clock"),
+            Evidence.HostAnswers => ($"{silence} and the gossip lost it, but its host still answered", $"its daemon has stopped or hangs: restart it on {host}"),
+            Evidence.HostSilent => ($"{silence}, the gossip lost it, and its host answered no probe while others did", $"check the power and the network of {host}"),
+            Evidence.GossipLost => ($"{silence} and the gossip lost it too", $"check that {host} is up and connected, and that its daemon runs"),
+            _ => ($"{silence}, and it had left the gossip or was not in it", $"start the daemon on {host}; if it runs, check that it reaches the managers' port (2377/tcp)"),
+        };
+    }
+
+    private static DateTimeOffset? Expiry(Node node)
+    {
+        try
+        {
+            using var certificate = node.Certificate?.Certificate_ is { IsEmpty: false } pem ? X509Certificate2.CreateFromPem(pem.ToStringUtf8()) : null;
+            return certificate?.NotAfter.ToUniversalTime();
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+}

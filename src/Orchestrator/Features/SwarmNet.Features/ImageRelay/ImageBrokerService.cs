@@ -1,0 +1,150 @@
+using System.Collections.Concurrent;
+using System.Threading.Channels;
+using Grpc.Core;
+using SwarmNet.Manager.Certificates;
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.ImageRelay;
+
+/// <summary>
+/// Relays images between nodes, for one term of leadership. A receiver names a task of its own, never an image. What is pinned by digest may come from any node, for
+/// the receiver verifies it; what a tag stands for only a manager may say.
+/// </summary>
+internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, CancellationToken ended) : ImageBroker.ImageBrokerBase
+{
+    /// <summary>Most nodes that a task tries.</summary>
+    public const int MaxSources = 5;
+
+    private const int DigestLength = 71;
+
+    private readonly ConcurrentDictionary<string, OfferingNode> _nodes = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, int> _fetches = new(StringComparer.Ordinal);
+
+    // One item for each transfer that runs. No semaphore: a disposable service would be disposed after every call.
+    private readonly Channel<bool> _running = Channel.CreateBounded<bool>(ImageSharing.MaxTransfers);
+
+    /// <inheritdoc/>
+    public override async Task ListenImageRequests(ListenImageRequestsRequest request, IServerStreamWriter<ImageRequest> responseStream, ServerCallContext context)
+    {
+        var (nodeId, node) = (context.CallerNode(), new OfferingNode(context.Caller()!.Role == SwarmRoles.Manager));
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, ended);
+        _nodes.AddOrUpdate(nodeId, node, (_, old) =>
+        {
+            old.Close();
+            return node;
+        });
+        try
+        {
+            await responseStream.SendAsync(new ImageRequest(), ending.Token);
+            await foreach (var wanted in node.Requests.ReadAllAsync(ending.Token))
+            {
+                await responseStream.SendAsync(wanted, ending.Token);
+            }
+        }
+        finally
+        {
+            _nodes.TryRemove(KeyValuePair.Create(nodeId, node));
+            node.Close();
+        }
+    }
+
+    /// <inheritdoc/>
+    public override Task<OfferImagesResponse> OfferImages(OfferImagesRequest request, ServerCallContext context)
+    {
+        if (request.Keys.Count > ImageSharing.MaxOffers)
+        {
+            throw Refusal(StatusCode.InvalidArgument, $"a node may offer at most {ImageSharing.MaxOffers} images");
+        }
+
+        var node = _nodes.GetValueOrDefault(context.CallerNode()) ?? throw Refusal(StatusCode.FailedPrecondition, "a node must listen for requests before it offers images");
+        node.Offer(request.Keys);
+        return Task.FromResult(new OfferImagesResponse());
+    }
+
+    /// <inheritdoc/>
+    public override async Task<PublishImageResponse> PublishImage(PublishImageRequest request, ServerCallContext context) =>
+        _nodes.GetValueOrDefault(context.CallerNode())?.Find(request.RequestId) is { } transfer && await transfer.WriteAsync(request, context.CancellationToken)
+            ? new PublishImageResponse()
+            : throw Refusal(StatusCode.NotFound, "nobody waits for this from this node");
+
+    /// <inheritdoc/>
+    public override Task<FindImageResponse> FindImage(FindImageRequest request, ServerCallContext context)
+    {
+        // In random order: the load spreads, and the next task does not meet the same bad ones.
+        var sources = SourcesOf(TaskOf(request.TaskId, context), _nodes).Shuffle().OrderByDescending(source => source.IsManager).Take(MaxSources);
+        return Task.FromResult(new FindImageResponse { Sources = { sources } });
+    }
+
+    /// <inheritdoc/>
+    public override async Task FetchImage(FetchImageRequest request, IServerStreamWriter<ImageChunk> responseStream, ServerCallContext context)
+    {
+        var task = TaskOf(request.TaskId, context);
+        if (request.Part.Length is not (0 or DigestLength))
+        {
+            throw Refusal(StatusCode.InvalidArgument, "a part of an image is named by its sha256 digest");
+        }
+
+        if (!_nodes.TryGetValue(request.NodeId, out var node) || !SourcesOf(task, [KeyValuePair.Create(request.NodeId, node)]).Any())
+        {
+            throw Refusal(StatusCode.NotFound, "it is no source of this image");
+        }
+
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, ended);
+        try
+        {
+            if (_fetches.AddOrUpdate(task.NodeId, 1, (_, count) => count + 1) > ImageSharing.MaxTransfersPerNode)
+            {
+                throw Refusal(StatusCode.ResourceExhausted, $"a node may fetch at most {ImageSharing.MaxTransfersPerNode} parts of images at a time");
+            }
+
+            await RelayInTurnAsync(node, new ImageRequest { Id = Identifiers.New(), Image = task.Spec.Container.Image, Part = request.Part }, responseStream, ending.Token);
+        }
+        finally
+        {
+            _fetches.AddOrUpdate(task.NodeId, 0, (_, count) => count - 1);
+            _fetches.TryRemove(KeyValuePair.Create(task.NodeId, 0));
+        }
+    }
+
+    private async Task RelayInTurnAsync(OfferingNode node, ImageRequest request, IServerStreamWriter<ImageChunk> receiver, CancellationToken cancellationToken)
+    {
+        await _running.Writer.WriteAsync(true, cancellationToken);
+        try
+        {
+            await node.RelayAsync(request, receiver, time, cancellationToken);
+        }
+        finally
+        {
+            _running.Reader.TryRead(out _);
+        }
+    }
+
+    // A global service's task has its node before the scheduler has agreed to it.
+    private SwarmTask TaskOf(string id, ServerCallContext context) =>
+        store.View.Tasks.Get(id) is { Spec.Container: not null, Status.State: >= TaskState.Assigned, DesiredState: <= TaskState.Complete } task
+        && task.NodeId == context.CallerNode() && !task.IsFinished()
+            ? task
+            : throw Refusal(StatusCode.PermissionDenied, "a node gets only the images of tasks that it is to run");
+
+    private IEnumerable<ImageSource> SourcesOf(SwarmTask task, IEnumerable<KeyValuePair<string, OfferingNode>> candidates)
+    {
+        var (view, image) = (store.View, task.Spec.Container.Image);
+        var (key, platform) = (ImageSharing.KeyOf(image), view.Nodes.Get(task.NodeId)?.Description?.Platform);
+        foreach (var (id, offering) in candidates)
+        {
+            if (id != task.NodeId && offering.Offers(key) && view.Nodes.Get(id) is { } node && Equals(node.Description?.Platform, platform))
+            {
+                // A demoted node still has its certificate.
+                var isManager = offering.HasManagerCertificate && node.Role == NodeRole.Manager;
+                if (isManager || ImageSharing.IsPinned(image))
+                {
+                    yield return new ImageSource { NodeId = id, IsManager = isManager };
+                }
+            }
+        }
+    }
+
+    private static RpcException Refusal(StatusCode code, string sentence) => new(new Status(code, sentence));
+}

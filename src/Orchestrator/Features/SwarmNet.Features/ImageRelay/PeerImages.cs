@@ -1,0 +1,98 @@
+using System.Runtime.CompilerServices;
+using Grpc.Core;
+using SwarmNet.Agent.Session;
+using SwarmNet.Ca;
+using SwarmNet.Engine.Images;
+using SwarmNet.Engine.Registry;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.ImageRelay;
+
+/// <summary>Images from and for the other nodes, through the manager of the current session. Give the same one to the session and to the executor.</summary>
+/// <param name="images">The images of this node.</param>
+internal sealed class PeerImages(ImageExchange images) : ISessionFeature
+{
+    // Half of what the manager allows: it may still count a transfer that was just given up here.
+    private const int Lanes = ImageSharing.MaxTransfersPerNode / 2;
+
+    private static readonly TimeSpan s_findTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly KeyedLock _lanes = new();
+    private volatile ImageBrokerLink? _broker;
+
+    /// <inheritdoc/>
+    public async Task RunSessionAsync(ChannelBase control, ChannelBase bulk, CancellationToken cancellationToken)
+    {
+        var broker = _broker = new ImageBrokerLink(new(control), new(bulk));
+        try
+        {
+            await new ImagePublisher(images, broker).RunAsync(cancellationToken);
+        }
+        finally
+        {
+            _broker = null;
+        }
+    }
+
+    /// <summary>Takes a task's image from the first node that delivers it; its id.</summary>
+    /// <exception cref="ImageException">None does; the message says what came of each.</exception>
+    public async Task<string> TakeAsync(SwarmTask task, CancellationToken cancellationToken)
+    {
+        if (!ImageReference.TryParse(task.Spec.Container.Image, out var name, out var error))
+        {
+            throw new ImageException(ImageError.Invalid, error);
+        }
+
+        var sources = await FindAsync(task.Id, cancellationToken);
+        if (sources.Count == 0)
+        {
+            throw new ImageException(ImageError.NotFound, name.Digest is null ? "no manager offers it, and workers are asked only for images with a digest" : "no other node offers it");
+        }
+
+        // Tasks of one image are in one lane, so it comes once.
+        using var turn = await _lanes.EnterAsync($"{ImageSharing.KeyOf(name.ToString()) % Lanes}", cancellationToken);
+        var failures = new List<string>();
+        foreach (var source in sources)
+        {
+            try
+            {
+                var peer = new ImagePeer(source.IsManager, (part, token) => ReadAsync(new FetchImageRequest { TaskId = task.Id, NodeId = source.NodeId, Part = part }, token));
+                return (await images.TakeAsync(name, peer, cancellationToken)).Id;
+            }
+            catch (Exception e) when (IsOfCall(e) || e is ImageException { Error: not ImageError.NoSpace })
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                failures.Add($"from node {source.NodeId}: {e.Reason()}");
+            }
+        }
+
+        throw new ImageException(ImageError.Unreachable, string.Join("; ", failures));
+    }
+
+    private ImageBrokerLink Broker => _broker ?? throw new RpcException(new Status(StatusCode.Unavailable, "this node has no session with a manager"));
+
+    // A session that ends disposes its connections.
+    private static bool IsOfCall(Exception failure) => failure is RpcException or ObjectDisposedException;
+
+    private async Task<IReadOnlyList<ImageSource>> FindAsync(string taskId, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await Broker.Control.FindImageAsync(new FindImageRequest { TaskId = taskId }, deadline: DateTime.UtcNow + s_findTimeout, cancellationToken: cancellationToken)).Sources;
+        }
+        catch (Exception e) when (IsOfCall(e))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new ImageException(ImageError.Unreachable, $"other nodes could not be asked: {e.Reason()}", e);
+        }
+    }
+
+    private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(FetchImageRequest request, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var call = Broker.Bulk.FetchImage(request, cancellationToken: cancellationToken);
+        await foreach (var chunk in call.ResponseStream.ReadAllAsync(cancellationToken))
+        {
+            yield return chunk.Data.Memory;
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.Rebalancing;
+
+/// <summary>Rebalancing on request, and what it would do.</summary>
+public static class Rebalance
+{
+    /// <summary>So many moves one forecast has at most: each takes a look at all nodes.</summary>
+    public const int MaxMoves = 500;
+
+    /// <summary>Begins to rebalance a service. Its specification stays, and with it what a rollback goes back to. The stored object.</summary>
+    /// <param name="control">The caller's writes.</param>
+    /// <param name="serviceId">The service.</param>
+    /// <param name="isNamed">Its tasks move even if their data stays behind.</param>
+    /// <param name="cancellationToken">Ends the wait for the store.</param>
+    /// <exception cref="ControlException">It is gone, or its tasks cannot be moved.</exception>
+    public static Task<Service> BeginAsync(ControlApi control, string serviceId, bool isNamed, CancellationToken cancellationToken) => control.WriteAsync(
+        transaction =>
+        {
+            var current = transaction.View.Services.Get(serviceId) ?? throw Refuse.NotFound($"service {serviceId} not found");
+            if (RebalanceRules.Obstacle(transaction.View, current, isNamed) is { } obstacle)
+            {
+                throw Refuse.Invalid($"service {current.Spec.Annotations.Name} is not rebalanced: {obstacle}");
+            }
+
+            var service = new Service(current) { Rebalance = Begin(current, isNamed, isAutomatic: false, transaction.Now) };
+            transaction.Update(service);
+            return service;
+        },
+        cancellationToken);
+
+    /// <summary>The moves that the leader would make if nothing else happened: one of each service in turn.</summary>
+    public static List<RebalanceForecast> Forecast(StoreView view, IEnumerable<Service> services, bool areNamed, DateTimeOffset now)
+    {
+        var planner = new MovePlanner(view, now);
+        List<RebalanceForecast> all = [.. services.Select(service => new RebalanceForecast(service, []))];
+        Queue<RebalanceForecast> open = [];
+        foreach (var forecast in all.OrderBy(forecast => forecast.Service.Id, StringComparer.Ordinal))
+        {
+            if (RebalanceRules.Obstacle(view, forecast.Service, areNamed) is { } obstacle)
+            {
+                forecast.Notes.Add($"not moved: {obstacle}");
+            }
+            else if (RebalanceStep.Awaited(view, forecast.Service) is { } awaited)
+            {
+                forecast.IsWorthwhile = true;
+                forecast.Notes.Add($"its moves are not known yet: they wait for {awaited}");
+            }
+            else
+            {
+                open.Enqueue(forecast);
+            }
+        }
+
+        for (var count = 0; count < MaxMoves && open.TryDequeue(out var forecast);)
+        {
+            if (planner.Next(forecast.Service, isAutomatic: false) is { } move)
+            {
+                forecast.IsWorthwhile = true;
+                forecast.Moves.Add(move);
+                open.Enqueue(forecast);
+                count++;
+            }
+        }
+
+        foreach (var forecast in open)
+        {
+            forecast.IsWorthwhile = true;
+            forecast.Notes.Add($"there may be more moves: a plan shows at most {MaxMoves}");
+        }
+
+        foreach (var forecast in all)
+        {
+            if (forecast.Moves.Count > 0 && RebalanceRules.LocalData(forecast.Service.Spec) is { } data)
+            {
+                forecast.Notes.Add($"{data} stays behind");
+            }
+        }
+
+        return all;
+    }
+
+    /// <summary>The status of a new one. One that is under way goes on, for both who asked.</summary>
+    internal static RebalanceStatus Begin(Service service, bool isNamed, bool isAutomatic, Timestamp now) => service.Rebalance is { State: RebalanceStatus.Types.State.Running } running
+        ? new(running) { StartedAt = now, IsNamed = running.IsNamed || isNamed, IsAutomatic = running.IsAutomatic && isAutomatic }
+        : new() { StartedAt = now, IsNamed = isNamed, IsAutomatic = isAutomatic, Request = service.Rebalance?.Request ?? string.Empty, Message = "asked for" };
+}

@@ -1,0 +1,64 @@
+using SwarmNet.Manager.Orchestrators;
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Scheduler;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.Rebalancing;
+
+/// <summary>Which services are rebalanced, and when.</summary>
+internal static class RebalanceRules
+{
+    /// <summary>Of a service or of the swarm: <c>on-join</c> or <c>off</c>.</summary>
+    public const string Mode = "swarmnet.rebalance";
+
+    /// <summary>Of a service: each other value asks for one rebalancing.</summary>
+    public const string Request = "swarmnet.rebalance-now";
+
+    private const string OnJoin = "on-join";
+    private const int MaxRequest = 100;
+
+    /// <exception cref="FormatException">A label has a wrong value, or could have no effect.</exception>
+    public static void Check(ServiceSpec spec)
+    {
+        var request = RequestOf(spec);
+        if (request.Length > MaxRequest)
+        {
+            throw LabelValue.Wrong(Request, request[..20] + "...", $"a text of at most {MaxRequest} characters");
+        }
+
+        if ((request.Length > 0 ? Request : SaysOnJoin(spec.Annotations) ? Mode : null) is { } label && Immovable(spec) is { } reason)
+        {
+            throw new FormatException($"the label {label} is for services whose tasks can be moved, but {reason}");
+        }
+    }
+
+    public static string RequestOf(ServiceSpec spec) => spec.Annotations?.Labels.GetValueOrDefault(Request) ?? string.Empty;
+
+    public static bool SaysOnJoin(Annotations? annotations) => annotations?.Labels.GetValueOrDefault(Mode) == OnJoin;
+
+    /// <summary>The service's label, else the swarm's.</summary>
+    public static bool FollowsNodes(StoreView view, Service service) => service.Spec.Annotations.Labels.ContainsKey(Mode)
+        ? SaysOnJoin(service.Spec.Annotations)
+        : SaysOnJoin(view.Cluster?.Spec?.Annotations) && Obstacle(view, service, isNamed: false) is null;
+
+    /// <summary>Why none of its tasks is moved; null when they may be.</summary>
+    public static string? Obstacle(StoreView view, Service service, bool isNamed) => Immovable(service.Spec)
+        ?? (service.JobStatus is not null ? "it runs as a job"
+        : service.IsStopped() ? "it is stopped"
+        : StrategyLabel.Of(view, service.Id) == Strategy.Random ? "its strategy is random, for which any node is as good as another"
+        : !isNamed && LocalData(service.Spec) is { } data ? $"{data} would stay behind; name the service to move its tasks all the same"
+        : null);
+
+    /// <summary>The first mount whose content is one node's; null when there is none.</summary>
+    public static string? LocalData(ServiceSpec spec) => spec.Task.Container?.Mounts.FirstOrDefault(IsLocal) is { } mount ? $"the data in {mount.Target}" : null;
+
+    private static string? Immovable(ServiceSpec spec) => spec.Replicated is null ? "it is not a replicated service"
+        : MoveLabels.IsStopFirst(spec) ? "its move order is stop-first, and rebalancing starts the new task first"
+        : spec.Task.Restart?.Condition == RestartPolicy.Types.Condition.RestartOnNone ? "its restart condition is none, so no task is started again"
+        : null;
+
+    private static bool IsLocal(Mount mount) => mount.Type == Mount.Types.MountType.Bind
+        || (mount.Type == Mount.Types.MountType.Volume && mount.VolumeOptions?.DriverConfig is var driver
+            && driver?.Name is null or "" or "local" && driver?.Options.GetValueOrDefault("type") is not ("nfs" or "nfs4" or "cifs" or "tmpfs"));
+}

@@ -1,0 +1,48 @@
+using System.Globalization;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+using SwarmNet.Protocol.Templates;
+
+namespace SwarmNet.Features.RemoteAccess;
+
+/// <summary>
+/// Finds the task that a client means by a container. Names and ids of tasks are the managers' own and come first. A container's id is only what its node says:
+/// one that two tasks claim leads to neither.
+/// </summary>
+internal static class ClusterTasks
+{
+    /// <summary>As lists show ids. With fewer, a worker could make up an id that begins with somebody's name, such as <c>db</c>.</summary>
+    public const int MinPrefix = 12;
+
+    /// <summary>By task id, container name, <c>SERVICE.SLOT</c>, container id, or a prefix of either id; null for none. Throws the 400 for several.</summary>
+    public static SwarmTask? Find(StoreView view, string reference) => One(Matches(view, reference), reference);
+
+    /// <summary>All that <see cref="Find"/> chooses from: tasks that have a container.</summary>
+    public static List<SwarmTask> Matches(StoreView view, string reference) => [.. Named(view, reference).Where(task => ContainerOf(task).Length > 0)];
+
+    public static SwarmTask? One(List<SwarmTask> matches, string reference) => matches.Count < 2 ? matches.FirstOrDefault()
+        : throw new ApiException(400, $"container {reference} is ambiguous: name one of {string.Join(", ", matches.Select(TaskTemplate.NameOf).Order(StringComparer.Ordinal).Take(5))}");
+
+    /// <summary>The id of a task's container; empty without one, or when its node has reported something else.</summary>
+    public static string ContainerOf(SwarmTask task) => task is { Spec.Container: not null, Status.Container.ContainerId: var id } && NodeAnswer.IsId(id) ? id : "";
+
+    private static IEnumerable<SwarmTask> Named(StoreView view, string reference)
+    {
+        var dot = reference.LastIndexOf('.');
+        var last = reference[(dot + 1)..];
+        if (view.Tasks.Get(last) is { } exact && (dot < 0 || TaskTemplate.NameOf(exact) == reference))
+        {
+            return [exact];
+        }
+
+        if (dot >= 0)
+        {
+            return view.Services.FindByName(reference[..dot]) is not { } service ? [] : view.TasksOfService(service.Id)
+                .Where(task => task.DesiredState is TaskState.Running or TaskState.Complete && task.Status?.State == TaskState.Running)
+                .Where(task => last == (task.Slot == 0 ? task.NodeId : task.Slot.ToString(CultureInfo.InvariantCulture)));
+        }
+
+        return reference.Length < MinPrefix ? [] : view.Tasks.All.Where(task =>
+            task.Id.StartsWith(reference, StringComparison.Ordinal) || task.Status?.Container?.ContainerId.StartsWith(reference, StringComparison.Ordinal) == true);
+    }
+}

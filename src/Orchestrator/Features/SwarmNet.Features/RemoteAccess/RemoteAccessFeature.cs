@@ -1,0 +1,26 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using SwarmNet.Manager;
+
+namespace SwarmNet.Features.RemoteAccess;
+
+/// <summary>Managers reach the Engine API of other nodes through tunnels that those nodes open.</summary>
+internal sealed class RemoteAccessFeature : ManagerFeature
+{
+    public override void AddServices(IServiceCollection services, ManagerEndpoint port)
+    {
+        var tunnels = new NodeTunnels(port.Options, () => port.LocalEndPoint);
+        port.Items.Set(tunnels);
+        services.AddSingleton(tunnels).AddSingleton(new TunnelService(tunnels))
+            .AddTransient(_ => port.Term.Get(ended => new TunnelBrokerService(port.Options.Store, ended)));
+    }
+
+    public override void MapServices(WebApplication app)
+    {
+        app.MapGrpcService<TunnelBrokerService>();
+        app.MapGrpcService<TunnelService>().WithMetadata(new ManagerHost.ServedByFollowers());
+
+        // The server waits for open calls when it stops.
+        app.Lifetime.ApplicationStopping.Register(app.Services.GetRequiredService<NodeTunnels>().Dispose);
+    }
+}

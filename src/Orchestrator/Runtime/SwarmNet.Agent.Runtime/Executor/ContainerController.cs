@@ -1,0 +1,239 @@
+using System.Diagnostics.CodeAnalysis;
+using SwarmNet.Agent.Network;
+using SwarmNet.Agent.Tasks;
+using SwarmNet.Engine;
+using SwarmNet.Engine.Containers;
+using SwarmNet.Protocol;
+using SwarmNet.Protocol.Templates;
+
+namespace SwarmNet.Agent.Executor;
+
+/// <summary>One task as a container: prepared, started, watched, stopped and removed through an engine.</summary>
+internal sealed class ContainerController(ContainerExecutor executor, SwarmTask task, IDependencies dependencies) : ITaskController
+{
+    private readonly IOwnedContainers _engine = executor.Engine;
+    private readonly INodeNetwork _network = HostNetwork.IsOf(task) ? new HostNetwork() : executor.Network;
+    private readonly CancellationTokenSource _disposed = new();
+    private volatile SwarmTask _task = task;
+    private volatile string? _id = executor.Engine.OwnedBy(task.Id)?.Id;
+    private volatile TaskSandbox? _sandbox;
+
+    // Begun once: a shutdown is cancelled and called again with each newer desired state, and at the removal.
+    private Task<string>? _beforeSignal;
+
+    public ContainerStatus? ContainerStatus =>
+        Current is { } container ? new ContainerStatus { ContainerId = container.Id, Pid = container.Pid, ExitCode = container.ExitCode } : null;
+
+    public PortStatus? PortStatus => _sandbox?.Ports;
+
+    public bool IsAlive => Current is { IsRunning: true };
+
+    public string ShutdownTrouble { get; private set; } = "";
+
+    private ContainerRecord? Current => _id is { } id ? _engine.Find(id) : null;
+
+    public Task UpdateAsync(SwarmTask task, CancellationToken cancellationToken)
+    {
+        _task = task;
+        return Task.CompletedTask;
+    }
+
+    public async Task PrepareAsync(CancellationToken cancellationToken)
+    {
+        if (Current is { StartedAt: not null })
+        {
+            return;
+        }
+
+        try
+        {
+            // What an earlier try left.
+            await DeleteAsync(cancellationToken);
+            var image = await executor.ImageAsync(_task, cancellationToken);
+            _id = (await _engine.CreateAsync(TaskContainer.ConfigOf(_task, executor.Describe(), executor.Dependencies), image, cancellationToken)).Id;
+            await JoinNetworkAsync(_id, cancellationToken);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            await LeaveNetworkAsync(CancellationToken.None);
+            await DeleteAsync(CancellationToken.None);
+            Throw(e);
+        }
+    }
+
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        var container = Prepared();
+        if (container.FinishedAt is not null)
+        {
+            return;
+        }
+
+        try
+        {
+            if (_sandbox is null)
+            {
+                await JoinNetworkAsync(container.Id, cancellationToken);
+            }
+
+            executor.Dependencies.Write(_task, executor.Describe(), dependencies);
+            await _engine.StartAsync(container.Id, cancellationToken);
+        }
+        catch (ContainerException e)
+        {
+            await LeaveNetworkAsync(cancellationToken);
+            Throw(e);
+        }
+
+        var isChecked = _task.Spec.Container.Healthcheck is not null || Current is { Health.Length: > 0 };
+        if (!await _engine.WaitUntilHealthyAsync(container.Id, cancellationToken))
+        {
+            await StopUnhealthyAsync(container.Id, cancellationToken);
+        }
+
+        if (Current is { IsRunning: true })
+        {
+            await _network.EnableServiceAsync(_task.Id, cancellationToken);
+        }
+        else if (isChecked && await WaitAsync(cancellationToken) is not 0 and var exitCode)
+        {
+            // It never served. Were it reported as running first, an update would stop the task that it is to replace.
+            throw new TaskException(TaskStateMachine.NonZeroExit(exitCode));
+        }
+    }
+
+    public async Task<int> WaitAsync(CancellationToken cancellationToken)
+    {
+        var container = Prepared();
+        if (_sandbox is null && container.IsRunning)
+        {
+            await TakeUpAsync(container.Id, cancellationToken);
+        }
+
+        if (await _engine.WaitUntilUnhealthyAsync(container.Id, cancellationToken))
+        {
+            await StopUnhealthyAsync(container.Id, cancellationToken);
+        }
+
+        await LeaveNetworkAsync(cancellationToken);
+        var ended = Prepared();
+        return ended.Error.Length == 0 ? ended.ExitCode : throw new TaskException($"starting container failed: OCI runtime: {ended.Error}");
+    }
+
+    public async Task ShutdownAsync(CancellationToken cancellationToken)
+    {
+        if (Current is { StartedAt: not null, FinishedAt: null } container)
+        {
+            try
+            {
+                await _network.DisableServiceAsync(_task.Id, cancellationToken);
+                ShutdownTrouble = await (_beforeSignal ??= BeforeSignalAsync(container.Id, _disposed.Token)).WaitAsync(cancellationToken);
+            }
+            catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+            {
+                ShutdownTrouble = $"stopped without draining: {e.Message}";
+            }
+
+            await _engine.StopAsync(container.Id, null, cancellationToken);
+        }
+
+        await LeaveNetworkAsync(cancellationToken);
+    }
+
+    public async Task RemoveAsync(CancellationToken cancellationToken)
+    {
+        await ShutdownAsync(cancellationToken);
+        await DeleteAsync(cancellationToken);
+    }
+
+    public async Task<TaskDetails?> DescribeEndAsync() => Current is { } container ? await ContainerEnd.DescribeAsync(_engine, container, executor.Time) : null;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _disposed.CancelAsync();
+        await (_beforeSignal ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private ContainerRecord Prepared() => Current ?? throw new TaskException("the task's container is gone");
+
+    [DoesNotReturn]
+    private static void Throw(Exception e) => throw (e as TaskException ?? new TaskException(e.Message, isTemporary: e is ContainerException { Error: ContainerError.Unavailable }, e));
+
+    private async Task<string> BeforeSignalAsync(string id, CancellationToken cancellationToken)
+    {
+        var stopping = new StoppingTask(_task, _network, executor.Time, executor.Options.Logger)
+        {
+            DrainDelay = _task.Networks.Count > 0 ? executor.Options.DrainDelay : TimeSpan.Zero,
+            IsRunning = () => Current is { IsRunning: true },
+            IsNodeGoing = () => executor.IsGoing,
+            RunAsync = (request, token) => _engine.RunAsync(id, request, token),
+        };
+        if (executor.Options.BeforeSignal is { } instead)
+        {
+            return await instead(stopping, cancellationToken);
+        }
+
+        await Task.Delay(stopping.DrainDelay, executor.Time, cancellationToken);
+        return "";
+    }
+
+    // After a restart of the daemon: what a new process must know again of a container that never stopped.
+    private async Task TakeUpAsync(string id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            _sandbox = await _network.CreateSandboxAsync(WithHostname(), id, cancellationToken);
+            await _network.EnableServiceAsync(_task.Id, cancellationToken);
+        }
+        catch (TaskException e)
+        {
+            // The network may still wait for a manager: that is no reason to fail a task that runs.
+            throw new TaskException(e.Message, isTemporary: true, e);
+        }
+    }
+
+    /// <summary>The task with the host name that its container has, which is one of its names on its networks.</summary>
+    private SwarmTask WithHostname()
+    {
+        var named = _task.Clone();
+        if (named.Spec.Container is { } spec && spec.Hostname.Contains('{', StringComparison.Ordinal))
+        {
+            spec.Hostname = new TaskTemplate(named, executor.Describe()).Expand(spec.Hostname);
+        }
+
+        return named;
+    }
+
+    private async Task JoinNetworkAsync(string id, CancellationToken cancellationToken)
+    {
+        var sandbox = await _network.CreateSandboxAsync(WithHostname(), id, cancellationToken);
+        _sandbox = sandbox;
+        await _engine.ConnectAsync(id, TaskContainer.SandboxOf(_task, sandbox), cancellationToken);
+    }
+
+    private async Task LeaveNetworkAsync(CancellationToken cancellationToken)
+    {
+        await _network.DisableServiceAsync(_task.Id, cancellationToken);
+        await _network.RemoveSandboxAsync(_task.Id, cancellationToken);
+        _sandbox = null;
+        executor.Dependencies.Remove(_task.Id);
+    }
+
+    private async Task DeleteAsync(CancellationToken cancellationToken)
+    {
+        if (Current is { } container)
+        {
+            await _engine.RemoveAsync(container.Id, force: true, cancellationToken);
+        }
+
+        _id = null;
+    }
+
+    private async Task StopUnhealthyAsync(string id, CancellationToken cancellationToken)
+    {
+        await _network.DisableServiceAsync(_task.Id, cancellationToken);
+        await _engine.StopAsync(id, null, cancellationToken);
+        await LeaveNetworkAsync(cancellationToken);
+        throw new TaskException($"{TaskStateMachine.NonZeroExit(Prepared().ExitCode)}: dockerexec: unhealthy container");
+    }
+}

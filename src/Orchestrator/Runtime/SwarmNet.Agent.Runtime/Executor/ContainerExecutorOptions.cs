@@ -1,0 +1,47 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Agent.Executor;
+
+/// <summary>What a node is, and how it runs tasks.</summary>
+public sealed record ContainerExecutorOptions
+{
+    /// <summary>State of this boot: secrets. Where it is no tmpfs, one is mounted for them.</summary>
+    public required string RunFolder { get; init; }
+
+    /// <summary>Name of this node; the machine's when null.</summary>
+    public string? Hostname { get; init; }
+
+    /// <summary>Between leaving service discovery and the stop signal, for tasks that have networks, where not all nodes say that they have heard of it. Docker waits 2 s.</summary>
+    public TimeSpan DrainDelay { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Where it logs.</summary>
+    public ILogger Logger { get; init; } = NullLogger.Instance;
+
+    /// <summary>Where images come from when their registry is away or refuses; null for nowhere. It returns the image's id.</summary>
+    public Func<SwarmTask, CancellationToken, Task<string>>? ImageFallback { get; init; }
+
+    /// <summary>
+    /// Takes the place of <see cref="DrainDelay"/>. It returns what went wrong, or an empty text, and throws only when cancelled.
+    /// </summary>
+    public Func<StoppingTask, CancellationToken, Task<string>>? BeforeSignal { get; init; }
+
+    /// <summary>What this node reports as engine version.</summary>
+    public string EngineVersion { get; init; } = "";
+
+    /// <summary>The version of SwarmNet. It differs from the engine's where a Docker Engine runs the containers.</summary>
+    public string DaemonVersion { get; init; } = "";
+
+    /// <summary>The engine's drivers, which services may ask for.</summary>
+    public IReadOnlyList<PluginDescription> Plugins { get; init; } = [];
+
+    /// <summary>What this node has beside processors and memory.</summary>
+    public IReadOnlyList<GenericResource> GenericResources { get; init; } = [];
+
+    /// <summary>Prefixes that the host reaches beside the swarm's networks; see <see cref="Network.RouteReport"/>.</summary>
+    public Func<IReadOnlyList<string>> Routes { get; init; } = () => [];
+
+    /// <summary>Labels of this engine, which may change.</summary>
+    public Func<IReadOnlyDictionary<string, string>> Labels { get; init; } = () => new Dictionary<string, string>();
+}

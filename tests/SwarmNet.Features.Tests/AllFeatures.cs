@@ -1,0 +1,10 @@
+using SwarmNet.Daemon;
+using SwarmNet.Manager;
+
+namespace SwarmNet.Testing;
+
+/// <summary>The features of the managers that fixtures make: the daemon's own list.</summary>
+internal static class TestFeatures
+{
+    public static IReadOnlyList<ManagerFeature> All => FeatureList.All;
+}
