@@ -77,6 +77,50 @@ public sealed class AdmissionTests
     }
 
     [Test]
+    public async Task An_admitted_node_is_held_when_two_checks_in_a_row_fail(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync(new ManualTime());
+        foreach (var id in new[] { "flaky", "good", "lost" })
+        {
+            var node = TestManager.Node(id);
+            (node.Description, node.Status) = (new() { AnswersProbes = true }, new() { State = NodeState.Ready });
+            await manager.CreateAsync(node);
+        }
+
+        var (time, flakyChecks) = (new ManualTime(), 0);
+        AdmissionTrial trial = (_, node, _, _) => Task.FromResult<NodeAdmission?>(
+            node.Id == "lost" || (node.Id == "flaky" && ++flakyChecks == 1) ? new() { Fault = "closed", IsHeld = true } : new());
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var running = new Admissions(manager.Store, () => trial, time, NullLogger.Instance).RecheckAsync(term.Token);
+        await time.AdvanceUntilAsync(() => manager.Store.View.Nodes.Get("lost")!.Admission is not null, TimeSpan.FromHours(1), cancellationToken);
+        await term.CancelAsync();
+        await running;
+        Assert.That(
+            manager.Store.View.Nodes.All.SelectMany(NodeConditions.Of, (node, condition) => $"{node.Id} {condition} {node.Admission.IsHeld}"),
+            Is.EqualTo(new[] { "lost OverlayBroken True" }));
+    }
+
+    [Test]
+    public async Task A_full_disk_is_in_the_status_and_never_costs_the_session(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync(new ManualTime());
+        using var channel = await manager.AddNodeAsync("full");
+        var first = await OpenAsync("", "the disk is full");
+        Assert.That(first.Node.Status.Message, Is.EqualTo("this node gets no new tasks: the disk is full"));
+        Assert.That((await OpenAsync(first.SessionId, "")).Node.Status.Message, Is.Empty);
+        manager.BeforeWrite = () => throw new Store.StoreException(Store.StoreError.DiskFull, "no space left on device");
+        Assert.That((await OpenAsync(first.SessionId, "the disk is full")).SessionId, Is.EqualTo(first.SessionId));
+        manager.BeforeWrite = null;
+
+        async Task<SessionMessage> OpenAsync(string sessionId, string problem)
+        {
+            var request = new SessionRequest { SessionId = sessionId, Description = new NodeDescription { DiskProblem = problem } };
+            using var session = new Protocol.Dispatcher.DispatcherClient(channel).Session(request, cancellationToken: cancellationToken);
+            return (await session.ReadAsync(cancellationToken))!;
+        }
+    }
+
+    [Test]
     public async Task A_hold_lasts_until_the_cure_or_the_label_and_silence_or_doubt_hold_nobody(CancellationToken cancellationToken)
     {
         await using var manager = await TestManager.StartAsync(new ManualTime());

@@ -41,6 +41,32 @@ public sealed class RestartTests
     }
 
     [Test]
+    public void A_replacement_waits_for_as_long_as_the_node_reports_that_it_cannot_stop_the_task()
+    {
+        var id = RunningService(1);
+        var old = _cluster.Running(id).Single().Clone();
+        var node = _cluster.Nodes.Single(node => node.Id == old.NodeId);
+        (node.Speed, old.Status.Details) = (0, new TaskDetails { Obstacle = "no space" });
+        _cluster.Commit(transaction => transaction.Update(old.Clone()));
+        _cluster.UpdateNode(node.Id, stored => stored.Spec.Availability = NodeAvailability.Drain);
+        _cluster.Advance(TimeSpan.FromMinutes(3));
+        Assert.That(_cluster.View.TasksOfService(id).Single(task => task.Id != old.Id).DesiredState, Is.EqualTo(TaskState.Ready));
+        node.Speed = 1;
+        _cluster.Advance(Moment);
+        Assert.That(_cluster.Running(id).Single().Id, Is.Not.EqualTo(old.Id));
+    }
+
+    [Test]
+    public void A_node_with_a_full_disk_keeps_its_tasks_and_gets_no_new_ones()
+    {
+        var id = RunningService(2);
+        _cluster.UpdateNode("n1", node => node.Description.DiskProblem = "the disk is full");
+        _cluster.UpdateService(id, spec => spec.Replicated.Replicas = 4);
+        _cluster.Advance(Moment);
+        Assert.That(_cluster.Running(id).Select(task => task.NodeId), Is.EquivalentTo(new[] { "n1", "n2", "n2", "n2" }));
+    }
+
+    [Test]
     public void The_policy_of_the_service_sets_the_delay()
     {
         var id = RunningService(1, new RestartPolicy { Condition = RestartPolicy.Types.Condition.RestartOnAny, Delay = new Duration() });

@@ -31,6 +31,7 @@ internal sealed class LeaderServices : IAsyncDisposable
             .. options.Features.SelectMany(feature => feature.Reconcilers()),
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());
+        var admissions = new Admissions(store, options.Trial, time, loggers.CreateLogger<Admissions>());
         _loops =
         [
             .. reconcilers.Select(reconciler =>
@@ -39,7 +40,8 @@ internal sealed class LeaderServices : IAsyncDisposable
                 return Task.Run(() => loop.RunAsync(_stopping.Token));
             }),
             Task.Run(() => roles.RunAsync(_stopping.Token)),
-            Task.Run(() => new Admissions(store, options.Trial, time, loggers.CreateLogger<Admissions>()).RunAsync(_stopping.Token)),
+            Task.Run(() => admissions.RunAsync(_stopping.Token)),
+            Task.Run(() => admissions.RecheckAsync(_stopping.Token)),
         ];
     }
 

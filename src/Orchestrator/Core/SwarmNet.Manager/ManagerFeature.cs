@@ -52,6 +52,11 @@ public abstract class ManagerFeature
     /// <summary>How long a task that is told to stop may take, by what its service asks for, until it gets its signal.</summary>
     public virtual TimeSpan TimeBeforeSignal(SwarmTask task) => TimeSpan.Zero;
 
+    /// <summary>
+    /// The time before which no other task may start in the slot of this unfinished one, whatever became of its node; null for no such time.
+    /// </summary>
+    public virtual DateTimeOffset? HoldsSlotUntil(StoreView view, SwarmTask task, DateTimeOffset now) => null;
+
     /// <summary>What the allocator must mind when it chooses a subnet now.</summary>
     public virtual SubnetLimits? LimitSubnets(StoreView view) => null;
 

@@ -1,6 +1,7 @@
 using SwarmNet.Features.DeadNodes;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Draining;
+using SwarmNet.Features.Fencing;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Invitations;
 using SwarmNet.Features.PortScopes;
@@ -19,6 +20,7 @@ internal static class FeatureList
     public static IReadOnlyList<ManagerFeature> All { get; } =
     [
         new DrainingFeature(),
+        new FencingFeature(),
         new SchedulesFeature(),
         new RebalancingFeature(),
         new StoppingFeature(),

@@ -8,8 +8,10 @@ using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
+using SwarmNet.Features.Conditions;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Draining;
+using SwarmNet.Features.Fencing;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.RemoteAccess;
 
@@ -60,6 +62,8 @@ internal sealed class Membership : IAsyncDisposable
     public ContainerExecutor Executor => _executor;
 
     public Worker Worker => _worker;
+
+    private IAsyncDisposable[] Watches { get; init; } = [];
 
     /// <summary>Starts all parts. When one fails, those before it are stopped again.</summary>
     /// <param name="current">Folders, and what containers get.</param>
@@ -138,7 +142,15 @@ internal sealed class Membership : IAsyncDisposable
             }));
             worker.Reporter = session;
             executor.Attachments!.Session = session;
-            return new Membership(engine, file, security, network, gossip, executor, database, worker, session);
+            var disk = new DiskWatch(current.AtStart.DataRoot, () => database.IsBehind, problem =>
+            {
+                executor.DiskProblem = problem;
+                session.DescribeAgain();
+            });
+            return new Membership(engine, file, security, network, gossip, executor, database, worker, session)
+            {
+                Watches = [Own(disk.Start(TimeProvider.System)), Own(TaskFence.Start(worker, session.Contact, TimeProvider.System))],
+            };
         }
         catch
         {
@@ -239,6 +251,11 @@ internal sealed class Membership : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _engine.ContainerNetworks.Swarm = null;
+        foreach (var watch in Watches)
+        {
+            await watch.DisposeAsync();
+        }
+
         await _session.DisposeAsync();
         await _worker.DisposeAsync();
         await _database.DisposeAsync();

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi;
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -27,6 +28,8 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("swarm_node_manager", "1 on a manager, else 0", () => [new(node.Manager is null ? 0 : 1)]);
         Gauge("swarm_manager_leader", "1 on the leader, else 0", () => [new(node.Manager is { IsLeader: true } ? 1 : 0)]);
         OfStore("swarm_manager_nodes", "Nodes", view => ByState(Enum.GetValues<NodeState>(), view.Nodes.All.Select(other => other.Status?.State ?? default)));
+        OfStore("swarmnet.nodes.unfit", "Nodes with a condition", view => NodeConditions.All.Select(condition => new Measurement<int>(
+            view.Nodes.All.Count(other => NodeConditions.Of(other).Contains(condition)), new KeyValuePair<string, object?>("condition", condition))));
         OfStore("swarm_manager_tasks_total", "Tasks", view => ByState(Enum.GetValues<TaskState>(), view.Tasks.All.Select(task => task.Status?.State ?? default)));
         OfStore("swarm_manager_services_total", "Services", view => [new(view.Services.Count)]);
         OfStore("swarm_manager_networks_total", "Networks", view => [new(view.Networks.Count)]);

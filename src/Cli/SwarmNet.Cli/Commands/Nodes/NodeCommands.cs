@@ -105,10 +105,13 @@ internal static class NodeCommands
             root = info.At("Cluster", "TLSInfo").Exists ? info.At("Cluster", "TLSInfo").Raw() : "";
         }
 
-        // The table is Docker's, unless the nodes run different versions of SwarmNet.
+        // The table is Docker's, unless the nodes run different versions of SwarmNet or have conditions.
         var hasSkew = nodes.Select(node => node.Text("SwarmNet", "Version")).Where(version => version.Length > 0).Distinct().Count() > 1;
+        var hasConditions = nodes.Exists(node => node.Text("SwarmNet", "Conditions").Length > 0);
         ListFormat.Write(
-            invocation, ListFormat.Asked(invocation.Flags), hasSkew ? Table + "\t{{.SwarmNetVersion}}" : Table,
+            invocation,
+            ListFormat.Asked(invocation.Flags),
+            Table + (hasSkew ? "\t{{.SwarmNetVersion}}" : "") + (hasConditions ? "\t{{.Conditions}}" : ""),
             new Dictionary<string, string>
             {
                 ["ID"] = "ID",
@@ -120,6 +123,7 @@ internal static class NodeCommands
                 ["EngineVersion"] = "ENGINE VERSION",
                 ["TLSStatus"] = "TLS STATUS",
                 ["SwarmNetVersion"] = "SWARMNET VERSION",
+                ["Conditions"] = "CONDITIONS",
             },
             nodes.Select(node => Row(node, self, root)));
         return 0;
@@ -140,7 +144,8 @@ internal static class NodeCommands
             ["EngineVersion"] = node.Text("Description", "Engine", "EngineVersion"),
             ["TLSStatus"] = root.Length == 0 || !tls.Exists ? "Unknown" : tls.Raw() == root ? "Ready" : "Needs Rotation",
             ["SwarmNetVersion"] = node.Text("SwarmNet", "Version"),
-            NotInJson = { "SwarmNetVersion" },
+            ["Conditions"] = node.Text("SwarmNet", "Conditions"),
+            NotInJson = { "SwarmNetVersion", "Conditions" },
         };
     }
 

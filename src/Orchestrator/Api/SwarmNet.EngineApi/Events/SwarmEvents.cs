@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -87,6 +88,7 @@ internal static class SwarmEvents
         Changed(attributes, "availability", Words.Of(before.Spec.Availability), Words.Of(after.Spec.Availability));
         Changed(attributes, "role", Words.Of(before.Spec.DesiredRole), Words.Of(after.Spec.DesiredRole));
         Changed(attributes, "state", Words.Of(before.Status?.State ?? default), Words.Of(after.Status?.State ?? default));
+        Changed(attributes, "conditions", string.Join(',', NodeConditions.Of(before)), string.Join(',', NodeConditions.Of(after)));
         if (before.ManagerStatus is { } old && after.ManagerStatus is { } young)
         {
             Changed(attributes, "leader", old.Leader ? "true" : "false", young.Leader ? "true" : "false");

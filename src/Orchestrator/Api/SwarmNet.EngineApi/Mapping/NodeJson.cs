@@ -1,5 +1,6 @@
 using System.Text.Json;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Manager.NewNodes;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Mapping;
@@ -37,7 +38,12 @@ internal static class NodeJson
         { "Addr", m => m.Addr },
     };
 
-    private static readonly JsonTable<Node> s_version = new() { { "Version", FeatureLevel.VersionOf }, { "FeatureLevel!", FeatureLevel.Of } };
+    private static readonly JsonTable<Node> s_version = new()
+    {
+        { "Version", FeatureLevel.VersionOf },
+        { "FeatureLevel!", FeatureLevel.Of },
+        { "Conditions", n => string.Join(',', NodeConditions.Of(n)) },
+    };
 
     private static readonly JsonTable<Node> s_node = new()
     {

@@ -41,6 +41,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         _logger = options.Loggers?.CreateLogger<AgentSession>() ?? (ILogger)NullLogger.Instance;
         _backoff = new SessionBackoff(options.Random);
         _watch = new ManagerWatch(options, _managers);
+        Contact = new ManagerContact(options.Time);
         _renewer = new CertificateRenewer(
             options.Security, () => [.. _managers.All.Select(options.AddressOf)], options.Time, options.Random, _logger);
         var known = RemoteManagersFile.Load(options.StateDirectory, _logger);
@@ -64,6 +65,9 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
 
     /// <summary>Whether there is a session now.</summary>
     public bool IsConnected => _isConnected;
+
+    /// <summary>When a leader last answered.</summary>
+    public ManagerContact Contact { get; }
 
     /// <summary>The managers known now, by address.</summary>
     public IReadOnlyList<Peer> Managers => _managers.All;
@@ -176,6 +180,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
                 _options.Time, _logger, OnMessageAsync)
             {
                 Digests = _options.Digests,
+                Contact = Contact,
             };
             var session = connection.RunAsync(_sessionId, ending.Token);
             var lost = _watch.UntilLostAsync(peer, connection.AnswersAsync, ending.Token);

@@ -51,6 +51,8 @@ internal sealed partial class SessionConnection : IDisposable
 
     public DigestExchange? Digests { get; init; }
 
+    public required ManagerContact Contact { get; init; }
+
     /// <summary>The id that the manager gave, or the previous one until it has.</summary>
     public string SessionId { get; private set; } = "";
 
@@ -177,7 +179,9 @@ internal sealed partial class SessionConnection : IDisposable
     private async Task<HeartbeatResponse> BeatAsync(CancellationToken cancellationToken)
     {
         var request = new HeartbeatRequest { SessionId = SessionId, BeatsOnRequest = true, DigestsWanted = { Digests?.TakeQuestion() ?? [] } };
+        var sentAt = _time.GetTimestamp();
         var response = await _dispatcher.HeartbeatAsync(request, Options(cancellationToken));
+        Contact.Answered(sentAt, response.Period?.ToTimeSpan() ?? TimeSpan.Zero);
         if (response.NetworkDigests.Count > 0)
         {
             Digests?.Answer(response.NetworkDigests);

@@ -48,6 +48,9 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     /// <summary>A snapshot of all tasks by id, with the changes that wait for room on the disk.</summary>
     public IReadOnlyDictionary<string, StoredTask> Tasks => _tasks;
 
+    /// <summary>Whether changes wait because the log cannot be written.</summary>
+    public bool IsBehind { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     /// <summary>Bytes that open found torn or damaged at the end of the log, and cut off.</summary>
     public long CutBytes { get; }
 
@@ -193,6 +196,7 @@ public sealed partial class TaskDatabase : IAsyncDisposable
         }
 
         var failure = TryAppend(_unwritten.SelectMany(CatchUp).Concat(batch.Select(change => change.Record)));
+        IsBehind = failure is not null;
         if (failure is null)
         {
             _unwritten.Clear();

@@ -27,6 +27,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
     private CancellationTokenSource? _step;
 
     private volatile TaskStatus _status;
+    private volatile string? _failure;
     private int _retries;
 
     /// <summary>Starts the loop at once.</summary>
@@ -72,6 +73,13 @@ internal sealed partial class TaskManager : IAsyncDisposable
         }
 
         changed.TrySetResult();
+    }
+
+    /// <summary>Stops the task, which then ends with this error.</summary>
+    public void Fail(string error)
+    {
+        _failure = error;
+        Update(new SwarmTask(Assignment) { DesiredState = TaskState.Shutdown });
     }
 
     /// <summary>The assignment is gone: ends the loop, stops and removes everything of the task; retried until it succeeds.</summary>
@@ -283,7 +291,9 @@ internal sealed partial class TaskManager : IAsyncDisposable
                 return TaskStateMachine.Failed(_status, TaskStateMachine.NonZeroExit(exitCode));
             case TaskStep.Shutdown:
                 await _controller.ShutdownAsync(cancellationToken);
-                return new TaskStatus(TaskStateMachine.Succeeded(_status, step)) { Err = _controller.ShutdownTrouble };
+                return _failure is { } error
+                    ? TaskStateMachine.Failed(_status, error)
+                    : new TaskStatus(TaskStateMachine.Succeeded(_status, step)) { Err = _controller.ShutdownTrouble };
         }
 
         return TaskStateMachine.Succeeded(_status, step);

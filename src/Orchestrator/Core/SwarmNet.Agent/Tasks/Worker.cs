@@ -142,6 +142,18 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
         }
     }
 
+    /// <summary>Begins to stop each task of a service for which <paramref name="reasonOf"/> gives an error. It ends as failed.</summary>
+    public void Fail(Func<SwarmTask, string?> reasonOf)
+    {
+        foreach (var manager in LiveTasks.Where(manager => manager.Assignment.DesiredState < TaskState.Shutdown))
+        {
+            if (reasonOf(manager.Assignment) is { } reason)
+            {
+                manager.Fail(reason);
+            }
+        }
+    }
+
     /// <summary>Removes every task and its container, as a node that leaves the swarm does.</summary>
     public async Task RemoveAllAsync(CancellationToken cancellationToken)
     {

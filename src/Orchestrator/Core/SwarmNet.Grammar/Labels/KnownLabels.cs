@@ -89,6 +89,14 @@ public static class KnownLabels
         HasComposeKey = true,
     };
 
+    /// <summary><c>swarmnet.fence-after</c>.</summary>
+    public static DurationLabel FenceAfter { get; } = new("swarmnet.fence-after", TimeSpan.FromSeconds(15), TimeSpan.FromHours(1))
+    {
+        Targets = Container,
+        Help = "Stop the task when its node has reached no manager for so long, and replace it only after that",
+        MustBeInPlace = true,
+    };
+
     /// <summary><c>swarmnet.pull-policy</c>.</summary>
     public static WordLabel PullPolicy { get; } = new("swarmnet.pull-policy", "always", "missing", "never")
     {
@@ -218,6 +226,7 @@ public static class KnownLabels
             SetBy = "`pre_stop`",
         },
         PullPolicy,
+        FenceAfter,
         new BooleanLabel("swarmnet.privileged")
         {
             Targets = Container,

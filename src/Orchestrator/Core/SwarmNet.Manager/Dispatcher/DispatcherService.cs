@@ -109,7 +109,16 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         var session = _sessions.Find(nodeId, request.SessionId)
             ?? _sessions.Register(nodeId, Identifiers.New(), _liveness.Now, NodeLiveness.Grace(_liveness.Period))
             ?? throw new RpcException(new Status(StatusCode.Unavailable, $"node {nodeId} exceeded rate limit count of registrations"));
-        await _liveness.MarkReadyAsync(nodeId, request.Description, call.CallerAddress().Address.ToString(), call.CancellationToken);
+        try
+        {
+            await _liveness.MarkReadyAsync(nodeId, request.Description, call.CallerAddress().Address.ToString(), call.CancellationToken);
+        }
+        catch (StoreException e) when (e.Error == StoreError.DiskFull && request.Description is { DiskProblem.Length: > 0 }
+            && session.SessionId == request.SessionId)
+        {
+            // Most likely it is this leader's own disk. Reporting that must not cost the node its session.
+        }
+
         NodeRegistered(nodeId, session.SessionId, call.CallerAddress());
         return session;
     }

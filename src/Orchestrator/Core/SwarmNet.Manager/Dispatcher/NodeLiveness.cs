@@ -166,7 +166,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             node.Description = description ?? node.Description;
             NodeRoutes.Bound(node.Description);
             node.Admission = AdmissionRules.AtSession(transaction.View, stored, node.Description, address);
-            node.Status = new NodeStatus { State = NodeState.Ready, Addr = address, Message = AdmissionRules.Message(node.Admission) };
+            node.Status = new NodeStatus { State = NodeState.Ready, Addr = address, Message = NodeConditions.Message(node) };
             node.Certificate?.PreviousDigest = Google.Protobuf.ByteString.Empty;
             NodeOutages.End(node, transaction.Now);
             if (!node.Equals(stored))

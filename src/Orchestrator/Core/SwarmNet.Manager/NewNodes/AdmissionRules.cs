@@ -5,8 +5,8 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Manager.NewNodes;
 
 /// <summary>
-/// Which nodes are kept from tasks that need overlay networks, and until when. Pure. A node is checked at its first session and when its
-/// address changes, and is held without a check when it reports that its host has lost its address.
+/// Which nodes are kept from tasks that need overlay networks, and until when. Pure. A node is checked at its first session, when its
+/// address changes and from time to time, and is held without a check when it reports that its host has lost its address.
 /// </summary>
 public static class AdmissionRules
 {

@@ -12,6 +12,9 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
 
     private const int MaxWitnesses = 3;
 
+    private static readonly TimeSpan s_recheckPeriod = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_confirmationPause = TimeSpan.FromSeconds(5);
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using SemaphoreSlim first = new(16), again = new(4);
@@ -38,6 +41,56 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
         }
 
         await Task.WhenAll(loops.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Checks the admitted nodes again, one after the other. A fault counts when a second check finds it too.</summary>
+    public async Task RecheckAsync(CancellationToken cancellationToken)
+    {
+        using var turns = new SemaphoreSlim(1);
+        var last = "";
+        while (!cancellationToken.IsCancellationRequested)
+        {
+            try
+            {
+                await Task.Delay(s_recheckPeriod, time, cancellationToken);
+                var nodes = store.View.Nodes.All.Where(IsAdmitted).OrderBy(node => node.Id, StringComparer.Ordinal).ToList();
+                if ((nodes.Find(node => string.CompareOrdinal(node.Id, last) > 0) ?? nodes.FirstOrDefault()) is not { } next)
+                {
+                    continue;
+                }
+
+                last = next.Id;
+                if (await TryAsync(next, turns, Patience, cancellationToken) is { Fault.Length: > 0 })
+                {
+                    await Task.Delay(s_confirmationPause, time, cancellationToken);
+                    if (await TryAsync(next, turns, Patience, cancellationToken) is { Fault.Length: > 0 } verdict)
+                    {
+                        await store.UpdateAsync(transaction => Revoke(transaction, next.Id, verdict), cancellationToken);
+                        LogRevoked(next.Id, verdict.Fault);
+                    }
+                }
+            }
+            catch (Exception failure)
+            {
+                if (!cancellationToken.IsCancellationRequested)
+                {
+                    LogFailed(last, failure.Message);
+                }
+            }
+        }
+    }
+
+    private static bool IsAdmitted(Node node) =>
+        node is { Admission: null, Status.State: NodeState.Ready, Description.AnswersProbes: true } && !AdmissionRules.IsOverruled(node);
+
+    private static void Revoke(StoreTransaction transaction, string nodeId, NodeAdmission verdict)
+    {
+        if (transaction.View.Nodes.Get(nodeId) is { } stored && IsAdmitted(stored))
+        {
+            var node = new Node(stored) { Admission = verdict };
+            node.Status.Message = NodeConditions.Message(node);
+            transaction.Update(node);
+        }
     }
 
     private async Task FollowAsync(string nodeId, SemaphoreSlim first, SemaphoreSlim again, CancellationToken cancellationToken)
@@ -104,7 +157,7 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
         node.Admission = AdmissionRules.After(node.Admission, verdict);
         if (node.Status?.State == NodeState.Ready)
         {
-            node.Status.Message = AdmissionRules.Message(node.Admission);
+            node.Status.Message = NodeConditions.Message(node);
         }
 
         transaction.Update(node);
@@ -112,6 +165,9 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
 
     [LoggerMessage(7400, LogLevel.Information, "Overlay check of node {NodeId}, after {Milliseconds} ms: {Verdict}")]
     private partial void LogTried(string nodeId, long milliseconds, string verdict);
+
+    [LoggerMessage(7402, LogLevel.Warning, "Node {NodeId} no longer passes the overlay check: {Fault}")]
+    private partial void LogRevoked(string nodeId, string fault);
 
     [LoggerMessage(7401, LogLevel.Warning, "The overlay check of node {NodeId} came to no end: {Reason}")]
     private partial void LogFailed(string nodeId, string reason);

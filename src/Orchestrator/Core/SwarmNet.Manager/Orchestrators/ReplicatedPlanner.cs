@@ -74,7 +74,13 @@ internal static class ReplicatedPlanner
             while (used.Contains(number));
 
             var slot = former.GetValueOrDefault(number) ?? new Slot(number, string.Empty, []);
-            plan.Create(TaskFactory.Create(view, service, slot, TaskState.Running, now));
+            var isHeld = slot.Tasks.Count > 0 && SlotRestarter.HeldUntil(view, slot, now) > now;
+            plan.Create(TaskFactory.Create(view, service, slot, isHeld ? TaskState.Ready : TaskState.Running, now));
+            if (isHeld)
+            {
+                plan.LookAgain(now);
+            }
+
             filled.Add(number);
         }
 

@@ -96,6 +96,11 @@ internal static class SlotRestarter
         }
     }
 
+    /// <summary>The end of what features say about the slot's tasks that were told to stop; null when they say nothing.</summary>
+    public static DateTimeOffset? HeldUntil(StoreView view, Slot slot, DateTimeOffset now) => slot.Tasks
+        .Where(task => task.DesiredState > RunState(task) && !task.IsFinished() && task.Status.State >= TaskState.Assigned)
+        .SelectMany(task => view.Features, (task, feature) => feature.HoldsSlotUntil(view, task, now)).Max();
+
     /// <summary>The task that takes over from one that ended: after the policy's delay, but at once when its node was drained, or is down and no delay is named.</summary>
     private static SwarmTask Replacement(StoreView view, Service service, Slot slot, SwarmTask ended, DateTimeOffset now)
     {
@@ -117,6 +122,7 @@ internal static class SlotRestarter
     {
         var created = task.CreatedAt();
         var due = task.Lineage?.StartAfter?.ToDateTimeOffset() ?? created;
+        due = HeldUntil(view, slot, now) is { } held && held > due ? held : due;
 
         // An event tells when they have stopped; else the time is up.
         foreach (var other in slot.Tasks)

@@ -41,7 +41,7 @@ internal sealed record Filter(
 
     public static bool IsReady(Node node) =>
         node.Status?.State == NodeState.Ready && (node.Spec?.Availability ?? NodeAvailability.Active) == NodeAvailability.Active
-        && node.Description?.IsShuttingDown != true && !AdmissionRules.IsCutOff(node);
+        && node.Description?.IsShuttingDown != true && NodeConditions.Obstacle(node) is null;
 
     private static string Nodes(int count) => count == 1 ? "1 node" : $"{count} nodes";
 

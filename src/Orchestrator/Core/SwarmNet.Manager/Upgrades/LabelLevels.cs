@@ -5,7 +5,9 @@ namespace SwarmNet.Manager.Upgrades;
 /// <summary>The feature level from which each <c>swarmnet.*</c> label is honoured.</summary>
 internal static class LabelLevels
 {
-    private static readonly string[] s_readByWorkers = ["swarmnet.drain-time", "swarmnet.pre-stop", "swarmnet.pull-policy"];
+    private const string Fence = "swarmnet.fence-after";
+
+    private static readonly string[] s_readByWorkers = ["swarmnet.drain-time", "swarmnet.pre-stop", "swarmnet.pull-policy", Fence];
 
     /// <summary>The first level for a label that SwarmNet does not read.</summary>
     public static uint Of(string label) => label switch
@@ -16,6 +18,7 @@ internal static class LabelLevels
             or "swarmnet.rebalance-now" or "swarmnet.remove-dead-nodes" or "swarmnet.reserved-subnets" or "swarmnet.schedule"
             or "swarmnet.schedule-keep" or "swarmnet.schedule-overlap" or "swarmnet.stopped" or "swarmnet.strategy"
             or "swarmnet.timezone" => FeatureLevel.Second,
+        Fence => FeatureLevel.Fencing,
         _ => FeatureLevel.First,
     };
 
@@ -32,7 +35,7 @@ internal static class LabelLevels
         return newest;
     }
 
-    /// <summary>Whether a task with this label may run on the node. A Docker Engine ignores all of these labels, as documented.</summary>
+    /// <summary>Whether a task with this label may run on the node. A Docker Engine may ignore these labels, except for a fence.</summary>
     public static bool Suits(string label, Node node) => FeatureLevel.Of(node) is var level
-        && (level == FeatureLevel.DockerEngine || level >= Of(label));
+        && ((level == FeatureLevel.DockerEngine && label != Fence) || level >= Of(label));
 }

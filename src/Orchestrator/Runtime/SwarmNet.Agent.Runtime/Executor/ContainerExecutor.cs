@@ -29,6 +29,9 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
     /// <summary>An address that the node needs and its host no longer has, for its description; empty when there is none.</summary>
     public string MissingAddress { get; set; } = "";
 
+    /// <summary>Why the state folder cannot be written, for the node's description; empty when it can.</summary>
+    public string DiskProblem { get; set; } = "";
+
     internal ContainerExecutorOptions Options { get; }
 
     internal IOwnedContainers Engine { get; }
@@ -49,6 +52,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
             AnswersProbes = true,
             IsShuttingDown = IsGoing,
             MissingAddress = MissingAddress,
+            DiskProblem = DiskProblem,
             ScopesPorts = true,
             FeatureLevel = FeatureLevel.Current,
             DaemonVersion = Options.DaemonVersion,

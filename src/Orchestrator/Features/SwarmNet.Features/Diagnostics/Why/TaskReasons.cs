@@ -19,6 +19,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
     public IEnumerable<Reason> Of(IReadOnlyList<SwarmTask> tasks, TaskFailure? told = null)
     {
         var open = tasks.Where(task => !task.IsFinished() && task.DesiredState <= TaskState.Complete).ToList();
+        var unstoppable = tasks.Where(task => task.Status is { State: TaskState.Running, Details.Obstacle.Length: > 0 });
         return
         [
             .. open.Where(task => task.Status.State < TaskState.Assigned && task.Status.Err.Length > 0)
@@ -26,7 +27,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             .. tasks.Select(EndOf).OfType<End>().GroupBy(end => (end.Failure.State, end.Failure.Err, end.IsOver)).Select(group => Ended([.. group], told)),
             .. tasks.Where(task => task.DesiredState == TaskState.Shutdown && task.Status.State != TaskState.Complete && !RestartRules.ShouldRestart(task) && IsLastOfSlot(task))
                 .GroupBy(task => task.Spec.Restart).Select(group => GivenUp([.. group])),
-            .. open.Where(task => task.Status.State >= TaskState.Assigned).OrderBy(task => task.StateTime())
+            .. open.Union(unstoppable).Where(task => task.Status.State >= TaskState.Assigned).OrderBy(task => task.StateTime())
                 .GroupBy(task => (task.Status.State, task.Status.Details?.Obstacle, IsHeard(task))).Select(group => UnderWay([.. group])).OfType<Reason>(),
         ];
     }
