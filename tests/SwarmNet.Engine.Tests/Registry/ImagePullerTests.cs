@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Tests.Images;
@@ -15,7 +16,8 @@ public sealed class ImagePullerTests : IDisposable
     private readonly ImageStore _store;
     private readonly ImagePuller _puller;
     private readonly TestRegistry _registry;
-    private RegistryOptions _options = new();
+    private readonly Socket _closed = MockRegistry.ClosedPort();
+    private RegistryOptions _options = MockRegistry.Options(new RetryClock());
 
     public ImagePullerTests()
     {
@@ -27,6 +29,7 @@ public sealed class ImagePullerTests : IDisposable
     public void Dispose()
     {
         _registry.Dispose();
+        _closed.Dispose();
         _store.Dispose();
         _folder.Dispose();
     }
@@ -74,7 +77,7 @@ public sealed class ImagePullerTests : IDisposable
         Assert.That((await PullAsync(_registry.Name("app:1"))).Image.Config.Architecture, Is.EqualTo(Platforms.GoArchitecture));
         Assert.That((await PullAsync(_registry.Name("app:1"), platform: "linux/arm64")).Image.SizeBytes, Is.EqualTo(2));
         Assert.That(() => PullAsync(_registry.Name("app:1"), platform: "linux/s390x"), Fails(ImageError.NotFound, "no matching manifest for linux/s390x"));
-        Assert.That(() => PullAsync(_registry.Name("app:1"), platform: "s390x"), Fails(ImageError.Invalid, "\"s390x\" is an invalid component of a platform"));
+        Assert.That(() => PullAsync(_registry.Name("app:1"), platform: "linux/"), Fails(ImageError.Invalid, "\"linux/\" is an invalid component"));
         var inspected = await _puller.InspectAsync(Reference(_registry.Name("app:1")), null, default);
         Assert.That((inspected.Digest, string.Join(' ', inspected.Platforms)), Is.EqualTo((digest, "linux/amd64 linux/arm64")));
     }
@@ -169,7 +172,7 @@ public sealed class ImagePullerTests : IDisposable
     public async Task Docker_Hub_is_asked_after_its_mirrors()
     {
         await new TestImage().File("hello", "1").PushAsync(_registry, "library/busybox", "latest");
-        _options = _options.WithMirror($"http://127.0.0.1:1").WithMirror($"http://127.0.0.1:{_registry.Port}");
+        _options = _options.WithMirror($"http://{_closed.LocalEndPoint}").WithMirror($"http://127.0.0.1:{_registry.Port}");
         Assert.That((await PullAsync("busybox")).Image.RepoTags, Is.EqualTo(new[] { "busybox:latest" }));
     }
 
@@ -179,7 +182,8 @@ public sealed class ImagePullerTests : IDisposable
         await new TestImage().File("hello", "1").PushAsync(_registry, "app", "1");
         Assert.That(() => PullAsync(_registry.Name("app:2")), Fails(ImageError.NotFound, $"manifest for {_registry.Name("app:2")} not found: manifest unknown"));
         Assert.That(() => PullAsync("nowhere.invalid/app"), Fails(ImageError.Unreachable, "Get \"https://nowhere.invalid/v2/app/manifests/latest\": this node's name servers do not know"));
-        Assert.That(() => PullAsync("127.0.0.1:1/app"), Fails(ImageError.Unreachable, "Get \"http://127.0.0.1:1/v2/app/manifests/latest\": Connection refused"));
+        Assert.That(() => PullAsync($"{_closed.LocalEndPoint}/app"), Fails(
+            ImageError.Unreachable, $"Get \"http://{_closed.LocalEndPoint}/v2/app/manifests/latest\": Connection refused"));
     }
 
     [Test]

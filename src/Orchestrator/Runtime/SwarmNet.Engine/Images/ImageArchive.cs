@@ -83,7 +83,7 @@ internal sealed class ImageArchive(string folder)
         }
 
         // An index in the index: take this machine's platform.
-        var platform = manifest.Manifests?.FirstOrDefault(m => m.Platform is { Os: "linux" } p && p.Architecture == Platforms.GoArchitecture && HasBlob(m));
+        var platform = Registry.Platform.Host.Choose(manifest.Manifests ?? []).FirstOrDefault(HasBlob);
         return platform is not null && depth < 2 ? FromOci(platform, name, depth + 1)
             : throw Invalid($"the manifest {descriptor.Digest} has no image for linux/{Platforms.GoArchitecture}");
     }

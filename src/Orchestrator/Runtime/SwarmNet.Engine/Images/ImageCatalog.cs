@@ -46,7 +46,9 @@ internal sealed partial class ImageCatalog
             return byId;
         }
 
-        if (ImageReference.TryParse(reference, out var name, out _) && images.Values.FirstOrDefault(i => HasName(i, name)) is { } byName)
+        // The digest of an index can name images for several platforms.
+        if (ImageReference.TryParse(reference, out var name, out _)
+            && images.Values.Where(i => HasName(i, name)).MaxBy(i => i.Config.Architecture == Platforms.GoArchitecture) is { } byName)
         {
             return byName;
         }

@@ -10,6 +10,10 @@ public sealed record ImageConfigFile
     [JsonPropertyName("architecture")]
     public string Architecture { get; init; } = "";
 
+    /// <summary>Variant of the CPU, for example <c>v7</c>.</summary>
+    [JsonPropertyName("variant")]
+    public string? Variant { get; init; }
+
     /// <summary>Operating system, <c>linux</c>.</summary>
     [JsonPropertyName("os")]
     public string Os { get; init; } = "";

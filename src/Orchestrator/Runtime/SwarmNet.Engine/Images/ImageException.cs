@@ -31,6 +31,9 @@ public sealed class ImageException(ImageError error, string message, Exception? 
     /// <summary>The kind of failure.</summary>
     public ImageError Error { get; } = error;
 
+    /// <summary>Whether the same request to a registry may succeed later.</summary>
+    internal bool IsTransient { get; init; } = error == ImageError.Unreachable;
+
     /// <summary>What to say of a disk that is full.</summary>
     internal static ImageException NoSpace(string folder, Exception cause) => new(
         ImageError.NoSpace, $"no space left on the disk of {folder}: make room, for example with 'image prune -a', and try again", cause);

@@ -11,20 +11,22 @@ namespace SwarmNet.Engine.Registry;
 /// <param name="repository">Where the blob is.</param>
 /// <param name="blob">Its digest and size.</param>
 /// <param name="read">Told how many bytes there are so far.</param>
+/// <param name="waiting">Told the length of the pause before another attempt.</param>
 /// <param name="cancellationToken">Ends reads.</param>
-internal sealed class BlobStream(RegistryRepository repository, OciDescriptor blob, Action<long> read, CancellationToken cancellationToken) : ForwardStream
+internal sealed class BlobStream(
+    RegistryRepository repository, OciDescriptor blob, Action<long> read, Action<TimeSpan> waiting, CancellationToken cancellationToken)
+    : ForwardStream
 {
-    private const int MostFailures = 5;
     private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(30);
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly byte[] _buffer = new byte[1 << 17];
+    private readonly Backoff _backoff = new(repository.Time);
     private HttpResponseMessage? _response;
     private Stream? _body;
     private long _position;
     private int _start;
     private int _end;
-    private int _failures;
 
     /// <summary>True when all has been read and is what the digest says.</summary>
     public bool IsIntact { get; private set; }
@@ -55,13 +57,13 @@ internal sealed class BlobStream(RegistryRepository repository, OciDescriptor bl
         {
             try
             {
-                using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-                patience.CancelAfter(s_silence);
-                _body ??= await OpenAsync(patience);
-                var count = await _body.ReadAsync(_buffer, patience.Token);
+                using var deadline = new Deadline(s_silence, repository.Time, cancellationToken);
+                _body ??= await OpenAsync(deadline);
+                var count = await _body.ReadAsync(_buffer, deadline.Token);
                 if (count > 0)
                 {
-                    (_position, _failures) = (_position + count, 0);
+                    _position += count;
+                    _backoff.Reset();
                     _hash.AppendData(_buffer.AsSpan(0, count));
                     IsIntact = _position == blob.Size && "sha256:" + Convert.ToHexStringLower(_hash.GetHashAndReset()) == blob.Digest;
                     read(_position);
@@ -72,7 +74,7 @@ internal sealed class BlobStream(RegistryRepository repository, OciDescriptor bl
                 throw new IOException("it ended early");
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested
-                && e is IOException or HttpRequestException or OperationCanceledException or ImageException { Error: ImageError.Unreachable })
+                && e is IOException or HttpRequestException or OperationCanceledException or ImageException { IsTransient: true })
             {
                 await RetryAsync(e);
             }
@@ -81,14 +83,14 @@ internal sealed class BlobStream(RegistryRepository repository, OciDescriptor bl
         return 0;
     }
 
-    private async Task<Stream> OpenAsync(CancellationTokenSource patience)
+    private async Task<Stream> OpenAsync(Deadline deadline)
     {
-        _response = await repository.BlobAsync(blob.Digest, _position, patience.Token);
-        var body = await _response.Content.ReadAsStreamAsync(patience.Token);
+        _response = await repository.BlobAsync(blob.Digest, _position, deadline.Token);
+        var body = await _response.Content.ReadAsStreamAsync(deadline.Token);
         for (var rest = _response.StatusCode == HttpStatusCode.PartialContent ? 0 : _position; rest > 0;)
         {
-            patience.CancelAfter(s_silence);
-            var count = await body.ReadAsync(_buffer.AsMemory(0, (int)Math.Min(rest, _buffer.Length)), patience.Token);
+            deadline.Extend();
+            var count = await body.ReadAsync(_buffer.AsMemory(0, (int)Math.Min(rest, _buffer.Length)), deadline.Token);
             rest -= count > 0 ? count : throw new IOException("it ended early");
         }
 
@@ -99,11 +101,12 @@ internal sealed class BlobStream(RegistryRepository repository, OciDescriptor bl
     {
         _response?.Dispose();
         (_response, _body) = (null, null);
-        if (++_failures > MostFailures)
+        if (_backoff.Next is not { } pause)
         {
             throw new ImageException(ImageError.Unreachable, $"the blob {blob.Digest} broke off at {_position} of {blob.Size} bytes: {failure.Message}", failure);
         }
 
-        await Task.Delay(TimeSpan.FromMilliseconds(100 << _failures), cancellationToken);
+        waiting(pause);
+        await _backoff.WaitAsync(cancellationToken);
     }
 }

@@ -85,7 +85,9 @@ public sealed class ImageExchange(ImageStore store)
             return peer.IsTrusted ? ((await ReadAsync("")).Bytes, null, []) : throw new ImageException(ImageError.Invalid, $"{name} has no digest by which it could be verified");
         }
 
-        var (manifest, chain) = await ImagePuller.ForPlatformAsync(await ReadAsync(name.Digest), Platform.Parse(null), ReadAsync);
+        // The peer has only the variant that it pulled, which may be a lower one than this machine prefers.
+        var (manifest, chain) = await ImagePuller.ForPlatformAsync(
+            await ReadAsync(name.Digest), null, ReadAsync, _ => !cancellationToken.IsCancellationRequested);
         return ((await ReadAsync(manifest.Config!.Digest)).Bytes, manifest, chain);
 
         async Task<RegistryDocument> ReadAsync(string part)

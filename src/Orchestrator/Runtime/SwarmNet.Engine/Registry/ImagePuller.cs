@@ -15,7 +15,8 @@ namespace SwarmNet.Engine.Registry;
 public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> options, ILogger<ImagePuller>? logger = null)
 {
     private const int LayersAtOnce = 3; // as Docker
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
+    private const int MaxCandidates = 8;
+    private static readonly TimeSpan s_checkTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = (ILogger?)logger ?? NullLogger.Instance;
     private readonly KeyedLock _images = new();
@@ -49,7 +50,9 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
             return found ?? throw new ImageException(ImageError.NotFound, Protocol.PullPolicyLabel.NotPulled);
         }
 
-        if (found is not null && (reference.Digest is not null || policy == Protocol.PullPolicy.Missing
+        // Somebody may have pulled this name for another platform.
+        var isNative = found is not null && (found.RepoDigests.Count == 0 || Platform.Host.Takes(Platform.Of(found.Config)));
+        if (found is not null && ((reference.Digest is not null && isNative) || policy == Protocol.PullPolicy.Missing
             || (policy == Protocol.PullPolicy.Default && !found.RepoDigests.Any(d => d.StartsWith(reference.Repository + "@", StringComparison.Ordinal)))))
         {
             return found;
@@ -58,7 +61,7 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         try
         {
             var credentials = RegistryCredentials.Parse(registryAuth);
-            if (found is not null && await IsCurrentAsync(reference, found, credentials, cancellationToken))
+            if (found is not null && isNative && await IsCurrentAsync(reference, found, credentials, cancellationToken))
             {
                 return found;
             }
@@ -66,7 +69,7 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
             using var turn = await _images.EnterAsync(name, cancellationToken);
             return store.Find(name) is { } pulled && pulled != found ? pulled : await PullAsync(reference, credentials, null, null, cancellationToken);
         }
-        catch (ImageException e) when (found is not null && policy != Protocol.PullPolicy.Always)
+        catch (ImageException e) when (found is not null && (policy != Protocol.PullPolicy.Always || reference.Digest is not null))
         {
             LogNotAsked(name, e.Message);
             return found;
@@ -83,19 +86,36 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
     public async Task<ImageRecord> PullAsync(
         ImageReference name, RegistryCredentials? credentials, string? platform, Action<TransferProgress>? progress, CancellationToken cancellationToken)
     {
-        progress ??= static _ => { };
-        var (repository, document) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.ManifestAsync(cancellationToken), cancellationToken);
-        using var owned = repository;
-        progress(new TransferProgress($"Pulling from {(name.Domain == ImageReference.DefaultDomain ? name.Path : name.Repository[(name.Domain.Length + 1)..])}") { Tag = name.Tag ?? name.Digest });
-        var (manifest, chain) = await ForPlatformAsync(document, Platform.Parse(platform), digest => repository.ManifestAsync(digest, cancellationToken));
+        var wanted = string.IsNullOrEmpty(platform) ? null : Platform.Parse(platform);
+        var (repository, image) = await RegistryRepository.AskAsync(
+            name, credentials, Options, source => PullFromAsync(source, name, wanted, progress ?? (static _ => { }), cancellationToken));
+        repository.Dispose();
+        return image;
+    }
+
+    private async Task<ImageRecord> PullFromAsync(
+        RegistryRepository repository, ImageReference name, Platform? platform, Action<TransferProgress> progress,
+        CancellationToken cancellationToken)
+    {
+        var document = await repository.ManifestAsync(cancellationToken);
+        progress(new TransferProgress($"Pulling from {name.Path}") { Tag = name.Tag ?? name.Digest });
+        var (manifest, chain) = await ForPlatformAsync(
+            document, platform, digest => repository.ManifestAsync(digest, cancellationToken), e => e is ImageException { Error: ImageError.NotFound });
         var configJson = await repository.DocumentAsync(manifest.Config!, cancellationToken);
-        var layers = ImageStore.ParseConfig(configJson).RootFs.DiffIds;
+        var config = ImageStore.ParseConfig(configJson);
+        if (Platform.Of(config).Os != "linux")
+        {
+            throw new ImageException(ImageError.Invalid, $"image operating system \"{config.Os}\" cannot be used on this platform");
+        }
+
+        var layers = config.RootFs.DiffIds;
         if (layers.Count != manifest.Layers!.Count)
         {
             throw new ImageException(ImageError.Invalid, $"the image has {manifest.Layers.Count} layers, but its configuration names {layers.Count}");
         }
 
-        var wasThere = store.Find(name.ToString()) is { } old && old.RepoDigests.Contains($"{name.Repository}@{document.Digest}");
+        var wasThere = store.Find(name.ToString()) is { } old && old.Id == manifest.Config!.Digest
+            && old.RepoDigests.Contains($"{name.Repository}@{document.Digest}");
         var brought = new ConcurrentBag<string>();
         ImageRecord? image;
         try
@@ -120,6 +140,11 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
 
         progress(new TransferProgress($"Digest: {document.Digest}"));
         progress(new TransferProgress($"Status: {(wasThere ? "Image is up to date" : "Downloaded newer image")} for {name}"));
+        if (platform?.Mismatch(name.ToString(), config) is { } mismatch)
+        {
+            progress(new TransferProgress($"WARNING: {mismatch}"));
+        }
+
         return image;
     }
 
@@ -127,12 +152,12 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
     /// <exception cref="ImageException">The registry's answer.</exception>
     public async Task<ImageInRegistry> InspectAsync(ImageReference name, RegistryCredentials? credentials, CancellationToken cancellationToken)
     {
-        var (repository, document) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.ManifestAsync(cancellationToken), cancellationToken);
+        var (repository, document) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.ManifestAsync(cancellationToken));
         using var owned = repository;
         var manifest = document.Parse();
         IEnumerable<Platform> platforms = manifest.Manifests is { } several
             ? several.Select(m => m.Platform).OfType<OciPlatform>().Select(p => new Platform(p.Os, p.Architecture, p.Variant))
-            : [Platform.Of(await repository.DocumentAsync(manifest.Config!, cancellationToken))];
+            : [Platform.Of(ImageStore.ParseConfig(await repository.DocumentAsync(manifest.Config!, cancellationToken)))];
         return new ImageInRegistry(document.MediaType, document.Digest, document.Bytes.Length, [.. platforms]);
     }
 
@@ -140,7 +165,7 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
     /// <exception cref="ImageException">The registry's answer.</exception>
     public async Task<IReadOnlyList<string>> ListTagsAsync(ImageReference name, RegistryCredentials? credentials, CancellationToken cancellationToken)
     {
-        var (repository, tags) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.TagsAsync(cancellationToken), cancellationToken);
+        var (repository, tags) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.TagsAsync(cancellationToken));
         repository.Dispose();
         return tags;
     }
@@ -154,45 +179,62 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
     {
         var itself = Options with { Mirrors = [] };
         var (repository, _) = await RegistryRepository.AskAsync(
-            new ImageReference($"{domain}/login", "latest", null), credentials, itself, r => r.PingAsync(cancellationToken), cancellationToken);
+            new ImageReference($"{domain}/login", "latest", null), credentials, itself, r => r.PingAsync(cancellationToken), RegistryAccess.None);
         repository.Dispose();
     }
 
     private async Task<bool> IsCurrentAsync(ImageReference name, ImageRecord image, RegistryCredentials? credentials, CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(s_patience);
+        using var deadline = new Deadline(s_checkTimeout, Options.Time, cancellationToken);
         try
         {
-            var (repository, digest) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.DigestAsync(patience.Token), patience.Token);
+            var (repository, digest) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.DigestAsync(deadline.Token));
             repository.Dispose();
             return digest is not null && image.RepoDigests.Contains($"{name.Repository}@{digest}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new ImageException(ImageError.Unreachable, $"{name.Domain} gave no answer within {s_patience.TotalSeconds:0} seconds");
+            throw new ImageException(ImageError.Unreachable, $"{name.Domain} gave no answer within {s_checkTimeout.TotalSeconds:0} seconds");
         }
     }
 
     /// <summary>The manifest for a platform, and all documents from <paramref name="document"/> down to it.</summary>
-    internal static async Task<(OciManifest Manifest, List<byte[]> Chain)> ForPlatformAsync(RegistryDocument document, Platform platform, Func<string, Task<RegistryDocument>> read)
+    /// <param name="document">A manifest or an index.</param>
+    /// <param name="platform">Null for this machine's.</param>
+    /// <param name="read">Fetches a document by digest.</param>
+    /// <param name="isMissing">Whether a failure to fetch one means that the next best entry should be tried.</param>
+    internal static async Task<(OciManifest Manifest, List<byte[]> Chain)> ForPlatformAsync(
+        RegistryDocument document, Platform? platform, Func<string, Task<RegistryDocument>> read, Func<Exception, bool> isMissing)
     {
         List<byte[]> chain = [document.Bytes];
         var manifest = document.Parse();
-        for (var depth = 0; manifest.Manifests is { } several; depth++)
+        while (manifest.Manifests is { } several)
         {
-            var fitting = several.Where(m => m.Platform is { } p && platform.Takes(new Platform(p.Os, p.Architecture, p.Variant))).ToList();
-            if (fitting.Count == 0 || depth > 1)
+            var fitting = new Queue<OciDescriptor>((platform ?? Platform.Host).Choose(several).Take(MaxCandidates));
+            if (fitting.Count == 0 || chain.Count > 2)
             {
-                throw new ImageException(ImageError.NotFound, $"no matching manifest for {platform} in the manifest list entries");
+                throw new ImageException(
+                    ImageError.NotFound, $"no matching manifest for {platform ?? Platform.Parse(null)} in the manifest list entries");
             }
 
-            document = await read(fitting[0].Digest);
+            document = await ReadBestAsync(fitting);
             chain.Add(document.Bytes);
             manifest = document.Parse();
         }
 
         return (manifest, chain);
+
+        async Task<RegistryDocument> ReadBestAsync(Queue<OciDescriptor> fitting)
+        {
+            try
+            {
+                return await read(fitting.Dequeue().Digest);
+            }
+            catch (Exception e) when (fitting.Count > 0 && isMissing(e))
+            {
+                return await ReadBestAsync(fitting);
+            }
+        }
     }
 
     private async Task PullLayerAsync(
@@ -213,7 +255,7 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
             var (step, next) = (Math.Max(blob.Size / 100, 1 << 19), 0L);
             await ImageStore.OnThread(() =>
             {
-                using var content = new BlobStream(repository, blob, Report, cancellationToken);
+                using var content = new BlobStream(repository, blob, Report, ReportPause, cancellationToken);
                 brought.Add(store.Layers.Add(content, diffId, cancellationToken));
 
                 // A push says that the layer is this blob, without having looked inside.
@@ -224,6 +266,9 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
 
                 return true;
             });
+
+            void ReportPause(TimeSpan pause) => progress(new TransferProgress(
+                pause.TotalSeconds > 1 ? $"Retrying in {pause.TotalSeconds:0} seconds" : "Retrying in 1 second", id));
 
             void Report(long bytes)
             {

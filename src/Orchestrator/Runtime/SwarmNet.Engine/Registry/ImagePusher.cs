@@ -34,7 +34,7 @@ public sealed class ImagePusher(ImageStore store, Func<RegistryOptions> options)
         progress(new TransferProgress($"The push refers to repository [{name.Domain}/{name.Path}]"));
         var images = Images(name);
         var (repository, _) = await RegistryRepository.AskAsync(
-            name, credentials, options() with { Mirrors = [] }, r => r.PingAsync(cancellationToken), cancellationToken, isPush: true);
+            name, credentials, options() with { Mirrors = [] }, r => r.PingAsync(cancellationToken), RegistryAccess.Push);
         using var owned = repository;
         try
         {

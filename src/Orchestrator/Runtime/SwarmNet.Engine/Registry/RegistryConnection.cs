@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Microsoft.Extensions.Caching.Memory;
 using OrasProject.Oras.Registry.Remote.Auth;
 using OrasProject.Oras.Registry.Remote.Exceptions;
@@ -16,7 +17,7 @@ namespace SwarmNet.Engine.Registry;
 /// </summary>
 internal sealed class RegistryConnection : IDisposable
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private readonly ImageReference _name;
     private readonly RegistryEndpoint _endpoint;
@@ -30,18 +31,36 @@ internal sealed class RegistryConnection : IDisposable
     /// <param name="name">The repository.</param>
     /// <param name="endpoint">Where it is.</param>
     /// <param name="options">How it is reached.</param>
-    /// <param name="isPush">Whether something is to be stored there.</param>
-    public RegistryConnection(ImageReference name, RegistryEndpoint endpoint, RegistryOptions options, bool isPush = false)
+    /// <param name="access">What tokens are requested for.</param>
+    public RegistryConnection(ImageReference name, RegistryEndpoint endpoint, RegistryOptions options, RegistryAccess access)
     {
-        (_name, _endpoint, _what) = (name, endpoint, isPush ? "push" : "pull");
+        (_name, _endpoint, _what, Time) = (name, endpoint, access == RegistryAccess.Push ? "push" : "pull", options.Time);
         _trust = Path.Combine(options.CertificateFolders[0], endpoint.Root.Authority, "ca.crt");
-        var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), SslOptions = Tls(endpoint, options) };
+        var handler = new SocketsHttpHandler
+        {
+            ConnectTimeout = TimeSpan.FromSeconds(10),
+            ConnectCallback = (context, cancellationToken) => DualStack.ConnectAsync(context.DnsEndPoint, options, cancellationToken),
+            Proxy = options.Proxy,
+            SslOptions = Tls(endpoint, options),
+        };
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         _client = new Client(_http, new Provider(endpoint.Credentials), new Cache(_tokens)) { RealmValidator = new Realms() };
         _client.SetUserAgent("swarmnet");
-        _client.ScopeManager.SetActionsForRepository(
-            new OrasProject.Oras.Registry.Reference(endpoint.Root.Authority, name.Path), null, isPush ? [Scope.Action.Pull, Scope.Action.Push] : [Scope.Action.Pull]);
+        if (access != RegistryAccess.None)
+        {
+            _client.ScopeManager.SetActionsForRepository(
+                new OrasProject.Oras.Registry.Reference(endpoint.Root.Authority, name.Path),
+                null,
+                access == RegistryAccess.Push ? [Scope.Action.Pull, Scope.Action.Push] : [Scope.Action.Pull]);
+        }
     }
+
+    public TimeProvider Time { get; }
+
+    public bool IsMirror => _endpoint.IsMirror;
+
+    /// <summary>Whether any response has arrived.</summary>
+    public bool HasAnswered { get; private set; }
 
     public void Dispose()
     {
@@ -95,20 +114,20 @@ internal sealed class RegistryConnection : IDisposable
     /// <exception cref="ImageException">The registry refuses it, or does not answer.</exception>
     public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(s_patience);
-        return await SendAsync(request, patience, cancellationToken);
+        using var deadline = new Deadline(s_timeout, Time, cancellationToken);
+        return await SendAsync(request, deadline, cancellationToken);
     }
 
-    /// <summary>Sends a request for as long as the caller has patience.</summary>
+    /// <summary>Sends a request with the caller's deadline.</summary>
     /// <exception cref="ImageException">The registry refuses it, or does not answer.</exception>
-    public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationTokenSource patience, CancellationToken cancellationToken)
+    public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, Deadline deadline, CancellationToken cancellationToken)
     {
         var method = request.Method.Method;
         var what = $"{method[0]}{method[1..].ToLowerInvariant()} \"{request.RequestUri!.GetLeftPart(UriPartial.Path)}\"";
         try
         {
-            var response = await _client.SendAsync(request, cancellationToken: patience.Token);
+            var response = await _client.SendAsync(request, cancellationToken: deadline.Token);
+            HasAnswered = true;
             if (response.IsSuccessStatusCode)
             {
                 return response;
@@ -116,7 +135,7 @@ internal sealed class RegistryConnection : IDisposable
 
             using (response)
             {
-                throw Refused(what, response.StatusCode, RegistryErrors.Describe(await ReadAsync(response, patience.Token)));
+                throw Refused(what, response.StatusCode, RegistryErrors.Describe(await ReadAsync(response, deadline.Token)));
             }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -126,6 +145,10 @@ internal sealed class RegistryConnection : IDisposable
         catch (ResponseException e)
         {
             throw Refused(what, e.StatusCode ?? 0, "the login was refused"); // by the server that gives out tokens
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or FormatException)
+        {
+            throw new ImageException(ImageError.Refused, $"{what}: the registry's challenge or token is malformed: {e.Message}", e);
         }
         catch (HttpRequestException e)
         {
@@ -154,19 +177,23 @@ internal sealed class RegistryConnection : IDisposable
             ImageError.Unauthorized,
             $"{_what} access denied for {_name.Repository}, repository does not exist or may require 'docker login': {errors ?? $"{what}: {(int)status}"}"),
         HttpStatusCode.NotFound when what.Contains("/manifests/", StringComparison.Ordinal) => new ImageException(ImageError.NotFound, $"manifest for {_name} not found: {errors ?? $"{what}: 404"}"),
-        _ => new ImageException(status == HttpStatusCode.NotFound ? ImageError.NotFound : ImageError.Refused, $"{what}: the registry answered {(int)status}{(errors is null ? "" : $": {errors}")}"),
+        _ => new ImageException(status == HttpStatusCode.NotFound ? ImageError.NotFound : ImageError.Refused, $"{what}: the registry answered {(int)status}{(errors is null ? "" : $": {errors}")}")
+        {
+            IsTransient = status is HttpStatusCode.RequestTimeout or (>= HttpStatusCode.InternalServerError and not HttpStatusCode.NotImplemented),
+        },
     };
 
     /// <summary>The body of an answer that is a document.</summary>
-    /// <exception cref="ImageException">It is too long, or the connection broke.</exception>
+    /// <exception cref="ImageException">It is too long, takes too long, or the connection broke.</exception>
     public async Task<byte[]> ReadAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
+        using var deadline = new Deadline(s_timeout, Time, cancellationToken);
         try
         {
-            await using var body = await response.Content.ReadAsStreamAsync(cancellationToken);
+            await using var body = await response.Content.ReadAsStreamAsync(deadline.Token);
             var bytes = new MemoryStream();
             var buffer = new byte[1 << 16];
-            while (await body.ReadAsync(buffer, cancellationToken) is > 0 and var count)
+            while (await body.ReadAsync(buffer, deadline.Token) is > 0 and var count)
             {
                 bytes.Write(buffer, 0, count);
                 if (bytes.Length > RegistryRepository.MaxDocumentBytes)
@@ -176,6 +203,10 @@ internal sealed class RegistryConnection : IDisposable
             }
 
             return bytes.ToArray();
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new ImageException(ImageError.Unreachable, $"the registry {_name.Domain} did not complete its answer in time");
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
@@ -195,4 +226,17 @@ internal sealed class RegistryConnection : IDisposable
         public Task<bool> IsRealmAllowedAsync(Uri registryUri, Uri realmUri, CancellationToken cancellationToken) =>
             Task.FromResult(realmUri.Scheme == Uri.UriSchemeHttps || (realmUri.Scheme == Uri.UriSchemeHttp && registryUri.Scheme == Uri.UriSchemeHttp));
     }
+}
+
+/// <summary>The scope of the tokens that a connection requests.</summary>
+internal enum RegistryAccess
+{
+    /// <summary>No repository, as for a login.</summary>
+    None,
+
+    /// <summary>Reading the repository.</summary>
+    Pull,
+
+    /// <summary>Reading and writing it.</summary>
+    Push,
 }

@@ -8,14 +8,19 @@ namespace SwarmNet.Engine.Registry;
 /// <param name="IsVerified">Whether the certificate has to be vouched for.</param>
 internal sealed record RegistryEndpoint(Uri Root, RegistryCredentials? Credentials, bool IsVerified)
 {
-    private const string DockerHub = "registry-1.docker.io";
+    /// <summary>Any failure of a mirror leads to the next endpoint.</summary>
+    public bool IsMirror { get; init; }
 
     /// <summary>The ways to the registry of a name, in the order in which they are tried.</summary>
     public static IReadOnlyList<RegistryEndpoint> Of(string domain, RegistryCredentials? credentials, RegistryOptions options)
     {
         if (domain == ImageReference.DefaultDomain)
         {
-            return [.. options.Mirrors.Select(m => new RegistryEndpoint(m, null, IsVerified: true)), new(new Uri($"https://{DockerHub}"), credentials, IsVerified: true)];
+            return
+            [
+                .. options.Mirrors.Select(mirror => new RegistryEndpoint(mirror, null, !options.IsInsecure(mirror.Authority)) { IsMirror = true }),
+                new(options.Hub, credentials, IsVerified: true),
+            ];
         }
 
         var encrypted = Uri.TryCreate($"https://{domain}", UriKind.Absolute, out var root)

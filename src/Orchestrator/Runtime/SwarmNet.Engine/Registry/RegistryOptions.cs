@@ -5,6 +5,8 @@ namespace SwarmNet.Engine.Registry;
 /// <summary>How registries are reached. The names are those of Docker's <c>daemon.json</c>.</summary>
 public sealed record RegistryOptions
 {
+    private static readonly EnvironmentProxy s_proxy = new(Environment.GetEnvironmentVariable);
+
     /// <summary>Registries that are asked without TLS, or with a certificate that nobody vouches for: <c>host</c>, <c>host:port</c>, or addresses in CIDR form. Those on this host always are.</summary>
     public IReadOnlyList<string> InsecureRegistries { get; init; } = [];
 
@@ -13,6 +15,14 @@ public sealed record RegistryOptions
 
     /// <summary>Folders with one folder per <c>host:port</c>: <c>*.crt</c> are roots to trust there, <c>*.cert</c> with <c>*.key</c> what the engine shows.</summary>
     public IReadOnlyList<string> CertificateFolders { get; init; } = ["/etc/docker/certs.d"];
+
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    internal Uri Hub { get; init; } = new("https://registry-1.docker.io");
+
+    internal IWebProxy Proxy { get; init; } = s_proxy;
+
+    internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = System.Net.Dns.GetHostAddressesAsync;
 
     /// <summary>With one more insecure registry. Throws <see cref="FormatException"/> for what cannot be one.</summary>
     public RegistryOptions WithInsecure(string registry) =>

@@ -7,18 +7,15 @@ namespace SwarmNet.Engine.Registry;
 /// <summary>What a push asks and sends.</summary>
 internal sealed partial class RegistryRepository
 {
-    private const int MostFailures = 5;
-
     // Between two parts of a blob, and from the last one to the answer: registries may copy the whole before they give it.
-    private static readonly TimeSpan s_uploadPatience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_uploadTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>Whether the repository has a blob.</summary>
     public async Task<bool> HasBlobAsync(string digest, CancellationToken cancellationToken)
     {
         try
         {
-            using var request = new HttpRequestMessage(HttpMethod.Head, connection.Address($"blobs/{digest}"));
-            using var response = await connection.SendAsync(request, cancellationToken);
+            await StatusAsync(() => new HttpRequestMessage(HttpMethod.Head, connection.Address($"blobs/{digest}")), cancellationToken);
             return true;
         }
         catch (ImageException e) when (e.Error == ImageError.NotFound)
@@ -48,50 +45,38 @@ internal sealed partial class RegistryRepository
     /// <param name="content">It, seekable.</param>
     /// <param name="sent">Told how many bytes there are so far.</param>
     /// <param name="cancellationToken">Cancellation.</param>
-    public async Task UploadAsync(string digest, Stream content, Action<long> sent, CancellationToken cancellationToken)
-    {
-        for (var failures = 1; ; failures++)
-        {
-            try
-            {
-                await UploadOnceAsync(digest, content, sent, cancellationToken);
-                return;
-            }
-            catch (ImageException e) when (e.Error == ImageError.Unreachable && failures <= MostFailures)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(100 << failures), cancellationToken);
-            }
-        }
-    }
+    public Task UploadAsync(string digest, Stream content, Action<long> sent, CancellationToken cancellationToken) =>
+        RetryAsync(() => UploadOnceAsync(digest, content, sent, cancellationToken), cancellationToken);
 
     /// <summary>Stores a manifest under the name's tag and returns its digest.</summary>
     public async Task<string> TagAsync(string tag, string mediaType, byte[] manifest, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Put, connection.Address($"manifests/{tag}"))
+        await StatusAsync(Request, cancellationToken);
+        return ImageStore.Digest(manifest);
+
+        HttpRequestMessage Request() => new(HttpMethod.Put, connection.Address($"manifests/{tag}"))
         {
             Content = new ByteArrayContent(manifest) { Headers = { ContentType = new MediaTypeHeaderValue(mediaType) } },
         };
-        using var response = await connection.SendAsync(request, cancellationToken);
-        return ImageStore.Digest(manifest);
     }
 
-    private async Task UploadOnceAsync(string digest, Stream content, Action<long> sent, CancellationToken cancellationToken)
+    private async Task<HttpStatusCode> UploadOnceAsync(string digest, Stream content, Action<long> sent, CancellationToken cancellationToken)
     {
         using var begin = new HttpRequestMessage(HttpMethod.Post, connection.Address("blobs/uploads/"));
         using var begun = await connection.SendAsync(begin, cancellationToken);
         var session = new Uri(begin.RequestUri!, begun.Headers.Location ?? throw new ImageException(ImageError.Refused, $"the registry {name.Domain} does not say where a blob is to be sent"));
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(s_uploadPatience);
+        using var deadline = new Deadline(s_uploadTimeout, Time, cancellationToken);
         content.Position = 0;
         using var put = new HttpRequestMessage(HttpMethod.Put, $"{session.AbsoluteUri}{(session.Query.Length == 0 ? '?' : '&')}digest={Uri.EscapeDataString(digest)}")
         {
             Content = new StreamContent(new SentStream(content, Report), 1 << 17) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } },
         };
-        using var stored = await connection.SendAsync(put, patience, cancellationToken);
+        using var stored = await connection.SendAsync(put, deadline, cancellationToken);
+        return stored.StatusCode;
 
         void Report(long bytes)
         {
-            patience.CancelAfter(s_uploadPatience);
+            deadline.Extend();
             sent(bytes);
         }
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using SwarmNet.Engine.Images;
@@ -14,6 +15,7 @@ internal sealed partial class RegistryRepository(ImageReference name, RegistryCo
     public const int MaxDocumentBytes = 4 << 20;
 
     private const int MaxNames = 10_000;
+    private const int FirstRequestRetries = 3;
 
     private static readonly string[] s_manifestTypes =
     [
@@ -21,29 +23,34 @@ internal sealed partial class RegistryRepository(ImageReference name, RegistryCo
         "application/vnd.oci.image.manifest.v1+json", "application/vnd.docker.distribution.manifest.v2+json",
     ];
 
+    private bool _isEstablished;
+
+    public TimeProvider Time => connection.Time;
+
     /// <summary>Asks for something by each way to the repository until one has it. Who calls disposes the repository.</summary>
     /// <param name="name">The repository and what is wanted of it.</param>
     /// <param name="credentials">Who asks; null for anybody.</param>
     /// <param name="options">How registries are reached.</param>
     /// <param name="ask">The question.</param>
-    /// <param name="cancellationToken">Cancellation.</param>
-    /// <param name="isPush">Whether something is to be stored there.</param>
+    /// <param name="access">What tokens are requested for.</param>
     /// <exception cref="ImageException">The last answer.</exception>
     public static async Task<(RegistryRepository Repository, T Answer)> AskAsync<T>(
-        ImageReference name, RegistryCredentials? credentials, RegistryOptions options, Func<RegistryRepository, Task<T>> ask, CancellationToken cancellationToken,
-        bool isPush = false)
+        ImageReference name, RegistryCredentials? credentials, RegistryOptions options, Func<RegistryRepository, Task<T>> ask,
+        RegistryAccess access = RegistryAccess.Pull)
     {
         var endpoints = RegistryEndpoint.Of(name.Domain, credentials, options);
         for (var i = 0; ; i++)
         {
-            var repository = new RegistryRepository(name, new RegistryConnection(name, endpoints[i], options, isPush));
+            var connection = new RegistryConnection(name, endpoints[i], options, access);
+            var repository = new RegistryRepository(name, connection);
             try
             {
                 return (repository, await ask(repository));
             }
-            catch (ImageException e) when (i + 1 < endpoints.Count && (endpoints[i].Root.Host != endpoints[^1].Root.Host || e.Error == ImageError.Unreachable))
+            catch (ImageException e) when (i + 1 < endpoints.Count
+                && (connection.IsMirror ? e.Error != ImageError.NoSpace : e.Error == ImageError.Unreachable && !connection.HasAnswered))
             {
-                repository.Dispose(); // a mirror need not have everything; a registry that answered has said its word
+                repository.Dispose(); // a mirror may fail in any way, but a registry that has answered over TLS is not asked without it
             }
             catch
             {
@@ -54,12 +61,8 @@ internal sealed partial class RegistryRepository(ImageReference name, RegistryCo
     }
 
     /// <summary>Whether there is a registry that takes the credentials; throws with its answer when it does not.</summary>
-    public async Task<bool> PingAsync(CancellationToken cancellationToken)
-    {
-        using var request = new HttpRequestMessage(HttpMethod.Get, connection.Base);
-        using var response = await connection.SendAsync(request, cancellationToken);
-        return true;
-    }
+    public Task<HttpStatusCode> PingAsync(CancellationToken cancellationToken) =>
+        StatusAsync(() => new HttpRequestMessage(HttpMethod.Get, connection.Base), cancellationToken);
 
     /// <summary>All tags.</summary>
     public Task<IReadOnlyList<string>> TagsAsync(CancellationToken cancellationToken) =>
@@ -86,23 +89,21 @@ internal sealed partial class RegistryRepository(ImageReference name, RegistryCo
     /// <summary>The manifest or index of a tag or digest.</summary>
     public async Task<RegistryDocument> ManifestAsync(string reference, CancellationToken cancellationToken)
     {
-        using var request = ManifestRequest(HttpMethod.Get, reference);
-        using var response = await connection.SendAsync(request, cancellationToken);
-        var body = await connection.ReadAsync(response, cancellationToken);
+        var (body, mediaType) = await ReadAsync(() => ManifestRequest(HttpMethod.Get, reference), cancellationToken);
         var digest = ImageStore.Digest(body);
         if (reference.StartsWith("sha256:", StringComparison.Ordinal) && reference != digest)
         {
             throw new ImageException(ImageError.Invalid, $"the registry {name.Domain} sent the manifest {digest} for {reference}");
         }
 
-        return new RegistryDocument(response.Content.Headers.ContentType?.MediaType ?? "", digest, body);
+        return new RegistryDocument(mediaType, digest, body);
     }
 
     /// <summary>A small blob, such as an image's configuration, whole and checked.</summary>
     public async Task<byte[]> DocumentAsync(OciDescriptor blob, CancellationToken cancellationToken)
     {
-        using var response = await BlobAsync(blob.Digest, 0, cancellationToken);
-        var body = await connection.ReadAsync(response, cancellationToken);
+        var address = connection.Address($"blobs/{blob.Digest}");
+        var (body, _) = await ReadAsync(() => new HttpRequestMessage(HttpMethod.Get, address), cancellationToken);
         var digest = ImageStore.Digest(body);
         return digest == blob.Digest ? body : throw new ImageException(ImageError.Invalid, $"the registry {name.Domain} sent the blob {digest} for {blob.Digest}");
     }
@@ -116,6 +117,46 @@ internal sealed partial class RegistryRepository(ImageReference name, RegistryCo
     }
 
     public void Dispose() => connection.Dispose();
+
+    /// <summary>
+    /// Repeats a request while its failure is transient. The first one gets only a few seconds, and none when the registry is unreachable
+    /// or a mirror, because the next endpoint or another node may have the image.
+    /// </summary>
+    private async Task<T> RetryAsync<T>(Func<Task<T>> attempt, CancellationToken cancellationToken)
+    {
+        for (var backoff = new Backoff(Time); ; await backoff.WaitAsync(cancellationToken))
+        {
+            try
+            {
+                var answer = await attempt();
+                _isEstablished = true;
+                return answer;
+            }
+            catch (ImageException e) when (e.IsTransient && (_isEstablished ? backoff.Next is not null
+                : e.Error == ImageError.Refused && !connection.IsMirror && backoff.Count < FirstRequestRetries))
+            {
+                // The next attempt follows the pause.
+            }
+        }
+    }
+
+    private Task<HttpStatusCode> StatusAsync(Func<HttpRequestMessage> create, CancellationToken cancellationToken) => RetryAsync(
+        async () =>
+        {
+            using var request = create();
+            using var response = await connection.SendAsync(request, cancellationToken);
+            return response.StatusCode;
+        },
+        cancellationToken);
+
+    private Task<(byte[] Body, string MediaType)> ReadAsync(Func<HttpRequestMessage> create, CancellationToken cancellationToken) => RetryAsync(
+        async () =>
+        {
+            using var request = create();
+            using var response = await connection.SendAsync(request, cancellationToken);
+            return (await connection.ReadAsync(response, cancellationToken), response.Content.Headers.ContentType?.MediaType ?? "");
+        },
+        cancellationToken);
 
     private async Task<IReadOnlyList<string>> ListAsync(Uri first, Func<byte[], IReadOnlyList<string>?> read, CancellationToken cancellationToken)
     {
@@ -159,12 +200,12 @@ internal sealed record RegistryDocument(string MediaType, string Digest, byte[] 
         try
         {
             var manifest = JsonSerializer.Deserialize(Bytes, ImageJson.Default.OciManifest);
-            if (manifest is { Config: { } config, Layers: { } layers } && layers.Append(config).All(blob => ImageStore.IsDigest(blob.Digest)))
+            if (manifest is { Config: { } config, Layers: { } layers } && layers.Append(config).All(blob => ImageStore.IsDigest(blob?.Digest)))
             {
                 return manifest;
             }
 
-            if (manifest is { Manifests: { } several } && several.All(one => ImageStore.IsDigest(one.Digest)))
+            if (manifest is { Manifests: { } several } && several.All(one => ImageStore.IsDigest(one?.Digest)))
             {
                 return manifest;
             }

@@ -28,7 +28,8 @@ public sealed class RegistrySearch(Func<RegistryOptions> options)
 
         try
         {
-            var (repository, all) = await RegistryRepository.AskAsync(new ImageReference($"{domain}/search", null, null), credentials, options(), r => r.CatalogAsync(cancellationToken), cancellationToken);
+            var (repository, all) = await RegistryRepository.AskAsync(
+                new ImageReference($"{domain}/search", null, null), credentials, options(), r => r.CatalogAsync(cancellationToken), RegistryAccess.None);
             repository.Dispose();
             return [.. all.Where(path => path.Contains(part, StringComparison.OrdinalIgnoreCase)).Take(limit).Select(path => new FoundRepository { Name = $"{domain}/{path}" })];
         }
@@ -40,7 +41,8 @@ public sealed class RegistrySearch(Func<RegistryOptions> options)
 
     private async Task<IReadOnlyList<FoundRepository>> AskHubAsync(string term, int limit, CancellationToken cancellationToken)
     {
-        using var connection = new RegistryConnection(new ImageReference("search", null, null), new RegistryEndpoint(Hub, null, IsVerified: true), options());
+        using var connection = new RegistryConnection(
+            new ImageReference("search", null, null), new RegistryEndpoint(Hub, null, IsVerified: true), options(), RegistryAccess.None);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Hub, $"/v1/search?q={Uri.EscapeDataString(term)}&n={limit}"));
         using var response = await connection.SendAsync(request, cancellationToken);
         return RegistryJson.Read(await connection.ReadAsync(response, cancellationToken), RegistryJson.Default.SearchResults)?.Results

@@ -1,0 +1,165 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Http;
+using SwarmNet.Engine.Images;
+using SwarmNet.Engine.Registry;
+
+namespace SwarmNet.Engine.Tests.Registry;
+
+/// <summary>Registries, mirrors and networks that fail.</summary>
+[Category("Kernel")]
+[FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
+public sealed class RegistryFaultTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly RetryClock _clock = new();
+    private readonly List<string> _said = [];
+    private readonly ImageStore _store;
+    private RegistryOptions _options;
+
+    public RegistryFaultTests() => (_store, _options) = (new ImageStore(_folder.Path), MockRegistry.Options(_clock));
+
+    private ImagePuller Puller => new(_store, () => _options);
+
+    public void Dispose()
+    {
+        _store.Dispose();
+        _folder.Dispose();
+    }
+
+    [TestCase("manifest", 503, 3)]
+    [TestCase("config", 502, 50)]
+    [TestCase("config", 0, 50)]
+    [TestCase("layer", 503, 50)]
+    [TestCase("layer", 0, 50)]
+    public async Task An_outage_is_waited_out_for_a_limited_time(string part, int status, int seconds)
+    {
+        var end = TimeSpan.MaxValue;
+        await using var registry = new MockRegistry((http, asked) => Fail(http, asked == part && _clock.Elapsed < end, status));
+        Assert.That(() => PullAsync(registry), Throws.TypeOf<ImageException>());
+        Assert.That(_clock.Elapsed.TotalSeconds, Is.EqualTo(seconds));
+
+        end = _clock.Elapsed * 2;
+        Assert.That((await PullAsync(registry)).SizeBytes, Is.EqualTo(1));
+    }
+
+    [Test]
+    public async Task A_refusal_is_not_repeated([Values(403, 404, 429)] int status)
+    {
+        await using var registry = new MockRegistry((http, asked) => Fail(http, asked == "layer", status));
+        Assert.That(() => PullAsync(registry), Throws.TypeOf<ImageException>());
+        Assert.That(registry.Requests, Has.Exactly(1).EqualTo("layer"));
+    }
+
+    [Test]
+    [CancelAfter(60_000)]
+    public async Task A_stalled_manifest_times_out([Values] bool hasHeaders, CancellationToken cancellationToken)
+    {
+        var stalled = new TaskCompletionSource();
+        await using var registry = new MockRegistry(async (http, _) =>
+        {
+            await (hasHeaders ? http.Response.WriteAsync("{", cancellationToken) : Task.CompletedTask);
+            stalled.SetResult();
+            await Task.Delay(Timeout.Infinite, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return true;
+        });
+        var pull = PullAsync(registry);
+        await stalled.Task.WaitAsync(cancellationToken);
+        while (!pull.IsCompleted)
+        {
+            await Task.Delay(100, cancellationToken);
+            _clock.ExpireTimeouts();
+        }
+
+        Assert.That(() => pull, Throws.TypeOf<ImageException>().With.Message.EndsWith("in time"));
+    }
+
+    [Test]
+    public async Task A_mirror_that_fails_anywhere_is_followed_by_Docker_Hub(
+        [Values("manifest", "config", "layer")] string part, [Values(404, 500, 200)] int status)
+    {
+        await using var mirror = new MockRegistry((http, asked) => Fail(http, asked == part, status));
+        await using var hub = new MockRegistry();
+        _options = _options.WithMirror(mirror.Address.ToString()) with { Hub = hub.Address };
+        Assert.That((await PullAsync("app")).RepoTags, Is.EqualTo(new[] { "app:latest" }));
+        Assert.That(mirror.Requests, Does.Contain(part));
+    }
+
+    [Test]
+    public async Task An_address_that_never_answers_does_not_hide_one_that_does()
+    {
+        await using var registry = new MockRegistry();
+
+        // A listener with a full queue drops further connection requests.
+        var silent = new IPEndPoint(IPAddress.Parse("127.0.0.2"), registry.Address.Port);
+        using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        listener.Bind(silent);
+        listener.Listen(0);
+        using var queued = new TcpClient();
+        await queued.ConnectAsync(silent);
+        _options = _options with { Resolve = (_, _) => Task.FromResult<IPAddress[]>([silent.Address, IPAddress.Loopback]) };
+
+        Assert.That((await PullAsync($"localhost:{silent.Port}/app")).SizeBytes, Is.EqualTo(1));
+    }
+
+    [Test]
+    public async Task A_login_asks_for_no_scope()
+    {
+        await using var registry = new MockRegistry(async (http, asked) =>
+        {
+            if (asked == "/token")
+            {
+                await http.Response.WriteAsync("""{"token":"t"}""");
+                return true;
+            }
+
+            http.Response.Headers.WWWAuthenticate = $"Bearer realm=\"http://{http.Request.Host}/token\",service=\"s\"";
+            return await Fail(http, http.Request.Headers.Authorization != "Bearer t", 401);
+        });
+        await Puller.LogInAsync(registry.Address.Authority, new RegistryCredentials("user", "secret"), default);
+        Assert.That(registry.Requests, Is.EqualTo(new[] { "/v2/", "/token?service=s", "/v2/" }));
+    }
+
+    [Test]
+    public async Task A_proxy_gets_the_requests_and_the_login_from_its_address()
+    {
+        await using var proxy = new MockRegistry((http, _) =>
+        {
+            http.Response.Headers.ProxyAuthenticate = "Basic";
+            return Fail(http, http.Request.Headers.ProxyAuthorization != "Basic " + Convert.ToBase64String("user:p@ss"u8), 407);
+        });
+        _options = _options.WithMirror("http://mirror.invalid") with
+        {
+            Proxy = new EnvironmentProxy(name => name == "http_proxy" ? $"user:p%40ss@{proxy.Address.Authority}" : null),
+        };
+        Assert.That((await PullAsync("app")).SizeBytes, Is.EqualTo(1));
+    }
+
+    [Test]
+    public async Task An_image_for_another_platform_than_the_requested_one_comes_with_a_warning()
+    {
+        await using var registry = new MockRegistry();
+        await PullAsync($"{registry.Address.Authority}/app", "arm64");
+        Assert.That(_said[^1], Does.StartWith("WARNING: ").And.EndsWith("(linux/s390x) does not match the specified platform (linux/arm64)"));
+    }
+
+    /// <summary>Answers with the status and no body, or for 0 breaks the connection.</summary>
+    private static Task<bool> Fail(HttpContext http, bool isFailing, int status)
+    {
+        if (isFailing && status == 0)
+        {
+            http.Abort();
+        }
+        else if (isFailing)
+        {
+            http.Response.StatusCode = status;
+        }
+
+        return Task.FromResult(isFailing);
+    }
+
+    private Task<ImageRecord> PullAsync(MockRegistry registry) => PullAsync($"{registry.Address.Authority}/app");
+
+    private Task<ImageRecord> PullAsync(string name, string? platform = null) =>
+        Puller.PullAsync(new ImageReference(name, "latest", null), null, platform, message => _said.Add(message.Status), default);
+}
