@@ -6,7 +6,7 @@ internal sealed class HostileInputTests
 {
     private const string Node = """
         {"ID":"n1","Spec":{"Role":"worker","Availability":"active","Labels":{"a":"\u001b]0;x\u0007"}},
-         "Description":{"Hostname":"\u001b[2J\u009b1m\rx"},"Status":{"State":"ready"}}
+         "Description":{"Hostname":"\u001b[2J\u009b1m\rx"},"Status":{"State":"ready"},"SwarmNet":{"Conditions":"DiskFull"}}
         """;
 
     [TestCase("secret create s /dev/zero", "4 MiB")]
@@ -41,6 +41,10 @@ internal sealed class HostileInputTests
         Assert.That(result.Out, Does.Contain(@"\u001b[2J\u009b1m"), result.Error);
         Assert.That(result.Out.Where(c => char.IsControl(c) && c is not ('\n' or '\t')), Is.Empty);
     }
+
+    [Test]
+    public void The_conditions_of_nodes_get_a_column() =>
+        Assert.That(RunWithNode("node ls", isTerminal: false).Out, Does.Contain("CONDITIONS\n").And.EndWith("DiskFull\n"));
 
     [Test]
     public void A_template_gives_a_program_the_exact_value() =>

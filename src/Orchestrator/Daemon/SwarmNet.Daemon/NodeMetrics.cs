@@ -28,8 +28,7 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("swarm_node_manager", "1 on a manager, else 0", () => [new(node.Manager is null ? 0 : 1)]);
         Gauge("swarm_manager_leader", "1 on the leader, else 0", () => [new(node.Manager is { IsLeader: true } ? 1 : 0)]);
         OfStore("swarm_manager_nodes", "Nodes", view => ByState(Enum.GetValues<NodeState>(), view.Nodes.All.Select(other => other.Status?.State ?? default)));
-        OfStore("swarmnet.nodes.unfit", "Nodes with a condition", view => NodeConditions.All.Select(condition => new Measurement<int>(
-            view.Nodes.All.Count(other => NodeConditions.Of(other).Contains(condition)), new KeyValuePair<string, object?>("condition", condition))));
+        Gauge("swarmnet.nodes.unfit", "Nodes by condition", () => node.Manager is { } manager ? ByCondition(manager.Store.View) : []);
         OfStore("swarm_manager_tasks_total", "Tasks", view => ByState(Enum.GetValues<TaskState>(), view.Tasks.All.Select(task => task.Status?.State ?? default)));
         OfStore("swarm_manager_services_total", "Services", view => [new(view.Services.Count)]);
         OfStore("swarm_manager_networks_total", "Networks", view => [new(view.Networks.Count)]);
@@ -53,6 +52,9 @@ internal sealed class NodeMetrics : IDisposable
         var counts = found.CountBy(state => state).ToDictionary();
         return states.Select(state => new Measurement<int>(counts.GetValueOrDefault(state), new KeyValuePair<string, object?>("state", $"{state}".ToLowerInvariant())));
     }
+
+    private static IEnumerable<Measurement<int>> ByCondition(StoreView view) => NodeConditions.All.Select(name => new Measurement<int>(
+        view.Nodes.All.Count(node => NodeConditions.Of(node).Contains(name)), new KeyValuePair<string, object?>("condition", name)));
 
     private void Gauge(string name, string description, Func<IEnumerable<Measurement<int>>> observe) => _meter.CreateObservableGauge(name, observe, description: description);
 
