@@ -1,6 +1,9 @@
+using System.Runtime.Versioning;
+
 namespace SwarmNet.Raft;
 
 /// <summary>Starts a member of a cluster from addresses, certificates and a folder.</summary>
+[SupportedOSPlatform("linux")]
 public static class RaftCluster
 {
     /// <summary>
@@ -8,8 +11,9 @@ public static class RaftCluster
     /// under a new id, as a learner that becomes a voter when it has caught up; a member that had its address before is removed. Returns when this
     /// member votes, and, unless <see cref="RaftClusterOptions.Members"/> names no other, not alone; the founder when all first members do. So start those
     /// side by side. A member that has voted before, at the same address, waits for nobody. What it waits for goes to the logger.
+    /// With <see cref="RaftClusterOptions.IsLearner"/> it returns as a learner.
     /// </summary>
-    /// <exception cref="ArgumentException">An address is none.</exception>
+    /// <exception cref="ArgumentException">An address is none, or the founder is to be a learner.</exception>
     /// <exception cref="RaftStorageException">The folder cannot be used; see <see cref="RaftNode.OpenAsync"/>.</exception>
     /// <exception cref="RaftException">The port is taken, or the first members disagree about who they are.</exception>
     public static async Task<RaftCluster<TResult>> StartAsync<TResult>(

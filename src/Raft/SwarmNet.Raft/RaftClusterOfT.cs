@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text;
 
 namespace SwarmNet.Raft;
@@ -7,14 +8,31 @@ namespace SwarmNet.Raft;
 /// the leader must do is passed on to it.
 /// </summary>
 /// <typeparam name="TResult">What the state machine returns for a command.</typeparam>
+[SupportedOSPlatform("linux")]
 public sealed class RaftCluster<TResult> : IAsyncDisposable
 {
     private readonly RaftClusterOptions _options;
     private readonly ClusterMember _member;
     private readonly ClusterMachine<TResult> _machine;
+    private readonly ClusterProposals<TResult> _proposals;
+    private ulong _leaderId;
 
-    internal RaftCluster(RaftClusterOptions options, ClusterMember member, ClusterMachine<TResult> machine) =>
+    internal RaftCluster(RaftClusterOptions options, ClusterMember member, ClusterMachine<TResult> machine)
+    {
         (_options, _member, _machine) = (options, member, machine);
+        _proposals = new ClusterProposals<TResult>(options.Address, member, machine);
+        _leaderId = Status.LeaderId;
+        member.Node.StatusChanged += OnStatusChanged;
+    }
+
+    /// <summary>
+    /// Raised with the new <see cref="Leader"/>, or null when there is none, on the thread that runs the state machine. Do not wait for the
+    /// cluster there. An exception from a handler stops the member.
+    /// </summary>
+    public event Action<string?>? LeaderChanged;
+
+    /// <summary>Whether this member believes that it leads. Another may have taken over already: this is no lock.</summary>
+    public bool IsLeader => Status.Role == RaftRole.Leader;
 
     /// <summary>This member's address.</summary>
     public string Address => _options.Address;
@@ -40,7 +58,10 @@ public sealed class RaftCluster<TResult> : IAsyncDisposable
     /// <inheritdoc cref="RaftNode.DiskProblem"/>
     public string? DiskProblem => _member.Node.DiskProblem;
 
-    /// <summary>Ends when the member is disposed; faults when it had to stop, for a failed disk or a throw of the state machine.</summary>
+    /// <summary>
+    /// Ends when the member is disposed. Faults when it had to stop: for a failed disk, a throw of the state machine, or with
+    /// <see cref="RaftRemovedException"/> when the cluster has removed it.
+    /// </summary>
     public Task Completion => _member.Node.Completion;
 
     /// <summary>
@@ -49,36 +70,26 @@ public sealed class RaftCluster<TResult> : IAsyncDisposable
     /// </summary>
     /// <exception cref="RaftUnavailableException">No leader took it within four election timeouts; nothing was appended.</exception>
     /// <exception cref="RaftDiskFullException">The leader's disk is full; nothing was appended.</exception>
+    /// <exception cref="RaftStoppedException">This member had stopped or was removed; nothing was appended.</exception>
     /// <exception cref="RaftProposalLostException">The leader or this member went on the way; it may have been applied.</exception>
-    public async ValueTask<TResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
+    public ValueTask<TResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
         int most = _options.MaxCommandBytes - ClusterEntry.CommandHeaderBytes;
         if (command.Length > most)
         {
-            throw new ArgumentException($"The command has {command.Length} bytes, more than the limit of {most}; split it.", nameof(command));
+            return ValueTask.FromException<TResult>(
+                new ArgumentException($"The command has {command.Length} bytes, more than the limit of {most}; split it.", nameof(command)));
         }
 
-        ClusterMachine<TResult>.Ticket ticket = _machine.Expect(command.Span, out byte[] entry);
-        try
-        {
-            await _member.Leader.AskAsync(CallKind.Propose, entry, cancellationToken).ConfigureAwait(false);
-            if (!ticket.IsApplied)
-            {
-                await CatchUpAsync(ticket, cancellationToken).ConfigureAwait(false);
-            }
-
-            return ticket.Result;
-        }
-        finally
-        {
-            _machine.Forget(ticket);
-        }
+        return cancellationToken.IsCancellationRequested
+            ? ValueTask.FromCanceled<TResult>(cancellationToken)
+            : _proposals.ProposeAsync(command.Span, cancellationToken);
     }
 
     /// <inheritdoc cref="RaftNode.ReadIndexAsync"/>
     public ValueTask<ulong> ReadIndexAsync(CancellationToken cancellationToken = default) => _member.Node.ReadIndexAsync(cancellationToken);
 
-    /// <summary>Takes the member at an address out of the cluster, running or not. Stop it then, and remove its folder.</summary>
+    /// <summary>Takes the member at an address out of the cluster, running or not. One that runs stops itself; remove its folder.</summary>
     /// <exception cref="RaftMembershipException">There is no such member, or it is the last; nothing was changed.</exception>
     /// <exception cref="RaftUnavailableException">No leader took it within four election timeouts; nothing was changed.</exception>
     /// <exception cref="RaftProposalLostException">The leader or this member went on the way; see <see cref="Members"/>.</exception>
@@ -88,28 +99,34 @@ public sealed class RaftCluster<TResult> : IAsyncDisposable
         await _member.Leader.AskAsync(CallKind.Remove, Encoding.UTF8.GetBytes(address), cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Hands the leadership to another voter, and waits until this member knows the new leader. Writes wait meanwhile.</summary>
+    /// <param name="address">The next leader; null = any other voter, preferably an up-to-date one.</param>
+    /// <param name="cancellationToken">Only stops the waiting.</param>
+    /// <exception cref="RaftMembershipException">There is no such voter; nothing was changed.</exception>
+    /// <exception cref="RaftUnavailableException">The voter did not take over, or there is no leader.</exception>
+    /// <exception cref="RaftProposalLostException">The leader or this member went on the way; see <see cref="Leader"/>.</exception>
+    public async ValueTask TransferLeadershipAsync(string? address = null, CancellationToken cancellationToken = default)
+    {
+        _ = address is null ? null : MemberAddress.Parse(address);
+        await _member.Leader.AskAsync(CallKind.Transfer, Encoding.UTF8.GetBytes(address ?? ""), cancellationToken).ConfigureAwait(false);
+        await ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     /// <inheritdoc cref="RaftNode.TakeSnapshotAsync"/>
     public ValueTask<ulong> TakeSnapshotAsync(CancellationToken cancellationToken = default) => _member.Node.TakeSnapshotAsync(cancellationToken);
 
-    /// <summary>Stops this member, which stays one. Proposals on their way fail with <see cref="RaftProposalLostException"/>.</summary>
+    /// <summary>
+    /// Stops this member, which stays one. A leader first hands over to another voter, which takes an election timeout at most. Proposals
+    /// that are still on their way fail with <see cref="RaftProposalLostException"/>.
+    /// </summary>
     public ValueTask DisposeAsync() => _member.DisposeAsync();
 
-    // The leader has applied it.
-    private async Task CatchUpAsync(ClusterMachine<TResult>.Ticket ticket, CancellationToken cancellationToken)
+    private void OnStatusChanged(RaftStatus status)
     {
-        string reason = "it came to this member in a snapshot.";
-        try
+        if (status.LeaderId != _leaderId)
         {
-            await ReadIndexAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (RaftException exception)
-        {
-            reason = exception.Message;
-        }
-
-        if (!ticket.IsApplied)
-        {
-            throw new RaftProposalLostException($"The command is committed, but its result is not known at {Address}: {reason}");
+            _leaderId = status.LeaderId;
+            LeaderChanged?.Invoke(_machine.Book.Find(status.LeaderId));
         }
     }
 }

@@ -19,4 +19,10 @@ public sealed record RaftClusterOptions : RaftOptions
 
     /// <summary>Where to listen; null (default) = at <see cref="Address"/>, or, if that has a name, at its port on all of the host's addresses.</summary>
     public IPEndPoint? Listen { get; init; }
+
+    /// <summary>
+    /// Whether this member stays a learner: it gets the log, reads, and passes writes on, but never votes or leads, so no majority waits for
+    /// it. A member that starts with another value than before is promoted or demoted. The first of <see cref="Members"/> must vote.
+    /// </summary>
+    public bool IsLearner { get; init; }
 }

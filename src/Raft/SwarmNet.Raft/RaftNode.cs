@@ -1,3 +1,5 @@
+using System.Runtime.Versioning;
+
 namespace SwarmNet.Raft;
 
 /// <summary>
@@ -7,6 +9,7 @@ namespace SwarmNet.Raft;
 /// sends on the calling thread. A failed disk, a broken invariant or a throw of the state machine stops the node for good (<see cref="Completion"/> faults): reopen
 /// it to recover. A full disk does not: see <see cref="RaftDiskFullException"/>.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public sealed class RaftNode : IAsyncDisposable
 {
     private const int InputCapacity = 4096;
@@ -106,6 +109,7 @@ public sealed class RaftNode : IAsyncDisposable
     /// <exception cref="RaftNotLeaderException">This node does not lead; nothing was appended.</exception>
     /// <exception cref="RaftBusyException">The leader takes nothing at the moment; nothing was appended.</exception>
     /// <exception cref="RaftDiskFullException">This node's disk is full; nothing was appended.</exception>
+    /// <exception cref="RaftStoppedException">The node had stopped; nothing was appended.</exception>
     /// <exception cref="RaftProposalLostException">Leadership or the node ended on the way; the outcome is unknown.</exception>
     public ValueTask<ulong> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
         ProposeAsync(command, 0, cancellationToken);
@@ -229,6 +233,21 @@ public sealed class RaftNode : IAsyncDisposable
         await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    /// <summary>Proposes without allocating. False, and nothing is done, when this node does not lead or its queue is full.</summary>
+    internal bool TryPropose(ReadOnlyMemory<byte> command, IProposer proposer)
+    {
+        NodeInput input = new(NodeInputKind.Proposal, Command: command, Completion: proposer);
+        return _state.IsLeader && (TrySubmit(input) || _inbox.TryAdd(input));
+    }
+
+    /// <summary>Stops the node, and makes <see cref="Completion"/> fault.</summary>
+    internal void Fail(Exception fault) => _driver.Fail(fault);
+
+    /// <summary>For a call that comes after the node has stopped.</summary>
+    internal RaftStoppedException Stopped() => _driver.Fault is RaftRemovedException removed
+        ? new RaftRemovedException(removed.Message)
+        : new RaftStoppedException($"Raft node {_options.NodeId:x} is stopped; nothing was done. {_driver.Fault?.Message}".TrimEnd());
+
     /// <summary>As <see cref="TryReceive"/>, but wakes nobody: the caller calls <see cref="Work"/> when it has queued all that has come.</summary>
     internal bool TryQueue(in RaftMessage message) => _inbox.TryAdd(new NodeInput(NodeInputKind.Message, message), wake: false);
 
@@ -263,25 +282,34 @@ public sealed class RaftNode : IAsyncDisposable
         cancellationToken.ThrowIfCancellationRequested();
         TaskCompletionSource<T> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         input = input with { Completion = completion };
-
-        // While the node is busy its own thread takes all that has come meanwhile, and they share messages and writes.
-        if (_state.IsIdle && _inbox.TryAdd(input, wake: false))
+        if (!TrySubmit(input) && !await _inbox.AddAsync(input, cancellationToken).ConfigureAwait(false))
         {
-            Work();
-        }
-        else if (input.Kind == NodeInputKind.Proposal && _state.IsWriting && _inbox.TryAdd(input, wake: false))
-        {
-            // It could not be written before the write under way has ended, and that brings a turn; unless it has ended just now.
-            if (!_state.IsWriting)
-            {
-                _inbox.WakeUp();
-            }
-        }
-        else if (!await _inbox.AddAsync(input, cancellationToken).ConfigureAwait(false))
-        {
-            throw new RaftProposalLostException($"Raft node {_options.NodeId:x} is stopped; nothing was done.");
+            throw Stopped();
         }
 
         return await completion.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    // False when the node is busy: its own thread then takes all that has come meanwhile, and they share messages and writes.
+    private bool TrySubmit(in NodeInput input)
+    {
+        if (_state.IsIdle && _inbox.TryAdd(input, wake: false))
+        {
+            Work();
+            return true;
+        }
+
+        if (input.Kind != NodeInputKind.Proposal || !_state.IsWriting || !_inbox.TryAdd(input, wake: false))
+        {
+            return false;
+        }
+
+        // It could not be written before the write under way has ended, and that brings a turn; unless it has ended just now.
+        if (!_state.IsWriting)
+        {
+            _inbox.WakeUp();
+        }
+
+        return true;
     }
 }

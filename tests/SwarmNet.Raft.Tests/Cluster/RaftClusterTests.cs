@@ -152,7 +152,7 @@ public class RaftClusterTests
                 }
                 catch (RaftException exception)
                 {
-                    if (exception is not RaftProposalLostException)
+                    if (exception is not RaftProposalLostException or RaftStoppedException)
                     {
                         refused.Add(command);
                     }

@@ -96,7 +96,7 @@ public class FrameTests
         Assert.That(Least(() => Pass(s_heartbeat)), Is.Zero, "heartbeats and answers");
         // The array that the entries keep (header and all), and the list of them.
         long perMessage = Least(() => Pass(s_append)) / 1000;
-        Assert.That(perMessage, Is.InRange(RaftMessageCodec.SizeOf(s_append), RaftMessageCodec.SizeOf(s_append) + 150));
+        Assert.That(perMessage, Is.InRange(1, RaftMessageCodec.SizeOf(s_append) + 50));
 
         void Pass(in RaftMessage message)
         {

@@ -42,7 +42,7 @@ internal readonly record struct CallFrame(uint Number, CallKind Kind, byte[] Bod
         number,
         exception switch
         {
-            RaftNotLeaderException or RaftBusyException or RaftUnavailableException => CallKind.NotNow,
+            RaftNotLeaderException or RaftBusyException or RaftUnavailableException or RaftStoppedException => CallKind.NotNow,
             RaftMembershipException or ArgumentException => CallKind.Refused,
             RaftDiskFullException => CallKind.DiskFull,
             _ => CallKind.Lost,

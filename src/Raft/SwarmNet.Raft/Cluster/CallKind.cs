@@ -18,6 +18,15 @@ internal enum CallKind : byte
     /// <summary>To the leader: a <see cref="ClusterEntry"/> with a command. Answered when it is applied there.</summary>
     Propose = 5,
 
+    /// <summary>To the leader: u64 id. The answer is one byte, 0 when that node is no member. Earlier releases refuse this and the next two.</summary>
+    IsMember = 6,
+
+    /// <summary>To the leader: the UTF-8 address of the next leader; empty = the voter with the longest log.</summary>
+    Transfer = 7,
+
+    /// <summary>To the leader: u64 id of a voter that is to be a learner.</summary>
+    Demote = 8,
+
     /// <summary>The answer, if it went well. Those below have a sentence in UTF-8.</summary>
     Done = 128,
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Security.Cryptography;
 
 namespace SwarmNet.Raft;
@@ -7,20 +6,33 @@ namespace SwarmNet.Raft;
 internal sealed class ClusterMachine<TResult>(IStateMachine<TResult> machine, AddressBook book) : IStateMachine
 {
     private readonly long _proposer = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
-    private readonly ConcurrentDictionary<long, Ticket> _expected = new();
+    private readonly Lock _gate = new();
+
+    // Under the gate.
+    private readonly Dictionary<long, ProposalTicket<TResult>> _expected = [];
+
     private long _lastNumber;
 
     public AddressBook Book => book;
 
     /// <summary>Makes the entry of a command; its result is kept until <see cref="Forget"/>.</summary>
-    public Ticket Expect(ReadOnlySpan<byte> command, out byte[] entry)
+    public void Expect(ReadOnlySpan<byte> command, ProposalTicket<TResult> ticket)
     {
-        Ticket ticket = new(Interlocked.Increment(ref _lastNumber));
-        entry = ClusterEntry.OfCommand(_proposer, ticket.Number, command);
-        return _expected[ticket.Number] = ticket;
+        long number = Interlocked.Increment(ref _lastNumber);
+        ticket.Entry = ClusterEntry.OfCommand(_proposer, number, command);
+        lock (_gate)
+        {
+            _expected[number] = ticket;
+        }
     }
 
-    public void Forget(Ticket ticket) => _expected.TryRemove(ticket.Number, out _);
+    public void Forget(ProposalTicket<TResult> ticket)
+    {
+        lock (_gate)
+        {
+            _expected.Remove(ClusterEntry.NumberOf(ticket.Entry));
+        }
+    }
 
     public void Apply(ulong index, ReadOnlySpan<byte> command)
     {
@@ -31,9 +43,12 @@ internal sealed class ClusterMachine<TResult>(IStateMachine<TResult> machine, Ad
         }
 
         TResult result = machine.Apply(index, command[ClusterEntry.CommandHeaderBytes..]);
-        if (ClusterEntry.ProposerOf(command) == _proposer && _expected.TryGetValue(ClusterEntry.NumberOf(command), out Ticket? ticket))
+        if (ClusterEntry.ProposerOf(command) == _proposer)
         {
-            ticket.Set(result);
+            lock (_gate)
+            {
+                _expected.GetValueOrDefault(ClusterEntry.NumberOf(command))?.Set(result);
+            }
         }
     }
 
@@ -62,23 +77,5 @@ internal sealed class ClusterMachine<TResult>(IStateMachine<TResult> machine, Ad
         }
 
         book.Apply(entry);
-    }
-
-    /// <summary>Where a command's result is put.</summary>
-    public sealed class Ticket(long number)
-    {
-        private volatile bool _isApplied;
-
-        public long Number => number;
-
-        public bool IsApplied => _isApplied;
-
-        public TResult Result { get; private set; } = default!;
-
-        public void Set(TResult result)
-        {
-            Result = result;
-            _isApplied = true;
-        }
     }
 }

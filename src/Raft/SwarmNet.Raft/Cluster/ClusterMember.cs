@@ -16,6 +16,9 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly CallClient _calls;
     private readonly RaftTransport _transport;
     private readonly MemberListener _listener;
+    private readonly RemovalWatch _removal;
+    private Task _watching = Task.CompletedTask;
+    private int _openCalls;
     private volatile RaftNode? _node;
     private volatile LeaderService? _service;
 
@@ -35,6 +38,11 @@ internal sealed class ClusterMember : IAsyncDisposable
             _ = MemberAddress.Parse(address);
         }
 
+        if (options.IsLearner && (options.Members[0] == options.Address || options.ForceNewCluster))
+        {
+            throw new ArgumentException("A learner cannot found a cluster; name a voter first in Members.", nameof(options));
+        }
+
         (_options, _book, _logger) = (options, book, options.Logger ?? NullLogger.Instance);
 
         // The id is in the folder and nowhere else: who has lost that has forgotten its votes, and must be another member.
@@ -42,6 +50,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         _isNew = _id == 0;
         _id = _isNew ? BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1 : _id;
         _calls = new CallClient(options, _stopping.Token);
+        _removal = new RemovalWatch(options, _calls);
         _transport = new RaftTransport(new RaftTransportOptions { NodeId = _id, ConnectAsync = ConnectAsync, TimeProvider = options.TimeProvider, Logger = options.Logger });
         _listener = new MemberListener(options, _logger, Serve);
     }
@@ -60,30 +69,55 @@ internal sealed class ClusterMember : IAsyncDisposable
             new RaftNodeOptions(_options, _id) { Bootstrap = founds, Join = !founds, Transport = _transport }, machine, cancellationToken).ConfigureAwait(false);
         _members = MembersOf(node.Status);
         node.StatusChanged += DisconnectFromWhoLeft;
+        node.StatusChanged += ConnectToVoters;
         _transport.Attach(node);
-        _service = new LeaderService(_options, node, _book, _calls, _logger);
+        _service = new LeaderService(_options, node, _book, _calls, _transport, _logger);
         Leader = new LeaderCalls(_options, node, _book, _service, _calls);
 
         // What a sole voter acknowledges is on one disk.
         int named = _options.Members.Union([_options.Address]).Count();
-        await joining.UntilVoterAsync(node, founds ? named : Math.Min(named, 2), cancellationToken).ConfigureAwait(false);
+        int voters = founds ? named - joining.FirstLearners : _isNew ? Math.Min(named, 2) : RestartVoters(node, named);
+        await joining.UntilMemberAsync(node, voters, cancellationToken).ConfigureAwait(false);
+        ConnectToVoters(node.Status);
+        _watching = _removal.RunAsync(node, joining, _stopping.Token);
     }
 
     public async ValueTask DisposeAsync()
     {
         if (_node is { } node)
         {
+            if (_service is { } service)
+            {
+                await Handover.RunAsync(_options, node, service, _transport, () => Volatile.Read(ref _openCalls) > 0).ConfigureAwait(false);
+            }
+
             await node.DisposeAsync().ConfigureAwait(false);
         }
 
         await _stopping.CancelAsync().ConfigureAwait(false);
+        await _watching.ConfigureAwait(false);
         await _listener.DisposeAsync().ConfigureAwait(false);
         await _disconnecting.ConfigureAwait(false);
         await _transport.DisposeAsync().ConfigureAwait(false);
         await _calls.Completion.ConfigureAwait(false);
     }
 
+    // A sole voter whose other members are all learners waits for no second voter.
+    private static int RestartVoters(RaftNode node, int named) => node.Status.Membership.Learners.Count > 0 ? 1 : Math.Min(named, 2);
+
     private static ulong[] MembersOf(RaftStatus status) => [.. status.Membership.Voters, .. status.Membership.Outgoing, .. status.Membership.Learners, status.LeaderId];
+
+    // Followers say nothing to each other until an election, whose first requests would otherwise find no connection.
+    private void ConnectToVoters(RaftStatus status)
+    {
+        foreach (ulong id in status.Membership.IsVoter(_id) ? status.Membership.Voters : [])
+        {
+            if (id != _id && _book.Find(id) is not null)
+            {
+                _transport.Connect(id);
+            }
+        }
+    }
 
     private void DisconnectFromWhoLeft(RaftStatus status)
     {
@@ -107,7 +141,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         }
         else if (Frame.TryParseGreeting(greeting, out ulong from, out ulong to) && to == _id && _node is { } node)
         {
-            PeerReader.Run(stream, node, from);
+            PeerReader.Run(stream, node, from, _removal);
         }
         else
         {
@@ -119,12 +153,27 @@ internal sealed class ClusterMember : IAsyncDisposable
     {
         if (kind != CallKind.Introduce)
         {
-            return (_service ?? throw new RaftNotLeaderException(_id, 0)).ServeAsync(kind, body, _stopping.Token);
+            return ServeAsLeaderAsync(kind, body);
         }
 
         // A folder is begun only when there is a cluster to join, or to found.
         RaftStatus? status = _node?.Status;
         string? leader = status?.Role == RaftRole.Leader ? _options.Address : _book.Find(status?.LeaderId ?? 0);
-        return new ValueTask<byte[]>(new Introduction(_id, !_isNew || status is not null, _options.Members[0], leader ?? "").ToBytes());
+        Introduction self = new(_id, !_isNew || status is not null, _options.Members[0], leader ?? "", _options.IsLearner);
+        return new ValueTask<byte[]>(self.ToBytes());
+    }
+
+    private async ValueTask<byte[]> ServeAsLeaderAsync(CallKind kind, byte[] body)
+    {
+        LeaderService service = _service ?? throw new RaftNotLeaderException(_id, 0);
+        Interlocked.Increment(ref _openCalls);
+        try
+        {
+            return await service.ServeAsync(kind, body, _stopping.Token).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _openCalls);
+        }
     }
 }

@@ -5,7 +5,8 @@ namespace SwarmNet.Raft;
 /// <param name="HasCluster">Whether its folder belongs to a cluster.</param>
 /// <param name="Founder">The first of its <see cref="RaftClusterOptions.Members"/>.</param>
 /// <param name="Leader">The address of its leader; empty = it knows none.</param>
-internal sealed record Introduction(ulong NodeId, bool HasCluster, string Founder, string Leader)
+/// <param name="IsLearner">Whether it is never to vote. Earlier releases neither send nor read this last byte.</param>
+internal sealed record Introduction(ulong NodeId, bool HasCluster, string Founder, string Leader, bool IsLearner = false)
 {
     /// <exception cref="RaftException">The bytes are none.</exception>
     public static Introduction Parse(byte[] bytes)
@@ -13,7 +14,8 @@ internal sealed record Introduction(ulong NodeId, bool HasCluster, string Founde
         try
         {
             using BinaryReader reader = new(new MemoryStream(bytes));
-            return new Introduction(reader.ReadUInt64(), reader.ReadBoolean(), reader.ReadString(), reader.ReadString());
+            return new Introduction(
+                reader.ReadUInt64(), reader.ReadBoolean(), reader.ReadString(), reader.ReadString(), reader.BaseStream.ReadByte() == 1);
         }
         catch (Exception exception) when (exception is IOException or FormatException)
         {
@@ -29,6 +31,7 @@ internal sealed record Introduction(ulong NodeId, bool HasCluster, string Founde
         writer.Write(HasCluster);
         writer.Write(Founder);
         writer.Write(Leader);
+        writer.Write(IsLearner);
         return bytes.ToArray();
     }
 }

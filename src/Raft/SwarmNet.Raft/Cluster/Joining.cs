@@ -9,6 +9,9 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
 {
     private string? _told;
 
+    /// <summary>How many of the first members told the founder that they stay learners.</summary>
+    public int FirstLearners { get; private set; }
+
     /// <summary>
     /// For an empty folder: whether to found a cluster, or to join one. The first member founds only when every other one has said that it has none: it
     /// may be the one that has lost its folder.
@@ -29,6 +32,7 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
             string? problem = answers.Find(static answer => answer.IsFaulted)?.Exception!.InnerException!.Message;
             if (problem is null && founder == options.Address)
             {
+                FirstLearners = answers.Count(static answer => answer.Result.IsLearner);
                 int at = answers.FindIndex(answer => answer.Result.Founder != founder);
                 return at < 0 ? true : throw new RaftException(
                     $"The members of {founder} begin with itself, those of {others[at]} with {(await answers[at].ConfigureAwait(false)).Founder}; give all first members the same list.");
@@ -38,8 +42,8 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
         }
     }
 
-    /// <summary>Returns when the node votes, at its address, among so many voters at least.</summary>
-    public async Task UntilVoterAsync(RaftNode node, int voters, CancellationToken cancellationToken)
+    /// <summary>Returns when the node has the role of its options, at its address; a voter among so many voters at least.</summary>
+    public async Task UntilMemberAsync(RaftNode node, int voters, CancellationToken cancellationToken)
     {
         ulong id = node.Status.NodeId;
         while (!node.Completion.IsCompleted)
@@ -47,11 +51,12 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
             RaftMembership membership = node.Status.Membership;
             try
             {
-                if (!membership.IsVoter(id) || book.Applied.GetValueOrDefault(id) != options.Address)
+                bool hasRole = options.IsLearner ? membership.Learners.Contains(id) : membership.IsVoter(id);
+                if (!hasRole || book.Applied.GetValueOrDefault(id) != options.Address)
                 {
-                    await AskForVoteAsync(node, cancellationToken).ConfigureAwait(false);
+                    await AskForRoleAsync(node, cancellationToken).ConfigureAwait(false);
                 }
-                else if (membership.Voters.Count >= voters)
+                else if (options.IsLearner || membership.Voters.Count >= voters)
                 {
                     book.ForgetHeard();
                     return;
@@ -83,7 +88,7 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
         return null;
     }
 
-    private async Task AskForVoteAsync(RaftNode node, CancellationToken cancellationToken)
+    private async Task AskForRoleAsync(RaftNode node, CancellationToken cancellationToken)
     {
         string leader = await FindLeaderAsync(node, cancellationToken).ConfigureAwait(false);
         byte[] id = new byte[sizeof(ulong)];
@@ -99,11 +104,12 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
         }
         while (options.TimeProvider.GetElapsedTime(start) > options.ElectionTicks * options.TickInterval);
 
-        await calls.CallAsync(leader, CallKind.Promote, id, cancellationToken).ConfigureAwait(false);
+        await calls.CallAsync(leader, options.IsLearner ? CallKind.Demote : CallKind.Promote, id, cancellationToken).ConfigureAwait(false);
         await node.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<string> FindLeaderAsync(RaftNode node, CancellationToken cancellationToken)
+    /// <exception cref="RaftUnavailableException">Nobody answers and knows a leader.</exception>
+    public async Task<string> FindLeaderAsync(RaftNode node, CancellationToken cancellationToken)
     {
         if (node.Status.Role == RaftRole.Leader)
         {

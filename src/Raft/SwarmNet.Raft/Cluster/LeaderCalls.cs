@@ -8,7 +8,9 @@ internal sealed class LeaderCalls(RaftClusterOptions options, RaftNode node, Add
 
     public async ValueTask AskAsync(CallKind kind, byte[] body, CancellationToken cancellationToken)
     {
-        long start = options.TimeProvider.GetTimestamp();
+        long last = options.TimeProvider.GetTimestamp();
+        TimeSpan waited = TimeSpan.Zero;
+        TimeSpan electionTimeout = options.ElectionTicks * options.TickInterval;
         string reason = "No leader is known.";
         while (!node.Completion.IsCompleted)
         {
@@ -32,7 +34,11 @@ internal sealed class LeaderCalls(RaftClusterOptions options, RaftNode node, Add
                 reason = exception.Message;
             }
 
-            if (options.TimeProvider.GetElapsedTime(start) > DeadlineTimeouts * options.ElectionTicks * options.TickInterval)
+            // A round counts for one timeout at most: a process that was paused has not given the others their time.
+            long now = options.TimeProvider.GetTimestamp();
+            waited += TimeSpan.FromTicks(Math.Min(options.TimeProvider.GetElapsedTime(last, now).Ticks, electionTimeout.Ticks));
+            last = now;
+            if (waited > DeadlineTimeouts * electionTimeout)
             {
                 throw new RaftUnavailableException(
                     $"No leader took what {options.Address} asked within {DeadlineTimeouts} election timeouts, and nothing was done; a majority must run and be reachable. {reason}");
@@ -41,7 +47,7 @@ internal sealed class LeaderCalls(RaftClusterOptions options, RaftNode node, Add
             await Task.Delay(options.TickInterval / 10, options.TimeProvider, cancellationToken).ConfigureAwait(false);
         }
 
-        throw new RaftProposalLostException($"The Raft member at {options.Address} is stopped; nothing was done.");
+        throw node.Stopped();
     }
 
     // A leader that is frozen or cut off says nothing: the wait ends when this member follows it no more.

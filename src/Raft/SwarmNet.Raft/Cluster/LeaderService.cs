@@ -7,7 +7,8 @@ namespace SwarmNet.Raft;
 
 /// <summary>What a leader does for the members, itself among them. Elsewhere each call throws <see cref="RaftNotLeaderException"/>.</summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The semaphore has no wait handle.")]
-internal sealed class LeaderService(RaftClusterOptions options, RaftNode node, AddressBook book, CallClient calls, ILogger logger)
+internal sealed class LeaderService(
+    RaftClusterOptions options, RaftNode node, AddressBook book, CallClient calls, RaftTransport transport, ILogger logger)
 {
     // One change of the members at a time: each is made from the book and the membership as they are.
     private readonly SemaphoreSlim _changing = new(1);
@@ -20,17 +21,74 @@ internal sealed class LeaderService(RaftClusterOptions options, RaftNode node, A
                 await node.ProposeAsync(body, cancellationToken).ConfigureAwait(false);
                 return [];
             case CallKind.Admit when body.Length > sizeof(ulong):
-                await AdmitAsync(BinaryPrimitives.ReadUInt64LittleEndian(body), Encoding.UTF8.GetString(body.AsSpan(sizeof(ulong))), cancellationToken).ConfigureAwait(false);
+                await AdmitAsync(IdOf(body), Encoding.UTF8.GetString(body.AsSpan(sizeof(ulong))), cancellationToken).ConfigureAwait(false);
                 return AddressBook.ToBytes(book.Applied);
             case CallKind.Promote when body.Length == sizeof(ulong):
-                await ChangeAsync(status => Task.FromResult(Promotion(status.Membership, BinaryPrimitives.ReadUInt64LittleEndian(body))), cancellationToken).ConfigureAwait(false);
+                await ChangeAsync(status => Task.FromResult(Promotion(status.Membership, IdOf(body))), cancellationToken).ConfigureAwait(false);
                 return [];
             case CallKind.Remove:
                 await ChangeAsync(status => Task.FromResult(Removal(status.Membership, Encoding.UTF8.GetString(body))), cancellationToken).ConfigureAwait(false);
                 return [];
+            case CallKind.Demote when body.Length == sizeof(ulong):
+                await ChangeAsync(status => Task.FromResult(Demotion(status.Membership, IdOf(body))), cancellationToken).ConfigureAwait(false);
+                return [];
+            case CallKind.IsMember when body.Length == sizeof(ulong):
+                return [await IsMemberAsync(IdOf(body), cancellationToken).ConfigureAwait(false) ? (byte)1 : (byte)0];
+            case CallKind.Transfer:
+                await TransferAsync(Encoding.UTF8.GetString(body), cancellationToken).ConfigureAwait(false);
+                return [];
             default:
                 throw new RaftMembershipException($"{options.Address} knows no call {(byte)kind} of {body.Length} bytes; run the same version on all members.");
         }
+    }
+
+    /// <summary>Of the other voters that are connected, the one with the longest log; 0 = there is none.</summary>
+    public async Task<ulong> FindSuccessorAsync(CancellationToken cancellationToken)
+    {
+        RaftStatus status = Leading();
+        return (await node.GetProgressAsync(cancellationToken).ConfigureAwait(false))
+            .Where(peer => status.Membership.Voters.Contains(peer.NodeId) && transport.IsConnected(peer.NodeId))
+            .OrderByDescending(static peer => (peer.MatchIndex, peer.IsActive))
+            .Select(static peer => peer.NodeId)
+            .FirstOrDefault();
+    }
+
+    private static ulong IdOf(byte[] body) => BinaryPrimitives.ReadUInt64LittleEndian(body);
+
+    private static List<MembershipChange> Demotion(RaftMembership membership, ulong id) =>
+        membership.Voters.Contains(id) ? [new MembershipChange(MembershipChangeType.AddLearner, id)] : [];
+
+    // As a change that changes nothing: a majority has confirmed this leader, and its earlier changes have ended.
+    private async Task<bool> IsMemberAsync(ulong id, CancellationToken cancellationToken)
+    {
+        bool isMember = true;
+        await ChangeAsync(
+            status =>
+            {
+                isMember = status.Membership.Contains(id);
+                return Task.FromResult<List<MembershipChange>>([]);
+            },
+            cancellationToken).ConfigureAwait(false);
+        return isMember;
+    }
+
+    private async Task TransferAsync(string address, CancellationToken cancellationToken)
+    {
+        RaftStatus status = Leading();
+        if (address == options.Address)
+        {
+            return;
+        }
+
+        ulong[] voters = [.. status.Membership.Voters.Where(id => id != status.NodeId && (address.Length == 0 || book.Find(id) == address))];
+        if (voters.Length == 0)
+        {
+            throw new RaftMembershipException(
+                address.Length == 0 ? "There is no other voter to take over; add one first." : $"No voter is at {address}; name a voter.");
+        }
+
+        ulong best = address.Length == 0 ? await FindSuccessorAsync(cancellationToken).ConfigureAwait(false) : 0;
+        await node.TransferLeadershipAsync(best == 0 ? voters[0] : best, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task AdmitAsync(ulong id, string address, CancellationToken cancellationToken)

@@ -18,7 +18,7 @@ internal static class PeerReader
 
     /// <summary>Runs until the stream ends.</summary>
     /// <exception cref="IOException">It broke, or brought something else than messages of that peer.</exception>
-    public static void Run(Stream stream, RaftNode node, ulong peerId)
+    public static void Run(Stream stream, RaftNode node, ulong peerId, RemovalWatch removal)
     {
         FrameReader frames = new();
         byte[] buffer = new byte[BufferBytes];
@@ -31,6 +31,7 @@ internal static class PeerReader
             while ((status = frames.TryRead(ref rest, out RaftMessage message)) == FrameStatus.Message && message.From == peerId)
             {
                 entries += message.Entries.Length;
+                removal.Hear(message.Type);
                 Queue(node, message);
             }
 

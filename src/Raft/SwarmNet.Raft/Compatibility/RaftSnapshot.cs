@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 
 namespace SwarmNet.Raft;
 
@@ -8,4 +9,5 @@ namespace SwarmNet.Raft;
 /// <param name="Membership">Who voted and listened as of that entry.</param>
 /// <param name="Data">What <see cref="IStateMachine.CaptureSnapshot"/> wrote.</param>
 [Obsolete("Snapshots are streamed: see IStateMachine and RaftSeed.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RaftSnapshot(ulong Index, ulong Term, RaftMembership Membership, ReadOnlySequence<byte> Data);

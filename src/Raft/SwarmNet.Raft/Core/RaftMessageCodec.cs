@@ -80,10 +80,13 @@ public static class RaftMessageCodec
     }
 
     /// <summary>Reads a whole message; false when the bytes are none. Entries and snapshot alias <paramref name="source"/>.</summary>
-    public static bool TryParse(ReadOnlyMemory<byte> source, out RaftMessage message)
+    public static bool TryParse(ReadOnlyMemory<byte> source, out RaftMessage message) =>
+        TryParse(source.Span, source[Math.Min(source.Length, FixedBytes)..], default, out message);
+
+    /// <summary>As the other, with the fixed part in <paramref name="span"/>. The entries go into <paramref name="spare"/> if they fit.</summary>
+    internal static bool TryParse(ReadOnlySpan<byte> span, ReadOnlyMemory<byte> rest, Memory<LogEntry> spare, out RaftMessage message)
     {
         message = default;
-        ReadOnlySpan<byte> span = source.Span;
         if (span.Length < FixedBytes || span[0] != Version || span[1] is < (byte)RaftMessageType.RequestVote or > (byte)RaftMessageType.InstallSnapshotResponse)
         {
             return false;
@@ -106,8 +109,7 @@ public static class RaftMessageCodec
             Transfer = (span[2] & TransferFlag) != 0,
         };
         uint count = BinaryPrimitives.ReadUInt32LittleEndian(span[84..]);
-        ReadOnlyMemory<byte> rest = source[FixedBytes..];
-        if (!TryParseEntries(ref rest, count, parsed.LogIndex, out LogEntry[] entries))
+        if (!TryParseEntries(ref rest, count, parsed.LogIndex, ref spare))
         {
             return false;
         }
@@ -118,7 +120,7 @@ public static class RaftMessageCodec
             return false;
         }
 
-        message = parsed with { Entries = entries, Snapshot = snapshot };
+        message = parsed with { Entries = spare, Snapshot = snapshot };
         return rest.IsEmpty;
     }
 
@@ -139,15 +141,14 @@ public static class RaftMessageCodec
         }
     }
 
-    private static bool TryParseEntries(ref ReadOnlyMemory<byte> rest, uint count, ulong previousIndex, out LogEntry[] entries)
+    private static bool TryParseEntries(ref ReadOnlyMemory<byte> rest, uint count, ulong previousIndex, ref Memory<LogEntry> entries)
     {
-        entries = [];
         if (count > (uint)(rest.Length / EntryHeaderBytes))
         {
             return false;
         }
 
-        entries = count == 0 ? [] : new LogEntry[count];
+        entries = count <= entries.Length ? entries[..(int)count] : new LogEntry[count];
         for (int i = 0; i < entries.Length; i++)
         {
             ReadOnlySpan<byte> span = rest.Span;
@@ -163,7 +164,7 @@ public static class RaftMessageCodec
             }
 
             ulong term = BinaryPrimitives.ReadUInt64LittleEndian(span[1..]);
-            entries[i] = new LogEntry(term, previousIndex + (ulong)i + 1, (EntryType)span[0], rest.Slice(EntryHeaderBytes, (int)bytes));
+            entries.Span[i] = new LogEntry(term, previousIndex + (ulong)i + 1, (EntryType)span[0], rest.Slice(EntryHeaderBytes, (int)bytes));
             rest = rest[(EntryHeaderBytes + (int)bytes)..];
         }
 

@@ -3,7 +3,7 @@ namespace SwarmNet.Raft;
 /// <summary>What an <see cref="ApplyJob"/> asks for, and what its argument is.</summary>
 internal enum ApplyJobKind : byte
 {
-    /// <summary>Apply a committed entry; then tell its proposer, if there is one (a TaskCompletionSource of its index).</summary>
+    /// <summary>Apply a committed entry; then tell its proposer, if there is one (see <see cref="Proposer"/>).</summary>
     Entry,
 
     /// <summary>Restore a snapshot from the leader out of a <see cref="SnapshotReader"/>, and close that.</summary>

@@ -119,7 +119,7 @@ internal sealed class ApplyThread
     {
         foreach (ref readonly ApplyJob job in jobs)
         {
-            (job.Argument as TaskCompletionSource<ulong>)?.TrySetException(lost);
+            Proposer.Fail(job.Argument, lost);
             (job.Argument as List<TaskCompletionSource<ulong>>)?.ForEach(read => read.TrySetException(lost));
             (job.Argument as SnapshotReader)?.Dispose();
         }
@@ -172,7 +172,7 @@ internal sealed class ApplyThread
         {
             case ApplyJobKind.Entry:
                 Apply(job.Entry);
-                ((TaskCompletionSource<ulong>?)job.Argument)?.TrySetResult(job.Entry.Index);
+                Proposer.Succeed(job.Argument, job.Entry.Index);
                 break;
             case ApplyJobKind.Restore:
                 using (SnapshotReader snapshot = (SnapshotReader)job.Argument!)

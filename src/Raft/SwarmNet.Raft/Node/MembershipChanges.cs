@@ -41,7 +41,7 @@ internal sealed class MembershipChanges(RaftCore core, DiskThread disk)
         if (index >= change.Index && !core.Membership.IsJoint && core.IsCommitted(index, change.Term))
         {
             _change = null;
-            change.Completion.TrySetResult(index);
+            Proposer.Succeed(change.Completion, index);
         }
         else if (!core.LeadsIn(change.Term))
         {
@@ -50,5 +50,5 @@ internal sealed class MembershipChanges(RaftCore core, DiskThread disk)
         }
     }
 
-    public void Fail(RaftException lost) => _change?.Completion.TrySetException(lost);
+    public void Fail(RaftException lost) => Proposer.Fail(_change?.Completion, lost);
 }

@@ -17,12 +17,15 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _dueTicks;
 
+    private Exception? _fault;
+
     // Of who has the turn.
     private List<NodeInput> _inputs = [];
-    private Exception? _fault;
 
     /// <summary>Ends when the inbox is closed and the folder too; faults when the node had to stop.</summary>
     public Task Completion => _completion.Task;
+
+    public Exception? Fault => Volatile.Read(ref _fault);
 
     public void Start()
     {
@@ -51,6 +54,13 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
         {
             Work(mayWrite: false);
         }
+    }
+
+    /// <summary>Stops the node, from any thread, and makes <see cref="Completion"/> fault.</summary>
+    public void Fail(Exception fault)
+    {
+        Interlocked.CompareExchange(ref _fault, fault, null);
+        inbox.Close();
     }
 
     private void Run(ITimer timer)
@@ -82,8 +92,7 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
             }
             catch (Exception exception)
             {
-                _fault = exception;
-                inbox.Close();
+                Fail(exception);
             }
         }
         while (!inbox.TryEndTurn(heldBytes, mayGoOn: --most > 0));
@@ -119,7 +128,7 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
     {
         foreach (NodeInput input in _inputs)
         {
-            (input.Completion as TaskCompletionSource<ulong>)?.TrySetException(lost);
+            Proposer.Fail(input.Completion, lost);
             (input.Completion as TaskCompletionSource<IReadOnlyList<RaftPeerProgress>>)?.TrySetException(lost);
         }
 

@@ -25,7 +25,7 @@ internal sealed class NodeState
     private readonly KeyChanges _keys;
     private readonly TaskCompletionSource _recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ulong _recoveredIndex;
-    private volatile RaftStatus _status;
+    private readonly PublishedStatus _status;
     private volatile bool _isIdle;
     private volatile bool _isWriting;
 
@@ -58,7 +58,7 @@ internal sealed class NodeState
         _transfers = new LeadershipTransfers(_core, Disk, options.ElectionTicks);
         _keys = new KeyChanges(recovered.Transforms, _log);
         Snapshots = new SnapshotTaker(_core, recovered, _apply, _log, options, _logger, wake);
-        _status = CurrentStatus();
+        _status = new PublishedStatus(CurrentStatus());
 
         // A leader's blank entry is the first one after what was recovered.
         _recoveredIndex = _core.IsSoleVoter ? _core.LastIndex + 1 : _core.CommitIndex;
@@ -73,7 +73,9 @@ internal sealed class NodeState
     public SnapshotTaker Snapshots { get; }
 
     /// <summary>As of the last turn.</summary>
-    public RaftStatus Status => _status;
+    public RaftStatus Status => _status.Current;
+
+    public bool IsLeader => _status.Coarse.Role == RaftRole.Leader;
 
     /// <summary>Whether the last turn left no write, proposal or read on its way.</summary>
     public bool IsIdle => _isIdle;
@@ -137,7 +139,7 @@ internal sealed class NodeState
         _sender.Stop();
         _apply.Stop(lost);
         Snapshots.Stop(lost);
-        _status = _status with { Role = RaftRole.Follower, LeaderId = 0 };
+        _status.Set(Status with { Role = RaftRole.Follower, LeaderId = 0 });
         _proposals.Fail(lost);
         _reads.Fail(lost);
         _keys.Fail(lost);
@@ -155,7 +157,7 @@ internal sealed class NodeState
                 _core.Step(input.Message);
                 break;
             case NodeInputKind.Proposal:
-                _proposals.Propose(input.Command, input.Term, completion);
+                _proposals.Propose(input.Command, input.Term, input.Completion!);
                 break;
             case NodeInputKind.Read:
                 _reads.Add(completion);
@@ -251,14 +253,16 @@ internal sealed class NodeState
 
     private void PublishStatus()
     {
-        RaftStatus old = _status;
-        if (old.Term == _core.Term && old.LeaderId == _core.LeaderId && old.Role == _core.Role && old.CommitIndex == _core.CommitIndex
-            && old.AppliedIndex == _apply.AppliedIndex && ReferenceEquals(old.Membership, _core.Membership))
+        RaftStatus old = _status.Coarse;
+        if (old.Term == _core.Term && old.LeaderId == _core.LeaderId && old.Role == _core.Role
+            && ReferenceEquals(old.Membership, _core.Membership))
         {
+            _status.Advance(_core.CommitIndex, _apply.AppliedIndex);
             return;
         }
 
-        RaftStatus status = _status = CurrentStatus();
+        RaftStatus status = CurrentStatus();
+        _status.Set(status);
         if (status.Term != old.Term || status.LeaderId != old.LeaderId || status.Role != old.Role)
         {
             NodeLog.Role(_logger, status.NodeId, status.Role, status.Term, status.LeaderId);

@@ -9,19 +9,19 @@ internal sealed class Proposals(RaftCore core, DiskThread disk)
     public bool IsIdle => _pending.Count == 0;
 
     /// <summary><paramref name="term"/> is the only one in which it may be appended; 0 = any.</summary>
-    public void Propose(ReadOnlyMemory<byte> command, ulong term, TaskCompletionSource<ulong> completion)
+    public void Propose(ReadOnlyMemory<byte> command, ulong term, object completion)
     {
         if (term != 0 && !core.LeadsIn(term))
         {
-            completion.TrySetException(core.Refusal(ProposeStatus.NotLeader));
+            Proposer.Fail(completion, core.Refusal(ProposeStatus.NotLeader));
         }
         else if (core.Role == RaftRole.Leader && disk.Full is { } full)
         {
-            completion.TrySetException(full);
+            Proposer.Fail(completion, full);
         }
         else if (core.Propose(command, out ulong index) is not ProposeStatus.Accepted and var refused)
         {
-            completion.TrySetException(core.Refusal(refused));
+            Proposer.Fail(completion, core.Refusal(refused));
         }
         else
         {
@@ -30,7 +30,7 @@ internal sealed class Proposals(RaftCore core, DiskThread disk)
     }
 
     /// <summary>Who waits for an entry that is committed.</summary>
-    public TaskCompletionSource<ulong>? TakeProposer(in LogEntry entry)
+    public object? TakeProposer(in LogEntry entry)
     {
         while (_pending.TryPeek(out PendingProposal proposal) && proposal.Index <= entry.Index)
         {
@@ -72,7 +72,7 @@ internal sealed class Proposals(RaftCore core, DiskThread disk)
     {
         while (_pending.TryDequeue(out PendingProposal proposal))
         {
-            proposal.Completion.TrySetException(lost);
+            Proposer.Fail(proposal.Completion, lost);
         }
     }
 }

@@ -211,7 +211,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
                     reader.AdvanceTo(result.Buffer.End);
                 }
 
-                if (!timeout.TryReset())
+                // Not TryReset, which always fails for the timer of another clock than the system's.
+                timeout.CancelAfter(Timeout.InfiniteTimeSpan);
+                if (timeout.IsCancellationRequested)
                 {
                     throw new TimeoutException($"it took no bytes for {_options.WriteTimeout.TotalSeconds} s");
                 }

@@ -50,7 +50,7 @@ public sealed partial class RaftTransport : IRaftTransport, IAsyncDisposable
                 return;
             }
 
-            links = _links.GetOrAdd(message.To, static (peerId, self) => new PeerLinks(self.NewLink(peerId), self.NewLink(peerId)), this);
+            links = Connect(message.To);
         }
 
         PeerLink link = links.For(message.Type);
@@ -135,6 +135,16 @@ public sealed partial class RaftTransport : IRaftTransport, IAsyncDisposable
         foreach (ulong peerId in _links.Keys)
         {
             await DisconnectAsync(peerId).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Begins to connect to a peer. Messages are dropped until that has succeeded.</summary>
+    internal PeerLinks Connect(ulong nodeId)
+    {
+        // The lock keeps two callers from each starting links, of which one pair would never be closed.
+        lock (_links)
+        {
+            return _links.GetOrAdd(nodeId, static (peerId, self) => new PeerLinks(self.NewLink(peerId), self.NewLink(peerId)), this);
         }
     }
 
