@@ -59,7 +59,10 @@ public class ZoneTests
     [TestCase("b. TXT a", "b. is outside of the zone a.")]
     [TestCase("first CNAME b", "first.a. cannot have a CNAME and other records")]
     [TestCase("@ CNAME b", "a. cannot have a CNAME and other records")]
-    [TestCase("$INCLUDE other", "expected $ORIGIN NAME or $TTL SECONDS")]
+    [TestCase("$INCLUDE other", "$INCLUDE works only in a file")]
+    [TestCase("$GENERATE 1-2 a$ A 10.0.0.$", "expected $ORIGIN NAME, $TTL SECONDS or $INCLUDE FILE")]
+    [TestCase("b SSHFP 1 1 abc", "expected pairs of hexadecimal digits")]
+    [TestCase("b LOC 90 1 N 0 E 0", "expected at most 90 degrees")]
     public void A_wrong_file_is_refused_whole_with_its_line(string line, string expected)
     {
         var zone = new DnsZone("a");

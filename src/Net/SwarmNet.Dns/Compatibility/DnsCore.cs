@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace SwarmNet.Dns;
 
@@ -8,6 +9,7 @@ namespace SwarmNet.Dns;
 /// be forwarded.
 /// </summary>
 [Obsolete("Use DnsResponder with a DnsZone.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DnsCore
 {
     /// <summary>Time to live of answers: short, since addresses follow tasks.</summary>

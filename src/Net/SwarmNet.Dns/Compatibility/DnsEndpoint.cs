@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Net;
 
 namespace SwarmNet.Dns;
 
 /// <summary>The resolver inside one namespace. Disposing it closes its sockets and drops its forwarded queries.</summary>
 [Obsolete("Use DnsListener of SwarmNet.Dns.Linux.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DnsEndpoint : IDisposable
 {
     private readonly DnsServer _server;

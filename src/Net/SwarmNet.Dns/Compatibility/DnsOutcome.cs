@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace SwarmNet.Dns;
 
 /// <summary>What to do with a query.</summary>
 [Obsolete("Use DnsResponder with a DnsZone.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DnsOutcome
 {
     /// <summary>Send the response that was written.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace SwarmNet.Dns;
 
@@ -11,6 +12,7 @@ namespace SwarmNet.Dns;
 /// </code>
 /// </summary>
 [Obsolete("Use DnsReader.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct DnsQuery
 {
     /// <summary>Length of the header.</summary>

@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace SwarmNet.Dns;
 
 /// <summary>What became of received bytes.</summary>
 [Obsolete("Use DnsReader.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DnsQueryStatus
 {
     /// <summary>A query.</summary>

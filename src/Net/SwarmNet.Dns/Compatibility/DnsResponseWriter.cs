@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace SwarmNet.Dns;
 
@@ -7,6 +8,7 @@ namespace SwarmNet.Dns;
 /// spelled as asked). A record that does not fit is left out and TC is set.
 /// </summary>
 [Obsolete("Use DnsWriter.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct DnsResponseWriter
 {
     private const ushort QR = 0x8000;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.Versioning;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Dns;
@@ -37,6 +38,7 @@ public sealed partial class DnsServer : IDisposable
     /// <param name="upstreams">Other names are forwarded to the first three of these, from the namespace of the process.</param>
     /// <exception cref="InvalidOperationException">The server was started with a handler.</exception>
     [Obsolete(UseListen)]
+    [SupportedOSPlatform("linux")]
     public DnsEndpoint Attach(NetworkNamespace? ns, ZoneView zone, IReadOnlyList<IPEndPoint> upstreams)
     {
         var attached = _attached ?? throw new InvalidOperationException("Attach needs a server from DnsServer.Start(DnsServerOptions).");
@@ -44,7 +46,7 @@ public sealed partial class DnsServer : IDisposable
         var handler = new ZoneViewHandler(_responder.Options, zone, upstreams);
         var sockets = Bind(EndPoint, (type, protocol) =>
             ns?.CreateSocket(EndPoint.AddressFamily, type, protocol) ?? new Socket(EndPoint.AddressFamily, type, protocol));
-        var endpoint = new DnsEndpoint(new DnsServer(sockets, handler, _responder, _stop.Token), handler);
+        var endpoint = new DnsEndpoint(new DnsServer(sockets, handler, _responder, mayBatch: false, _stop.Token), handler);
         attached[endpoint.Completion] = true;
         _ = endpoint.Completion.ContinueWith(done => attached.TryRemove(done, out _), TaskScheduler.Default);
         return endpoint;

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Net;
 
 namespace SwarmNet.Dns;
 
 /// <summary>The names of one network: the input from which a <see cref="ZoneView"/> is made.</summary>
 [Obsolete("Use DnsZone.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ZoneNetwork
 {
     private readonly Dictionary<string, List<IPAddress>> _names = new(StringComparer.OrdinalIgnoreCase);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace SwarmNet.Dns;
@@ -7,6 +8,7 @@ namespace SwarmNet.Dns;
 /// change and swap it in.
 /// </summary>
 [Obsolete("Use DnsZone.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ZoneView
 {
     private readonly Table[] _tables;

@@ -80,6 +80,11 @@ internal sealed class StoredAnswer
         }
 
         Copy(ref reader, int.MaxValue, exchange, ttl, data);
+        if ((Flags & DnsFlags.RecursionAvailable) != 0)
+        {
+            exchange.CloseAlias();
+        }
+
         ArrayPool<byte>.Shared.Return(data);
         return true;
     }

@@ -12,13 +12,19 @@ public sealed class DnsExchange(ulong seed)
     private const int OptLength = 11;
 
     private readonly DnsWriter _writer = new();
-    private readonly byte[] _name = new byte[WireName.MaxLength];
     private readonly byte[] _options = new byte[4 + DnsCookies.Length];
     private DnsRandom _random = new(seed);
     private DnsHeader _query;
     private DnsWriter.Position _empty;
     private DnsWriter.Position? _beforeAdditional;
+
+    // The question's name, then the targets of the aliases that were followed, then that of the open alias, if there is one.
+    private byte[] _names = new byte[WireName.MaxLength];
+    private int _nameStart;
     private int _nameLength;
+    private int _namesEnd;
+    private int _aliasLength;
+    private int _aliasesFollowed;
     private int _optionsLength;
     private ushort? _payloadSize;
     private bool _isFull;
@@ -29,8 +35,11 @@ public sealed class DnsExchange(ulong seed)
     /// <summary>How.</summary>
     public DnsTransport Transport { get; private set; }
 
-    /// <summary>QNAME as a <see cref="WireName"/> in lower case. The answer has it in the client's own spelling.</summary>
-    public ReadOnlySpan<byte> Name => _name.AsSpan(0, _nameLength);
+    /// <summary>
+    /// QNAME as a <see cref="WireName"/> in lower case; the answer has it in the client's own spelling. While a
+    /// <see cref="DnsHandler.Chain"/> follows a CNAME, this is the CNAME's target.
+    /// </summary>
+    public ReadOnlySpan<byte> Name => _names.AsSpan(_nameStart, _nameLength);
 
     /// <summary>QTYPE.</summary>
     public DnsType Type { get; private set; }
@@ -53,6 +62,10 @@ public sealed class DnsExchange(ulong seed)
     /// <summary>For the order of records; not for secrets.</summary>
     public ref DnsRandom Random => ref _random;
 
+    /// <summary>Whether the answer ends in a CNAME, and the client wants that followed (RFC 1034 §4.3.2, step 3a).</summary>
+    internal bool HasOpenAlias => _aliasLength > 0 && !_isFull && Code == DnsResponseCode.NoError && Class == DnsClass.IN
+        && Type is not (DnsType.CNAME or DnsType.Any) && (QueryFlags & DnsFlags.RecursionDesired) != 0;
+
     /// <summary>Whether the name is <paramref name="domain"/> or below it.</summary>
     public bool IsWithin(DnsName domain) => WireName.IsWithin(Name, domain.Wire);
 
@@ -68,6 +81,12 @@ public sealed class DnsExchange(ulong seed)
         _beforeAdditional ??= section == DnsSection.Additional ? _writer.Mark() : null;
         if (_isFull || _writer.TryAdd(section, name, type, ttl, data, Class))
         {
+            _aliasLength = 0;
+            if (type == DnsType.CNAME && section == DnsSection.Answer)
+            {
+                OpenAlias(data);
+            }
+
             return !_isFull;
         }
 
@@ -81,7 +100,7 @@ public sealed class DnsExchange(ulong seed)
     public bool Clear(DnsResponseCode code)
     {
         _writer.Rewind(_empty);
-        (Code, Flags, _isFull, _beforeAdditional) = (code, DnsFlags.None, false, null);
+        (Code, Flags, _isFull, _beforeAdditional, _aliasLength) = (code, DnsFlags.None, false, null, 0);
         return true;
     }
 
@@ -98,8 +117,9 @@ public sealed class DnsExchange(ulong seed)
     {
         (_query, Client, Transport, Type, Class, IsDnssecOk) = (query.Header, client, transport, query.Type, query.Class, query.IsDnssecOk);
         (_nameLength, _optionsLength, _payloadSize) = (query.Name.Length, cookie.IsEmpty ? 0 : 4 + cookie.Length, query.HasEdns ? payloadSize : null);
-        query.Name.CopyTo(_name);
-        WireName.ToLower(_name.AsSpan(0, _nameLength));
+        (_nameStart, _namesEnd, _aliasesFollowed) = (0, _nameLength, 0);
+        query.Name.CopyTo(_names);
+        WireName.ToLower(_names.AsSpan(0, _nameLength));
         WriteInt32BigEndian(_options, (DnsCookies.OptionCode << 16) | cookie.Length);
         cookie.CopyTo(_options.AsSpan(4));
 
@@ -123,5 +143,57 @@ public sealed class DnsExchange(ulong seed)
         }
 
         return _writer.Finish(_query with { Flags = Flags | DnsFlags.Response | (QueryFlags & (DnsFlags.RecursionDesired | DnsFlags.CheckingDisabled)), Code = Code });
+    }
+
+    /// <summary>The answer is complete although it may end in a CNAME: a recursive server has followed that as far as it goes.</summary>
+    internal void CloseAlias() => _aliasLength = 0;
+
+    /// <summary>Asks a handler for the target of the open alias, and appends its answer. If it declines, the alias stays open.</summary>
+    internal async ValueTask FollowAliasAsync(IDnsHandler handler, CancellationToken cancellationToken)
+    {
+        if (++_aliasesFollowed > DnsZone.MaxAliases)
+        {
+            Clear(DnsResponseCode.ServerFailure);
+            return;
+        }
+
+        var (nameStart, nameLength, empty, flags) = (_nameStart, _nameLength, _empty, Flags);
+        (_nameStart, _nameLength, _empty, Flags) = (_namesEnd, _aliasLength, _writer.Mark(), DnsFlags.None);
+        (_namesEnd, _aliasLength) = (_namesEnd + _nameLength, 0);
+        try
+        {
+            if (!await handler.HandleAsync(this, cancellationToken).ConfigureAwait(false))
+            {
+                (_namesEnd, _aliasLength, _aliasesFollowed) = (_nameStart, _nameLength, _aliasesFollowed - 1);
+            }
+            else if (Code == DnsResponseCode.Refused)
+            {
+                // This client gets no recursion, which takes nothing from the alias.
+                Clear(DnsResponseCode.NoError);
+            }
+        }
+        finally
+        {
+            (_nameStart, _nameLength, _empty) = (nameStart, nameLength, empty);
+        }
+
+        // AA is about the first name, and the code about the last (RFC 6604 §2.1, §3). AD needs both parts to be authentic.
+        Flags = (flags & (Flags | ~DnsFlags.AuthenticData)) | (Flags & (DnsFlags.Truncated | DnsFlags.RecursionAvailable));
+        if (Code == DnsResponseCode.ServerFailure)
+        {
+            Clear(Code);
+        }
+    }
+
+    private void OpenAlias(ReadOnlySpan<byte> target)
+    {
+        if (_namesEnd + target.Length > _names.Length)
+        {
+            Array.Resize(ref _names, _namesEnd + target.Length);
+        }
+
+        _aliasLength = WireName.Measure(target);
+        target.CopyTo(_names.AsSpan(_namesEnd));
+        WireName.ToLower(_names.AsSpan(_namesEnd, _aliasLength));
     }
 }

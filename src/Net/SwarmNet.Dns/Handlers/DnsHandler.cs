@@ -5,23 +5,11 @@ namespace SwarmNet.Dns;
 /// <summary>Handlers made of functions and of other handlers.</summary>
 public static class DnsHandler
 {
-    /// <summary>Asks one after the other until one answers: put a zone before the one that it is below.</summary>
-    public static IDnsHandler Chain(params IEnumerable<IDnsHandler> handlers)
-    {
-        var all = handlers.ToArray();
-        return From(async (exchange, cancellationToken) =>
-        {
-            foreach (var handler in all)
-            {
-                if (await handler.HandleAsync(exchange, cancellationToken).ConfigureAwait(false))
-                {
-                    return true;
-                }
-            }
-
-            return false;
-        });
-    }
+    /// <summary>
+    /// Asks one after the other until one answers: put a zone before the one that it is below. When that answer ends in a CNAME and the
+    /// client desires recursion, all are asked for the CNAME's target too.
+    /// </summary>
+    public static IDnsHandler Chain(params IEnumerable<IDnsHandler> handlers) => new Sequence([.. handlers]);
 
     /// <summary>A function that does at once what <see cref="IDnsHandler.HandleAsync"/> does.</summary>
     public static IDnsHandler From(Func<DnsExchange, bool> handle) => new Function((exchange, _) => new(handle(exchange)));
@@ -44,5 +32,26 @@ public static class DnsHandler
     private sealed class Function(Func<DnsExchange, CancellationToken, ValueTask<bool>> handle) : IDnsHandler
     {
         public ValueTask<bool> HandleAsync(DnsExchange exchange, CancellationToken cancellationToken) => handle(exchange, cancellationToken);
+    }
+
+    private sealed class Sequence(IDnsHandler[] handlers) : IDnsHandler
+    {
+        public async ValueTask<bool> HandleAsync(DnsExchange exchange, CancellationToken cancellationToken)
+        {
+            foreach (var handler in handlers)
+            {
+                if (await handler.HandleAsync(exchange, cancellationToken).ConfigureAwait(false))
+                {
+                    if (exchange.HasOpenAlias)
+                    {
+                        await exchange.FollowAliasAsync(this, cancellationToken).ConfigureAwait(false);
+                    }
+
+                    return true;
+                }
+            }
+
+            return false;
+        }
     }
 }

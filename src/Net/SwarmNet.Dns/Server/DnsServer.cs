@@ -3,7 +3,10 @@ using System.Net.Sockets;
 
 namespace SwarmNet.Dns;
 
-/// <summary>Serves a handler at one address and port over UDP and TCP, with the framework's sockets alone. For several addresses start several.</summary>
+/// <summary>
+/// Serves a handler at one address and port over UDP and TCP. For several addresses start several. On Linux a thread of its own takes and
+/// answers datagrams in batches.
+/// </summary>
 public sealed partial class DnsServer : IAsyncDisposable
 {
     private const int ReceiveBufferBytes = 4 << 20;
@@ -16,13 +19,13 @@ public sealed partial class DnsServer : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly PendingWork _pending = new();
 
-    private DnsServer((Socket Udp, Socket Tcp) sockets, IDnsHandler handler, DnsResponder responder, CancellationToken stopping)
+    private DnsServer((Socket Udp, Socket Tcp) sockets, IDnsHandler handler, DnsResponder responder, bool mayBatch, CancellationToken stopping)
     {
         (_handler, _responder) = (handler, responder);
         (_udp, _tcp) = sockets;
         EndPoint = (IPEndPoint)_tcp.LocalEndPoint!;
         responder.Options.Logger.Listening(EndPoint);
-        Completion = RunAsync(stopping);
+        Completion = RunAsync(mayBatch, stopping);
     }
 
     /// <summary>Where it listens, with the port that was chosen.</summary>
@@ -44,7 +47,7 @@ public sealed partial class DnsServer : IAsyncDisposable
     public static DnsServer Start(IPEndPoint endPoint, IDnsHandler handler, DnsServerOptions? options = null, CancellationToken stopping = default)
     {
         var responder = new DnsResponder(options);
-        return new(Bind(endPoint, (type, protocol) => new(endPoint.AddressFamily, type, protocol)), handler, responder, stopping);
+        return new(Bind(endPoint, (type, protocol) => new(endPoint.AddressFamily, type, protocol)), handler, responder, mayBatch: true, stopping);
     }
 
     /// <summary>Cancels the handlers that are at work, and waits for <see cref="Completion"/>.</summary>
@@ -86,14 +89,15 @@ public sealed partial class DnsServer : IAsyncDisposable
         }
     }
 
-    private async Task RunAsync(CancellationToken stopping)
+    private async Task RunAsync(bool mayBatch, CancellationToken stopping)
     {
         using var registration = stopping.Register(_stop.Cancel);
         using Socket udp = _udp, tcp = _tcp;
         var connections = new DnsTcpConnections(_responder);
         try
         {
-            await Task.WhenAll(Task.Run(ReceiveAsync, _stop.Token), Task.Run(() => AcceptAsync(connections), _stop.Token)).ConfigureAwait(false);
+            var datagrams = new UdpService(udp, _responder, _handler, _pending, _stop.Token).RunAsync(mayBatch);
+            await Task.WhenAll(datagrams, Task.Run(() => AcceptAsync(connections), _stop.Token)).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -102,60 +106,6 @@ public sealed partial class DnsServer : IAsyncDisposable
 
         await connections.DisposeAsync().ConfigureAwait(false);
         await _pending.DrainAsync().ConfigureAwait(false);
-    }
-
-    private async Task ReceiveAsync()
-    {
-        var query = GC.AllocateArray<byte>(DnsServerOptions.MaxQueryLength, pinned: true);
-        var (from, exchange) = (new SocketAddress(EndPoint.AddressFamily), _responder.Rent());
-        while (true)
-        {
-            try
-            {
-                var length = await _udp.ReceiveFromAsync(query, SocketFlags.None, from, _stop.Token).ConfigureAwait(false);
-                var token = _pending.Count < _responder.Options.MaxPendingQuestions ? _stop.Token : new CancellationToken(canceled: true);
-                var answer = _responder.RespondAsync(query.AsSpan(0, length), DnsPeer.From(from.Buffer.Span, from.Family), DnsTransport.Udp, _handler, exchange, token);
-                if (answer.IsCompletedSuccessfully)
-                {
-                    Send(answer.Result, from);
-                    continue;
-                }
-
-                _ = SendLaterAsync(answer, from, exchange);
-                (from, exchange) = (new SocketAddress(EndPoint.AddressFamily), _responder.Rent());
-            }
-            catch (SocketException)
-            {
-                // Windows reports a datagram that is too long, and the ICMP error of an earlier answer.
-                DnsTelemetry.Dropped("socket");
-            }
-        }
-    }
-
-    private async Task SendLaterAsync(ValueTask<ReadOnlyMemory<byte>> answer, SocketAddress client, DnsExchange exchange)
-    {
-        _pending.Begin();
-        try
-        {
-            Send(await answer.ConfigureAwait(false), client);
-            _responder.Return(exchange);
-        }
-        finally
-        {
-            _pending.End();
-        }
-    }
-
-    private void Send(ReadOnlyMemory<byte> answer, SocketAddress client)
-    {
-        try
-        {
-            _ = answer.IsEmpty ? 0 : _udp.SendTo(answer.Span, SocketFlags.None, client);
-        }
-        catch (SocketException)
-        {
-            DnsTelemetry.Dropped("socket");
-        }
     }
 
     private async Task AcceptAsync(DnsTcpConnections connections)

@@ -27,8 +27,14 @@ public enum DnsType : ushort
     /// <summary>Texts.</summary>
     TXT = 16,
 
+    /// <summary>The person responsible for a name (RFC 1183).</summary>
+    RP = 17,
+
     /// <summary>An IPv6 address (RFC 3596).</summary>
     AAAA = 28,
+
+    /// <summary>A geographic location (RFC 1876).</summary>
+    LOC = 29,
 
     /// <summary>Host and port of a service (RFC 2782).</summary>
     SRV = 33,
@@ -42,8 +48,32 @@ public enum DnsType : ushort
     /// <summary>EDNS (RFC 6891).</summary>
     OPT = 41,
 
-    /// <summary>The digest of a child zone's key (RFC 4034); opaque here.</summary>
+    /// <summary>The digest of a child zone's key (RFC 4034).</summary>
     DS = 43,
+
+    /// <summary>The fingerprint of an SSH host key (RFC 4255).</summary>
+    SSHFP = 44,
+
+    /// <summary>A zone's public key (RFC 4034).</summary>
+    DNSKEY = 48,
+
+    /// <summary>The DHCP client that owns a name (RFC 4701).</summary>
+    DHCID = 49,
+
+    /// <summary>The certificate of a TLS server (RFC 6698).</summary>
+    TLSA = 52,
+
+    /// <summary>An S/MIME certificate (RFC 8162).</summary>
+    SMIMEA = 53,
+
+    /// <summary>The DS that a child zone wants (RFC 7344).</summary>
+    CDS = 59,
+
+    /// <summary>The same as a key.</summary>
+    CDNSKEY = 60,
+
+    /// <summary>An OpenPGP key (RFC 7929).</summary>
+    OPENPGPKEY = 61,
 
     /// <summary>A service binding (RFC 9460).</summary>
     SVCB = 64,
@@ -51,8 +81,14 @@ public enum DnsType : ushort
     /// <summary>The same for HTTP.</summary>
     HTTPS = 65,
 
+    /// <summary>A sender policy; TXT has replaced it (RFC 7208).</summary>
+    SPF = 99,
+
     /// <summary>Only in questions (RFC 8482).</summary>
     Any = 255,
+
+    /// <summary>Where a service is, as a URI (RFC 7553).</summary>
+    URI = 256,
 
     /// <summary>Who may issue certificates (RFC 8659).</summary>
     CAA = 257,

@@ -24,6 +24,15 @@ internal enum Field : byte
 
     /// <summary>SvcParams (RFC 9460 §2.2), to the end.</summary>
     Parameters,
+
+    /// <summary>Any bytes to the end, written in hexadecimal.</summary>
+    Hex,
+
+    /// <summary>The same in base 64.</summary>
+    Base64,
+
+    /// <summary>All of a LOC (RFC 1876 §2).</summary>
+    Location,
 }
 
 /// <summary>The fields of each type's RDATA: the one table for compression, expansion, and zone files in both directions.</summary>
@@ -37,7 +46,7 @@ internal static class RecordLayout
         DnsType.NS or DnsType.CNAME or DnsType.PTR or DnsType.DNAME or (DnsType)3 or (DnsType)4 or (>= (DnsType)7 and <= (DnsType)9) => [Field.Name],
         DnsType.SOA => [Field.Name, Field.Name, Field.UInt32, Field.UInt32, Field.UInt32, Field.UInt32, Field.UInt32],
         DnsType.HINFO => [Field.Text, Field.Text],
-        (DnsType)14 or (DnsType)17 => [Field.Name, Field.Name],
+        (DnsType)14 or DnsType.RP => [Field.Name, Field.Name],
         DnsType.MX or (DnsType)18 or (DnsType)21 => [Field.UInt16, Field.Name],
         (DnsType)26 => [Field.UInt16, Field.Name, Field.Name],
         DnsType.TXT => [Field.Texts],
@@ -46,6 +55,20 @@ internal static class RecordLayout
         DnsType.SVCB or DnsType.HTTPS => [Field.UInt16, Field.Name, Field.Parameters],
         DnsType.CAA => [Field.Byte, Field.Word, Field.Rest],
         _ => [],
+    };
+
+    /// <summary>The fields in zone files. The types that only this knows have no names in them, and stay opaque on the wire.</summary>
+    public static ReadOnlySpan<Field> InText(DnsType type) => type switch
+    {
+        DnsType.DS or DnsType.CDS => [Field.UInt16, Field.Byte, Field.Byte, Field.Hex],
+        DnsType.DNSKEY or DnsType.CDNSKEY => [Field.UInt16, Field.Byte, Field.Byte, Field.Base64],
+        DnsType.SSHFP => [Field.Byte, Field.Byte, Field.Hex],
+        DnsType.TLSA or DnsType.SMIMEA => [Field.Byte, Field.Byte, Field.Byte, Field.Hex],
+        DnsType.DHCID or DnsType.OPENPGPKEY => [Field.Base64],
+        DnsType.LOC => [Field.Location],
+        DnsType.SPF => [Field.Texts],
+        DnsType.URI => [Field.UInt16, Field.UInt16, Field.Rest],
+        _ => Of(type),
     };
 
     /// <summary>Whether every receiver expands the names in it (RFC 3597 §4).</summary>
@@ -73,9 +96,10 @@ internal static class RecordLayout
     }
 
     /// <summary>Whether uncompressed data has the fields of its type and no more.</summary>
-    public static bool Fits(DnsType type, ReadOnlySpan<byte> data)
+    public static bool Fits(DnsType type, ReadOnlySpan<byte> data) => Fits(Of(type), data);
+
+    public static bool Fits(ReadOnlySpan<Field> fields, ReadOnlySpan<byte> data)
     {
-        var fields = Of(type);
         foreach (var field in fields)
         {
             if (Measure(field, data) is not (>= 0 and var length))

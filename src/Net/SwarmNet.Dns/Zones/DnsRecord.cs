@@ -5,7 +5,8 @@ using System.Text;
 namespace SwarmNet.Dns;
 
 /// <summary>A resource record of class IN (RFC 1035 §3.2.1). Immutable. Types without a method here are made by <see cref="Parse"/>.</summary>
-public sealed class DnsRecord
+/// <remarks>Records are equal when name, type and data are. The TTL does not count (RFC 2136 §1.1.1), as in <see cref="DnsZone.Remove"/>.</remarks>
+public sealed class DnsRecord : IEquatable<DnsRecord>
 {
     /// <summary>Seconds, where nothing says another TTL.</summary>
     public const uint DefaultTtl = 300;
@@ -35,6 +36,12 @@ public sealed class DnsRecord
     /// <summary>RDATA, uncompressed.</summary>
     public ReadOnlySpan<byte> Data => _data;
 
+    /// <summary>Compares name, type and data.</summary>
+    public static bool operator ==(DnsRecord? left, DnsRecord? right) => Equals(left, right);
+
+    /// <summary>Compares name, type and data.</summary>
+    public static bool operator !=(DnsRecord? left, DnsRecord? right) => !Equals(left, right);
+
     /// <summary>A or AAAA, by the address's family.</summary>
     public static DnsRecord Address(DnsName name, IPAddress address, uint ttl = DefaultTtl) =>
         new(name, address.AddressFamily == AddressFamily.InterNetwork ? DnsType.A : DnsType.AAAA, address.GetAddressBytes(), ttl);
@@ -57,6 +64,25 @@ public sealed class DnsRecord
     /// <exception cref="FormatException">It is not one record.</exception>
     public static DnsRecord Parse(string text, DnsName? origin = null) =>
         ZoneFile.Parse(text, origin ?? DnsName.Root) is [var only] ? only : throw new FormatException("expected one record");
+
+    /// <summary>The fields of <see cref="Data"/>, for pattern matching. Allocates with each call.</summary>
+    public DnsRecordData GetData() => DnsRecordData.Read(Type, _data);
+
+    /// <inheritdoc/>
+    public bool Equals(DnsRecord? other) => other is not null && Type == other.Type && Name.Equals(other.Name) && Data.SequenceEqual(other.Data);
+
+    /// <inheritdoc/>
+    public override bool Equals(object? obj) => Equals(obj as DnsRecord);
+
+    /// <inheritdoc/>
+    public override int GetHashCode()
+    {
+        var hash = default(HashCode);
+        hash.Add(Name);
+        hash.Add(Type);
+        hash.AddBytes(Data);
+        return hash.ToHashCode();
+    }
 
     /// <summary>As a line of a zone file.</summary>
     public override string ToString() => $"{Name} {Ttl} IN {RecordText.NameOf(Type)} {RecordText.Write(Type, Data)}";

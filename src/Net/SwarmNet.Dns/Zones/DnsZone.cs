@@ -13,13 +13,13 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
     public const int MaxAliases = 16;
 
     private readonly Lock _writing = new();
-    private readonly ZoneNodes _nodes;
+    private volatile ZoneNodes _nodes;
 
     /// <summary>A zone with nothing but an SOA, which lets negative answers be cached for a minute until another is added.</summary>
     public DnsZone(DnsName origin)
     {
-        (Origin, _nodes) = (origin, new ZoneNodes(origin));
-        Add("@ SOA @ nobody.invalid. 1 1h 20m 1w 1m");
+        Origin = origin;
+        _nodes = NewNodes();
     }
 
     /// <summary>The name of its apex.</summary>
@@ -54,6 +54,20 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
         }
     }
 
+    /// <summary>Replaces all records at once: each answer is from the old zone or from the new one. After an error the old one stays.</summary>
+    /// <exception cref="FormatException">As for <see cref="Add(DnsRecord)"/>.</exception>
+    public void Replace(IEnumerable<DnsRecord> records) => Rebuild(add => records.ToList().ForEach(add));
+
+    /// <summary>As the other overload, with the text of a <see cref="ZoneFile"/>.</summary>
+    /// <exception cref="FormatException">The message starts with the line.</exception>
+    public void Replace(string zoneFile) => Rebuild(add => ZoneFile.Read(zoneFile, Origin, add));
+
+    /// <summary>Replaces all records at once by those of a file, which is read as by <see cref="ZoneFile.Load"/>.</summary>
+    /// <exception cref="FormatException">The message starts with file and line. The old records stay.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">The file may not be read.</exception>
+    public void Load(string path) => Rebuild(add => ZoneFile.Read(ZoneSource.Open(path), Origin, add));
+
     /// <summary>Removes the record of that name, type and data; false when there is none, and for the SOA.</summary>
     public bool Remove(DnsRecord record)
     {
@@ -74,14 +88,15 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
     /// <inheritdoc/>
     public ValueTask<bool> HandleAsync(DnsExchange exchange, CancellationToken cancellationToken)
     {
-        if (exchange.Class != DnsClass.IN || !_nodes.Covers(exchange.Name))
+        var nodes = _nodes;
+        if (exchange.Class != DnsClass.IN || !nodes.Covers(exchange.Name))
         {
             return new(false);
         }
 
         Span<byte> buffer = stackalloc byte[WireName.MaxLength];
         scoped var name = exchange.Name;
-        for (var aliases = 0; _nodes.Covers(name) && Answer(exchange, name) is { } alias; aliases++)
+        for (var aliases = 0; nodes.Covers(name) && Answer(nodes, exchange, name) is { } alias; aliases++)
         {
             if (aliases == MaxAliases)
             {
@@ -96,11 +111,11 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
     }
 
     /// <summary>Answers for one name; the alias that is to be followed, if it has one.</summary>
-    private DnsRecord? Answer(DnsExchange exchange, ReadOnlySpan<byte> name)
+    private DnsRecord? Answer(ZoneNodes nodes, DnsExchange exchange, ReadOnlySpan<byte> name)
     {
         var encloser = name;
         ZoneNodes.Node? node;
-        while ((node = _nodes.Find(encloser)) is null)
+        while ((node = nodes.Find(encloser)) is null)
         {
             encloser = WireName.Parent(encloser);
         }
@@ -110,15 +125,15 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
         if (Delegation(exists && exchange.Type == DnsType.DS ? node.Parent : node) is { } servers)
         {
             AddSet(exchange, DnsSection.Authority, servers[0].Name.Wire, servers);
-            exchange.Flags |= AddAddresses(exchange, servers) ? 0 : DnsFlags.Truncated; // RFC 9471 §3.1
+            exchange.Flags |= AddAddresses(nodes, exchange, servers) ? 0 : DnsFlags.Truncated; // RFC 9471 §3.1
             return null;
         }
 
         exchange.Flags |= DnsFlags.Authoritative;
-        node = exists ? node : Wildcard(encloser);
+        node = exists ? node : Wildcard(nodes, encloser);
         if (node?[exchange.Type] is { } set)
         {
-            _ = AddSet(exchange, DnsSection.Answer, name, set) && AddAddresses(exchange, set);
+            _ = AddSet(exchange, DnsSection.Answer, name, set) && AddAddresses(nodes, exchange, set);
             return null;
         }
 
@@ -127,7 +142,7 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
             return AddSet(exchange, DnsSection.Answer, name, alias) ? alias[0] : null;
         }
 
-        var soa = _nodes.Apex[DnsType.SOA]![0];
+        var soa = nodes.Apex[DnsType.SOA]![0];
         exchange.Code = node is null ? DnsResponseCode.NameError : DnsResponseCode.NoError;
         exchange.Add(DnsSection.Authority, Origin.Wire, DnsType.SOA, Math.Min(soa.Ttl, BinaryPrimitives.ReadUInt32BigEndian(soa.Data[^4..])), soa.Data);
         return null;
@@ -145,16 +160,16 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
         return servers;
     }
 
-    private ZoneNodes.Node? Wildcard(ReadOnlySpan<byte> encloser)
+    private static ZoneNodes.Node? Wildcard(ZoneNodes nodes, ReadOnlySpan<byte> encloser)
     {
         Span<byte> name = stackalloc byte[encloser.Length + 2];
         "\u0001*"u8.CopyTo(name);
         encloser.CopyTo(name[2..]);
-        return _nodes.Find(name);
+        return nodes.Find(name);
     }
 
     /// <summary>Of the hosts that a set names; false when they do not all fit.</summary>
-    private bool AddAddresses(DnsExchange exchange, DnsRecord[] set)
+    private static bool AddAddresses(ZoneNodes nodes, DnsExchange exchange, DnsRecord[] set)
     {
         var skip = set[0].Type switch { DnsType.NS => 0, DnsType.MX => 2, DnsType.SRV => 6, _ => -1 };
         Span<byte> buffer = stackalloc byte[skip < 0 ? 0 : WireName.MaxLength];
@@ -167,7 +182,7 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
                 first++;
             }
 
-            if (first == i && _nodes.Find(host) is { } node
+            if (first == i && nodes.Find(host) is { } node
                 && !(AddSet(exchange, DnsSection.Additional, host, node[DnsType.A]) && AddSet(exchange, DnsSection.Additional, host, node[DnsType.AAAA])))
             {
                 return false;
@@ -200,6 +215,23 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
     }
 
     private static DnsRecord[] Without(DnsRecord[] set, DnsRecord record) => Array.FindAll(set, other => !other.Data.SequenceEqual(record.Data));
+
+    private ZoneNodes NewNodes()
+    {
+        var nodes = new ZoneNodes(Origin);
+        Put(nodes, DnsRecord.Parse("@ SOA @ nobody.invalid. 1 1h 20m 1w 1m", Origin));
+        return nodes;
+    }
+
+    private void Rebuild(Action<Action<DnsRecord>> read)
+    {
+        lock (_writing)
+        {
+            var nodes = NewNodes();
+            read(record => Put(nodes, record));
+            _nodes = nodes;
+        }
+    }
 
     /// <summary>Keeps sets sorted by their TTLs.</summary>
     private void Put(ZoneNodes nodes, DnsRecord record)

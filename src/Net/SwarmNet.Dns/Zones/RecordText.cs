@@ -27,7 +27,7 @@ internal static class RecordText
         }
 
         List<byte> data = [];
-        foreach (var field in RecordLayout.Of(type))
+        foreach (var field in RecordLayout.InText(type))
         {
             data.AddRange(field switch
             {
@@ -40,6 +40,9 @@ internal static class RecordText
                 Field.Text or Field.Word => WithLength(Unquote(Next())),
                 Field.Texts => [.. WithLength(Unquote(Next())), .. Rest().Select(Unquote).SelectMany(WithLength)],
                 Field.Rest => Unquote(Next()),
+                Field.Hex => Decode(Convert.FromHexString, Next() + string.Concat(Rest()), "pairs of hexadecimal digits"),
+                Field.Base64 => Decode(Convert.FromBase64String, Next() + string.Concat(Rest()), "base 64"),
+                Field.Location => LocationText.Read(words),
                 _ => ServiceParameters.Read(Rest()),
             });
         }
@@ -51,7 +54,7 @@ internal static class RecordText
     {
         List<string?> words = [];
         var rest = data;
-        foreach (var field in RecordLayout.Of(type))
+        foreach (var field in RecordLayout.Fits(RecordLayout.InText(type), data) ? RecordLayout.InText(type) : [])
         {
             do
             {
@@ -64,6 +67,10 @@ internal static class RecordText
                     Field.Word when value.Length > 1 => Escapes.Write(value.AsSpan(1), special: " ();"),
                     Field.Text or Field.Texts or Field.Word => $"\"{Escapes.Write(value.AsSpan(1))}\"",
                     Field.Rest => $"\"{Escapes.Write(value)}\"",
+                    Field.Hex or Field.Base64 when value.Length == 0 => null,
+                    Field.Hex => Convert.ToHexString(value),
+                    Field.Base64 => Convert.ToBase64String(value),
+                    Field.Location => LocationText.Write(value),
                     Field.Parameters => ServiceParameters.Write(value),
                     _ => $"{Number(value)}",
                 });
@@ -112,5 +119,17 @@ internal static class RecordText
 
     public static byte[] Unquote(string word) => Escapes.Read(word is ['"', .. var inner, '"'] ? inner : word);
 
-    private static string Describe(DnsType type) => RecordLayout.Of(type) is { IsEmpty: false } fields ? string.Join(", ", fields.ToArray()) : @"\# LENGTH HEX";
+    private static byte[] Decode(Func<string, byte[]> decode, string text, string form)
+    {
+        try
+        {
+            return decode(text);
+        }
+        catch (FormatException error)
+        {
+            throw new FormatException($"expected {form}, found \"{text}\"", error);
+        }
+    }
+
+    private static string Describe(DnsType type) => RecordLayout.InText(type) is { IsEmpty: false } fields ? string.Join(", ", fields.ToArray()) : @"\# LENGTH HEX";
 }

@@ -1,16 +1,24 @@
+using System.Text;
+
 namespace SwarmNet.Dns;
 
-/// <summary>Master files (RFC 1035 §5) with <c>$ORIGIN</c>, <c>$TTL</c> (RFC 2308 §4) and unknown types (RFC 3597 §5). <c>$INCLUDE</c> and <c>$GENERATE</c> are refused.</summary>
+/// <summary>
+/// Master files (RFC 1035 §5) with <c>$ORIGIN</c>, <c>$TTL</c> (RFC 2308 §4) and unknown types (RFC 3597 §5). <see cref="Load"/> also
+/// follows <c>$INCLUDE</c>, whereas a text cannot name a file. <c>$GENERATE</c> is refused.
+/// </summary>
 public sealed class ZoneFile
 {
     private readonly string _text;
+    private readonly Action<DnsRecord> _add;
+    private readonly ZoneSource? _source;
     private int _at;
     private DnsName _origin;
     private DnsName? _owner;
     private uint? _defaultTtl;
     private uint _lastTtl = DnsRecord.DefaultTtl;
 
-    private ZoneFile(string text, DnsName origin) => (_text, _origin) = (text, origin);
+    private ZoneFile(string text, DnsName origin, Action<DnsRecord> add, ZoneSource? source) =>
+        (_text, _origin, _add, _source) = (text.TrimStart('\uFEFF'), origin, add, source);
 
     /// <summary>The records in their order. Names without a final dot are below <paramref name="origin"/> until the file says another.</summary>
     /// <exception cref="FormatException">The message starts with the line.</exception>
@@ -21,34 +29,73 @@ public sealed class ZoneFile
         return records;
     }
 
-    internal static void Read(string text, DnsName origin, Action<DnsRecord> add)
+    /// <summary>As <see cref="Parse"/>, for a file. The path of an <c>$INCLUDE</c> is relative to the file that has it.</summary>
+    /// <exception cref="FormatException">The message starts with file and line. At most 1,000 files are included, 8 deep.</exception>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    /// <exception cref="UnauthorizedAccessException">The file may not be read.</exception>
+    public static IReadOnlyList<DnsRecord> Load(string path, DnsName origin)
     {
-        for (var file = new ZoneFile(text, origin); file._at < text.Length;)
+        List<DnsRecord> records = [];
+        Read(ZoneSource.Open(path), origin, records.Add);
+        return records;
+    }
+
+    internal static void Read(string text, DnsName origin, Action<DnsRecord> add) => new ZoneFile(text, origin, add, null).ReadAll();
+
+    internal static void Read(ZoneSource source, DnsName origin, Action<DnsRecord> add) =>
+        new ZoneFile(source.Text, origin, add, source).ReadAll();
+
+    private void ReadAll()
+    {
+        while (_at < _text.Length)
         {
-            var start = file._at;
+            var start = _at;
             try
             {
-                if (file.Words() is { Count: > 0 } words && file.Entry(words, hasOwner: text[start] is not (' ' or '\t')) is { } record)
+                if (Words() is { Count: > 0 } words && Entry(words, hasOwner: _text[start] is not (' ' or '\t')) is { } record)
                 {
-                    add(record);
+                    _add(record);
                 }
             }
             catch (FormatException error)
             {
-                throw new FormatException($"line {text.AsSpan(0, start).Count('\n') + 1}: {error.Message}", error);
+                var file = _source is null ? "" : $"{_source.Name}, ";
+                throw new FormatException($"{file}line {_text.AsSpan(0, start).Count('\n') + 1}: {error.Message}", error);
             }
         }
     }
 
+    // The included file changes neither the origin nor the owner of this one (RFC 1035 §5.1).
+    private void Include(Queue<string> words)
+    {
+        if (_source is null || words.Count is not (1 or 2))
+        {
+            throw new FormatException(_source is null
+                ? "$INCLUDE works only in a file: use DnsZone.Load or ZoneFile.Load"
+                : "expected $INCLUDE FILE, and an optional origin");
+        }
+
+        var source = _source.Include(Encoding.UTF8.GetString(RecordText.Unquote(words.Dequeue())));
+        var origin = words.TryDequeue(out var name) ? DnsName.Parse(name, _origin) : _origin;
+        new ZoneFile(source.Text, origin, _add, source) { _owner = _owner, _defaultTtl = _defaultTtl, _lastTtl = _lastTtl }.ReadAll();
+    }
+
     private DnsRecord? Entry(Queue<string> words, bool hasOwner)
     {
+        if (words.Peek().Equals("$INCLUDE", StringComparison.OrdinalIgnoreCase))
+        {
+            words.Dequeue();
+            Include(words);
+            return null;
+        }
+
         if (words.Peek().StartsWith('$'))
         {
             (_origin, _defaultTtl) = (words.Dequeue().ToUpperInvariant(), words.Count) switch
             {
                 ("$ORIGIN", 1) => (DnsName.Parse(words.Peek(), _origin), _defaultTtl),
                 ("$TTL", 1) => (_origin, RecordText.Seconds(words.Peek())),
-                var (other, _) => throw new FormatException($"expected $ORIGIN NAME or $TTL SECONDS, found {other}"),
+                var (other, _) => throw new FormatException($"expected $ORIGIN NAME, $TTL SECONDS or $INCLUDE FILE, found {other}"),
             };
             return null;
         }

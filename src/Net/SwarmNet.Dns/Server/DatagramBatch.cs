@@ -1,14 +1,19 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using SwarmNet.Linux;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
-namespace SwarmNet.Dns.Linux;
+namespace SwarmNet.Dns;
 
 /// <summary>Datagrams of one recvmmsg(2), and the answers that take their places for one sendmmsg(2). For one thread.</summary>
+[SupportedOSPlatform("linux")]
 internal sealed unsafe partial class DatagramBatch : IDisposable
 {
     public const int Capacity = 32;
+
+    // sys/socket.h
+    private const int MSG_WAITFORONE = 0x10000;
 
     private readonly Slot* _slots = (Slot*)NativeMemory.AllocZeroed(Capacity, (nuint)sizeof(Slot));
     private readonly mmsghdr* _headers = (mmsghdr*)NativeMemory.AllocZeroed(Capacity, (nuint)sizeof(mmsghdr));
@@ -28,6 +33,7 @@ internal sealed unsafe partial class DatagramBatch : IDisposable
         }
     }
 
+    /// <summary>On a socket that blocks it waits for the first datagram only.</summary>
     public int Receive(int socket)
     {
         for (var i = 0; i < _received; i++)
@@ -38,7 +44,7 @@ internal sealed unsafe partial class DatagramBatch : IDisposable
         }
 
         _answers = 0;
-        return _received = Math.Max(0, recvmmsg(socket, _headers, Capacity, 0, null));
+        return _received = Math.Max(0, recvmmsg(socket, _headers, Capacity, MSG_WAITFORONE, null));
     }
 
     public ReadOnlySpan<byte> Query(int index) => new(_slots[index].Data, (int)_headers[index].msg_len);
