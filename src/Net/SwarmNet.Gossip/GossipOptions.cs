@@ -30,8 +30,12 @@ public sealed partial record GossipOptions
     /// <summary>Likewise, if not at <see cref="Port"/>.</summary>
     public int? AdvertisePort { get; init; }
 
+    /// <summary>Replaces the sockets. <see cref="BindAddress"/> and <see cref="Port"/> then only tell others where this node is.</summary>
+    public IGossipTransport? Transport { get; init; }
+
     /// <summary>By default <see cref="GossipProfile.Lan"/>.</summary>
-    public GossipProfile Profile { get; init; } = GossipProfile.Lan;
+    // A copy, because the configuration binder writes into the object that it finds here.
+    public GossipProfile Profile { get; init; } = GossipProfile.Lan with { };
 
     /// <summary>By default none: whoever reaches the port can say anything.</summary>
     public Keyring Keyring { get; init; } = Keyring.Empty;
@@ -92,10 +96,16 @@ public sealed partial record GossipOptions
 
     internal void Validate()
     {
+        if (BindAddress is null)
+        {
+            throw new ArgumentException(
+                "BindAddress is not set. The configuration binder skips IP addresses: set it in code, or use AddGossip of SwarmNet.Hosting.");
+        }
+
         Within(Encoding.UTF8.GetByteCount(Name), 1, Member.MaxNameBytes, "The length of Name in bytes");
         Within(Encoding.UTF8.GetByteCount(Label), 0, byte.MaxValue, "The length of Label in bytes");
         Within(Meta.Length, 0, Member.MaxMetaBytes);
-        Within(Port, 0, ushort.MaxValue);
+        Within(Port, Transport is null || AdvertisePort is not null ? 0 : 1, ushort.MaxValue);
         Within(AdvertisePort ?? 1, 1, ushort.MaxValue, nameof(AdvertisePort));
         Within(ProtocolVersion, 1, 5);
         Within(DelegateVersion.Current, DelegateVersion.Min, DelegateVersion.Max);

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace SwarmNet.Gossip;
 
 /// <summary>Timers and multipliers, under memberlist's names. Take a profile and change it by <c>with</c>; members of one pool may have different ones.</summary>
+[TypeConverter(typeof(GossipProfileConverter))]
 public sealed record GossipProfile
 {
     /// <summary>memberlist's <c>DefaultLANConfig</c>, and the defaults of all properties.</summary>
@@ -102,6 +105,21 @@ public sealed record GossipProfile
 
     /// <summary>Largest UDP payload: 1400.</summary>
     public int PacketBytes { get; init; } = 1400;
+
+    /// <summary>A copy of the profile named <c>Lan</c>, <c>Wan</c>, <c>Local</c> or <c>Fast</c>, in any case.</summary>
+    /// <exception cref="FormatException">There is no profile of that name.</exception>
+    public static GossipProfile Parse(string name)
+    {
+        var profile = name.Trim().ToUpperInvariant() switch
+        {
+            "LAN" => Lan,
+            "WAN" => Wan,
+            "LOCAL" => Local,
+            "FAST" => Fast,
+            _ => throw new FormatException($"\"{name}\" is no gossip profile; use Lan, Wan, Local or Fast."),
+        };
+        return profile with { };
+    }
 
     internal int Transmissions(int members) => RetransmitMultiplier * (int)Math.Ceiling(Math.Log10(members + 1));
 

@@ -56,6 +56,9 @@ internal static partial class GossipTelemetry
     [LoggerMessage(4006, LogLevel.Debug, "The seed {Seed} was asked again: {Reason}")]
     public static partial void SeedFailed(this ILogger logger, string seed, string reason);
 
+    [LoggerMessage(4007, LogLevel.Warning, "Gossip from more than {Count} new addresses was ignored this minute; the rest is not logged")]
+    public static partial void WarningsHeldBack(this ILogger logger, int count);
+
     [LoggerMessage(EventId = 4000, Message = "Gossip member {Member}: {Change}")]
     private static partial void Changed(this ILogger logger, LogLevel level, Member member, MemberEventKind change);
 

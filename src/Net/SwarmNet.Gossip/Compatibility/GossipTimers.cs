@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace SwarmNet.Gossip;
 
 /// <summary>memberlist's timers and multipliers; the defaults are its LAN profile.</summary>
 [Obsolete("Use GossipProfile.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GossipTimers
 {
     /// <summary>Time between probes. Default 1 s.</summary>

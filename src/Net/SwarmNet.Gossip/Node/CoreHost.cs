@@ -18,7 +18,7 @@ internal sealed class CoreHost : ISwimTransport, IAsyncDisposable
     private readonly long _start;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly PacketSocket _packets;
+    private readonly IPacketChannel _packets;
     private readonly SwimCore _core;
 
     /// <summary>For what another thread makes due before the sleeping one wakes.</summary>
@@ -29,9 +29,9 @@ internal sealed class CoreHost : ISwimTransport, IAsyncDisposable
     public CoreHost(GossipOptions options)
     {
         (_clock, _start) = (options.Clock, options.Clock.GetTimestamp());
-        var (udp, tcp) = SocketHelper.Bind(new(options.BindAddress, options.Port));
-        var address = MemberAddress.From(new(options.AdvertiseAddress ?? options.BindAddress, options.AdvertisePort ?? ((IPEndPoint)tcp.LocalEndPoint!).Port));
-        (_packets, Streams) = (new(udp), new(tcp, this, options));
+        (_packets, var streams, var port) = OpenChannels(options, _stopping.Token);
+        Streams = new(streams, this, options);
+        var address = MemberAddress.From(new(options.AdvertiseAddress ?? options.BindAddress, options.AdvertisePort ?? port));
         _core = new(new(options, new(options, address), this, options.RandomSeed is { } seed ? new(seed) : new()));
         _early = new(_ => Enter().Dispose());
     }
@@ -91,6 +91,18 @@ internal sealed class CoreHost : ISwimTransport, IAsyncDisposable
         Stop();
         await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Streams.DrainAsync().ConfigureAwait(false);
+    }
+
+    private static (IPacketChannel Packets, IStreamChannel Streams, int Port) OpenChannels(GossipOptions options, CancellationToken stopping)
+    {
+        if (options.Transport is { } transport)
+        {
+            CustomTransport custom = new(transport, stopping);
+            return (custom, custom, options.Port);
+        }
+
+        var (udp, tcp) = SocketHelper.Bind(new(options.BindAddress, options.Port));
+        return (new PacketSocket(udp), new StreamSocket(tcp), ((IPEndPoint)tcp.LocalEndPoint!).Port);
     }
 
     private void Serve()

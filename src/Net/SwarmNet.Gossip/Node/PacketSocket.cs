@@ -6,7 +6,7 @@ using SwarmNet.Gossip.Wire;
 namespace SwarmNet.Gossip.Node;
 
 /// <summary>A UDP socket that does not block, used without allocating: one sender and one receiver at a time.</summary>
-internal sealed class PacketSocket(Socket socket) : IDisposable
+internal sealed class PacketSocket(Socket socket) : IPacketChannel
 {
     private readonly SocketAddress _target = new(socket.AddressFamily);
     private readonly SocketAddress _source = new(socket.AddressFamily);

@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
-using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Gossip.Wire;
 
 namespace SwarmNet.Gossip.Node;
 
 /// <summary>Exchanges over TCP: a connection and a deadline for each. Their layers are put on and taken off outside the core's lock.</summary>
-internal sealed class Streams(Socket listener, CoreHost host, GossipOptions options) : IDisposable
+internal sealed class Streams(IStreamChannel channel, CoreHost host, GossipOptions options) : IDisposable
 {
     // All stock members of a large pool may send their tables to one that comes back, at the same moment.
     private const int MaxInboundStreams = 512;
@@ -33,9 +32,7 @@ internal sealed class Streams(Socket listener, CoreHost host, GossipOptions opti
         target,
         async deadline =>
         {
-            var endPoint = target.ToEndPoint();
-            using Socket connection = new(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            await connection.ConnectAsync(endPoint, deadline).ConfigureAwait(false);
+            using var connection = await channel.ConnectAsync(target.ToEndPoint(), deadline).ConfigureAwait(false);
             await WriteAsync(connection, StreamCodec.Seal(request.Span, host.Layers, isRequest: true), deadline).ConfigureAwait(false);
             var (status, answer) = await ReadAsync(connection, null, deadline).ConfigureAwait(false);
             return status == WireStatus.NeedsMore && request.Span[0] == (byte)MessageType.User ? null : host.Run(core => core.HandleAnswer(status, answer.Span));
@@ -50,16 +47,17 @@ internal sealed class Streams(Socket listener, CoreHost host, GossipOptions opti
         }
     }
 
-    public void Dispose() => listener.Dispose();
+    public void Dispose() => channel.Dispose();
 
-    private static async Task WriteAsync(Socket connection, ReadOnlyMemory<byte> rest, CancellationToken deadline)
+    private static async Task WriteAsync(Stream connection, ReadOnlyMemory<byte> message, CancellationToken deadline)
     {
-        GossipTelemetry.Sent("tcp", rest.Length);
-        while (!rest.IsEmpty)
-        {
-            rest = rest[await connection.SendAsync(rest, deadline).ConfigureAwait(false)..];
-        }
+        GossipTelemetry.Sent("tcp", message.Length);
+        await connection.WriteAsync(message, deadline).ConfigureAwait(false);
+        await connection.FlushAsync(deadline).ConfigureAwait(false);
     }
+
+    private static bool IsConnectionFailure(Exception error) =>
+        error is IOException or SocketException or ObjectDisposedException or OperationCanceledException;
 
     private void Run(Func<Task> work)
     {
@@ -87,11 +85,12 @@ internal sealed class Streams(Socket listener, CoreHost host, GossipOptions opti
         {
             failure = await exchange(deadline.Token).ConfigureAwait(false);
         }
-        catch (Exception error) when (error is SocketException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception error) when (IsConnectionFailure(error))
         {
             cancellationToken.ThrowIfCancellationRequested();
             failure = host.Stopping.IsCancellationRequested ? "this node is stopped"
-                : deadline.IsCancellationRequested ? $"no answer within {options.Profile.StreamTimeout.TotalSeconds} s" : error.Message;
+                : deadline.IsCancellationRequested ? $"no answer within {options.Profile.StreamTimeout.TotalSeconds} s"
+                : error.GetBaseException().Message;
         }
 
         if (failure is not null)
@@ -108,12 +107,11 @@ internal sealed class Streams(Socket listener, CoreHost host, GossipOptions opti
         {
             try
             {
-                var connection = await listener.AcceptAsync().ConfigureAwait(false);
-                var remote = (IPEndPoint)connection.RemoteEndPoint!;
+                var (connection, remote) = await channel.AcceptAsync(host.Stopping).ConfigureAwait(false);
                 var (source, inbound) = (MemberAddress.From(remote), _inbound.Add(remote.Address, connection));
                 Run(() => TryAsync(source, deadline => ServeAsync(connection, source, inbound, deadline), CancellationToken.None));
             }
-            catch (Exception error) when (error is SocketException or ObjectDisposedException)
+            catch (Exception error) when (IsConnectionFailure(error))
             {
                 // The end; or the peer was gone before it was accepted; or descriptors ran out, which takes a moment to change.
                 await Task.Delay(s_acceptPause, host.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -121,7 +119,7 @@ internal sealed class Streams(Socket listener, CoreHost host, GossipOptions opti
         }
     }
 
-    private async Task<string?> ServeAsync(Socket connection, MemberAddress source, InboundStream inbound, CancellationToken deadline)
+    private async Task<string?> ServeAsync(Stream connection, MemberAddress source, InboundStream inbound, CancellationToken deadline)
     {
         try
         {
@@ -140,12 +138,12 @@ internal sealed class Streams(Socket listener, CoreHost host, GossipOptions opti
         finally
         {
             _inbound.Remove(inbound);
-            connection.Dispose();
+            await connection.DisposeAsync().ConfigureAwait(false);
         }
     }
 
     /// <summary>Memory grows with what has arrived, never with what is announced. <see cref="WireStatus.NeedsMore"/> when the connection ends too soon.</summary>
-    private async Task<(WireStatus Status, ReadOnlyMemory<byte> Message)> ReadAsync(Socket connection, InboundStream? inbound, CancellationToken deadline)
+    private async Task<(WireStatus Status, ReadOnlyMemory<byte> Message)> ReadAsync(Stream connection, InboundStream? inbound, CancellationToken deadline)
     {
         byte[] buffer = [];
         for (int length = 0, tried = 0; length < StreamCodec.MaxSealedBytes;)
@@ -161,12 +159,12 @@ internal sealed class Streams(Socket listener, CoreHost host, GossipOptions opti
                 Array.Resize(ref buffer, size);
             }
 
-            var read = await connection.ReceiveAsync(buffer.AsMemory(length), deadline).ConfigureAwait(false);
+            var read = await connection.ReadAsync(buffer.AsMemory(length), deadline).ConfigureAwait(false);
             GossipTelemetry.Received("tcp", read);
             length += read;
 
             // Doubling between attempts keeps the work linear in the size of a large state.
-            if (read == 0 || length >= tried * 2 || connection.Available == 0)
+            if (read == 0 || length >= tried * 2 || connection is not NetworkStream { DataAvailable: true })
             {
                 tried = length;
                 if (StreamCodec.Open(buffer.AsMemory(0, length), host.Layers, inbound is not null, out var message) is var status && (status != WireStatus.NeedsMore || read == 0))

@@ -3,13 +3,14 @@ using SwarmNet.Gossip.Wire;
 
 namespace SwarmNet.Gossip.Swim;
 
-/// <summary>Says once what is wrong with an address. Sources can be forged, so when 256 things are said, the rest of the hour is silent; then all is forgotten.</summary>
+/// <summary>
+/// Warns once about what is wrong with an address. The source of a packet can be forged, so undecodable packets have a budget of their own,
+/// and cannot crowd out the warnings about streams and members.
+/// </summary>
 internal sealed class Strangers(ILogger logger)
 {
-    private const int Capacity = 256;
-
-    private readonly HashSet<(UInt128 Host, string Subject)> _said = [];
-    private TimeSpan _since;
+    private readonly WarningBudget _packets = new(logger);
+    private readonly WarningBudget _others = new(logger);
 
     public static string Explain(WireStatus status) => status switch
     {
@@ -37,14 +38,16 @@ internal sealed class Strangers(ILogger logger)
         return isNew;
     }
 
-    public bool IsNew(MemberAddress source, string subject, TimeSpan now)
+    public void ReportPacket(MemberAddress source, WireStatus status, TimeSpan now)
     {
-        if (_said.Count == Capacity && now - _since >= TimeSpan.FromHours(1))
+        GossipTelemetry.Dropped(Enum.GetName(status));
+        var reason = Explain(status);
+        if (!_others.HasAdmitted(source.Host, reason) && _packets.Admit(source.Host, reason, now))
         {
-            _said.Clear();
-            _since = now;
+            logger.Stranger(source.ToEndPoint().Address, reason);
         }
-
-        return _said.Count < Capacity && _said.Add((source.Host, subject));
     }
+
+    public bool IsNew(MemberAddress source, string subject, TimeSpan now) =>
+        !_packets.HasAdmitted(source.Host, subject) && _others.Admit(source.Host, subject, now);
 }

@@ -91,7 +91,7 @@ internal sealed class SwimCore
         var hasAnswered = false;
         if (status != WireStatus.Complete || !Handle(message, source, 0, ref hasAnswered))
         {
-            Context.Strangers.Report(source, status == WireStatus.Complete ? WireStatus.Malformed : status, Context.Now);
+            Context.Strangers.ReportPacket(source, status == WireStatus.Complete ? WireStatus.Malformed : status, Context.Now);
         }
     }
 
