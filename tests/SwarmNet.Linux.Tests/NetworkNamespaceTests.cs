@@ -16,12 +16,12 @@ public sealed class NetworkNamespaceTests
     [TearDown]
     public void DeleteFolder()
     {
-        foreach (string file in Directory.GetFiles(_folder))
+        foreach (string file in Directory.GetFiles(_folder, "*", SearchOption.AllDirectories))
         {
             NetworkNamespace.Delete(file);
         }
 
-        Directory.Delete(_folder);
+        Directory.Delete(_folder, recursive: true);
     }
 
     [Test]
@@ -54,6 +54,42 @@ public sealed class NetworkNamespaceTests
         other.Bind(place);
         Assert.That(() => second.Bind(place), Throws.TypeOf<SocketException>().With.Property(nameof(SocketException.SocketErrorCode)).EqualTo(SocketError.AddressAlreadyInUse));
         Assert.That(() => a.CreateSocket(AddressFamily.AppleTalk, type), Throws.TypeOf<ArgumentOutOfRangeException>().With.Message.Contains("OpenSocket"));
+    }
+
+    [Test]
+    public void Create_makes_the_folder()
+    {
+        using NetworkNamespace created = NetworkNamespace.Create(PathOf("run/netns/a"));
+
+        Assert.That(created.Id, Is.Not.EqualTo(NetworkNamespace.HomeId));
+    }
+
+    [Test]
+    public async Task OpenOrCreate_gives_all_callers_one_namespace([Values] bool afterReboot)
+    {
+        if (afterReboot)
+        {
+            await File.WriteAllTextAsync(PathOf("a"), "");
+        }
+
+        ulong[] ids = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() =>
+        {
+            using NetworkNamespace ns = NetworkNamespace.OpenOrCreate(PathOf("a"));
+            return ns.Id;
+        })));
+
+        using NetworkNamespace pinned = NetworkNamespace.Open(PathOf("a"));
+        Assert.That(ids, Is.All.EqualTo(pinned.Id));
+    }
+
+    [Test]
+    public void OpenOrCreate_keeps_a_file_with_content()
+    {
+        File.WriteAllText(PathOf("a"), "data");
+
+        Assert.That(
+            () => NetworkNamespace.OpenOrCreate(PathOf("a")), Throws.TypeOf<LinuxException>().With.Message.Contains("not a network"));
+        Assert.That(File.ReadAllText(PathOf("a")), Is.EqualTo("data"));
     }
 
     [Test]

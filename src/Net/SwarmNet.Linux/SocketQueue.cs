@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Net.Sockets;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Linux;
 
 /// <summary>What waits in a socket.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SocketQueue
 {
     /// <summary>Whether something that was sent is still on its way (SIOCOUTQ, unix(7)): of a unix socket what the other side has not read.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Numerics;
 
 namespace SwarmNet.Linux;
@@ -7,6 +8,7 @@ namespace SwarmNet.Linux;
 /// CRC-32C (Castagnoli, RFC 3720 §12.1), by the processor's instruction where it has one: the check of records on disk. System.IO.Hashing has CRC-32 of
 /// IEEE 802.3 only.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Crc32C
 {
     /// <summary>Continues <paramref name="crc"/> (0 at the start) over <paramref name="data"/>.</summary>

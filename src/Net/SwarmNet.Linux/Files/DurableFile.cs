@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.Extensions.Logging;
 using static Tmds.Linux.LibC;
 
@@ -7,6 +8,7 @@ namespace SwarmNet.Linux;
 /// Files that are replaced whole or not at all, also when the machine dies: written aside, synced, renamed, and the folder synced, for which
 /// .NET has no call (fsync(2) of a folder). And their reading, where the rest can go on without one that is damaged.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class DurableFile
 {
     /// <summary>Readable by its owner alone.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Linux;
 
 /// <summary>Bounds what a folder holds, on XFS and ext4 that are mounted with <c>prjquota</c> (quotactl_fd(2), Linux 5.14).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static unsafe class ProjectQuota
 {
     // The same on all architectures.

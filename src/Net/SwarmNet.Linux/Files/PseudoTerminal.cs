@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net.Sockets;
 using Microsoft.Win32.SafeHandles;
 using Tmds.Linux;
@@ -6,6 +7,7 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.Linux;
 
 /// <summary>The other side of a program's terminal (pty(7)): what is written here it reads as if somebody typed it, and what it shows is read here.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PseudoTerminal : IDisposable
 {
     private readonly SafeFileHandle _master;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Text;
 using Tmds.Linux;
 using static SwarmNet.Linux.LibCExtras;
 using static Tmds.Linux.LibC;
@@ -8,6 +10,7 @@ namespace SwarmNet.Linux;
 /// A file, folder, link or device that is held by a descriptor: everything asked of it and done to it concerns this very one, whatever has its name by now.
 /// Errors are <see cref="LinuxException"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed unsafe class ScopedFile : IDisposable
 {
     private const int MaxAttributeBytes = 64 << 10; // linux/limits.h

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
@@ -9,6 +10,7 @@ namespace SwarmNet.Linux;
 /// this is (openat2(2)), so that no link and no <c>..</c> leads anywhere else.
 /// </summary>
 /// <param name="root">The root, or any folder; disposed with this.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed unsafe class ScopedTree(FileDescriptor root) : IDisposable
 {
     // A lookup of ".." fails when something is renamed at that moment.

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Tmds.Linux;
 using static SwarmNet.Linux.LibCExtras;
@@ -6,6 +7,7 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.Linux;
 
 /// <summary>Files with holes: ranges that read as zeros and take no room on the disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static unsafe class SparseFile
 {
     /// <summary>Frees the disk blocks of a range, in bytes; the file keeps its size. False where the file system cannot.</summary>

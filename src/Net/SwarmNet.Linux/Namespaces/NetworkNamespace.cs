@@ -37,13 +37,15 @@ public sealed partial class NetworkNamespace : IDisposable
     public FileDescriptor Descriptor => _fd;
 
     /// <summary>
-    /// Makes a new namespace and pins it by a bind mount on <paramref name="path"/> (created as an empty file; the folder must exist).
+    /// Makes a new namespace and pins it by a bind mount on <paramref name="path"/> (created as an empty file, with its folder).
     /// Throws <see cref="LinuxException"/> with EEXIST when the file is already there.
     /// </summary>
     /// <param name="path">For example <c>/run/netns/a</c>.</param>
     /// <param name="loopbackUp">Brings <c>lo</c> up, without which 127.0.0.1 does not answer.</param>
     public static unsafe NetworkNamespace Create(string path, bool loopbackUp = true)
     {
+        CreateFolderOf(path);
+
         // Not open(O_EXCL): that one follows a namespace mounted here and succeeds (seen on Linux 6.18).
         FileNodes.Make(path, S_IFREG);
 
@@ -72,6 +74,32 @@ public sealed partial class NetworkNamespace : IDisposable
             _ = unlink(name);
             throw;
         }
+    }
+
+    /// <summary>
+    /// Opens the namespace that is pinned at <paramref name="path"/>, or creates it: for programs that restart. An empty file that a reboot
+    /// or a crash left there is replaced. Concurrent callers, also in other processes, get the same namespace.
+    /// </summary>
+    /// <param name="path">For example <c>/run/netns/a</c>.</param>
+    /// <param name="loopbackUp">Brings <c>lo</c> up in a new namespace.</param>
+    /// <exception cref="LinuxException">Something else is at that path, or the caller lacks CAP_SYS_ADMIN.</exception>
+    public static NetworkNamespace OpenOrCreate(string path, bool loopbackUp = true)
+    {
+        using FolderLock held = new(CreateFolderOf(path));
+        if (System.IO.Path.Exists(path))
+        {
+            try
+            {
+                return Open(path);
+            }
+            catch (LinuxException error) when (error.Errno == Errno.EINVAL && new FileInfo(path) is { Exists: true, Length: 0 })
+            {
+                // Fails with EBUSY if this is the pin of another kind of namespace.
+                File.Delete(path);
+            }
+        }
+
+        return Create(path, loopbackUp);
     }
 
     /// <summary>Makes a new namespace that ends with this object and the sockets made in it, or with the process. Its <c>lo</c> is down.</summary>
@@ -227,6 +255,25 @@ public sealed partial class NetworkNamespace : IDisposable
 
     internal static string SysctlPath(string name) =>
         "/proc/sys/" + (name.Contains('/', StringComparison.Ordinal) ? name : name.Replace('.', '/'));
+
+    private static string CreateFolderOf(string path)
+    {
+        string folder = System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) ?? "/";
+        try
+        {
+            return Directory.CreateDirectory(folder).FullName;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new LinuxException($"create the folder {folder}", error switch
+            {
+                UnauthorizedAccessException => Errno.EACCES,
+                DirectoryNotFoundException => Errno.ENOTDIR,
+                { HResult: > 0 } => (Errno)error.HResult,
+                _ => Errno.EIO,
+            });
+        }
+    }
 
     private static unsafe Errno WriteFile(byte[] path, byte[] value)
     {

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Linux;
 
 /// <summary>The two ends of a pipe(2), both close-on-exec.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PipeEnds(FileDescriptor Read, FileDescriptor Write)
 {
     /// <summary>Makes a pipe; the caller owns both ends.</summary>

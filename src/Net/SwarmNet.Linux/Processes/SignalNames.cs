@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Globalization;
 
 namespace SwarmNet.Linux;
 
 /// <summary>Linux signal numbers by name (<c>signal(7)</c>; x86 and ARM numbers, which are the same).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SignalNames
 {
     private const int FirstRealTime = 34;

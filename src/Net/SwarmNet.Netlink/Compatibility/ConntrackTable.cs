@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace SwarmNet.Netlink.Conntrack;
 
 /// <summary>The flows that a namespace tracks, over a NETLINK_NETFILTER socket that the caller owns.</summary>
 [Obsolete("Use ConntrackSocket.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ConntrackTable
 {
     /// <inheritdoc cref="ConntrackSocket.GetCount"/>

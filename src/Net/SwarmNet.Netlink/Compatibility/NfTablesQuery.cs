@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace SwarmNet.Netlink.NfTables;
 
 /// <summary>Reads nf_tables objects over a NETLINK_NETFILTER socket that the caller owns.</summary>
 [Obsolete("Use NfTablesSocket.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NfTablesQuery
 {
     /// <summary>Whether the table exists.</summary>

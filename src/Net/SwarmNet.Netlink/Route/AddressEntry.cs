@@ -24,8 +24,14 @@ public sealed record AddressEntry
     /// <summary>RT_SCOPE_*: 0 = universe, 253 = link, 254 = host.</summary>
     public byte Scope { get; init; }
 
+    /// <summary><see cref="Scope"/> as an enumeration.</summary>
+    public AddressScope AddressScope { get => (AddressScope)Scope; init => Scope = (byte)value; }
+
     /// <summary>IFA_F_*: NODAD 0x02, PERMANENT 0x80, NOPREFIXROUTE 0x200 …</summary>
     public uint Flags { get; init; }
+
+    /// <summary><see cref="Flags"/> as an enumeration.</summary>
+    public AddressFlags AddressFlags { get => (AddressFlags)Flags; init => Flags = (uint)value; }
 
     /// <summary>IPv4: the broadcast address of its network, or null.</summary>
     public IPAddress? Broadcast { get; init; }

@@ -44,8 +44,14 @@ public sealed record LinkEntry
     /// <summary>IFF_* flags.</summary>
     public uint Flags { get; init; }
 
+    /// <summary><see cref="Flags"/> as an enumeration.</summary>
+    public LinkFlags LinkFlags { get => (LinkFlags)Flags; init => Flags = (uint)value; }
+
     /// <summary>IF_OPER_*: 2 down, 6 up, 0 unknown.</summary>
     public byte OperationalState { get; init; }
+
+    /// <summary><see cref="OperationalState"/> as an enumeration.</summary>
+    public LinkOperState OperState { get => (LinkOperState)OperationalState; init => OperationalState = (byte)value; }
 
     /// <summary>Settings of a vxlan device, or null.</summary>
     public VxlanInfo? Vxlan { get; init; }

@@ -42,6 +42,9 @@ public sealed record NextHopEntry
     /// <summary>RTPROT_*, who made it; 0 = not said.</summary>
     public byte Protocol { get; init; }
 
+    /// <summary><see cref="Protocol"/> as an enumeration.</summary>
+    public RouteProtocol RouteProtocol { get => (RouteProtocol)Protocol; init => Protocol = (byte)value; }
+
     /// <summary>NHA_* attributes without a property: encapsulation, those of later kernels.</summary>
     public ValueList<RawAttribute> Other { get; init; }
 

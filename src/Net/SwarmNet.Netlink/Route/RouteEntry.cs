@@ -51,11 +51,20 @@ public sealed record RouteEntry
     /// <summary>RTPROT_*: 2 kernel, 3 boot, 4 static.</summary>
     public byte Protocol { get; init; } = 3;
 
+    /// <summary><see cref="Protocol"/> as an enumeration.</summary>
+    public RouteProtocol RouteProtocol { get => (RouteProtocol)Protocol; init => Protocol = (byte)value; }
+
     /// <summary>RT_SCOPE_*; null: as ip-route(8) chooses, which is link for an IPv4 route without a gateway.</summary>
     public byte? Scope { get; init; }
 
+    /// <summary><see cref="Scope"/> as an enumeration.</summary>
+    public AddressScope? RouteScope { get => (AddressScope?)Scope; init => Scope = (byte?)value; }
+
     /// <summary>RTN_*: 1 unicast, 2 local, 6 blackhole, 7 unreachable.</summary>
     public byte Type { get; init; } = RTN_UNICAST;
+
+    /// <summary><see cref="Type"/> as an enumeration.</summary>
+    public RouteType RouteType { get => (RouteType)Type; init => Type = (byte)value; }
 
     /// <summary>Pretend that the gateway is reachable on the link.</summary>
     public bool OnLink { get; init; }

@@ -70,6 +70,9 @@ public sealed record RuleEntry
     /// <summary>RTPROT_*, who made it: 0 not said, 2 kernel.</summary>
     public byte Protocol { get; init; }
 
+    /// <summary><see cref="Protocol"/> as an enumeration.</summary>
+    public RouteProtocol RouteProtocol { get => (RouteProtocol)Protocol; init => Protocol = (byte)value; }
+
     /// <summary>FRA_* attributes without a property: realms, tunnel id, flow label, masks of ports, those of later kernels. They narrow the rule as the others do.</summary>
     public ValueList<RawAttribute> Other { get; init; }
 

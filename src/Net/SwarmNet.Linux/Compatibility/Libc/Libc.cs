@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace SwarmNet.Linux;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace SwarmNet.Linux;
 /// error, which <see cref="LinuxException.LastErrno"/> reads. Calls return what C returns (-1 = failed).
 /// </summary>
 [Obsolete("Use Tmds.Linux.LibC and LibCExtras.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static unsafe partial class Libc
 {
     private const string libc = "libc";
