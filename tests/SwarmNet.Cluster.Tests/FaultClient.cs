@@ -24,6 +24,9 @@ internal sealed class FaultClient : IDisposable
         _byManager = new int[_managers.Count];
     }
 
+    /// <summary>Between an acknowledged write and the next one.</summary>
+    public int PauseMs { get; init; } = 20;
+
     /// <summary>Names of configs (<c>config-...</c>) and services (<c>service-...</c>) that a manager said it had created.</summary>
     public IReadOnlyList<string> Acknowledged
     {
@@ -75,7 +78,7 @@ internal sealed class FaultClient : IDisposable
                 Violation($"{name} was answered with {status} by manager {manager + 1}");
             }
 
-            await Task.Delay(status == 201 ? 20 : 100, CancellationToken.None);
+            await Task.Delay(status == 201 ? PauseMs : 100, CancellationToken.None);
         }
     }
 
