@@ -29,7 +29,8 @@ public sealed class HealthMonitorTests
         Assert.That(
             (settings.Interval, settings.Timeout, settings.StartPeriod, settings.StartInterval, settings.Retries),
             Is.EqualTo((TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(4), 5)));
-        Assert.That(HealthSettings.Of(null, new ImageHealthcheck { Test = ["CMD", "a"], Interval = long.MaxValue })!.Interval.Days, Is.EqualTo(49));
+        var endless = new ImageHealthcheck { Test = ["CMD", "a"], Interval = long.MaxValue };
+        Assert.That(HealthSettings.Of(null, endless)!.Interval.Days, Is.EqualTo(49));
         Assert.That(HealthSettings.Of(new HealthConfig { Test = { "NONE" } }, new ImageHealthcheck { Test = ["CMD", "a"] }), Is.Null);
     }
 

@@ -26,10 +26,13 @@ public sealed class ManagerWatchTests
             LostHosts = () => [.. lost.Split(' ').Select(IPAddress.Parse)],
         };
 
-        var watch = new ManagerWatch(options, managers).UntilLostAsync(own, _ => Task.FromResult(++asked > 0 && answers), cancellationToken);
+        var watch = new ManagerWatch(options, managers)
+            .UntilLostAsync(own, _ => Task.FromResult(++asked > 0 && answers), cancellationToken);
         var end = time.GetUtcNow().AddSeconds(5);
         await time.AdvanceUntilAsync(
-            () => time.GetUtcNow() >= end && asked >= questions && (watch.IsCompleted || !isLeft), TimeSpan.FromHours(1), cancellationToken);
+            () => time.GetUtcNow() >= end && asked >= questions && (watch.IsCompleted || !isLeft),
+            TimeSpan.FromHours(1),
+            cancellationToken);
 
         Assert.That((asked, watch.IsCompletedSuccessfully), Is.EqualTo((questions, isLeft)));
     }

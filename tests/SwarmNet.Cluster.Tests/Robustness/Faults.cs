@@ -48,7 +48,8 @@ internal sealed class Faults(LabHarness lab, Workload workload, Random random)
         var since = Workload.Now;
         await PowerOffAsync(leader);
         await LabHarness.UntilAsync(
-            async () => (await workload.Writer.ReadAsync(other, $"/nodes/{leader}")).Contains("\"down\"", StringComparison.Ordinal), "it is down");
+            async () => (await workload.Writer.ReadAsync(other, $"/nodes/{leader}")).Contains("\"down\"", StringComparison.Ordinal),
+            "it is down");
         var down = Workload.Now - since;
         await LabHarness.UntilAsync(async () => await WebTasksAsync(other, null) == Workload.WebTasks, "its tasks run elsewhere");
         var replaced = Workload.Now - since;
@@ -58,7 +59,8 @@ internal sealed class Faults(LabHarness lab, Workload workload, Random random)
         await Task.Delay(TimeSpan.FromSeconds(5));
         var failed = workload.FailedSeconds(since, leader);
         await lab.StartAsync(leader);
-        return $"{leader} was down after {down:F1} s, its {lost} tasks ran elsewhere after {replaced:F1} s, requests failed for {failed:F1} s";
+        return $"{leader} was down after {down:F1} s, its {lost} tasks ran elsewhere after {replaced:F1} s, "
+            + $"requests failed for {failed:F1} s";
     }
 
     private async Task<string> BlackOutAsync()
@@ -89,7 +91,8 @@ internal sealed class Faults(LabHarness lab, Workload workload, Random random)
     {
         var (filler, manager) = (Path.Combine(workload.SmallDisk, "filler"), Other(Workload.DbHost));
         await CommandResult.RunAsync("sh", ["-c", $"cat /dev/zero >{filler}"]);
-        await LabHarness.UntilAsync(async () => (await lab.SwarmAsync(manager, "service", "update", "-d", "--force", "db")).ExitCode == 0, "an update");
+        await LabHarness.UntilAsync(
+            async () => (await lab.SwarmAsync(manager, "service", "update", "-d", "--force", "db")).ExitCode == 0, "an update");
         await LabHarness.UntilAsync(
             async () => (await lab.SwarmAsync(manager, "why", Workload.DbHost)).Output.Contains("is full", StringComparison.Ordinal),
             "why tells of the full disk",
@@ -110,7 +113,8 @@ internal sealed class Faults(LabHarness lab, Workload workload, Random random)
     private async Task<int> WebTasksAsync(int manager, string? host)
     {
         var filter = $$"""{"service":["web"],"desired-state":["running"]{{(host is null ? "" : $",\"node\":[\"{host}\"]")}} }""";
-        return (await workload.Writer.ReadAsync(manager, $"/tasks?filters={Uri.EscapeDataString(filter)}")).AsSpan().Count("\"State\":\"running\"");
+        var tasks = await workload.Writer.ReadAsync(manager, $"/tasks?filters={Uri.EscapeDataString(filter)}");
+        return tasks.AsSpan().Count("\"State\":\"running\"");
     }
 
     private async Task<int> OutagesAsync()

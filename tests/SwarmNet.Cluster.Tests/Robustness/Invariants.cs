@@ -33,15 +33,16 @@ internal sealed class Invariants(LabHarness lab, Workload workload)
         .Where(attachment => network is null || $"{attachment!["Network"]!["Spec"]!["Name"]}" == network)
         .SelectMany(attachment => attachment!["Addresses"]!.AsArray()).Select(address => $"{address}".Split('/')[0]);
 
-    private static string? Differ(string what, IEnumerable<string> found, IEnumerable<string> expected) => found.ToHashSet().SetEquals(expected)
-        ? null
+    private static string? Differ(string what, IEnumerable<string> found, IEnumerable<string> expected) =>
+        found.ToHashSet().SetEquals(expected) ? null
         : $"{what}: {string.Join(' ', found.Distinct())} instead of {string.Join(' ', expected)}";
 
     /// <summary>The first of the conditions that a swarm reaches in time, and has not reached yet; null when it is whole.</summary>
     private async Task<string?> ViolationAsync()
     {
         var nodes = await ListAsync(0, "/nodes");
-        if (nodes.Count(node => $"{node["Status"]!["State"]} {node["ManagerStatus"]?["Reachability"]}" == "ready reachable") < Workload.Hosts.Length)
+        var ready = nodes.Count(node => $"{node["Status"]!["State"]} {node["ManagerStatus"]?["Reachability"]}" == "ready reachable");
+        if (ready < Workload.Hosts.Length)
         {
             return "a node is not ready and reachable";
         }

@@ -66,7 +66,8 @@ public sealed class TaskFenceTests
 
         public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-        public Task<int> WaitAsync(CancellationToken cancellationToken) => new TaskCompletionSource<int>().Task.WaitAsync(cancellationToken);
+        public Task<int> WaitAsync(CancellationToken cancellationToken) =>
+            new TaskCompletionSource<int>().Task.WaitAsync(cancellationToken);
 
         public Task ShutdownAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

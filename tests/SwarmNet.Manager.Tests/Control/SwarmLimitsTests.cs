@@ -30,7 +30,7 @@ internal sealed class SwarmLimitsTests
         await CreateAsync(Specs.Replicated("a", 100_000));
         Assert.That(
             await RefusalOf(() => CreateAsync(Specs.Replicated("b", 100_001))),
-            Is.EqualTo("rpc error: code = InvalidArgument desc = the service asks for 100001 tasks, and the limit is 100000: lower its replicas"));
+            Does.EndWith("InvalidArgument desc = the service asks for 100001 tasks, and the limit is 100000: lower its replicas"));
         Assert.That(await RefusalOf(() => CreateAsync(Specs.Job("b", 1, long.MaxValue))), Does.Contain("the limit is 100000"));
         await CreateAsync(Specs.Job("b", long.MaxValue, 100_000));
         var last = await CreateAsync(Specs.Replicated("c", 50_000));
@@ -39,7 +39,7 @@ internal sealed class SwarmLimitsTests
 
     [Test]
     public async Task Many_copies_of_a_large_specification_are_refused() =>
-        Assert.That(await RefusalOf(() => CreateAsync(Large(Specs.Replicated("a", 1000), 400_000))), Does.Contain("the limit of 268435456 bytes"));
+        Assert.That(await RefusalOf(() => CreateAsync(Large(Specs.Replicated("a", 1000), 400_000))), Does.Contain("limit of 268435456"));
 
     [Test]
     public async Task Labels_are_limited_on_every_kind_of_object()

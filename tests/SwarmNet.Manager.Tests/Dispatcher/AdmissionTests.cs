@@ -92,11 +92,12 @@ public sealed class AdmissionTests
             node.Id == "lost" || (node.Id == "flaky" && ++flakyChecks == 1) ? new() { Fault = "closed", IsHeld = true } : new());
         using var term = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = new Admissions(manager.Store, () => trial, time, NullLogger.Instance).RecheckAsync(term.Token);
-        await time.AdvanceUntilAsync(() => manager.Store.View.Nodes.Get("lost")!.Admission is not null, TimeSpan.FromHours(1), cancellationToken);
+        await time.AdvanceUntilAsync(
+            () => manager.Store.View.Nodes.Get("lost")!.Admission is not null, TimeSpan.FromHours(1), cancellationToken);
         await term.CancelAsync();
         await running;
         Assert.That(
-            manager.Store.View.Nodes.All.SelectMany(NodeConditions.Of, (node, condition) => $"{node.Id} {condition} {node.Admission.IsHeld}"),
+            manager.Store.View.Nodes.All.SelectMany(NodeConditions.Of, (node, name) => $"{node.Id} {name} {node.Admission.IsHeld}"),
             Is.EqualTo(new[] { "lost OverlayBroken True" }));
     }
 

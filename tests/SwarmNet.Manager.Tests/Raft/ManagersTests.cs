@@ -115,7 +115,8 @@ public sealed class ManagersTests
         await store.UpdateAsync(
             transaction =>
             {
-                foreach (var node in transaction.View.Nodes.All.Where(IsNewcomer).Where(node => node.ManagerStatus.Reachability == Reachability.Unknown))
+                var newcomers = transaction.View.Nodes.All.Where(IsNewcomer);
+                foreach (var node in newcomers.Where(node => node.ManagerStatus.Reachability == Reachability.Unknown))
                 {
                     transaction.Update(new Node(node) { ManagerStatus = null });
                 }

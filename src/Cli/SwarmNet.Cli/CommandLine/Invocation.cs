@@ -14,7 +14,8 @@ internal sealed record Invocation(CliContext Context, Command Command, string Pa
     /// Standard output. What the user's own template yields is not escaped when a program reads it, nor when the template has escape
     /// sequences itself.
     /// </summary>
-    public TextWriter Out => Flags.Changed("format") && Flags.Text("format") is var format && format.Contains("{{", StringComparison.Ordinal)
+    public TextWriter Out =>
+        Flags.Changed("format") && Flags.Text("format") is var format && format.Contains("{{", StringComparison.Ordinal)
         && (!Context.OutputIsTerminal || s_escapes.Any(escape => format.Contains(escape, StringComparison.OrdinalIgnoreCase)))
         ? Context.RawOut
         : Context.Out;

@@ -53,7 +53,7 @@ public abstract class ManagerFeature
     public virtual TimeSpan TimeBeforeSignal(SwarmTask task) => TimeSpan.Zero;
 
     /// <summary>
-    /// The time before which no other task may start in the slot of this unfinished one, whatever became of its node; null for no such time.
+    /// The time before which no other task may start in the slot of this unfinished one, whatever became of its node; or null.
     /// </summary>
     public virtual DateTimeOffset? HoldsSlotUntil(StoreView view, SwarmTask task, DateTimeOffset now) => null;
 

@@ -233,7 +233,9 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     {
         var stored = _tasks.GetValueOrDefault(id);
         var records = stored is null ? [] : Records(stored);
-        return stored is { Task: not null, Status: not null } ? records : records.Prepend(new TaskLogRecord(TaskLogKind.Removed, id, []).ToArray());
+        return stored is { Task: not null, Status: not null }
+            ? records
+            : records.Prepend(new TaskLogRecord(TaskLogKind.Removed, id, []).ToArray());
     }
 
     private IOException? TryAppend(IEnumerable<byte[]> records)

@@ -209,7 +209,8 @@ internal sealed partial class TaskManager : IAsyncDisposable
         {
             throw;
         }
-        catch (Exception e) when (e is TaskException { IsTemporary: true } || (step is TaskStep.Wait or TaskStep.Shutdown && _controller.IsAlive))
+        catch (Exception e) when (e is TaskException { IsTemporary: true }
+            || (step is TaskStep.Wait or TaskStep.Shutdown && _controller.IsAlive))
         {
             await NoteRetryAsync(taskId, step, e);
             return null;
@@ -236,7 +237,9 @@ internal sealed partial class TaskManager : IAsyncDisposable
             LogNotStopped(taskId, failure.Message);
         }
 
-        await _publish(taskId, new TaskStatus(_status) { Details = new TaskDetails { Obstacle = failure.Message }.Limited() });
+        // Kept, because every new session reports the status again, and the obstacle holds the task's replacement back.
+        _status = new TaskStatus(_status) { Details = new TaskDetails { Obstacle = failure.Message }.Limited() };
+        await _publish(taskId, _status);
     }
 
     private async Task MoveToAsync(SwarmTask task, TaskStatus next)

@@ -102,7 +102,8 @@ public sealed partial class ControlApi
                 await changes.Events.ReadAsync(waiting.Token);
             }
         }
-        catch (Exception end) when (end is ChannelClosedException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception end) when (end is ChannelClosedException or OperationCanceledException
+            && !cancellationToken.IsCancellationRequested)
         {
             // It is still a member, which the removal says.
         }

@@ -16,7 +16,7 @@ internal static class SwarmLimits
     /// <summary>Tasks that all services want together.</summary>
     public const ulong MaxSwarmTasks = 250_000;
 
-    /// <summary>Every task holds a copy of its service's specification and of its networks. This bounds the copies of one service.</summary>
+    /// <summary>All copies of one service's specification and networks, of which every task holds one.</summary>
     public const ulong MaxServiceTaskBytes = 256 << 20;
 
     /// <summary>One such copy, which must fit an entry of the log together with the task's status.</summary>
@@ -85,7 +85,8 @@ internal static class SwarmLimits
         }
 
         if (tasks > oldTasks
-            && view.Services.All.Sum(service => (long)Math.Min(Tasks(view, service.Spec), MaxServiceTasks)) is > (long)MaxSwarmTasks and var all)
+            && view.Services.All.Sum(service => (long)Math.Min(Tasks(view, service.Spec), MaxServiceTasks))
+                is > (long)MaxSwarmTasks and var all)
         {
             throw Refuse.Invalid($"the swarm's services would ask for {all} tasks, and the limit is {MaxSwarmTasks}: scale some down");
         }

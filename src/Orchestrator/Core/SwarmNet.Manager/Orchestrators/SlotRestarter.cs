@@ -55,7 +55,8 @@ internal static class SlotRestarter
             }
 
             // One that failed while it waited for its own delay: that delay first.
-            if (lost is { DesiredState: TaskState.Ready } && lost.IsFinished() && StartsAt(view, slot, lost, now) is var start && start > now)
+            if (lost is { DesiredState: TaskState.Ready } && lost.IsFinished()
+                && StartsAt(view, slot, lost, now) is var start && start > now)
             {
                 plan.LookAgain(start);
                 isCovered = true;

@@ -13,7 +13,10 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
     public static IEnumerable<NodeRefusal> Unavailable(SwarmTask _, NodeInfo node) =>
         node.Node.Description?.IsShuttingDown == true ? [new("a node that is ready", "shut down", "start its host again")]
         : node.Node.Status?.State == NodeState.Ready && NodeConditions.Obstacle(node.Node) is { } obstacle
-        ? [new(AdmissionRules.IsCutOff(node.Node) ? "a node that carries traffic" : "a node with free disk space", obstacle, "see `swarm why NODE`")]
+        ? [new(
+            AdmissionRules.IsCutOff(node.Node) ? "a node that carries traffic" : "a node with free disk space",
+            obstacle,
+            "see `swarm why NODE`")]
         : node.Node.Status?.State == NodeState.Ready
         ? [new("an active node", $"availability {Wording.Of(node.Node.Spec.Availability)}", "`swarm node update --availability active NODE`")]
         : [new("a node that is ready", Wording.Of(node.Node.Status?.State ?? default), "see `swarm why NODE`")];

@@ -34,7 +34,7 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
 
         if (Interlocked.Exchange(ref _isFull, isFull) != isFull)
         {
-            changed(isFull ? $"the disk of {folder} is full or cannot be written; make room there, for example with `swarm image prune`" : "");
+            changed(isFull ? $"the disk of {folder} is full or cannot be written; make room there, such as with `swarm image prune`" : "");
         }
     }
 }

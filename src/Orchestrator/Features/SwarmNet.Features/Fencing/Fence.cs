@@ -6,7 +6,7 @@ namespace SwarmNet.Features.Fencing;
 /// <summary>The one rule on which a task's node and the leader must agree.</summary>
 internal static class Fence
 {
-    /// <summary>After how much silence the task is stopped: never before its node has missed three heartbeats. Null without the label.</summary>
+    /// <summary>The silence after which the task is stopped, at least three heartbeats. Null without the label.</summary>
     public static TimeSpan? Of(SwarmTask task, TimeSpan heartbeatPeriod) =>
         KnownLabels.FenceAfter.ReadOrDefault(task.Spec?.Container?.Labels) is not { } asked ? null
         : asked > 3 * heartbeatPeriod ? asked : 3 * heartbeatPeriod;

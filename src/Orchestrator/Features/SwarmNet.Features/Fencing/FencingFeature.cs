@@ -4,7 +4,7 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Fencing;
 
-/// <summary>The leader's half of <c>swarmnet.fence-after</c>: a task is replaced when it has ended, or its node must have stopped it.</summary>
+/// <summary>The leader's half of <c>swarmnet.fence-after</c>: no replacement starts while the task may still run.</summary>
 internal sealed class FencingFeature : ManagerFeature
 {
     // For the node's timer, the default drain, and a deposed leader that still answered heartbeats.
