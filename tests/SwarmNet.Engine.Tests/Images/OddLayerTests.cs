@@ -162,6 +162,15 @@ public sealed class OddLayerTests
     }
 
     [Test]
+    public async Task An_image_may_have_no_layers()
+    {
+        var tar = new RawTar().File("c", """{"rootfs":{"type":"layers","diff_ids":null}}""")
+            .File("manifest.json", """[{"Config":"c","RepoTags":null,"Layers":null}]""");
+        var loaded = await _store.LoadAsync(new MemoryStream(tar.ToArray()), default);
+        Assert.That(Describe(await ExportAsync(_store.Inspect(loaded[0].Id))), Is.Empty);
+    }
+
+    [Test]
     public void A_gzip_stream_may_have_several_members_but_must_be_complete()
     {
         var member = TarBuilder.Gzip(s_lower);

@@ -115,6 +115,33 @@ internal sealed class ContainerFileTests : EmbeddedRuntime
 
     [Test]
     [CancelAfter(90_000)]
+    public async Task A_commit_takes_a_configuration_and_system_prune_cleans_up_after_it()
+    {
+        await DockerAsync("create", "--name", "first", "-e", "A=1", "box:1", "x");
+        await DockerAsync("commit", "-c", "ENV A=2$A", "first", "made:1");
+        await DockerAsync("create", "--name", "second", "made:1");
+        var answer = await Engine.SendAsync("POST", "/v1.47/commit?container=second&repo=made:1", """{"Labels":{"given":"yes"}}""");
+        Assert.That(answer.Status, Is.EqualTo(201), answer.Body);
+        Assert.That(
+            await DockerAsync("inspect", "-f", "{{.Config.Cmd}} {{.Config.Labels}} {{.Config.Env}}", "made:1"),
+            Does.StartWith("[x] map[from:image given:yes] [").And.Contain("A=21").And.Not.Contain("A=1"));
+        Assert.That((await DockerAsync("images", "-q")).Split('\n'), Has.Length.EqualTo(3), "the untagged parent is hidden");
+
+        foreach (var tag in new[] { "box:0", "box:2" })
+        {
+            await DockerAsync("tag", "box:1", tag);
+        }
+
+        await DockerAsync("rm", "second");
+        await DockerAsync("image", "prune", "-af");
+        Assert.That(await DockerAsync("images", "-a", "--format", "{{.Repository}}:{{.Tag}}"), Is.EqualTo("box:1\n"));
+        await DockerAsync("system", "prune", "-af", "--filter", "until=0s");
+        Assert.That(await DockerAsync("images", "-aq"), Is.Empty);
+        Assert.That((await Engine.SendAsync("POST", "/v1.47/build/prune")).Body, Does.Contain("\"SpaceReclaimed\":0"));
+    }
+
+    [Test]
+    [CancelAfter(90_000)]
     public async Task An_exported_file_system_has_nothing_that_is_mounted_in_it()
     {
         await StartBoxAsync("echo text >/file; echo secret >/data/kept", "-v", "vol:/data");

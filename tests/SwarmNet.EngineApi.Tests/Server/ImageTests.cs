@@ -68,6 +68,53 @@ internal sealed class ImageTests
         Assert.That(JsonDocument.Parse(body).RootElement.GetArrayLength(), Is.EqualTo(count));
     }
 
+    [TestCase("app", "app:1 app:2")]
+    [TestCase("app:[2-9]", "app:2")]
+    [TestCase("app*", "app:1 app:2")]
+    [TestCase("a?p*/*", "app/sub:1 app:5000/sub:1")]
+    [TestCase("*:1", "app:1 other:1")]
+    public async Task A_reference_filter_lists_only_the_matching_tags(string pattern, string tags)
+    {
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Images = store });
+        var id = await ImportAsync(engine, "fromSrc=-&repo=other:1");
+        foreach (var tag in new[] { "app:1", "app:2", "app/sub:1", "app:5000/sub:1" })
+        {
+            await store.TagAsync(id, tag, default);
+        }
+
+        var answer = await engine.SendAsync("GET", "/v1.47/images/json?filters=" + Uri.EscapeDataString($$"""{"reference":["{{pattern}}"]}"""));
+        var listed = JsonElement.Parse(answer.Body)[0].GetProperty("RepoTags").EnumerateArray().Select(tag => tag.GetString());
+        Assert.That(listed, Is.EquivalentTo(tags.Split(' ')));
+    }
+
+    [Test]
+    public async Task The_earliest_of_several_times_counts_and_is_exclusive()
+    {
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Images = store });
+        var images = new List<ImageRecord>();
+        for (var i = 0; i < 4; i++)
+        {
+            images.Add(await store.ImportAsync(new MemoryStream(), "empty", $"{i}", [], null, default));
+        }
+
+        var filters = $$"""{"since":["empty:0"],"until":["{{images[3].Config.Created:O}}","{{images[2].Config.Created:O}}"]}""";
+        var listed = JsonElement.Parse((await engine.SendAsync("GET", "/v1.47/images/json?filters=" + Uri.EscapeDataString(filters))).Body);
+        Assert.That(listed.EnumerateArray().Select(image => image.GetProperty("Id").GetString()), Is.EqualTo(new[] { images[1].Id }));
+    }
+
+    [TestCase("LINUX/aarch64/v8", 200, "sha256:")]
+    [TestCase("/", 400, "is an invalid OS component")]
+    [TestCase("macos/arm64", 400, "operating system is not supported")]
+    [TestCase("nintendo64", 400, "unknown operating system or architecture")]
+    public async Task An_import_may_name_a_platform(string platform, int status, string text)
+    {
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Images = store });
+        var answer = await engine.SendAsync("POST", "/v1.47/images/create?fromSrc=-&platform=" + platform, "", "application/x-tar");
+        Assert.That(answer.Status, Is.EqualTo(status));
+        Assert.That(answer.Body, Does.Contain(text));
+        Assert.That(store.List().Select(image => (image.Config.Architecture, image.Config.Variant)), Is.All.EqualTo(("arm64", "v8")));
+    }
+
     [Test]
     public async Task An_image_in_use_is_not_removed()
     {
@@ -81,9 +128,14 @@ internal sealed class ImageTests
             State = ContainerState.Running,
         };
         await using var busy = await TestEngine.StartAsync(null, options => options with { Images = store, Containers = new FakeContainers(user) });
-        var (status, body, _) = await busy.SendAsync("DELETE", "/v1.47/images/made:1?force=1");
+        var (status, body, _) = await busy.SendAsync("DELETE", "/v1.47/images/made:1");
         Assert.That(status, Is.EqualTo(409), body);
         Assert.That(body, Does.Contain("container dddddddddddd is using its referenced image"));
+        Assert.That((await busy.SendAsync("DELETE", $"/v1.47/images/{id}?force=1")).Body, Does.Contain("(cannot be forced)"));
+
+        store.IsInUse = _ => true;
+        Assert.That((await busy.SendAsync("DELETE", "/v1.47/images/made:1?force=1")).Body, Is.EqualTo("[{\"Untagged\":\"made:1\"}]\n"));
+        Assert.That((await busy.SendAsync("GET", "/v1.41/images/json")).Body, Does.Contain(id).And.Contain("<none>:<none>"));
     }
 
     [Test]

@@ -20,6 +20,9 @@ public sealed record EngineInfo
     /// <summary>Engine labels, <c>name=value</c>, which may change.</summary>
     public Func<IReadOnlyList<string>> Labels { get; init; } = () => [];
 
+    /// <summary>Whether debug logging is on, which may change.</summary>
+    public Func<bool> IsDebug { get; init; } = () => false;
+
     /// <summary>What the node has beside processors and memory.</summary>
     public IReadOnlyList<GenericResource> GenericResources { get; init; } = [];
 

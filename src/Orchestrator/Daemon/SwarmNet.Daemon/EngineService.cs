@@ -142,6 +142,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             RuntimeName = runtimeName,
             RuntimePath = runtimePath,
             Labels = () => [.. current.Labels.Select(label => $"{label.Key}={label.Value}")],
+            IsDebug = () => current.MinLogLevel <= LogLevel.Debug,
             GenericResources = Options.GenericResources,
             LogDrivers = [Options.LogDriver.Name, .. LogDriverOptions.Drivers.Where(name => name != Options.LogDriver.Name)],
             SecurityOptions = HostConfinement.Current.SecurityOptions,

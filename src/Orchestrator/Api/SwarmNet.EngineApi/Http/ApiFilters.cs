@@ -12,6 +12,9 @@ internal sealed class ApiFilters
 {
     private readonly SortedDictionary<string, List<string>> entries = new(StringComparer.Ordinal);
 
+    /// <summary>Matches the values that are patterns.</summary>
+    public FilterPatterns Patterns { get; } = new();
+
     /// <summary>Parses the parameter. Throws <see cref="ApiException"/> with Go's sentence.</summary>
     public static ApiFilters Parse(string text)
     {
@@ -77,17 +80,20 @@ internal sealed class ApiFilters
     }
 
     /// <summary>The moment that a key names, as a time or as a duration back from now; null when it is not given. Throws <see cref="ApiException"/> for anything else.</summary>
-    public DateTimeOffset? Moment(string key, DateTimeOffset now)
-    {
-        if (!entries.TryGetValue(key, out var values))
-        {
-            return null;
-        }
+    public DateTimeOffset? Moment(string key, DateTimeOffset now) => Values(key).Count > 1
+        ? throw new ApiException(400, $"more than one {key} filter specified") : Moments(key, now).SingleOrDefault();
 
-        var text = values is [var only] ? only : throw new ApiException(400, $"more than one {key} filter specified");
-        return GoTime.TryParseDuration(text, out var ago) ? now - ago
-            : GoTime.TryParse(text, out var time) ? time.ToDateTimeOffset()
-            : throw new ApiException(400, $"failed to parse value as time or duration: \"{text}\"");
+    /// <summary>As <see cref="Moment"/>, for a key that may have several values.</summary>
+    public IEnumerable<DateTimeOffset?> Moments(string key, DateTimeOffset now) => Values(key).Select(
+        text => GoTime.TryParse(text, now, out var time) ? (DateTimeOffset?)time
+            : throw new ApiException(400, $"failed to parse value as time or duration: \"{text}\""));
+
+    /// <summary>The test that all prune routes apply to labels and creation time: <c>label</c>, <c>label!</c> and <c>until</c>.</summary>
+    public Func<IReadOnlyDictionary<string, string>, DateTimeOffset?, bool> Prunable(DateTimeOffset now)
+    {
+        var until = Moment("until", now);
+        return (labels, created) => (until is null || created <= until)
+            && HasLabels("label", labels) && !(Has("label!") && HasLabels("label!", labels));
     }
 
     /// <summary>
@@ -121,7 +127,10 @@ internal sealed class ApiFilters
     }
 
     /// <summary>True when the key is not given or one of its values satisfies <paramref name="matches"/>.</summary>
-    public bool Match(string key, Func<string, bool> matches) => !entries.TryGetValue(key, out var values) || values.Exists(value => matches(value));
+    public bool Match(string key, Func<string, bool> matches) => Values(key) is var values && (values.Count == 0 || values.Any(matches));
+
+    /// <summary>True when the key is not given or one of its values, a regular expression, matches the text.</summary>
+    public bool IsMatch(string key, string text) => Match(key, expression => Patterns.IsMatch(expression, text));
 
     /// <summary>True when the key is not given or has exactly this value.</summary>
     public bool Is(string key, string value) => Match(key, wanted => wanted == value);
@@ -130,6 +139,10 @@ internal sealed class ApiFilters
     public bool IsPrefix(string key, string text) => Match(key, prefix => text.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>True when the key is not given or <em>every</em> value, <c>name</c> or <c>name=value</c>, is among the labels.</summary>
+    public bool HasLabels(string key, IReadOnlyDictionary<string, string> labels) => Values(key).Select(wanted => wanted.Split('=', 2))
+        .All(wanted => labels.TryGetValue(wanted[0], out var value) && (wanted.Length == 1 || wanted[1] == value));
+
+    /// <summary>As <see cref="HasLabels"/>, for SwarmKit's objects: there <c>name=</c> matches any value.</summary>
     public bool Labels(string key, IReadOnlyDictionary<string, string> labels)
     {
         foreach (var wanted in Values(key))
@@ -169,6 +182,8 @@ internal sealed class ApiFilters
                         values.Add(value.Name);
                     }
 
+                    break;
+                case JsonValueKind.Null:
                     break;
                 default:
                     throw new ApiException(400, "invalid filter");

@@ -16,7 +16,9 @@ internal static class ContainerJson
     /// <param name="container">The container.</param>
     /// <param name="now">For how long it has been so.</param>
     /// <param name="changedBytes">What it has written to its own files; null when nobody asks.</param>
-    public static void WriteSummary(Utf8JsonWriter json, ContainerRecord container, DateTimeOffset now, long? changedBytes = null)
+    /// <param name="imageBytes">The size of its image.</param>
+    public static void WriteSummary(
+        Utf8JsonWriter json, ContainerRecord container, DateTimeOffset now, long? changedBytes = null, long imageBytes = 0)
     {
         json.WriteStartObject();
         json.WriteString("Id", container.Id);
@@ -29,7 +31,7 @@ internal static class ContainerJson
         if (changedBytes is { } bytes)
         {
             json.WriteNumber("SizeRw", bytes);
-            json.WriteNumber("SizeRootFs", bytes);
+            json.WriteNumber("SizeRootFs", imageBytes + Math.Max(bytes, 0));
         }
 
         json.Map("Labels", container.Labels);

@@ -66,35 +66,19 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
 
     private Task ListAsync(ApiRequest request)
     {
-        var filters = request.Filters().Allow("id", "name", "label", "status", "ancestor", "health", "network", "exited", "is-task", "volume", "before", "since");
-        filters.AllowValues("status", "state", "created", "running", "paused", "restarting", "removing", "exited", "dead");
-        filters.AllowValues("health", "health", "none", "starting", "healthy", "unhealthy");
-        foreach (var code in filters.Values("exited").Where(code => !int.TryParse(code, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)))
-        {
-            throw new ApiException(400, $"invalid filter 'exited={code}': strconv.Atoi: parsing \"{code}\": invalid syntax");
-        }
-
-        var isTask = filters.Flag("is-task");
+        var filters = request.Filters();
+        var isWanted = ContainerFilter.Of(filters, engine, FindImage);
         var limit = Number(request.Query("limit")) is > 0 and var asked ? asked : int.MaxValue;
-        var all = request.QueryFlag("all") || limit != int.MaxValue || filters.Has("status") || filters.Has("exited");
-        var containers = (engine?.List() ?? []).Where(container =>
-            (all || container.IsRunning || container.State == ContainerState.Restarting)
-            && filters.IsPrefix("id", container.Id)
-            && filters.Match("name", part => ("/" + container.Name).Contains(part, StringComparison.Ordinal))
-            && filters.Labels("label", container.Labels)
-            && filters.Is("status", ContainerJson.StateWord(container))
-            && filters.Match("ancestor", image => container.Image == image || container.Image == image + ":latest" || container.ImageId.StartsWith(image, StringComparison.Ordinal))
-            && filters.Is("health", container.Health.Length == 0 ? "none" : container.Health)
-            && filters.Match("network", network => container.Endpoints.Any(endpoint => endpoint.NetworkId == network || endpoint.Network == network))
-            && filters.Match("volume", volume => container.MountPoints.Any(mount => mount.Volume == volume || mount.Destination == volume))
-            && filters.Match("before", other => container.Created < Find(engine, other).Created)
-            && filters.Match("since", other => container.Created > Find(engine, other).Created)
-            && filters.Match("exited", code => container.State == ContainerState.Exited && container.ExitCode.ToString(CultureInfo.InvariantCulture) == code)
-            && (isTask is null || isTask == container.Config.Owner.Length > 0));
+        var all = request.QueryFlag("all") || limit != int.MaxValue || filters.Values("status").Count > 0;
+        var containers = (engine?.List() ?? []).Where(
+            container => (all || container.IsRunning || container.State == ContainerState.Restarting) && isWanted(container));
         var now = time.GetUtcNow();
         var hasSize = request.QueryFlag("size");
         return request.WriteListAsync(
-            containers.Take(limit), (json, container) => ContainerJson.WriteSummary(json, container, now, hasSize ? DiskUsageRoutes.SizeOf(container.ChangesFolder) : null));
+            containers.Take(limit),
+            (json, container) => ContainerJson.WriteSummary(
+                json, container, now, hasSize ? DiskUsageRoutes.SizeOf(container.ChangesFolder) : null,
+                hasSize ? FindImage(container.ImageId)?.SizeBytes ?? 0 : 0));
     }
 
     private Task InspectAsync(ApiRequest request)
@@ -183,9 +167,9 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
 
     private async Task PruneAsync(ApiRequest request)
     {
-        var filters = request.Filters().Allow("until", "label", "label!");
+        var isPrunable = request.Filters().Allow("until", "label", "label!").Prunable(time.GetUtcNow());
         var (removed, bytes) = (new List<string>(), 0L);
-        foreach (var container in (engine?.List() ?? []).Where(c => c is { Config.Owner.Length: 0, State: ContainerState.Created or ContainerState.Exited } && IsPrunable(filters, c)))
+        foreach (var container in (engine?.List() ?? []).Where(c => c is { Config.Owner.Length: 0, State: ContainerState.Created or ContainerState.Exited } && isPrunable(c.Labels, c.Created)))
         {
             var size = DiskUsageRoutes.SizeOf(container.ChangesFolder);
             await engine!.RemoveAsync(container.Id, force: false, withVolumes: false, request.Aborted);
@@ -202,9 +186,17 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
         });
     }
 
-    private bool IsPrunable(ApiFilters filters, ContainerRecord container) =>
-        filters.Labels("label", container.Labels) && (!filters.Has("label!") || !filters.Labels("label!", container.Labels))
-        && filters.Match("until", text => Json.GoTime.TryParse(text, time.GetUtcNow(), out var until) ? container.Created < until : throw new ApiException(400, $"invalid value for \"until\": {text}"));
+    private Engine.Images.ImageRecord? FindImage(string name)
+    {
+        try
+        {
+            return image(name);
+        }
+        catch (Exception e) when (e is Engine.Images.ImageException or ApiException)
+        {
+            return null;
+        }
+    }
 
     private static int? Number(string text) => text.Length == 0
         ? null

@@ -62,6 +62,13 @@ internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? con
             json, image, users.Count(user => user.ImageId == image.Id), Layers(image).Where(layer => layers[layer.DiffId].IsShared).Sum(layer => layer.Bytes)));
     }
 
+    /// <summary>For each image, the bytes of its layers that another image has too.</summary>
+    public static Func<ImageRecord, long> SharedBytes(IReadOnlyList<ImageRecord> all)
+    {
+        var users = all.SelectMany(Layers).ToLookup(layer => layer.DiffId);
+        return image => Layers(image).Where(layer => users[layer.DiffId].Count() > 1).Sum(layer => layer.Bytes);
+    }
+
     /// <summary>An image may have a layer twice.</summary>
     private static IEnumerable<(string DiffId, long Bytes)> Layers(ImageRecord image) => image.Config.RootFs.DiffIds.Zip(image.LayerBytes).DistinctBy(layer => layer.First);
 

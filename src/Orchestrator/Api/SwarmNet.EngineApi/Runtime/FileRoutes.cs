@@ -64,13 +64,10 @@ internal sealed class FileRoutes(IContainerEngine? engine)
 
     private async Task CommitAsync(ApiRequest request)
     {
-        var container = ContainerRoutes.Find(engine, request.Query("container"));
         var body = await request.ReadJsonAsync();
-        if (!body.Span.Trim(" \t\r\n"u8).IsEmpty && GoObject.Parse(body, "Config").Names().Count > 0)
-        {
-            throw new ApiException(501, "this engine takes no configuration for an image of a container: say what differs in \"changes\"");
-        }
-
+        request.Http.Request.Body = new MemoryStream(body.ToArray());
+        var config = body.Span.Trim(" \t\r\n"u8).IsEmpty ? null : ImageJson.ReadConfig(await request.ReadObjectAsync("Config"));
+        var container = ContainerRoutes.Find(engine, request.Query("container"));
         var image = await engine!.CommitAsync(
             container.Id,
             new CommitRequest
@@ -79,6 +76,7 @@ internal sealed class FileRoutes(IContainerEngine? engine)
                 Tag = request.Query("tag"),
                 Author = request.Query("author"),
                 Comment = request.Query("comment"),
+                Config = config,
                 Changes = [.. request.Http.Request.Query["changes"].OfType<string>()],
                 IsPausing = request.Query("pause").Length == 0 || request.QueryFlag("pause"),
             },

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using SwarmNet.Engine.Images;
+using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 
 namespace SwarmNet.EngineApi.Runtime;
@@ -7,13 +8,53 @@ namespace SwarmNet.EngineApi.Runtime;
 /// <summary>Images as <c>GET /images</c> shows them.</summary>
 internal static class ImageJson
 {
+    private static readonly JsonElement s_emptyObject = JsonElement.Parse("{}");
+
+    /// <summary>The body of a commit; null when it is empty.</summary>
+    public static ImageConfig? ReadConfig(GoObject body)
+    {
+        return body.Names().Count == 0 ? null : new ImageConfig
+        {
+            User = body.String("User"),
+            Env = body.Strings("Env"),
+            Cmd = body.Has("Cmd") ? body.Words("Cmd") : null,
+            Entrypoint = body.Has("Entrypoint") ? body.Words("Entrypoint") : null,
+            WorkingDir = body.String("WorkingDir"),
+            Labels = body.Map("Labels"),
+            StopSignal = body.String("StopSignal"),
+            ExposedPorts = Keys("ExposedPorts"),
+            Volumes = Keys("Volumes"),
+            OnBuild = body.Has("OnBuild") ? body.Strings("OnBuild") : null,
+            Shell = body.Has("Shell") ? body.Words("Shell") : null,
+            Healthcheck = body.Object("Healthcheck", "HealthConfig") is not { } health ? null : new ImageHealthcheck
+            {
+                Test = health.Strings("Test"),
+                Interval = health.Int64("Interval"),
+                Timeout = health.Int64("Timeout"),
+                StartPeriod = health.Int64("StartPeriod"),
+                StartInterval = health.Int64("StartInterval"),
+                Retries = int.CreateSaturating(health.Int64("Retries", "int")),
+            },
+        };
+
+        Dictionary<string, JsonElement>? Keys(string name) => body.Object(name, "map")?.Names().ToDictionary(key => key, _ => s_emptyObject);
+    }
+
     /// <summary>An image in a list.</summary>
     /// <param name="json">Where to.</param>
     /// <param name="image">The image.</param>
     /// <param name="containers">How many containers it has; -1 when nobody asked.</param>
     /// <param name="sharedBytes">Bytes of layers that other images have too; -1 when nobody asked.</param>
-    public static void WriteSummary(Utf8JsonWriter json, ImageRecord image, int containers = -1, long sharedBytes = -1)
+    /// <param name="version">The client's; null for the newest.</param>
+    public static void WriteSummary(
+        Utf8JsonWriter json, ImageRecord image, int containers = -1, long sharedBytes = -1, ApiVersion? version = null)
     {
+        // Older clients show a dangling image only with these names.
+        if (version < new ApiVersion(1, 43) && !ImageFilter.HasName(image))
+        {
+            image = image with { RepoTags = ["<none>:<none>"], RepoDigests = ["<none>@<none>"] };
+        }
+
         json.WriteStartObject();
         json.WriteNumber("Containers", containers);
         json.WriteNumber("Created", image.Config.Created?.ToUnixTimeSeconds() ?? 0);
@@ -24,6 +65,11 @@ internal static class ImageJson
         json.StringList("RepoTags", image.RepoTags);
         json.WriteNumber("SharedSize", sharedBytes);
         json.WriteNumber("Size", image.SizeBytes);
+        if (version < new ApiVersion(1, 44))
+        {
+            json.WriteNumber("VirtualSize", image.SizeBytes);
+        }
+
         json.WriteEndObject();
     }
 
@@ -35,12 +81,13 @@ internal static class ImageJson
         json.StringList("RepoTags", image.RepoTags);
         json.StringList("RepoDigests", image.RepoDigests);
         json.WriteString("Parent", image.Parent);
-        json.WriteString("Comment", "");
+        json.WriteString("Comment", config.Comment ?? "");
         json.WriteString("Created", config.Created is { } created ? GoTime.Format(created) : GoTime.Zero);
         json.WriteString("DockerVersion", "");
         json.WriteString("Author", config.Author ?? "");
         WriteConfig(json, image);
         json.WriteString("Architecture", config.Architecture);
+        json.StringIfAny("Variant", config.Variant);
         json.WriteString("Os", config.Os);
         json.WriteNumber("Size", image.SizeBytes);
         json.WriteStartObject("GraphDriver");

@@ -15,6 +15,7 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
         new("GET", "/images/json", ListAsync),
         new("POST", "/images/load", LoadAsync),
         new("POST", "/build", static _ => throw new ApiException(501, "this engine builds no images: build them with BuildKit or a stock engine, and load them here or push them to a registry")),
+        new("POST", "/build/prune", PruneBuildCacheAsync),
         new("GET", "/images/get", request => SaveAsync(request, [.. request.Http.Request.Query["names"].OfType<string>()])),
         new("GET", "/images/{name*}/get", request => SaveAsync(request, [request["name"]])),
         new("GET", "/images/{name*}/json", InspectAsync),
@@ -28,19 +29,10 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
 
     private Task ListAsync(ApiRequest request)
     {
-        var filters = request.Filters().Allow("reference", "dangling", "label", "before", "since", "until");
-        var before = Moment(filters, "before");
-        var since = Moment(filters, "since");
-        var until = filters.Moment("until", time.GetUtcNow());
-        var dangling = filters.Flag("dangling");
-        var images = Store.List().Where(image =>
-            (before is null || image.Config.Created < before)
-            && (since is null || image.Config.Created > since)
-            && (until is null || image.Config.Created is not { } created || created <= until)
-            && (dangling is null || dangling == (image.RepoTags.Count == 0))
-            && filters.Match("reference", pattern => image.RepoTags.Any(tag => IsReference(tag, pattern)))
-            && filters.Labels("label", Labels(image)));
-        return request.WriteListAsync(images, (json, image) => ImageJson.WriteSummary(json, image));
+        var shared = request.QueryFlag("shared-size") ? DiskUsageRoutes.SharedBytes(Store.List()) : null;
+        return request.WriteListAsync(
+            ImageFilter.Select(request, () => Store, time.GetUtcNow()),
+            (json, image) => ImageJson.WriteSummary(json, image, -1, shared?.Invoke(image) ?? -1, request.Version));
     }
 
     private Task InspectAsync(ApiRequest request)
@@ -90,8 +82,9 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
 
         var (repository, tag) = Split(request.Query("repo"), request.Query("tag"));
         var changes = request.Http.Request.Query["changes"].OfType<string>();
-        var image = await Store.ImportAsync(
-            request.UnlimitedBody(), repository, tag, changes, request.Query("message") is { Length: > 0 } message ? message : null, request.Aborted);
+        var message = request.Query("message") is { Length: > 0 } given ? given : null;
+        var platform = request.Query("platform") is { Length: > 0 } text ? Engine.Registry.Platform.Parse(text) : null;
+        var image = await Store.ImportAsync(request.UnlimitedBody(), repository, tag, changes, message, platform, request.Aborted);
         await WriteLinesAsync(request, [json => json.WriteString("status", image.Id)]);
     }
 
@@ -107,36 +100,47 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
         var name = request["name"];
         var force = request.QueryFlag("force");
         var image = Store.Inspect(name);
-        var isById = !image.RepoTags.Contains(name) && !image.RepoTags.Contains(name + ":latest");
-        if ((isById || image.RepoTags.Count <= 1) && User(image.Id) is { } user && (!force || user.State == ContainerState.Running))
+        var names = image.RepoTags.Concat(image.RepoDigests).ToList();
+        var isById = image.Id.StartsWith(name, StringComparison.Ordinal) || image.Id.StartsWith("sha256:" + name, StringComparison.Ordinal);
+        var isLastName = image.RepoTags.Count <= 1 && names.DistinctBy(one => ImageParts.Split(one).Name).Count() <= 1;
+        if (User(image.Id) is { } user && (isById ? !force || user.IsRunning : !force && isLastName))
         {
-            var isRunning = user.State == ContainerState.Running;
-            var how = isRunning ? "cannot be forced" : "must be forced";
             throw new ApiException(
                 409,
                 isById
-                    ? $"conflict: unable to delete {Short(image.Id)} ({how}) - image is being used by {(isRunning ? "running" : "stopped")} "
-                        + $"container {Short(user.Id)}"
-                    : $"conflict: unable to remove repository reference \"{name}\" ({how}) - container {Short(user.Id)} is using its "
+                    ? $"conflict: unable to delete {Short(image.Id)} ({(user.IsRunning ? "cannot" : "must")} be forced) - image is being used by "
+                        + $"{(user.IsRunning ? "running" : "stopped")} container {Short(user.Id)}"
+                    : $"conflict: unable to remove repository reference \"{name}\" (must force) - container {Short(user.Id)} is using its "
                         + $"referenced image {Short(image.Id)}");
         }
 
-        var removed = await Store.RemoveAsync(name, force, request.Aborted);
+        List<RemovedImage> removed = [.. await Store.RemoveAsync(name, force, request.Aborted)];
+        while (!request.QueryFlag("noprune") && Store.Find(image.Parent) is { } parent && !ImageFilter.HasName(parent)
+            && !HasChildren(parent) && User(parent.Id) is null)
+        {
+            removed.AddRange((await Store.PruneAsync(one => one.Id == parent.Id && !ImageFilter.HasName(one), request.Aborted)).Removed);
+            image = parent;
+        }
+
         await request.WriteListAsync(removed, ImageJson.Write);
     }
 
-    /// <summary>Removes images without a name, with <c>dangling=false</c> all that no container has.</summary>
+    /// <summary>Removes images without a tag, with <c>dangling=false</c> all that no container has, and spare tags of the others.</summary>
     private async Task PruneAsync(ApiRequest request)
     {
         var filters = request.Filters().Allow("dangling", "label", "label!", "until");
         var isWhole = filters.Flag("dangling") == false;
-        var until = filters.Moment("until", time.GetUtcNow());
+        var isPrunable = filters.Prunable(time.GetUtcNow());
+        bool IsUnwanted(ImageRecord image) => (isWhole || image.RepoTags.Count == 0) && isPrunable(ImageFilter.Labels(image), image.Config.Created);
+
+        // Children are newer, so they go before their parents are looked at.
         var pruned = await Store.PruneAsync(
-            image => (isWhole || image.RepoTags.Count == 0)
-                && (until is null || image.Config.Created is not { } created || created <= until)
-                && filters.Labels("label", Labels(image)) && (!filters.Has("label!") || !filters.Labels("label!", Labels(image)))
-                && User(image.Id) is null,
-            request.Aborted);
+            image => IsUnwanted(image) && User(image.Id) is null && (image.RepoTags.Count > 0 || !HasChildren(image)), request.Aborted);
+        foreach (var tag in Store.List().Where(image => IsUnwanted(image) && User(image.Id) is not null).SelectMany(SpareTags).ToList())
+        {
+            pruned = pruned with { Removed = [.. pruned.Removed, .. await Store.RemoveAsync(tag, force: false, request.Aborted)] };
+        }
+
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -154,17 +158,27 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
         });
     }
 
-    private static IReadOnlyDictionary<string, string> Labels(ImageRecord image) => image.Config.Config?.Labels ?? new Dictionary<string, string>();
+    private static Task PruneBuildCacheAsync(ApiRequest request) => request.WriteJsonAsync(200, json =>
+    {
+        // This engine builds nothing, so its cache is always empty.
+        json.WriteStartObject();
+        json.WriteNull("CachesDeleted");
+        json.WriteNumber("SpaceReclaimed", 0);
+        json.WriteEndObject();
+    });
+
+    /// <summary>An image in use keeps the tags that its containers were created with, or else the last one.</summary>
+    private IEnumerable<string> SpareTags(ImageRecord image)
+    {
+        var used = (containers?.List() ?? []).Select(one => ImageReference.TryParse(one.Image, out var name, out _) ? name.FamiliarTag : null);
+        var spare = image.RepoTags.Except(used.OfType<string>()).Order(StringComparer.Ordinal).ToList();
+        return spare.Count < image.RepoTags.Count ? spare : spare.SkipLast(1);
+    }
+
+    private bool HasChildren(ImageRecord image) => Store.List().Any(other => other.Parent == image.Id);
 
     private ContainerRecord? User(string imageId) =>
-        containers?.List().Where(container => container.ImageId == imageId).MaxBy(container => container.State == ContainerState.Running);
-
-    private DateTimeOffset? Moment(ApiFilters filters, string key) => filters.Values(key) switch
-    {
-        [] => null,
-        [var name] => Store.Inspect(name).Config.Created ?? DateTimeOffset.MinValue,
-        _ => throw new ApiException(400, $"invalid filter '{key}'"),
-    };
+        containers?.List().Where(container => container.ImageId == imageId).MaxBy(container => container.IsRunning);
 
     private static async Task WriteLinesAsync(ApiRequest request, IEnumerable<Action<Utf8JsonWriter>> lines)
     {
@@ -184,14 +198,6 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
         }
 
         return tag.Length == 0 ? ImageParts.CutTag(repository) : (repository, tag);
-    }
-
-    // A pattern is a name, with or without tag, where * stands for anything but a slash.
-    private static bool IsReference(string tag, string pattern)
-    {
-        var repository = tag[..tag.LastIndexOf(':')];
-        return System.IO.Enumeration.FileSystemName.MatchesSimpleExpression(pattern, tag, ignoreCase: false)
-            || System.IO.Enumeration.FileSystemName.MatchesSimpleExpression(pattern, repository, ignoreCase: false);
     }
 
     private static string Short(string id) => id.Replace("sha256:", "", StringComparison.Ordinal)[..12];

@@ -33,7 +33,7 @@ internal static class InfoJson
         json.WriteEndArray();
         WritePlugins(json, engine);
         WriteKernel(json);
-        json.WriteBoolean("Debug", false);
+        json.WriteBoolean("Debug", engine.IsDebug());
         json.WriteNumber("NFd", MachineFacts.OpenFiles);
         json.WriteBoolean("OomKillDisable", false);
         json.WriteNumber("NGoroutines", ThreadPool.ThreadCount);

@@ -1,5 +1,6 @@
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
+using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
@@ -31,18 +32,23 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
         }
 
         var made = image(config.Spec.Image).Config;
-        if (request.Query("platform") is { Length: > 0 } platform && platform.Split('/') is [_, var architecture, ..] && architecture != made.Architecture)
+        var platform = request.Query("platform");
+        if (platform.Length > 0 && Platform.Parse(platform).Mismatch(config.Spec.Image, made) is { } mismatch)
         {
-            throw new ApiException(
-                404, $"image with reference {config.Spec.Image} was found but does not provide the specified platform: wanted {platform}, actual: {made.Os}/{made.Architecture}");
+            throw new ApiException(404, mismatch);
         }
 
+        string[] warnings = platform.Length > 0 || Platform.Host.Takes(Platform.Of(made)) ? [] :
+        [
+            $"The requested image's platform ({Platform.Of(made)}) does not match the detected host platform ({Platform.Host}) "
+                + "and no specific platform was requested",
+        ];
         var container = await (engine ?? throw new ApiException(501, "this engine runs no containers")).CreateAsync(config, request.Aborted);
         await request.WriteJsonAsync(201, json =>
         {
             json.WriteStartObject();
             json.WriteString("Id", container.Id);
-            json.StringList("Warnings", []);
+            json.StringList("Warnings", warnings);
             json.WriteEndObject();
         });
     }

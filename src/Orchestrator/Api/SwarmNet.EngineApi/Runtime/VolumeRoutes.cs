@@ -25,10 +25,10 @@ internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? contain
         var filters = request.Filters().Allow("name", "label", "driver", "dangling");
         var dangling = filters.Flag("dangling");
         var volumes = (store?.List() ?? []).Where(volume =>
-            filters.Match("name", part => volume.Name.Contains(part, StringComparison.Ordinal))
+            filters.IsMatch("name", volume.Name)
             && filters.Is("driver", "local")
             && (dangling is null || dangling == (User(volume.Name) is null))
-            && filters.Labels("label", volume.Labels));
+            && filters.HasLabels("label", volume.Labels));
         return request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -80,15 +80,18 @@ internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? contain
 
     private Task PruneAsync(ApiRequest request)
     {
-        var filters = request.Filters().Allow("label", "all");
+        var filters = request.Filters().Allow("label", "label!", "all");
         var isWhole = filters.Flag("all") ?? request.Version < new ApiVersion(1, 42);
-        var removed = Store.List().Where(volume => (isWhole || IsAnonymous(volume.Name)) && filters.Labels("label", volume.Labels))
-            .Where(volume => Store.TryRemove(volume.Name, () => User(volume.Name) is not null)).Select(volume => volume.Name).ToList();
+        var isPrunable = filters.Prunable(default);
+        var removed = Store.List()
+            .Where(volume => (isWhole || IsAnonymous(volume.Name)) && isPrunable(volume.Labels, null) && User(volume.Name) is null)
+            .Select(volume => (volume.Name, Bytes: Math.Max(DiskUsageRoutes.SizeOf(volume.Path), 0)))
+            .Where(volume => Store.TryRemove(volume.Name, () => User(volume.Name) is not null)).ToList();
         return request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            json.StringList("VolumesDeleted", removed);
-            json.WriteNumber("SpaceReclaimed", 0);
+            json.StringList("VolumesDeleted", removed.Select(volume => volume.Name));
+            json.WriteNumber("SpaceReclaimed", removed.Sum(volume => volume.Bytes));
             json.WriteEndObject();
         });
     }

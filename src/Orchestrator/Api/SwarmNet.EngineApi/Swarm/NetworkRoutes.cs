@@ -450,11 +450,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
     }
 
     private static bool IsPrunable(ApiFilters filters, IReadOnlyDictionary<string, string> labels, DateTimeOffset created) =>
-        filters.Match("until", text => !GoTime.TryParse(text, out Google.Protobuf.WellKnownTypes.Timestamp until)
-            ? throw new ApiException(400, $"invalid value for \"until\": {text}")
-            : created < until.ToDateTimeOffset())
-        && filters.Labels("label", labels)
-        && (!filters.Has("label!") || !filters.Labels("label!", labels));
+        filters.Prunable(TimeProvider.System.GetUtcNow())(labels, created);
 
     private IEnumerable<ContainerRecord> UsersOf(LocalNetwork network) =>
         (containers?.List() ?? []).Where(container => container.IsRunning && container.Endpoints.Any(endpoint => endpoint.NetworkId == network.Id));
@@ -464,20 +460,20 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         || view.Tasks.All.Any(task => task.DesiredState <= TaskState.Running && task.Networks.Any(attachment => attachment.Network?.Id == id));
 
     private static bool Matches(ApiFilters filters, Network network) =>
-        filters.IsPrefix("id", network.Id)
-        && filters.Match("name", part => network.Spec.Annotations.Name.Contains(part, StringComparison.Ordinal))
+        filters.IsMatch("id", network.Id)
+        && filters.IsMatch("name", network.Spec.Annotations.Name)
         && filters.Is("driver", NetworkJson.DriverName(network))
         && filters.Is("scope", "swarm")
-        && filters.Is("type", network.Spec.Ingress ? "builtin" : "custom")
-        && filters.Labels("label", network.Spec.Annotations.Labels);
+        && filters.Is("type", "custom")
+        && filters.HasLabels("label", network.Spec.Annotations.Labels);
 
     private static bool Matches(ApiFilters filters, LocalNetwork network) =>
-        filters.IsPrefix("id", network.Id)
-        && filters.Match("name", part => network.Name.Contains(part, StringComparison.Ordinal))
+        filters.IsMatch("id", network.Id)
+        && filters.IsMatch("name", network.Name)
         && filters.Is("driver", network.Driver)
         && filters.Is("scope", "local")
         && filters.Is("type", network.IsPredefined ? "builtin" : "custom")
-        && filters.Labels("label", network.Labels);
+        && filters.HasLabels("label", network.Labels);
 
     private static void CheckIpam(NetworkSpec spec)
     {

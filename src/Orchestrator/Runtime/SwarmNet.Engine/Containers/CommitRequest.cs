@@ -15,6 +15,9 @@ public sealed record CommitRequest
     /// <summary>A comment for its history.</summary>
     public string Comment { get; init; } = "";
 
+    /// <summary>Defaults that take precedence over the container's; null for none.</summary>
+    public Images.ImageConfig? Config { get; init; }
+
     /// <summary>Dockerfile instructions, for example <c>CMD ["sh"]</c>.</summary>
     public IReadOnlyList<string> Changes { get; init; } = [];
 

@@ -88,6 +88,11 @@ public sealed class ContainerFiles : IDisposable
             {
                 throw new ContainerException("extraction point is not a directory");
             }
+
+            if (IsReadOnly(target))
+            {
+                throw ReadOnly(null);
+            }
         }
 
         try
@@ -102,7 +107,7 @@ public sealed class ContainerFiles : IDisposable
         }
         catch (IOException e) when (e.HResult == (int)Errno.EROFS)
         {
-            throw new ContainerException(_container.File.Config.Spec.ReadOnly ? "container rootfs is marked read-only" : "mounted volume is marked read-only", inner: e);
+            throw ReadOnly(e);
         }
     }
 
@@ -112,6 +117,15 @@ public sealed class ContainerFiles : IDisposable
         _root.Dispose();
         _release();
     }
+
+    private static unsafe bool IsReadOnly(ScopedFile folder)
+    {
+        using CString path = new(folder.Path);
+        return LibC.access(path, LibC.W_OK) != 0 && LinuxException.LastErrno == Errno.EROFS;
+    }
+
+    private ContainerException ReadOnly(Exception? cause) => new(
+        _container.File.Config.Spec.ReadOnly ? "container rootfs is marked read-only" : "mounted volume is marked read-only", inner: cause);
 
     private static string Clean(string path) => "/" + Path.GetFullPath("/" + path).Trim('/');
 

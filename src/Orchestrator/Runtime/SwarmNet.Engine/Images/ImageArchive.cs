@@ -33,7 +33,7 @@ internal sealed class ImageArchive(string folder)
             using (manifest)
             {
                 return [.. Read(manifest, ImageJson.Default.ArchiveManifestArray).Select(
-                    m => new ArchivedImage(m.RepoTags ?? [], ReadAll(m.Config), m.Layers))];
+                    m => new ArchivedImage(m.RepoTags ?? [], ReadAll(m.Config ?? ""), m.Layers ?? []))];
             }
         }
 

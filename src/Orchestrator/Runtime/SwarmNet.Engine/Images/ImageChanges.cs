@@ -1,50 +1,66 @@
+using System.Globalization;
 using System.Text.Json;
+using SwarmNet.Grammar;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Images;
 
-/// <summary>The Dockerfile instructions that <c>import --change</c> takes, applied to an image's defaults.</summary>
-internal static class ImageChanges
+/// <summary>The Dockerfile instructions that <c>import</c> and <c>commit</c> take, applied to an image's defaults.</summary>
+internal sealed class ImageChanges
 {
-    /// <summary>The defaults after <paramref name="changes"/>, each one instruction.</summary>
-    /// <exception cref="ImageException">An instruction that is unknown or incomplete.</exception>
-    public static ImageConfig Apply(ImageConfig config, IEnumerable<string> changes) => changes.Aggregate(config, Apply);
+    private const int MaxPorts = 1 << 17;
 
-    private static ImageConfig Apply(ImageConfig config, string change)
+    private readonly DockerfileWords _words = new();
+    private bool _hasCommand;
+
+    /// <summary>The defaults after <paramref name="changes"/>, which are lines of a Dockerfile.</summary>
+    /// <exception cref="ImageException">An instruction that is unknown or malformed.</exception>
+    public static ImageConfig Apply(ImageConfig config, IEnumerable<string> changes)
     {
-        var parts = change.Trim().Split(' ', 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        if (parts.Length < 2)
-        {
-            throw new ImageException(ImageError.Invalid, $"the change \"{change}\" has no argument");
-        }
-
-        var (keyword, argument) = (parts[0].ToUpperInvariant(), parts[1]);
-        return keyword switch
-        {
-            "CMD" => config with { Cmd = CommandLine(argument) },
-            "ENTRYPOINT" => config with { Entrypoint = CommandLine(argument) },
-            "ENV" => config with { Env = [.. config.Env ?? [], .. Pairs(argument).Select(p => $"{p.Key}={p.Value}")] },
-            "LABEL" => config with { Labels = With(config.Labels, Pairs(argument)) },
-            "WORKDIR" => config with { WorkingDir = argument },
-            "USER" => config with { User = argument },
-            "STOPSIGNAL" => config with { StopSignal = argument },
-            "EXPOSE" => config with { ExposedPorts = With(config.ExposedPorts, Words(argument).Select(w => Empty(w.Contains('/') ? w : w + "/tcp"))) },
-            "VOLUME" => config with { Volumes = With(config.Volumes, (Array(argument) ?? Words(argument)).Select(Empty)) },
-            _ => throw new ImageException(ImageError.Invalid, $"{keyword} is not a valid change command"),
-        };
+        var lines = string.Join('\n', changes).ReplaceLineEndings("\n").Replace("\\\n", "", StringComparison.Ordinal)
+            .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return lines.Where(line => line[0] != '#').Aggregate(config, new ImageChanges().ApplyLine);
     }
 
-    private static string[] CommandLine(string argument) => Array(argument) ?? ["/bin/sh", "-c", argument];
+    /// <summary>Fills what a commit's configuration leaves open from the container's.</summary>
+    public static ImageConfig Merge(ImageConfig given, ImageConfig container) => given with
+    {
+        User = string.IsNullOrEmpty(given.User) ? container.User : given.User,
+        WorkingDir = string.IsNullOrEmpty(given.WorkingDir) ? container.WorkingDir : given.WorkingDir,
+        StopSignal = string.IsNullOrEmpty(given.StopSignal) ? container.StopSignal : given.StopSignal,
+        Env = [.. given.Env ?? [], .. (container.Env ?? []).ExceptBy((given.Env ?? []).Select(Name), Name)],
+        Labels = With(container.Labels, given.Labels),
+        ExposedPorts = With(container.ExposedPorts, given.ExposedPorts),
+        Volumes = With(container.Volumes, given.Volumes),
+        Entrypoint = given.Entrypoint ?? container.Entrypoint,
+        Cmd = given.Entrypoint?.Count > 0 || given.Cmd?.Count > 0 ? given.Cmd : container.Cmd,
+        Healthcheck = (given.Healthcheck, container.Healthcheck) is not ({ } own, { } old) ? given.Healthcheck ?? container.Healthcheck : new()
+        {
+            Test = own.Test?.Count > 0 ? own.Test : old.Test,
+            Interval = own.Interval != 0 ? own.Interval : old.Interval,
+            Timeout = own.Timeout != 0 ? own.Timeout : old.Timeout,
+            StartPeriod = own.StartPeriod != 0 ? own.StartPeriod : old.StartPeriod,
+            StartInterval = own.StartInterval != 0 ? own.StartInterval : old.StartInterval,
+            Retries = own.Retries != 0 ? own.Retries : old.Retries,
+        },
+    };
+
+    internal static KeyValuePair<string, JsonElement> Empty(string key) => KeyValuePair.Create(key, JsonElement.Parse("{}"));
+
+    private static string Name(string variable) => variable.Split('=', 2)[0];
+
+    private static (string First, string Others) Cut(string text) =>
+        text.Split((char[]?)null, 2, StringSplitOptions.TrimEntries) is [var first, var others] ? (first, others) : (text, "");
+
+    private static string[] CommandLine(ImageConfig config, string argument) =>
+        Array(argument) ?? [.. config.Shell is { Count: > 0 } shell ? shell : ["/bin/sh", "-c"], argument];
 
     private static string[]? Array(string argument)
     {
-        if (!argument.StartsWith('['))
-        {
-            return null;
-        }
-
         try
         {
-            return JsonSerializer.Deserialize(argument, ImageJson.Default.StringArray);
+            var words = argument.StartsWith('[') ? JsonSerializer.Deserialize(argument, ImageJson.Default.StringArray) : null;
+            return words?.Any(word => word is null) != true ? words : throw new FormatException("an array may have only strings");
         }
         catch (JsonException)
         {
@@ -52,48 +68,122 @@ internal static class ImageChanges
         }
     }
 
-    private static string[] Words(string argument) => argument.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
-    // "A=1 B=2", "A=\"b c\"" or the old "A b c".
-    private static IEnumerable<KeyValuePair<string, string>> Pairs(string argument)
+    private static ImageHealthcheck Healthcheck(string argument)
     {
-        if (!argument.Split(' ')[0].Contains('='))
+        var check = new ImageHealthcheck();
+        var (word, rest) = Cut(argument);
+        for (; word.StartsWith("--", StringComparison.Ordinal); (word, rest) = Cut(rest))
         {
-            var space = argument.Split(' ', 2);
-            return [KeyValuePair.Create(space[0], space.ElementAtOrDefault(1)?.Trim() ?? "")];
-        }
-
-        var pairs = new List<KeyValuePair<string, string>>();
-        var rest = argument;
-        while (rest.Length > 0)
-        {
-            var equals = rest.IndexOf('=', StringComparison.Ordinal);
-            if (equals <= 0)
+            check = word.Split('=', 2) switch
             {
-                throw new ImageException(ImageError.Invalid, $"\"{rest}\" is not of the form NAME=value");
-            }
-
-            var isQuoted = rest.AsSpan(equals + 1) is ['"', ..];
-            var start = equals + (isQuoted ? 2 : 1);
-            var end = rest.IndexOf(isQuoted ? '"' : ' ', start);
-            end = end < 0 ? rest.Length : end;
-            pairs.Add(KeyValuePair.Create(rest[..equals], rest[start..end]));
-            rest = end < rest.Length ? rest[(end + 1)..].TrimStart() : "";
+                ["--interval", var value] => check with { Interval = Duration(value) },
+                ["--timeout", var value] => check with { Timeout = Duration(value) },
+                ["--start-period", var value] => check with { StartPeriod = Duration(value) },
+                ["--start-interval", var value] => check with { StartInterval = Duration(value) },
+                ["--retries", var value] when int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var count) =>
+                    check with { Retries = count },
+                _ => throw new FormatException($"unknown flag or invalid value: {word}"),
+            };
         }
 
-        return pairs;
+        return word.ToUpperInvariant() switch
+        {
+            "NONE" when rest.Length == 0 => new ImageHealthcheck { Test = ["NONE"] },
+            "CMD" when rest.Length > 0 && Array(rest) is not [] =>
+                check with { Test = Array(rest) is { } command ? ["CMD", .. command] : ["CMD-SHELL", rest] },
+            _ => throw new FormatException("HEALTHCHECK takes NONE, or CMD and a command"),
+        };
+
+        static long Duration(string text) => DurationText.Parse(text) is (0 or >= 1_000_000) and var nanoseconds ? nanoseconds
+            : throw new FormatException($"the interval {text} cannot be less than 1ms");
     }
 
-    internal static KeyValuePair<string, JsonElement> Empty(string key) => KeyValuePair.Create(key, JsonDocument.Parse("{}").RootElement);
-
-    private static Dictionary<string, T> With<T>(IReadOnlyDictionary<string, T>? old, IEnumerable<KeyValuePair<string, T>> added)
+    private static Dictionary<string, T>? With<T>(IReadOnlyDictionary<string, T>? old, IEnumerable<KeyValuePair<string, T>>? added)
     {
         var all = new Dictionary<string, T>(old ?? new Dictionary<string, T>());
-        foreach (var (key, value) in added)
+        foreach (var (key, value) in added ?? [])
         {
             all[key] = value;
         }
 
-        return all;
+        return all.Count > 0 ? all : null;
+    }
+
+    private static List<string> WithVariables(IReadOnlyList<string>? old, List<KeyValuePair<string, string>> added)
+    {
+        var all = new OrderedDictionary<string, string>();
+        foreach (var variable in (old ?? []).Concat(added.Select(pair => $"{pair.Key}={pair.Value}")))
+        {
+            all[Name(variable)] = variable;
+        }
+
+        return [.. all.Values];
+    }
+
+    private ImageConfig ApplyLine(ImageConfig config, string line)
+    {
+        var (keyword, argument) = Cut(line);
+        _words.Environment = config.Env ?? [];
+        try
+        {
+            return argument.Length > 0 ? ApplyInstruction(config, keyword.ToUpperInvariant(), argument)
+                : throw new ImageException(ImageError.Invalid, $"the change \"{line}\" has no argument");
+        }
+        catch (FormatException e)
+        {
+            throw new ImageException(ImageError.Invalid, $"the change \"{line}\" is invalid: {e.Message}", e);
+        }
+    }
+
+    private ImageConfig ApplyInstruction(ImageConfig config, string keyword, string argument)
+    {
+        _hasCommand |= keyword == "CMD";
+        return keyword switch
+        {
+            "CMD" => config with { Cmd = CommandLine(config, argument) },
+            "ENTRYPOINT" => config with { Entrypoint = CommandLine(config, argument), Cmd = _hasCommand ? config.Cmd : null },
+            "ENV" => config with { Env = WithVariables(config.Env, Pairs(argument)) },
+            "LABEL" => config with { Labels = With(config.Labels, Pairs(argument)) },
+            "WORKDIR" => config with
+            {
+                WorkingDir = "/" + Path.GetFullPath(Path.Combine("/" + config.WorkingDir, Word(argument))).Trim('/'),
+            },
+            "USER" => config with { User = Word(argument) },
+            "STOPSIGNAL" => Word(argument) is var signal && SignalNames.TryParse(signal, out _) ? config with { StopSignal = signal }
+                : throw new FormatException($"invalid signal: {signal}"),
+            "EXPOSE" => config with { ExposedPorts = With(config.ExposedPorts, Ports(config, argument).Select(Empty)) },
+            "VOLUME" => config with
+            {
+                Volumes = With(config.Volumes, (Array(argument) ?? DockerfileWords.Split(argument)).Select(Word).Select(Empty)),
+            },
+            "HEALTHCHECK" => config with { Healthcheck = Healthcheck(argument) },
+            "ONBUILD" => config with { OnBuild = [.. config.OnBuild ?? [], argument] },
+            _ => throw new ImageException(ImageError.Invalid, $"{keyword} is not a valid change command"),
+        };
+    }
+
+    private string Word(string text) => _words.Expand(text) is { Length: > 0 } word && !word.Contains('\0', StringComparison.Ordinal) ? word
+        : throw new FormatException("a name is empty or has a zero byte");
+
+    private IEnumerable<string> Ports(ImageConfig config, string argument)
+    {
+        var specs = _words.Expand(argument).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Select(PortSpec.Parse).ToList();
+        return specs.Sum(spec => (long)spec.Container.Count) + (config.ExposedPorts?.Count ?? 0) > MaxPorts
+            ? throw new FormatException($"more than {MaxPorts} ports")
+            : specs.SelectMany(spec => Enumerable.Range((int)spec.Container.First, (int)spec.Container.Count)
+                .Select(port => string.Create(CultureInfo.InvariantCulture, $"{port}/{spec.Protocol}")));
+    }
+
+    // "A=1 B=2", "A=\"b c\"" or the old "A b c".
+    private List<KeyValuePair<string, string>> Pairs(string argument)
+    {
+        var words = DockerfileWords.Split(argument).Select(word => word.Split('=', 2)).ToList();
+        if (words[0].Length == 1 && Cut(argument) is (var name, { Length: > 0 } value))
+        {
+            words = [[name, value]];
+        }
+
+        return words.ConvertAll(word => word.Length == 2 ? KeyValuePair.Create(Word(word[0]), _words.Expand(word[1]))
+            : throw new FormatException($"\"{word[0]}\" is not of the form NAME=value"));
     }
 }

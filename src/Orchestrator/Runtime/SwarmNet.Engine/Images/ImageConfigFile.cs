@@ -27,6 +27,10 @@ public sealed record ImageConfigFile
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Author { get; init; }
 
+    /// <summary>The message of the commit or import that made it.</summary>
+    [JsonPropertyName("comment")]
+    public string? Comment { get; init; }
+
     /// <summary>Defaults for containers.</summary>
     [JsonPropertyName("config")]
     public ImageConfig? Config { get; init; }
@@ -82,6 +86,12 @@ public sealed record ImageConfig
 
     /// <summary>Signal that asks the process to end; SIGTERM when empty.</summary>
     public string? StopSignal { get; init; }
+
+    /// <summary>Instructions for builds that start from this image.</summary>
+    public IReadOnlyList<string>? OnBuild { get; init; }
+
+    /// <summary>The shell for commands in shell form; <c>/bin/sh -c</c> when empty.</summary>
+    public IReadOnlyList<string>? Shell { get; init; }
 
     /// <summary>Health check.</summary>
     public ImageHealthcheck? Healthcheck { get; init; }

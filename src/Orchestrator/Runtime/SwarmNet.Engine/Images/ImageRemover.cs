@@ -34,40 +34,53 @@ internal sealed class ImageRemover(ImageStore store, ImageCatalog catalog)
         return removed;
     }
 
+    private static string Repository(string name) => name[..(name.LastIndexOf('@') is >= 0 and var at ? at : name.LastIndexOf(':'))];
+
+    /// <summary>A repository's last tag takes its digests with it.</summary>
+    private static ImageRecord Without(ImageRecord image, ImageReference name)
+    {
+        var tags = image.RepoTags.Where(tag => name.Digest is not null || tag != name.FamiliarTag).ToList();
+        var isLastTag = name.Digest is null && !tags.Exists(tag => Repository(tag) == name.Repository);
+        return image with
+        {
+            RepoTags = tags,
+            RepoDigests = isLastTag ? [.. image.RepoDigests.Where(digest => Repository(digest) != name.Repository)]
+                : [.. image.RepoDigests.Where(digest => digest != $"{name.Repository}@{name.Digest}")],
+        };
+    }
+
     private (string Id, List<RemovedImage> Removed) TakeOff(string reference, bool force)
     {
         var image = store.Inspect(reference);
-        var isById = !ImageReference.TryParse(reference, out var name, out _) || !ImageCatalog.HasName(image, name);
-        var rest = isById ? [] : image.RepoTags.Where(t => t != name.FamiliarTag).ToList();
-        if (isById && image.RepoTags.Count > 1 && !force)
+        var names = image.RepoTags.Concat(image.RepoDigests).ToList();
+        var isById = !ImageReference.TryParse(reference, out var name, out _) || name.Digest == image.Id || !ImageCatalog.HasName(image, name);
+        if (isById && !force && (image.RepoTags.Count > 1 || names.DistinctBy(Repository).Count() > 1))
         {
             throw new ImageException(
                 ImageError.Conflict,
                 $"conflict: unable to delete {image.Id[7..19]} (must be forced) - image is referenced in multiple repositories");
         }
 
-        var removed = image.RepoTags.Except(rest).Select(t => new RemovedImage(t, null)).ToList();
-        if (rest.Count > 0)
+        var rest = isById ? image with { RepoTags = [], RepoDigests = [] } : Without(image, name);
+        var removed = names.Except(rest.RepoTags).Except(rest.RepoDigests).Select(one => new RemovedImage(one, null)).ToList();
+        if (rest.RepoTags.Count + rest.RepoDigests.Count == 0 && !store.IsInUse(image.Id))
         {
-            catalog.Update(image with { RepoTags = rest });
-            return (image.Id, removed);
+            removed.AddRange(catalog.Delete(image).Prepend(image.Id).Select(id => new RemovedImage(null, id)));
+        }
+        else if (rest.RepoTags.Count + rest.RepoDigests.Count > 0 || (force && removed.Count > 0))
+        {
+            // An image that a container uses can lose all its names, but stays.
+            catalog.Update(rest);
+        }
+        else
+        {
+            throw new ImageException(
+                ImageError.Conflict,
+                force ? $"conflict: unable to delete {image.Id[7..19]} (cannot be forced) - remove the containers that use it first"
+                    : $"conflict: unable to remove repository reference \"{reference}\" (must force) - a container is using its "
+                        + $"referenced image {image.Id[7..19]}");
         }
 
-        if (store.IsInUse(image.Id))
-        {
-            if (isById || !force)
-            {
-                throw new ImageException(
-                    ImageError.Conflict,
-                    $"conflict: unable to remove repository reference \"{reference}\" (must force) - a container is using its referenced image {image.Id[7..19]}");
-            }
-
-            catalog.Update(image with { RepoTags = [] });
-            return (image.Id, removed);
-        }
-
-        removed.AddRange(image.RepoDigests.Select(digest => new RemovedImage(digest, null)));
-        removed.AddRange(catalog.Delete(image).Prepend(image.Id).Select(id => new RemovedImage(null, id)));
         return (image.Id, removed);
     }
 }

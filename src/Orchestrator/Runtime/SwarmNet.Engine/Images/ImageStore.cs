@@ -113,16 +113,29 @@ public sealed class ImageStore : IImageStore, IDisposable
     }
 
     /// <inheritdoc />
+    public Task<ImageRecord> ImportAsync(
+        Stream archive, string? repository, string? tag, IEnumerable<string> changes, string? message, CancellationToken cancellationToken) =>
+        ImportAsync(archive, repository, tag, changes, message, null, cancellationToken);
+
+    /// <inheritdoc />
     public async Task<ImageRecord> ImportAsync(
-        Stream archive, string? repository, string? tag, IEnumerable<string> changes, string? message, CancellationToken cancellationToken)
+        Stream archive, string? repository, string? tag, IEnumerable<string> changes, string? message, Registry.Platform? platform,
+        CancellationToken cancellationToken)
     {
+        if (platform is { Os: not "linux" })
+        {
+            throw new ImageException(ImageError.Invalid, $"operating system is not supported: {platform.Os}");
+        }
+
         var name = ParseTag(repository, tag);
         var defaults = ImageChanges.Apply(new ImageConfig(), changes);
         var image = await AddLayerAsync(
             file => archive.CopyToAsync(file, cancellationToken),
             (diffId, created) => new ImageConfigFile
             {
-                Architecture = Platforms.GoArchitecture,
+                Architecture = platform?.Architecture ?? Platforms.GoArchitecture,
+                Variant = platform?.Variant,
+                Comment = message ?? "Imported from -",
                 Os = "linux",
                 Created = created,
                 Config = defaults,
@@ -147,7 +160,8 @@ public sealed class ImageStore : IImageStore, IDisposable
         ImageRecord parent, Action<Stream> write, Func<ImageConfig, ImageConfig> defaults, Containers.CommitRequest request, string command, CancellationToken cancellationToken)
     {
         var name = ParseTag(request.Repository, request.Tag);
-        var config = ImageChanges.Apply(defaults(parent.Config.Config ?? new ImageConfig()), request.Changes);
+        var own = defaults(parent.Config.Config ?? new ImageConfig());
+        var config = ImageChanges.Merge(ImageChanges.Apply(request.Config ?? own, request.Changes), own);
         var image = await AddLayerAsync(
             file => OnThread(() =>
             {
@@ -158,6 +172,7 @@ public sealed class ImageStore : IImageStore, IDisposable
             {
                 Created = created,
                 Author = request.Author.Length > 0 ? request.Author : null,
+                Comment = request.Comment.Length > 0 ? request.Comment : null,
                 Config = config,
                 RootFs = new ImageRootFs { DiffIds = [.. parent.Config.RootFs.DiffIds, diffId] },
                 History = [.. parent.Config.History ?? [], ImageImport.History(created, ("created_by", command), ("author", request.Author), ("comment", request.Comment))],
@@ -226,7 +241,9 @@ public sealed class ImageStore : IImageStore, IDisposable
             throw new ImageException(ImageError.Invalid, $"the image's configuration is not the JSON it should be: {e.Message}", e);
         }
 
-        return config?.RootFs?.DiffIds?.All(IsDigest) == true ? config : throw new ImageException(ImageError.Invalid, "the image's configuration names no layers by sha256 digest");
+        // An image may have no layers.
+        config = config is { RootFs.DiffIds: null } ? config with { RootFs = new ImageRootFs() } : config;
+        return config?.RootFs?.DiffIds.All(IsDigest) == true ? config : throw new ImageException(ImageError.Invalid, "the image's configuration names no layers by sha256 digest");
     }
 
     internal static bool IsDigest(string? text) =>
@@ -239,6 +256,11 @@ public sealed class ImageStore : IImageStore, IDisposable
         if (!ImageReference.TryParse(text, out var name, out var error))
         {
             throw new ImageException(ImageError.Invalid, error);
+        }
+
+        if (name.Repository == "sha256")
+        {
+            throw new ImageException(ImageError.Invalid, "refusing to create an ambiguous tag using digest algorithm as name");
         }
 
         return name is { Digest: null, Tag: not null } ? name : throw new ImageException(ImageError.Invalid, "refusing to create a tag with a digest reference");

@@ -9,7 +9,7 @@ namespace SwarmNet.Engine.Registry;
 /// <param name="Variant">For example <c>v7</c>; null for the architecture's default.</param>
 public sealed record Platform(string Os, string Architecture, string? Variant = null)
 {
-    private static readonly string[] s_systems = ["linux", "windows", "darwin", "freebsd"];
+    private static readonly string[] s_systems = ["linux", "windows", "darwin", "macos", "freebsd"];
 
     private static readonly string[] s_architectures =
         ["386", "amd64", "arm", "arm64", "loong64", "mips", "mipsle", "mips64", "mips64le", "ppc64", "ppc64le", "riscv64", "s390x", "wasm"];
@@ -24,10 +24,11 @@ public sealed record Platform(string Os, string Architecture, string? Variant = 
     public static Platform Parse(string? text)
     {
         var parts = string.IsNullOrEmpty(text) ? ["linux"] : text.ToLowerInvariant().Split('/');
-        if (parts.Length > 3 || !parts.All(part => part.Length > 0 && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-')))
+        if (parts.Length > 3 || !parts.All(IsName))
         {
+            var which = IsName(parts[0]) ? "component" : "OS component";
             throw new ImageException(
-                ImageError.Invalid, $"\"{text}\" is an invalid component of a platform: give it as linux/amd64 or linux/arm/v7");
+                ImageError.Invalid, $"\"{text}\" is an invalid {which} of a platform: give it as linux/amd64 or linux/arm/v7");
         }
 
         return parts switch
@@ -37,6 +38,8 @@ public sealed record Platform(string Os, string Architecture, string? Variant = 
                 : throw new ImageException(ImageError.Invalid, $"\"{text}\": unknown operating system or architecture"),
             _ => new Platform(parts[0], parts[1], parts.ElementAtOrDefault(2)).Canonical(),
         };
+
+        static bool IsName(string part) => part.Length > 0 && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-');
     }
 
     /// <summary>The platform that an image states.</summary>
@@ -59,7 +62,7 @@ public sealed record Platform(string Os, string Architecture, string? Variant = 
         select entry;
 
     /// <summary>Docker's sentence for an image that this platform does not take; null when it does.</summary>
-    internal string? Mismatch(string name, ImageConfigFile image) => Takes(Of(image)) ? null
+    public string? Mismatch(string name, ImageConfigFile image) => Takes(Of(image)) ? null
         : $"image with reference {name} was found but its platform ({Of(image)}) does not match the specified platform ({this})";
 
     /// <summary>Lower is better; negative when an image for the other platform does not run here.</summary>

@@ -1,0 +1,74 @@
+using System.Globalization;
+using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Images;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.Grammar;
+
+namespace SwarmNet.EngineApi.Runtime;
+
+/// <summary>The filters of <c>GET /containers/json</c>.</summary>
+internal static class ContainerFilter
+{
+    /// <summary>Checks the filters, and returns the test that they describe.</summary>
+    /// <param name="filters">The request's filters.</param>
+    /// <param name="engine">For <c>before</c> and <c>since</c>.</param>
+    /// <param name="findImage">An image by name or ID; null when there is none.</param>
+    public static Func<ContainerRecord, bool> Of(ApiFilters filters, IContainerEngine? engine, Func<string, ImageRecord?> findImage)
+    {
+        // Only Windows has a choice of isolation; Docker on Linux ignores that filter too.
+        filters.Allow(
+            "id", "name", "label", "status", "ancestor", "health", "network", "exited", "is-task", "volume", "before", "since", "publish",
+            "expose", "isolation");
+        filters.AllowValues("status", "state", "created", "running", "paused", "restarting", "removing", "exited", "dead");
+        filters.AllowValues("health", "health", "none", "starting", "healthy", "unhealthy");
+        var codes = filters.Values("exited").Select(ExitCode).ToList();
+        var isTask = filters.Flag("is-task");
+        var (before, since) = (Created("before").Min(), Created("since").Max());
+        var ancestors = filters.Values("ancestor").Select(name => findImage(name)?.Id).ToHashSet();
+        var (published, exposed) = (Ports(filters, "publish"), Ports(filters, "expose"));
+        return container => filters.IsPrefix("id", container.Id)
+            && (filters.IsMatch("name", container.Name) || filters.IsMatch("name", "/" + container.Name))
+            && filters.HasLabels("label", container.Labels)
+            && filters.Is("status", ContainerJson.StateWord(container))
+            && (ancestors.Count == 0 || Lineage(container.ImageId).Any(ancestors.Contains))
+            && filters.Is("health", container.Health.Length == 0 ? "none" : container.Health)
+            && filters.Match("network", network => container.Endpoints.Any(
+                endpoint => endpoint.Network == network || endpoint.NetworkId.StartsWith(network, StringComparison.Ordinal)))
+            && filters.Match("volume", volume => container.MountPoints.Any(
+                mount => mount.Destination == volume || (string.IsNullOrEmpty(mount.Volume) ? mount.Source : mount.Volume) == volume))
+            && !(container.Created >= before) && !(container.Created <= since)
+            && (codes.Count == 0 || (container.State == ContainerState.Exited && codes.Contains(container.ExitCode)))
+            && (isTask is null || isTask == container.Config.Owner.Length > 0)
+            && (published.Count + exposed.Count == 0 || (container.IsRunning && HasPort(container)));
+
+        IEnumerable<DateTimeOffset?> Created(string key) =>
+            filters.Values(key).Select(name => (DateTimeOffset?)ContainerRoutes.Find(engine, name).Created);
+
+        IEnumerable<string?> Lineage(string imageId)
+        {
+            for (var id = imageId; id.Length > 0; id = findImage(id)?.Parent ?? "")
+            {
+                yield return id;
+            }
+        }
+
+        bool HasPort(ContainerRecord container) =>
+            container.Ports.Any(port => Covers(published, port.HostPort, port.Protocol) || Covers(exposed, port.ContainerPort, port.Protocol))
+            || container.ExposedPorts.Select(Port).Any(port => port.Range is { } range && Covers(exposed, range.First, port.Protocol));
+    }
+
+    private static int ExitCode(string text) => int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var code)
+        ? code : throw new ApiException(400, $"invalid filter 'exited={text}': strconv.Atoi: parsing \"{text}\": invalid syntax");
+
+    private static (PortRange? Range, string Protocol) Port(string text) =>
+        text.Split('/') is [var ports, { Length: > 0 } protocol] ? (PortRange.Parse(ports), protocol) : (PortRange.Parse(text), "tcp");
+
+    private static List<(PortRange Range, string Protocol)> Ports(ApiFilters filters, string key) =>
+    [
+        .. filters.Values(key).Select(text => Port(text) is ({ } range, var protocol) ? (range, protocol)
+            : throw new ApiException(400, $"invalid filter '{key}={text}': give a port or a range, such as 80 or 8000-8080/udp")),
+    ];
+
+    private static bool Covers(List<(PortRange Range, string Protocol)> wanted, long port, string protocol) =>
+        wanted.Exists(one => one.Protocol == protocol && port >= one.Range.First && port <= one.Range.Last);
+}
