@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 
@@ -9,6 +10,9 @@ namespace SwarmNet.EngineApi.Json;
 /// </summary>
 internal sealed class GoJsonEncoder : JavaScriptEncoder
 {
+    private static readonly SearchValues<char> s_plain =
+        SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Select(code => (char)code).Except(['"', '\\'])]);
+
     private GoJsonEncoder()
     {
     }
@@ -30,7 +34,7 @@ internal sealed class GoJsonEncoder : JavaScriptEncoder
     /// <inheritdoc/>
     public override unsafe int FindFirstCharacterToEncode(char* text, int textLength)
     {
-        for (var i = 0; i < textLength; i++)
+        for (var i = new ReadOnlySpan<char>(text, textLength).IndexOfAnyExcept(s_plain); i >= 0 && i < textLength; i++)
         {
             // A pair of surrogates stays as it is; a lone one goes through the replacement in TryEncodeUnicodeScalar.
             if (char.IsHighSurrogate(text[i]) && i + 1 < textLength && char.IsLowSurrogate(text[i + 1]))

@@ -87,13 +87,10 @@ internal static class GoTime
             return Zero;
         }
 
-        var second = DateTimeOffset.FromUnixTimeSeconds(time.Seconds).ToString("yyyy-MM-ddTHH:mm:ss", CultureInfo.InvariantCulture);
-        var fraction = time.Nanos.ToString("D9", CultureInfo.InvariantCulture);
-        if (trimmed)
-        {
-            fraction = fraction.TrimEnd('0');
-        }
-
-        return fraction.Length == 0 ? $"{second}Z" : $"{second}.{fraction}Z";
+        Span<char> digits = stackalloc char[11];
+        time.Nanos.TryFormat(digits, out var length, "D9", CultureInfo.InvariantCulture);
+        ReadOnlySpan<char> fraction = trimmed ? digits[..length].TrimEnd('0') : digits[..length];
+        return string.Create(
+            CultureInfo.InvariantCulture, $"{DateTimeOffset.FromUnixTimeSeconds(time.Seconds):s}{(fraction.IsEmpty ? "" : ".")}{fraction}Z");
     }
 }

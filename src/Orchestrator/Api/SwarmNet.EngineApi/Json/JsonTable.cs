@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
@@ -54,14 +55,26 @@ internal sealed class JsonTable<T>(string goType = "") : IEnumerable
 
     public void WriteMembers(Utf8JsonWriter json, T? value)
     {
-        foreach (var write in _writers)
+        value ??= Empty;
+        foreach (var write in CollectionsMarshal.AsSpan(_writers))
         {
-            write(json, value ?? Empty);
+            write(json, value);
         }
     }
 
-    public void Add(string name, Func<T, string> get, Action<T, string>? set = null) =>
-        Add(name, get, set, v => v.Length == 0, (json, key, v) => json.WriteString(key, v), (body, key) => body.String(key));
+    // Most rows are strings, lists and maps. Theirs are written out, which saves two indirect calls each in a long listing.
+    public void Add(string name, Func<T, string> get, Action<T, string>? set = null)
+    {
+        var (key, isAlways) = (Key(name), name.EndsWith('!'));
+        _writers.Add((json, source) =>
+        {
+            if (get(source) is var text && (isAlways || text.Length > 0))
+            {
+                json.WriteString(key, text);
+            }
+        });
+        AddReader(key, set, v => v.Length == 0, (body, member) => body.String(member));
+    }
 
     public void Add(string name, Func<T, bool> get, Action<T, bool>? set = null) =>
         Add(name, get, set, v => !v, (json, key, v) => json.WriteBoolean(key, v), (body, key) => body.Bool(key));
@@ -100,13 +113,16 @@ internal sealed class JsonTable<T>(string goType = "") : IEnumerable
         (json, key, v) => json.WriteNumber(key, GoTime.Nanoseconds(v)),
         (body, key) => body.OptionalInt64(key, "time.Duration") is { } nanoseconds ? GoTime.Duration(nanoseconds) : null);
 
-    public void Add(string name, Func<T, RepeatedField<string>> get) => Add(
-        name, get, (target, v) => get(target).Add(v), v => v.Count == 0, (json, key, v) => json.StringList(key.Value, v),
-        (body, key) => [.. body.Strings(key)]);
+    public void Add(string name, Func<T, RepeatedField<string>> get) =>
+        Add((json, source) => json.StringListIfAny(name, get(source)), (body, target) => get(target).Add(body.Strings(name)));
 
-    public void Add(string name, Func<T, MapField<string, string>> get) => Add(
-        name, get, (target, v) => get(target).Add(v), v => v.Count == 0, (json, key, v) => json.Map(key.Value, v),
-        (body, key) => new() { body.Map(key) });
+    public void Add(string name, Func<T, MapField<string, string>> get)
+    {
+        var key = Key(name).Value;
+        Add(
+            key == name ? (json, source) => json.MapIfAny(key, get(source)) : (json, source) => json.Map(key, get(source)),
+            (body, target) => get(target).Add(body.Map(key)));
+    }
 
     /// <summary>An enumeration, which is always written.</summary>
     public void Add<TEnum>(string name, WordTable<TEnum> words, Func<T, TEnum> get, Action<T, TEnum>? set = null)
@@ -118,8 +134,8 @@ internal sealed class JsonTable<T>(string goType = "") : IEnumerable
     {
         Action<Utf8JsonWriter, TItem> write = table.Write;
         Add(
-            name, get, (target, v) => get(target).Add(v), v => v.Count == 0, (json, key, v) => json.List(key.Value, v, write),
-            (body, key) => [.. body.Objects(key, table.GoType).Select(table.Read)]);
+            (json, source) => json.ListIfAny(name, get(source), write),
+            (body, target) => get(target).Add(body.Objects(name, table.GoType).Select(table.Read)));
     }
 
     /// <summary>A message. One that is not set is written as an empty one with <c>!</c>, and as <c>null</c> with <c>*</c>.</summary>
@@ -193,6 +209,10 @@ internal sealed class JsonTable<T>(string goType = "") : IEnumerable
                 write(json, key, value);
             }
         });
+        AddReader(key, set, isZero, read);
+    }
+
+    private void AddReader<TValue>(JsonEncodedText key, Action<T, TValue>? set, Func<TValue, bool> isZero, Func<GoObject, string, TValue>? read) =>
         _readers.Add((body, target) =>
         {
             if (set is not null && read!(body, key.Value) is var value && !isZero(value))
@@ -200,5 +220,4 @@ internal sealed class JsonTable<T>(string goType = "") : IEnumerable
                 set(target, value);
             }
         });
-    }
 }
