@@ -87,6 +87,41 @@ public sealed class LanTasksTests
         Assert.That(Directory.GetFiles(_folder["netns"]), Is.Empty);
     }
 
+    [Test]
+    public async Task A_bridge_keeps_its_subnet_over_a_restart_and_goes_with_its_last_task()
+    {
+        string first;
+        await using (var before = NewNetwork(s_config))
+        {
+            first = await JoinBridgeAsync(before, "t1", "one");
+        }
+
+        await using var network = NewNetwork(s_config);
+        var (other, second) = (await JoinBridgeAsync(network, "t3", "two"), await JoinBridgeAsync(network, "t2", "one"));
+        Assert.That(second, Is.EqualTo(first.Replace(".2/", ".3/", StringComparison.Ordinal)).And.Not.EqualTo(first));
+        Assert.That(other, Does.Contain(".2/").And.Not.EqualTo(first));
+        Assert.That(await JoinBridgeAsync(network, "t1", "one"), Is.EqualTo(first));
+        foreach (var task in new[] { "t1", "t2", "t3" })
+        {
+            await network.RemoveSandboxAsync(task, default);
+        }
+
+        Assert.That(Directory.GetFiles(_folder["netns"]), Is.Empty);
+    }
+
+    private async Task<string> JoinBridgeAsync(NodeNetwork network, string id, string name)
+    {
+        var bridge = new NetworkMessage
+        {
+            Id = name,
+            Spec = new() { Annotations = new() { Name = name }, Internal = true },
+            DriverState = new() { Name = "bridge" },
+        };
+        var task = new SwarmTask { Id = id, Spec = new() { Container = new() }, Networks = { new NetworkAttachment { Network = bridge } } };
+        var sandbox = await _host.RunApartAsync(() => network.CreateSandboxAsync(task, "container", default).GetAwaiter().GetResult());
+        return sandbox.OwnAddresses[name];
+    }
+
     private async Task<string> JoinAsync(NodeNetwork network, string id, params string[] addresses)
     {
         var lan = new NetworkMessage

@@ -53,6 +53,15 @@ internal sealed class FeatureGateTests : WhyFixture
     }
 
     [Test]
+    public async Task A_swarm_scoped_bridge_waits_for_nodes_that_would_ignore_it()
+    {
+        Add(Releases.Node("new", FeatureLevel.Current, isManager: true), Releases.Node("docker", 0), Releases.Node("old", 3));
+        var bridge = new NetworkSpec { Annotations = new() { Name = "br" }, DriverConfig = new() { Name = "bridge" } };
+
+        Assert.That(await RefusalOf(() => Control.CreateNetworkAsync(bridge, default)), Does.Contain("waits for old (level 3): upgrade"));
+    }
+
+    [Test]
     public async Task A_feature_waits_for_the_managers_that_are_too_old_and_names_them()
     {
         Add(Releases.Node("new", 3, isManager: true), Releases.Node("old", 1, isManager: true), Releases.Node("worker", 1));

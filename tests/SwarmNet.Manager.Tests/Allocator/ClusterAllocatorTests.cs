@@ -150,6 +150,16 @@ public sealed class ClusterAllocatorTests
     }
 
     [Test]
+    public void Options_of_the_ipam_driver_are_kept()
+    {
+        var spec = new NetworkSpec { Ipam = new() { Driver = new() { Options = { ["foo"] = "bar" } } } };
+
+        var options = new NetworkSegments().TryAllocate(_cluster.View, spec)!.Value.Ipam.Driver.Options;
+
+        Assert.That(options.Select(option => $"{option.Key}={option.Value}"), Is.EquivalentTo(["foo=bar", "com.docker.network.ipam.serial=true"]));
+    }
+
+    [Test]
     public void Asked_for_ipv6_subnets_ranges_and_gateways_are_kept()
     {
         AddDual("asked", new IPAMConfig { Subnet = "fd00:5::/64", Range = "fd00:5:0:0:8000::/80", Gateway = "fd00:5::fe" }, new IPAMConfig { Subnet = "192.168.3.0/24" });

@@ -21,11 +21,14 @@ public static class FeatureLevel
     /// <summary>Stops tasks with <c>swarmnet.fence-after</c> when it has lost the managers, and as a leader waits for that.</summary>
     public const uint Fencing = 4;
 
+    /// <summary>Connects tasks to swarm-scoped bridge networks.</summary>
+    public const uint Bridges = 5;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => Fencing;
+    public static uint Current => Bridges;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

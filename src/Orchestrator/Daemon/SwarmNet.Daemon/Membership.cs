@@ -191,8 +191,9 @@ internal sealed class Membership : IAsyncDisposable
             TunnelAddress = tunnelAddress,
             AdvertisedTunnelAddress = advertised ?? tunnelAddress,
             LocalNetworks = () => engine.Networks,
-            ContainerAddresses = () => engine.Containers.List().Where(c => c.IsRunning).SelectMany(c => c.Endpoints).Where(end => end is { Lease.IsLan: true, Addresses.Count: > 0 })
+            ContainerAddresses = () => engine.Containers.List().Where(c => c.IsRunning).SelectMany(c => c.Endpoints).Where(end => end is { Lease: not null, Addresses.Count: > 0 })
                 .Select(end => IPAddress.Parse(end.Addresses[0].Split('/')[0])),
+            AddressPools = HostEngine.PoolsOf(options),
             Balancer = options.Balancer,
             CountsPortBytes = options.CountsPortBytes,
         },

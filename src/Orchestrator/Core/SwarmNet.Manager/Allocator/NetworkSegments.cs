@@ -34,6 +34,13 @@ internal sealed class NetworkSegments
     public (IPAMOptions Ipam, Driver Driver)? TryAllocate(StoreView view, NetworkSpec spec)
     {
         var ipam = new IPAMOptions { Driver = new Driver { Name = "default" } };
+        if (spec.Ipam?.Driver?.Options is { Count: > 0 } options)
+        {
+            // As in Docker, the default driver keeps any option, and shows that it gives out addresses in order.
+            ipam.Driver.Options.Add(options);
+            ipam.Driver.Options["com.docker.network.ipam.serial"] = "true";
+        }
+
         List<uint> vnis = [];
         if (!TryAllocateSubnets(view, spec, ipam) || !TryAllocateVnis(spec, SubnetsOf(ipam).Count(static subnet => !subnet.IsIPv6()), vnis))
         {

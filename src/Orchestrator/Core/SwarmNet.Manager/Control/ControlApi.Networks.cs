@@ -23,7 +23,7 @@ public sealed partial class ControlApi
                 if (NetworkRules.IsNodeLocal(network))
                 {
                     // Nothing is allocated; stock engines look at both.
-                    (network.DriverState, network.Ipam) = (new Driver { Name = spec.DriverConfig.Name }, new IPAMOptions { Driver = new Driver() });
+                    (network.DriverState, network.Ipam) = (spec.DriverConfig.Clone(), new IPAMOptions { Driver = new Driver() });
                 }
 
                 transaction.Create(network);

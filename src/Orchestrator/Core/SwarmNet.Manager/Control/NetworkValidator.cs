@@ -90,6 +90,10 @@ internal static class NetworkValidator
         {
             CheckLan(spec, driver);
         }
+        else if (driver == "bridge")
+        {
+            CheckBridge(spec);
+        }
         else if (driver != "overlay")
         {
             throw Refuse.Invalid($"plugin {driver} not supported");
@@ -98,6 +102,25 @@ internal static class NetworkValidator
         if (spec.Ipam?.Driver is { Name: not ("" or "default") } ipam)
         {
             throw Refuse.Invalid($"plugin {ipam.Name} not supported");
+        }
+    }
+
+    private static void CheckBridge(NetworkSpec spec)
+    {
+        if (spec.Network.Length > 0)
+        {
+            CheckLan(spec, "bridge");
+        }
+        else if (spec.Ipam?.Configs.Count > 0 || spec.Ipv6Enabled)
+        {
+            throw Refuse.Invalid(
+                "each node chooses the addresses of a swarm-scoped bridge: set them in a --config-only network there, and use --config-from");
+        }
+
+        if (spec.DriverConfig.Options.Keys.Except(["com.docker.network.driver.mtu", "com.docker.network.bridge.enable_icc"])
+            .FirstOrDefault(name => name.StartsWith("com.docker.network.", StringComparison.Ordinal)) is { } option)
+        {
+            throw Refuse.Invalid($"a swarm-scoped bridge does not support the option {option}: remove it");
         }
     }
 

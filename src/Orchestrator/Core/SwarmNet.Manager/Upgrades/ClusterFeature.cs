@@ -26,6 +26,9 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
 
     public static ClusterFeature LargerIngress { get; } = new("an extended ingress network", FeatureLevel.Announced, FeatureScope.AllNodes);
 
+    /// <summary>Earlier releases would run its tasks without it.</summary>
+    public static ClusterFeature Bridges { get; } = new("a swarm-scoped bridge network", FeatureLevel.Bridges, FeatureScope.SwarmNetNodes);
+
     /// <summary>The features that a stored object uses.</summary>
     public static IEnumerable<ClusterFeature> UsedBy(IMessage? value) => value switch
     {
@@ -33,6 +36,7 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
         Service service => OfLabels(service.Spec?.Annotations?.Labels).Concat(OfLabels(service.Spec?.Task?.Container?.Labels)),
         Node node => OfLabels(node.Spec?.Annotations?.Labels),
         Network network when IngressGrowth.HasGrown(network) => [LargerIngress],
+        Network { Spec.DriverConfig.Name: "bridge" } network when !Control.NetworkRules.IsPredefined(network) => [Bridges],
         _ when StoredFile.Of(value) is { } file && (file.IsSuperseded || file.Number > 1) => [FileVersions],
         _ => [],
     };

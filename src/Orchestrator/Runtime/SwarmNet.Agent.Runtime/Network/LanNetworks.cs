@@ -6,24 +6,45 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay;
+using SwarmNet.Overlay.Gateway;
+using SwarmNet.Overlay.Networks;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Network;
 
 /// <summary>
-/// The swarm's networks with driver macvlan or ipvlan: no manager gives addresses on them. Each node takes them from a configuration network of its own, and knows the
-/// names of its own tasks alone. Callers hold the gate.
+/// The swarm's networks with driver macvlan, ipvlan or bridge: no manager gives addresses on them. Each node takes them from its own
+/// configuration network, or picks a subnet for a bridge, and knows only the names of its own tasks. Callers hold the gate.
 /// </summary>
-internal sealed class LanNetworks(NodeNetworkOptions options)
+internal sealed class LanNetworks(NodeNetworkOptions options, HostEdge edge)
 {
-    private readonly Dictionary<string, (LocalLan Lan, Protocol.Network Message)> _lans = new(StringComparer.Ordinal);
+    // A bridge's namespace file is named bridge-ID-ADDRESS-LENGTH, so that the next start of the daemon finds its subnet.
+    private const string BridgePrefix = "bridge-";
 
-    public IEnumerable<(LocalLan Lan, Protocol.Network Message)> All => _lans.Values;
+    private readonly Dictionary<string, (LocalSegment Lan, Protocol.Network Message)> _lans = new(StringComparer.Ordinal);
+
+    public IEnumerable<(LocalSegment Lan, Protocol.Network Message)> All => _lans.Values;
 
     public static bool IsLan(NetworkAttachment attachment) => attachment.Network?.DriverState?.Name is "macvlan" or "ipvlan";
 
+    /// <summary>A task on the predefined network "bridge" has the gateway alone.</summary>
+    public static bool IsBridge(NetworkAttachment attachment) =>
+        attachment.Network is { DriverState.Name: "bridge", Spec.Annotations.Name: not "bridge" };
+
+    public static bool Handles(NetworkAttachment attachment) => IsLan(attachment) || IsBridge(attachment);
+
+    /// <summary>Removes the bridges that no task or container is on.</summary>
+    public void RemoveUnused()
+    {
+        foreach (var path in BridgesOf("").Except(_lans.Keys.SelectMany(BridgesOf)).ToList())
+        {
+            OverlayNetwork.DeleteUnused(path);
+        }
+    }
+
     /// <summary>Those of these networks that are here.</summary>
-    public IEnumerable<LocalLan> Among(IEnumerable<string> ids) => ids.Where(_lans.ContainsKey).Select(id => _lans[id].Lan);
+    public IEnumerable<LocalSegment> Among(IEnumerable<string> ids) => ids.Where(_lans.ContainsKey).Select(id => _lans[id].Lan);
 
     /// <summary>Gives a task its interface on the LAN, or takes up the one that it has.</summary>
     public void Join(SandboxState sandbox, NetworkAttachment attachment, string interfaceName)
@@ -52,15 +73,33 @@ internal sealed class LanNetworks(NodeNetworkOptions options)
         }
 
         // The next task finds the configuration as it is then.
-        foreach (var (id, _) in _lans.Where(entry => entry.Value.Lan.Members.Count == 0).ToList())
+        foreach (var (id, (lan, _)) in _lans.Where(entry => entry.Value.Lan.Members.Count == 0).ToList())
         {
             _lans.Remove(id);
+            lan.Dispose();
+            Array.ForEach(BridgesOf(id), path => OverlayNetwork.DeleteUnused(path));
         }
     }
 
-    public IEnumerable<LocalLan> Of(SandboxState sandbox) => _lans.Values.Select(entry => entry.Lan).Where(lan => lan.Members.ContainsKey(sandbox.TaskId));
+    public IEnumerable<LocalSegment> Of(SandboxState sandbox) => _lans.Values.Select(entry => entry.Lan).Where(lan => lan.Members.ContainsKey(sandbox.TaskId));
 
-    private LocalLan LanOf(Protocol.Network message)
+    /// <summary>Lets go of the bridges and removes nothing.</summary>
+    public void Release() => _lans.Values.ToList().ForEach(entry => entry.Lan.Dispose());
+
+    private string[] BridgesOf(string id) => Directory.GetFiles(options.NamespaceDirectory, $"{BridgePrefix}{id}*");
+
+    private static IPv4Prefix SubnetOf(string path) => LocalNetworkStore.ParseSubnet(string.Join('/', path.Split('-')[^2..]));
+
+    private IPv4Prefix PickSubnet() => SubnetPicker.Pick(
+        options.AddressPools,
+        null,
+        [
+            edge.Gateway.Subnet, .. BridgesOf("").Select(SubnetOf), .. HostPeers.Read(),
+            .. options.LocalNetworks().Where(other => other.Subnet.Length > 0).Select(other => LocalNetworkStore.ParseSubnet(other.Subnet)),
+        ])
+        ?? throw new ContainerException("all predefined address pools have been fully subnetted");
+
+    private LocalSegment LanOf(Protocol.Network message)
     {
         if (_lans.TryGetValue(message.Id, out var known))
         {
@@ -74,14 +113,23 @@ internal sealed class LanNetworks(NodeNetworkOptions options)
             Driver = message.DriverState.Name,
             ConfigFrom = message.Spec.Network,
             IsInternal = message.Spec.Internal,
-        }.Configured(options.LocalNetworks());
-        LocalLan.Check(network);
-        var subnet = LocalNetworkStore.ParseSubnet(network.Subnet);
+            Options = message.DriverState.Options.ToDictionary(),
+        };
+        network = network.IsLan || network.ConfigFrom.Length > 0 ? network.Configured(options.LocalNetworks()) : network;
+        if (network.IsLan)
+        {
+            LocalLan.Check(network);
+        }
+
+        var subnet = BridgesOf(message.Id) is [var kept, ..] ? SubnetOf(kept)
+            : network.IsLan || network.Subnet.Length > 0 ? LocalNetworkStore.ParseSubnet(network.Subnet) : PickSubnet();
 
         // Tasks and containers of an earlier start that are not taken up yet have addresses, too: new ones get those behind.
         var last = Directory.GetFiles(options.NamespaceDirectory, TaskSandboxes.Prefix + "*").SelectMany(AddressesOf)
             .Concat(options.ContainerAddresses()).Where(subnet.Contains).MaxBy(LocalSegment.NumberOf);
-        var lan = new LocalLan(LocalNetworkStore.Within(subnet, network), last);
+        network = LocalNetworkStore.Within(subnet, network);
+        var path = Path.Combine(options.NamespaceDirectory, $"{BridgePrefix}{message.Id}-{network.Subnet.Replace('/', '-')}");
+        LocalSegment lan = network.IsLan ? new LocalLan(network, last) : new LocalBridge(network, path, last);
         _lans.Add(message.Id, (lan, message));
         return lan;
     }

@@ -35,7 +35,7 @@ internal sealed class NetworkInventory(IPAddress tunnelAddress, OverlayNetworks 
         endpoint.Address6 is { } address6 ? $"{address6.Address}/{address6.PrefixLength}" : "");
 
     /// <summary>Of other nodes nothing is known there.</summary>
-    private NetworkInUse DescribeLan(LocalLan lan, NetworkMessage message)
+    private NetworkInUse DescribeLan(LocalSegment lan, NetworkMessage message)
     {
         var containers = sandboxes.All.Where(s => lan.Members.ContainsKey(s.TaskId)).Select(s => (Sandbox: s, Member: lan.Members[s.TaskId])).Select(c => new ContainerInNetwork(
             c.Sandbox.ContainerId,

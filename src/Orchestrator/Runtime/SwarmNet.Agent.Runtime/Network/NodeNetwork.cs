@@ -46,7 +46,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _memory.Save(before with { Generation = generation });
         _security = new TunnelSecurity(options.TunnelAddress, options.AdvertisedTunnelAddress, edge) { Port = before.DataPort };
         _overlays = new OverlayNetworks(options, _gate, _security, edge, time, logger) { Generation = generation };
-        _lans = new LanNetworks(options);
+        _lans = new LanNetworks(options, edge);
         _metrics = new TrafficMetrics(options.CountsPortBytes, time, logger);
         _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);
         _balancers = new TaskBalancers(options, logger);
@@ -120,6 +120,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
         _sandboxes.RemoveOthers(tasks.Select(task => task.Id).ToHashSet(StringComparer.Ordinal));
         _overlays.RemoveUnused();
+        _lans.RemoveUnused();
         Resumption.RestoreNetworks(tasks
             .Where(task => task is { IsAssigned: true, Task.Spec.Attachment: not null, Status.State: <= TaskState.Running } || File.Exists(_sandboxes.PathOf(task.Id)))
             .Select(task => task.Id));
@@ -212,6 +213,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         await _overlays.DisposeAsync().ConfigureAwait(false);
         await Resumption.DisposeAsync().ConfigureAwait(false);
         _sandboxes.Dispose();
+        _lans.Release();
         _security.Dispose();
         _gate.Close();
     }

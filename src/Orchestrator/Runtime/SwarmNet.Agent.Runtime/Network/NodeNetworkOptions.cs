@@ -45,4 +45,7 @@ public sealed record NodeNetworkOptions
 
     /// <summary>Whether metrics have the bytes of each published port, for which every packet pays.</summary>
     public bool CountsPortBytes { get; init; }
+
+    /// <summary>Where a swarm-scoped bridge gets its subnet on this node.</summary>
+    public IReadOnlyList<SubnetPool> AddressPools { get; init; } = SubnetPool.Defaults;
 }

@@ -63,7 +63,7 @@ internal sealed class TaskSandboxes(
         shared.Attachments.Add(task.Id, attachment.Network.Id);
         return Add(sandbox, task, isAdopted: false, () =>
         {
-            if (LanNetworks.IsLan(attachment))
+            if (LanNetworks.Handles(attachment))
             {
                 lans.Join(sandbox, attachment, lent.Interface);
             }
@@ -225,9 +225,10 @@ internal sealed class TaskSandboxes(
     /// <summary>What a task has beside its overlay networks: way out, LAN, ports, balancer, resolver.</summary>
     private TaskSandbox Equip(SandboxState sandbox, SwarmTask task)
     {
-        var (ns, endpoints, onLans) = (sandbox.Namespace, sandbox.Endpoints, task.Networks.Where(LanNetworks.IsLan).ToList());
+        var (ns, endpoints, onLans) = (sandbox.Namespace, sandbox.Endpoints, task.Networks.Where(LanNetworks.Handles).ToList());
         var (hasNetworks, interfaces) = (endpoints.Count + onLans.Count > 0, endpoints.Count);
-        if (!hasNetworks || endpoints.Any(e => !overlays[e.NetworkId].Parameters.IsInternal))
+        if (!hasNetworks || endpoints.Any(e => !overlays[e.NetworkId].Parameters.IsInternal)
+            || onLans.Exists(a => LanNetworks.IsBridge(a) && !a.Network.Spec.Internal))
         {
             sandbox.GatewayAddress = edge.Gateway.Attach(ns, $"eth{interfaces++}");
             if (IngressOf(sandbox) is { } ingress)

@@ -10,8 +10,8 @@ internal sealed class LocalBridge : LocalSegment
     private readonly OverlayNetwork _bridge;
 
     /// <summary>Makes the bridge, or takes up the one that an earlier process left.</summary>
-    public LocalBridge(LocalNetwork network, string path)
-        : base(network) => _bridge = OverlayNetwork.Open(new OverlayNetworkOptions
+    public LocalBridge(LocalNetwork network, string path, IPAddress? last = null)
+        : base(network, last) => _bridge = OverlayNetwork.Open(new OverlayNetworkOptions
         {
             Id = network.Name,
             HasTunnel = false,
