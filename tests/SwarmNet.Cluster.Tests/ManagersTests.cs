@@ -84,7 +84,7 @@ public sealed class ManagersTests
         Assert.That((await lab.SwarmAsync("node1", "node", "promote", "node4")).Ok().Text, Is.EqualTo("Node node4 promoted to a manager in the swarm."));
         await LabHarness.UntilAsync(
             async () => (await lab.SwarmAsync("node4", "info", "--format", "{{.Swarm.ControlAvailable}} {{.Swarm.Error}}")).Text
-                == "false The manager of this node cannot be started, and is tried again: The manager's listen address [::]:2377 is taken: end the process that listens there.",
+                == "false The manager of this node cannot be started, and is tried again: The manager cannot listen on [::]:2377: address already in use. End the process that listens there.",
             "node4 says why it is no manager");
         (await lab.OnAsync("node4", "kill", other)).Ok();
         await LabHarness.UntilAsync(async () => (await lab.NodesAsync("node4")).Contains("node4 Ready Reachable"), "node4 is a manager");

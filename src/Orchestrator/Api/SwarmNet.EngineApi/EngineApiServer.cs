@@ -70,6 +70,8 @@ public sealed class EngineApiServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
+            // As much as Go's server takes: dockerode repeats the members of a body in the query.
+            kestrel.Limits.MaxRequestLineSize = 1 << 20;
             // Followed logs and events may be silent for hours, and archives come at the client's pace.
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;

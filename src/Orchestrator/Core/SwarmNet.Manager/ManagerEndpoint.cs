@@ -82,7 +82,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
             await endpoint.DisposeAsync();
             if (failure.InnerException is AddressInUseException)
             {
-                throw new IOException($"The manager's listen address {options.ListenEndPoint} is taken: end the process that listens there.", failure);
+                throw new IOException($"The manager cannot listen on {options.ListenEndPoint}: address already in use. End the process that listens there.", failure);
             }
 
             throw;

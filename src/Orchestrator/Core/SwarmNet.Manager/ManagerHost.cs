@@ -84,6 +84,9 @@ internal static class ManagerHost
         options.Limits.MaxRequestBodySize = null;
         options.Limits.MaxConcurrentConnections = null;
 
+        // For API requests that a follower forwards; it fits the default limit of 32 KiB for all headers.
+        options.Limits.MaxRequestLineSize = 30 << 10;
+
         // A peer that is frozen or cut off loses its streams after the sum of both.
         options.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);
         options.Limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(10);

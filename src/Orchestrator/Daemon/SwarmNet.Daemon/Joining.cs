@@ -28,7 +28,9 @@ internal sealed partial class Joining(NodePlace place)
             request.ListenAddr, request.AdvertiseAddr, request.DataPathAddr, request.RemoteAddrs.Select(HostAddress.Toward).FirstOrDefault(a => a is not null));
         if (!JoinToken.TryParse(request.JoinToken, out var token))
         {
-            throw new ApiException(500, "invalid join token");
+            throw request.JoinToken.Length == 0
+                ? new ApiException(400, "A valid join token is necessary to join this cluster: `swarm join-token` on a manager shows it")
+                : new ApiException(500, "invalid join token");
         }
 
         _end?.Dispose();

@@ -72,6 +72,11 @@ internal sealed class SwarmRoutes(ISwarmNode node, Func<ClusterAccess> cluster)
             throw new ApiException(400, "at least 1 RemoteAddr is required to join");
         }
 
+        if (join.RemoteAddrs.Any(string.IsNullOrWhiteSpace))
+        {
+            throw new ApiException(400, "invalid remoteAddr \"\": invalid empty address");
+        }
+
         await node.JoinAsync(join, request.Aborted);
         await request.WriteEmptyAsync(200);
     }

@@ -305,7 +305,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
     private async Task PublishAsync(string taskId, TaskStatus next)
     {
         next.Timestamp = Timestamp.FromDateTimeOffset(_time.GetUtcNow());
-        next.Container = _controller.ContainerStatus ?? new ContainerStatus();
+        next.Container = _controller.ContainerStatus ?? (next.State >= TaskState.Starting ? new ContainerStatus() : null);
         next.PortStatus = _controller.PortStatus ?? new PortStatus();
         await _publish(taskId, next);
         AgentTelemetry.Changed(_status, next);
