@@ -55,6 +55,16 @@ internal sealed class EngineTests
     }
 
     [Test]
+    public void Services_are_asked_for_in_the_version_that_has_swap_limits()
+    {
+        using var engine = new CannedEngine("1.99").On("GET /services", "[]");
+        using var client = Client(engine);
+        client.Get("/services");
+
+        Assert.That(engine.Requests.Select(request => request.RawPath), Does.Contain("/v1.52/services"));
+    }
+
+    [Test]
     public void A_refusal_carries_the_engines_message_and_leaves_the_connection_usable()
     {
         using var engine = new CannedEngine().On("GET /x", """{"message":"no such thing"}""", 404).On("GET /y", "2");

@@ -24,7 +24,7 @@ public sealed class UpgradeFindingsTests
             "error: secret key has no data on n1: no task that uses it starts while such a manager leads",
             "error: config site has no data on n2: no task that uses it starts while such a manager leads",
             "warning: the nodes run different versions: 0.1.0+a74896d (feature level 1) on n2; "
-                + "0.1.0+6700f8a (feature level 2) on n3; 0.2.0.7 (feature level 3) on n1",
+                + $"0.1.0+6700f8a (feature level 2) on n3; 0.2.0.7 (feature level {FeatureLevel.Current}) on n1",
         ]));
     }
 }

@@ -218,6 +218,57 @@ internal sealed class ImageTests
         Assert.That((await engine.SendAsync("GET", "/v1.47/system/df?type=volume")).Body, Does.StartWith("{\"Volumes\":[{"));
     }
 
+    [TestCase("GET", "/v1.48/images/made:1/history?platform=", "/v1.47")]
+    [TestCase("GET", "/v1.48/images/get?names=made:1&platform=", "/v1.47")]
+    [TestCase("GET", "/v1.49/images/made:1/json?platform=", "/v1.48")]
+    [TestCase("DELETE", "/v1.50/images/made:1?platforms=", "/v1.49")]
+    public async Task Newer_versions_choose_an_image_by_its_platform(string method, string path, string older)
+    {
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Images = store });
+        await ImportAsync(engine, "fromSrc=-&repo=made&tag=1");
+        const string Other = """{"os":"windows","architecture":"mips"}""";
+
+        Assert.That((await engine.SendAsync(method, path + Other)).Body, Does.Contain("does not match the specified platform (windows/mips)"));
+        Assert.That((await engine.SendAsync(method, path + """{"os":"linux"}""")).Status, Is.EqualTo(400));
+        Assert.That((await engine.SendAsync(method, path + "linux")).Status, Is.EqualTo(400));
+        Assert.That((await engine.SendAsync(method, older + path[older.Length..] + Other)).Status, Is.EqualTo(200));
+    }
+
+    [Test]
+    public async Task A_load_takes_only_the_images_of_its_platform()
+    {
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Images = store });
+        await ImportAsync(engine, "fromSrc=-&repo=made&tag=1");
+        var own = store.Inspect("made:1").Config.Architecture;
+        var saved = await engine.Http.GetByteArrayAsync("http://docker/images/made:1/get");
+
+        foreach (var (architecture, expected) in new[] { ("mips", "no image for the platform linux/mips"), (own, "Loaded image: made:1") })
+        {
+            using var content = new ByteArrayContent(saved);
+            using var answer = await engine.Http.PostAsync(
+                $$"""http://docker/v1.48/images/load?platform={"os":"linux","architecture":"{{architecture}}"}""", content);
+            Assert.That(await answer.Content.ReadAsStringAsync(), Does.Contain(expected));
+        }
+    }
+
+    [TestCase("/v1.50/images/json", "\"Containers\":-1", true)]
+    [TestCase("/v1.51/images/json", "\"Containers\":0", true)]
+    [TestCase("/v1.51/images/made:1/json", "DockerVersion", true)]
+    [TestCase("/v1.52/images/made:1/json", "DockerVersion", false)]
+    [TestCase("/images/made:1/json", "DockerVersion", true)]
+    [TestCase("/v1.51/system/df", "ImageUsage", false)]
+    [TestCase("/v1.52/system/df", "\"Images\":.*\"ImageUsage\":{\"Reclaimable\":([1-9][0-9]*),\"TotalCount\":1,\"TotalSize\":\\1}", true)]
+    [TestCase("/v1.52/system/df?verbose=1", "^{\"ImageUsage\":{\"Items\":.{\"Containers\":0", true)]
+    public async Task Each_version_shows_its_own_members(string path, string pattern, bool isThere)
+    {
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Images = store });
+        await ImportAsync(engine, "fromSrc=-&repo=made&tag=1");
+        var (status, body, _) = await engine.SendAsync("GET", path);
+
+        Assert.That(status, Is.EqualTo(200), body);
+        Assert.That(body, isThere ? Does.Match(pattern) : Does.Not.Match(pattern));
+    }
+
     [TestCase("GET", "/v1.47/system/df?type=x", 400)]
     [TestCase("GET", "/v1.47/images/nope/get", 404)]
     [TestCase("GET", "/v1.47/images/get", 400)]

@@ -36,8 +36,8 @@ internal sealed class OtherEngineTests : IDisposable
         Assert.That(await DockerAsync("version", "--format", "{{.Server.APIVersion}}"), Is.EqualTo("1.41\n"), "no newer than the other engine speaks");
     }
 
-    [TestCase("1.47", 200)]
-    [TestCase("1.48", 400)]
+    [TestCase("1.52", 200)]
+    [TestCase("1.53", 400)]
     public async Task The_swarm_is_answered_in_all_our_versions_whatever_the_other_engines_age(string version, int status) =>
         Assert.That((await engine!.SendAsync("GET", $"/v{version}/services")).Status, Is.EqualTo(status));
 

@@ -16,13 +16,13 @@ internal sealed class SwarmRouteTests
         {
             var (status, body, response) = await engine.SendAsync(method, "/_ping");
             Assert.That((status, body), Is.EqualTo((200, method == "GET" ? "OK" : "")));
-            Assert.That(response.Headers.GetValues("Api-Version"), Is.EqualTo(new[] { "1.47" }));
+            Assert.That(response.Headers.GetValues("Api-Version"), Is.EqualTo(new[] { "1.52" }));
             Assert.That(response.Headers.GetValues("Ostype"), Is.EqualTo(new[] { "linux" }));
             Assert.That(response.Headers.GetValues("Swarm"), Is.EqualTo(new[] { "active/manager" }));
         }
     }
 
-    [TestCase("/v1.48/services", 400, "{\"message\":\"client version 1.48 is too new. Maximum supported API version is 1.47\"}\n")]
+    [TestCase("/v1.53/services", 400, "{\"message\":\"client version 1.53 is too new. Maximum supported API version is 1.52\"}\n")]
     [TestCase(
         "/v1.23/services",
         400,

@@ -23,6 +23,7 @@ internal sealed class EngineClient : IDisposable
     private readonly EngineHost _host;
     private readonly HttpClient _http;
     private string? _apiVersion;
+    private bool _hasSwapLimits;
 
     /// <param name="host">Where the engine listens.</param>
     /// <param name="apiVersion">Version to use without asking the engine (<c>DOCKER_API_VERSION</c>); null: agree on one with <c>/_ping</c>.</param>
@@ -176,14 +177,16 @@ internal sealed class EngineClient : IDisposable
         return text.Length > 0 ? text : $"the request was refused with status {(int)response.StatusCode}";
     }
 
-    private string Versioned(string path) => $"/v{ApiVersion}{path}";
+    // Docker drops a service's swap limits before 1.52. Other commands stay below it, because it removes fields that --format may name.
+    private string Versioned(string path) =>
+        $"/v{(ApiVersion is var agreed && _hasSwapLimits && path.StartsWith("/services", StringComparison.Ordinal) ? "1.52" : agreed)}{path}";
 
     private string Negotiate()
     {
         using var response = Exchange(_http, HttpMethod.Head, "/_ping", null, null);
-        return response.Headers.TryGetValues("Api-Version", out var values) && values.First() is var engine && Compare(engine, NewestApiVersion) <= 0
-            ? engine
-            : NewestApiVersion;
+        var engine = response.Headers.TryGetValues("Api-Version", out var values) ? values.First() : NewestApiVersion;
+        _hasSwapLimits = Compare(engine, "1.52") >= 0;
+        return Compare(engine, NewestApiVersion) <= 0 ? engine : NewestApiVersion;
     }
 
     private HttpClient CreateClient(Action<Stream> connected) => new(new SocketsHttpHandler

@@ -32,10 +32,10 @@ public sealed record EngineEvent(
     public static EngineEvent Of(ImageEvent happened, DateTimeOffset time) => new(
         "image", happened.Action, happened.Id, new Dictionary<string, string> { ["name"] = happened.Name }, "local", Timestamp.FromDateTimeOffset(time));
 
-    internal void Write(Utf8JsonWriter json)
+    internal void Write(Utf8JsonWriter json, bool withLegacyFields = true)
     {
         json.WriteStartObject();
-        if (Type == "container")
+        if (withLegacyFields && Type == "container")
         {
             // Old clients look for these three.
             json.WriteString("status", Action);

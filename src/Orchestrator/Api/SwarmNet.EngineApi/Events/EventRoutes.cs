@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Google.Protobuf.WellKnownTypes;
+using Microsoft.AspNetCore.Http;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 
@@ -9,6 +10,9 @@ namespace SwarmNet.EngineApi.Events;
 /// <summary><c>GET /events</c>: one JSON object per line, the past from <c>since</c>, then what happens until <c>until</c>.</summary>
 internal sealed class EventRoutes(EventLog log, TimeProvider time)
 {
+    // RFC 7464: each text starts with a record separator.
+    private const string JsonSequence = "application/json-seq";
+
     public IEnumerable<ApiRoute> All => [new("GET", "/events", StreamAsync)];
 
     private async Task StreamAsync(ApiRequest request)
@@ -24,12 +28,12 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
         var (past, future) = log.Listen();
         try
         {
-            var body = await request.StartStreamAsync("application/json");
+            var body = await request.StartStreamAsync(ContentType(request));
             foreach (var happened in past)
             {
                 if (since is { } start && GoTime.UnixNanoseconds(happened.Time) >= GoTime.UnixNanoseconds(start) && IsBefore(happened.Time, until))
                 {
-                    await WriteAsync(body, filters, happened, request.Aborted);
+                    await WriteAsync(request, body, filters, happened, request.Aborted);
                 }
             }
 
@@ -45,7 +49,7 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
                 deadline.CancelAfter(left);
             }
 
-            await FollowAsync(body, filters, future.Reader, request.Aborted, deadline.Token);
+            await FollowAsync(request, body, filters, future.Reader, deadline.Token);
         }
         finally
         {
@@ -54,22 +58,29 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
     }
 
     private static async Task FollowAsync(
-        Stream body, ApiFilters filters, System.Threading.Channels.ChannelReader<EngineEvent> future, CancellationToken aborted, CancellationToken end)
+        ApiRequest request, Stream body, ApiFilters filters, System.Threading.Channels.ChannelReader<EngineEvent> future, CancellationToken end)
     {
         try
         {
             await foreach (var happened in future.ReadAllAsync(end))
             {
-                await WriteAsync(body, filters, happened, end);
+                await WriteAsync(request, body, filters, happened, end);
             }
         }
-        catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
+        catch (OperationCanceledException) when (!request.Aborted.IsCancellationRequested)
         {
             // The time of `until` has come.
         }
     }
 
-    private static async Task WriteAsync(Stream body, ApiFilters filters, EngineEvent happened, CancellationToken cancellationToken)
+    /// <summary>The type that the client names with the highest quality. Wildcards choose nothing, as in Docker.</summary>
+    private static string ContentType(ApiRequest request) => request.Http.Request.GetTypedHeaders().Accept
+        .Where(type => type.Quality != 0).OrderByDescending(type => type.Quality ?? 1).Select(type => type.MediaType.Value?.ToLowerInvariant())
+        .FirstOrDefault(type => request.Has(52) && type is "application/jsonl" or "application/x-ndjson" or JsonSequence)
+        ?? (request.Names(52) ? "application/x-ndjson" : "application/json");
+
+    private static async Task WriteAsync(
+        ApiRequest request, Stream body, ApiFilters filters, EngineEvent happened, CancellationToken cancellationToken)
     {
         if (!Matches(filters, happened))
         {
@@ -77,9 +88,10 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
         }
 
         var line = new ArrayBufferWriter<byte>();
+        line.Write(request.Http.Response.ContentType == JsonSequence ? "\u001e"u8 : []);
         using (var json = new Utf8JsonWriter(line, GoJsonWriter.Options))
         {
-            happened.Write(json);
+            happened.Write(json, withLegacyFields: !request.Names(52));
         }
 
         line.Write("\n"u8);

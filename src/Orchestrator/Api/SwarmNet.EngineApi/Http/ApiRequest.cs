@@ -20,6 +20,12 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
     /// <summary>The version that the client speaks.</summary>
     public ApiVersion Version => version;
 
+    /// <summary>The path names the version. Otherwise it is the newest.</summary>
+    public bool IsVersioned { get; init; }
+
+    /// <summary>The route that answers.</summary>
+    public ApiRoute? Route { get; init; }
+
     /// <summary>Another manager passed it on, because this one leads.</summary>
     public bool IsForwarded => isForwarded;
 
@@ -31,6 +37,12 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
 
     /// <summary>A value of the path.</summary>
     public string this[string name] => values[name];
+
+    /// <summary>Whether the client gets what version 1.<paramref name="minor"/> added.</summary>
+    public bool Has(int minor) => version >= new ApiVersion(1, minor);
+
+    /// <summary>Whether the path names version 1.<paramref name="minor"/> or a later one: only then is something taken away.</summary>
+    public bool Names(int minor) => IsVersioned && Has(minor);
 
     /// <summary>A parameter of the query, empty when absent.</summary>
     public string Query(string name) => http.Request.Query.TryGetValue(name, out var value) ? value[0] ?? "" : "";
@@ -85,6 +97,13 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
         using (var json = new Utf8JsonWriter(body, GoJsonWriter.Options))
         {
             write(json);
+        }
+
+        if (Route is not null && Names(50) && RetiredFields.Remove(this, Route.Pattern, body.WrittenSpan) is { } rest)
+        {
+            body.Clear();
+            using var json = new Utf8JsonWriter(body, GoJsonWriter.Options);
+            rest.WriteTo(json);
         }
 
         body.Write("\n"u8);

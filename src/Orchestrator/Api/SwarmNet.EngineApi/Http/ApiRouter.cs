@@ -49,7 +49,7 @@ internal sealed partial class ApiRouter(
                 return;
             }
 
-            var request = new ApiRequest(http, version, values, isForwarded);
+            var request = new ApiRequest(http, version, values, isForwarded) { Route = route, IsVersioned = isVersioned };
             var scope = route.Decide is { } decide ? await decide(request) : route.Scope;
 
             // What is about one node, such as its containers, is nobody's business but its own clients'.

@@ -6,7 +6,7 @@ namespace SwarmNet.EngineApi.Http;
 internal readonly record struct ApiVersion(int Major, int Minor) : IComparable<ApiVersion>
 {
     /// <summary>The newest version answered; clients negotiate down to it.</summary>
-    public static ApiVersion Max { get; } = new(1, 47);
+    public static ApiVersion Max { get; } = new(1, 52);
 
     /// <summary>The oldest version answered.</summary>
     public static ApiVersion Min { get; } = new(1, 24);

@@ -12,7 +12,10 @@ internal static class LocalNetworkJson
     /// <param name="json">Where.</param>
     /// <param name="network">The network.</param>
     /// <param name="containers">Who is on it.</param>
-    public static void Write(Utf8JsonWriter json, LocalNetwork network, IEnumerable<ContainerRecord> containers)
+    /// <param name="withIPv4">Add <c>EnableIPv4</c>, as since API 1.48.</param>
+    /// <param name="withStatus">Add <c>Status</c>, as since API 1.52.</param>
+    public static void Write(
+        Utf8JsonWriter json, LocalNetwork network, IEnumerable<ContainerRecord> containers, bool withIPv4, bool withStatus = false)
     {
         json.WriteStartObject();
         json.WriteString("Name", network.Name);
@@ -20,6 +23,7 @@ internal static class LocalNetworkJson
         json.WriteString("Created", GoTime.Format(network.Created));
         json.WriteString("Scope", "local");
         json.WriteString("Driver", network.Driver);
+        json.TrueIfSet("EnableIPv4", withIPv4);
         json.WriteBoolean("EnableIPv6", network.IPv6Subnet.Length > 0);
         json.WriteStartObject("IPAM");
         json.WriteString("Driver", "default");
@@ -69,6 +73,17 @@ internal static class LocalNetworkJson
         json.WriteEndObject();
         json.Map("Options", network.Options);
         json.Map("Labels", network.Labels);
+        if (withStatus)
+        {
+            Protocol.IPAMConfig[] subnets =
+            [
+                new() { Subnet = network.Subnet, Range = network.IPRange, Gateway = network.Gateway },
+                new() { Subnet = network.IPv6Subnet, Range = network.IPv6Range, Gateway = network.IPv6Gateway },
+            ];
+            var used = containers.SelectMany(user => user.Endpoints).Where(end => end.NetworkId == network.Id).SelectMany(end => end.Addresses);
+            IpamStatus.Write(json, network.IsConfigOnly ? [] : subnets, [.. used, .. network.AuxiliaryAddresses.Values]);
+        }
+
         json.WriteEndObject();
     }
 }

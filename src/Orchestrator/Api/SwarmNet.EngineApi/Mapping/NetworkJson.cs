@@ -12,7 +12,10 @@ internal static class NetworkJson
     /// <param name="network">The object of the store.</param>
     /// <param name="local">What this node knows of it, null when no task of this node is attached.</param>
     /// <param name="verbose">Add the services on the network.</param>
-    public static void Write(Utf8JsonWriter json, Network network, NetworkOnNode? local = null, bool verbose = false)
+    /// <param name="withIPv4">Add <c>EnableIPv4</c>, as since API 1.48.</param>
+    /// <param name="used">The addresses for its <c>Status</c>; null for none.</param>
+    public static void Write(
+        Utf8JsonWriter json, Network network, NetworkOnNode? local = null, bool verbose = false, bool withIPv4 = false, List<string>? used = null)
     {
         var spec = network.Spec ?? new NetworkSpec();
         json.WriteStartObject();
@@ -21,6 +24,7 @@ internal static class NetworkJson
         json.WriteString("Created", GoTime.Format(network.Meta?.CreatedAt));
         json.WriteString("Scope", "swarm");
         json.WriteString("Driver", DriverName(network));
+        json.TrueIfSet("EnableIPv4", withIPv4);
         json.WriteBoolean("EnableIPv6", spec.Ipv6Enabled);
         WriteIpam(json, network.Ipam ?? spec.Ipam);
         json.WriteBoolean("Internal", spec.Internal);
@@ -64,6 +68,11 @@ internal static class NetworkJson
             {
                 NetworkServicesJson.Write(json, local.Services);
             }
+        }
+
+        if (used is not null)
+        {
+            IpamStatus.Write(json, network.Ipam?.Configs ?? [], used);
         }
 
         json.WriteEndObject();

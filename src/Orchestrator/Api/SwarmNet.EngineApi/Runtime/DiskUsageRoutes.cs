@@ -26,40 +26,79 @@ internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? con
         }
 
         var users = containers?.List() ?? [];
+        var isVerbose = request.Has(52) && request.QueryFlag("verbose");
         return request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
             if (IsAsked("image"))
             {
-                WriteImages(json, images?.List() ?? [], users);
+                var (items, total) = Images(images?.List() ?? [], users);
+                if (!isVerbose)
+                {
+                    json.WriteNumber("LayersSize", total);
+                }
+
+                Write(json, "Images", "ImageUsage", items, total);
             }
 
             if (IsAsked("container"))
             {
-                var now = time.GetUtcNow();
-                json.List("Containers", users, (json, container) => ContainerJson.WriteSummary(json, container, now, SizeOf(container.ChangesFolder)));
+                Write(json, "Containers", "ContainerUsage", [.. users.Select(Item)]);
             }
 
             if (IsAsked("volume"))
             {
-                json.List("Volumes", volumes?.List() ?? [], (json, volume) => VolumeRoutes.Write(
-                    json, volume, (SizeOf(volume.Path), users.Count(user => user.MountPoints.Any(mount => mount.Volume == volume.Name)))));
+                Write(json, "Volumes", "VolumeUsage", [.. (volumes?.List() ?? []).Select(volume =>
+                {
+                    var (size, count) = (SizeOf(volume.Path), users.Count(user => user.MountPoints.Any(mount => mount.Volume == volume.Name)));
+                    return new Usage(size, count > 0 || size < 0, json => VolumeRoutes.Write(json, volume, (size, count)));
+                })]);
             }
 
-            json.StringList("BuildCache", []);
+            Write(json, "BuildCache", "BuildCacheUsage", []);
             json.WriteEndObject();
         });
 
         bool IsAsked(string type) => types.Count == 0 || types.Contains(type);
+
+        Usage Item(ContainerRecord container)
+        {
+            var (size, isActive) = (SizeOf(container.ChangesFolder), container.IsRunning || container.State == ContainerState.Restarting);
+            return new(size, isActive, json => ContainerJson.WriteSummary(json, container, time.GetUtcNow(), size));
+        }
+
+        // API 1.52 adds a summary of each kind, and with "verbose" moves the list into it.
+        void Write(Utf8JsonWriter json, string list, string summary, List<Usage> items, long? total = null)
+        {
+            if (!isVerbose)
+            {
+                json.List(list, items, (json, item) => item.Write(json));
+            }
+
+            if (request.Has(52))
+            {
+                json.WriteStartObject(summary);
+                json.NumberIfAny("ActiveCount", items.Count(item => item.IsActive));
+                json.ListIfAny("Items", isVerbose ? items : [], (json, item) => item.Write(json));
+                json.NumberIfAny("Reclaimable", items.Where(item => !item.IsActive).Sum(item => Math.Max(item.Bytes, 0)));
+                json.NumberIfAny("TotalCount", items.Count);
+                json.NumberIfAny("TotalSize", total ?? items.Sum(item => Math.Max(item.Bytes, 0)));
+                json.WriteEndObject();
+            }
+        }
     }
 
-    private static void WriteImages(Utf8JsonWriter json, IReadOnlyList<ImageRecord> all, IReadOnlyList<ContainerRecord> users)
+    private static (List<Usage> Items, long Total) Images(IReadOnlyList<ImageRecord> all, IReadOnlyList<ContainerRecord> users)
     {
         var layers = all.SelectMany(Layers).GroupBy(layer => layer.DiffId, StringComparer.Ordinal).ToDictionary(
             group => group.Key, group => (group.First().Bytes, IsShared: group.Count() > 1), StringComparer.Ordinal);
-        json.WriteNumber("LayersSize", layers.Values.Sum(layer => layer.Bytes));
-        json.List("Images", all, (json, image) => ImageJson.WriteSummary(
-            json, image, users.Count(user => user.ImageId == image.Id), Layers(image).Where(layer => layers[layer.DiffId].IsShared).Sum(layer => layer.Bytes)));
+        var items = all.Select(image =>
+        {
+            var count = users.Count(user => user.ImageId == image.Id);
+            var shared = Layers(image).Where(layer => layers[layer.DiffId].IsShared).Sum(layer => layer.Bytes);
+            return new Usage(image.SizeBytes - shared, count > 0, json => ImageJson.WriteSummary(json, image, count, shared));
+        });
+        return ([.. items], layers.Values.Sum(layer => layer.Bytes));
     }
 
     /// <summary>For each image, the bytes of its layers that another image has too.</summary>
@@ -94,4 +133,7 @@ internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? con
             return -1;
         }
     }
+
+    /// <summary>One object, with the bytes that its removal would free.</summary>
+    private sealed record Usage(long Bytes, bool IsActive, Action<Utf8JsonWriter> Write);
 }

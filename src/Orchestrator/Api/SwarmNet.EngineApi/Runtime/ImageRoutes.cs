@@ -29,21 +29,24 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
 
     private Task ListAsync(ApiRequest request)
     {
+        var users = request.Has(51) ? (containers?.List() ?? []).ToLookup(container => container.ImageId) : null;
         var shared = request.QueryFlag("shared-size") ? DiskUsageRoutes.SharedBytes(Store.List()) : null;
         return request.WriteListAsync(
             ImageFilter.Select(request, () => Store, time.GetUtcNow()),
-            (json, image) => ImageJson.WriteSummary(json, image, -1, shared?.Invoke(image) ?? -1, request.Version));
+            (json, image) => ImageJson.WriteSummary(json, image, users?[image.Id].Count() ?? -1, shared?.Invoke(image) ?? -1, request.Version));
     }
 
     private Task InspectAsync(ApiRequest request)
     {
-        var image = Store.Inspect(request["name"]);
+        var platform = request.Platform(since: 49);
+        var image = platform is null || !request.QueryFlag("manifests") ? Store.Inspect(request["name"], platform)
+            : throw new ApiException(400, "conflicting options: manifests and platform options cannot both be set");
         return request.WriteJsonAsync(200, json => ImageJson.Write(json, image));
     }
 
     private Task HistoryAsync(ApiRequest request)
     {
-        var image = Store.Inspect(request["name"]);
+        var image = Store.Inspect(request["name"], request.Platform(since: 48));
         return request.WriteJsonAsync(200, json => ImageJson.WriteHistory(json, image));
     }
 
@@ -52,7 +55,7 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
         IReadOnlyList<LoadedImage> loaded;
         try
         {
-            loaded = await Store.LoadAsync(request.UnlimitedBody(), request.Aborted);
+            loaded = await Store.LoadAsync(request.UnlimitedBody(), request.Platform(since: 48), request.Aborted);
         }
         catch (ImageException e)
         {
@@ -67,6 +70,11 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
 
     private async Task SaveAsync(ApiRequest request, IReadOnlyList<string> names)
     {
+        if (request.Platform(since: 48) is { } platform)
+        {
+            names.ToList().ForEach(name => Store.Inspect(name, platform));
+        }
+
         var images = Store.Save(names.Count > 0 ? names : throw new ApiException(400, "no images are named: names=NAME says which"));
         await images.WriteAsync(await request.StartStreamAsync("application/x-tar"), request.Aborted);
     }
@@ -99,7 +107,7 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
     {
         var name = request["name"];
         var force = request.QueryFlag("force");
-        var image = Store.Inspect(name);
+        var image = Store.Inspect(name, request.Platform(since: 50, "platforms"));
         var names = image.RepoTags.Concat(image.RepoDigests).ToList();
         var isById = image.Id.StartsWith(name, StringComparison.Ordinal) || image.Id.StartsWith("sha256:" + name, StringComparison.Ordinal);
         var isLastName = image.RepoTags.Count <= 1 && names.DistinctBy(one => ImageParts.Split(one).Name).Count() <= 1;

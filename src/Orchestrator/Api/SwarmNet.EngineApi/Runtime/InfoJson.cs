@@ -17,7 +17,8 @@ internal static class InfoJson
         ClusterAccess? cluster,
         IReadOnlyList<ContainerRecord> containers,
         int images,
-        int listeners)
+        int listeners,
+        bool withFirewall)
     {
         var engine = options.Engine;
         var running = containers.Count(container => container.State == ContainerState.Running);
@@ -77,6 +78,13 @@ internal static class InfoJson
         WriteCommit(json, "RuncCommit");
         WriteCommit(json, "InitCommit");
         json.StringList("SecurityOptions", engine.SecurityOptions);
+        if (withFirewall)
+        {
+            json.WriteStartObject("FirewallBackend");
+            json.WriteString("Driver", "nftables");
+            json.WriteEndObject();
+        }
+
         var warnings = SwarmWarnings(options.Node, cluster);
         if (warnings.Length == 0)
         {

@@ -87,7 +87,7 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
         var containers = options.Containers?.List() ?? [];
         var images = options.Images?.List().Count ?? 0;
         return request.WriteJsonAsync(
-            200, json => InfoJson.Write(json, options, access, containers, images, options.Events.ListenerCount));
+            200, json => InfoJson.Write(json, options, access, containers, images, options.Events.ListenerCount, request.Has(49)));
     }
 
     /// <summary>What the other engine says of itself and of this host, with this node's place in the swarm.</summary>

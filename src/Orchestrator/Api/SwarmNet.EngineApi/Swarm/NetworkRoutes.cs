@@ -68,12 +68,12 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
             json.WriteStartArray();
             foreach (var network in swarm.OrderBy(network => network.Id, StringComparer.Ordinal))
             {
-                NetworkJson.Write(json, network);
+                NetworkJson.Write(json, network, withIPv4: request.Has(48));
             }
 
             foreach (var network in own)
             {
-                LocalNetworkJson.Write(json, network, []);
+                LocalNetworkJson.Write(json, network, [], request.Has(48));
             }
 
             foreach (var network in others)
@@ -92,7 +92,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         var verbose = request.QueryBool("verbose");
         if (scope is "" or "local" && OwnNetworks.Find(local, Manager, key) is { } own)
         {
-            await request.WriteJsonAsync(200, json => LocalNetworkJson.Write(json, own, UsersOf(own)));
+            await request.WriteJsonAsync(200, json => LocalNetworkJson.Write(json, own, UsersOf(own), request.Has(48), request.Has(52)));
             return;
         }
 
@@ -108,7 +108,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         }
 
         var (network, onNode) = Manager is { } access ? Find(access, key, verbose) : Find(await node.ListNetworksInUseAsync(request.Aborted), key, verbose);
-        if (onNode is not null && NetworkJson.DriverName(network) is "macvlan" or "ipvlan")
+        if (onNode is not null && NetworkJson.DriverName(network) is "macvlan" or "ipvlan" or "bridge")
         {
             // No manager knows the addresses there.
             onNode = (await node.ListNetworksInUseAsync(request.Aborted)).FirstOrDefault(use => use.Network.Id == network.Id) is { } use ? NetworkUse.OnNode(use, verbose) : null;
@@ -120,7 +120,9 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
             onNode = (onNode ?? known) with { Endpoints = known.Endpoints };
         }
 
-        await request.WriteJsonAsync(200, json => NetworkJson.Write(json, request.QueryBool("requested") ? NetworkJson.AsRequested(network) : network, onNode, verbose));
+        var shown = request.QueryBool("requested") ? NetworkJson.AsRequested(network) : network;
+        var used = request.Has(52) && Manager is { } manager ? NetworkUse.Addresses(manager.View, network.Id) : null;
+        await request.WriteJsonAsync(200, json => NetworkJson.Write(json, shown, onNode, verbose, request.Has(48), used));
     }
 
     private static (Network Network, NetworkOnNode? OnNode) Find(ClusterAccess access, string key, bool verbose)
@@ -258,6 +260,11 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         if (Manager?.View.Networks.FindByName(name) is not null)
         {
             throw new ApiException(409, $"network with name {name} already exists");
+        }
+
+        if (request.Names(48) && body.OptionalBool("EnableIPv4") == false)
+        {
+            throw new ApiException(501, "a network without IPv4 is not supported: leave out --ipv4=false");
         }
 
         var isConfigOnly = body.Bool("ConfigOnly");

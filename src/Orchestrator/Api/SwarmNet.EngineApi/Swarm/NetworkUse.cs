@@ -37,9 +37,19 @@ internal static class NetworkUse
         [.. use.Nodes.Select(node => new NetworkPeer(node.ToString(), node.ToString()))],
         verbose ? [.. use.Services.Where(s => s.Endpoint.ServiceName.Length > 0).GroupBy(s => s.Endpoint.ServiceName, StringComparer.Ordinal).Select(Service)] : []);
 
+    /// <summary>The addresses that the allocator has given to tasks, services and nodes on a network.</summary>
+    public static List<string> Addresses(StoreView view, string networkId) =>
+    [
+        .. view.Tasks.All.Where(task => task.DesiredState <= TaskState.Running || task.Status?.State <= TaskState.Running)
+            .SelectMany(task => task.Networks).Concat(view.Nodes.All.SelectMany(node => node.Attachments))
+            .Where(attachment => attachment.Network?.Id == networkId).SelectMany(attachment => attachment.Addresses),
+        .. view.Services.All.SelectMany(service => service.Endpoint?.VirtualIps ?? [])
+            .Where(vip => vip.NetworkId == networkId).Select(vip => vip.Addr),
+    ];
+
     private static NetworkService Service(IGrouping<string, (Agent.Network.NetworkEndpoint Endpoint, IPAddress Node)> service) => new(
         service.Key,
-        service.First().Endpoint.VirtualIp?.ToString() ?? "<nil>",
+        service.First().Endpoint.VirtualIp?.ToString() ?? "",
         [.. service.First().Endpoint.Ports.Select(port => PortText(port.Target, port.Published))],
         [.. service.Select(s => new NetworkTask(s.Endpoint.Name, s.Endpoint.Id, s.Endpoint.Address.ToString(), s.Node.ToString()))]);
 

@@ -15,6 +15,10 @@ public interface IImageStore
     /// <summary>Takes in an archive of <c>docker save</c> or an OCI layout, plain or gzip; one line per name given.</summary>
     Task<IReadOnlyList<LoadedImage>> LoadAsync(Stream archive, CancellationToken cancellationToken);
 
+    /// <summary>Loads only the archive's images for <paramref name="platform"/>, or all for null.</summary>
+    Task<IReadOnlyList<LoadedImage>> LoadAsync(Stream archive, Registry.Platform? platform, CancellationToken cancellationToken) =>
+        platform is null ? LoadAsync(archive, cancellationToken) : throw new NotSupportedException("This store cannot choose a platform.");
+
     /// <summary>
     /// What an archive of images will hold, for <c>docker load</c> of any version. A name without a tag means all its tags. Throws when an image is not there, or
     /// one of its layers cannot be written as it came.

@@ -39,7 +39,7 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
     }
 
     /// <summary>Adds the images in the received archive. Blocks.</summary>
-    public List<LoadedImage> Load(Action<ImageEvent> report, CancellationToken cancellationToken)
+    public List<LoadedImage> Load(Registry.Platform? platform, Action<ImageEvent> report, CancellationToken cancellationToken)
     {
         Directory.CreateDirectory(_folder, LayerStore.OwnerOnly);
         var archive = new ImageArchive(_folder);
@@ -49,6 +49,11 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
         foreach (var image in archive.Images())
         {
             var config = ImageStore.ParseConfig(image.ConfigJson);
+            if (platform?.Takes(new(config.Os, config.Architecture)) == false)
+            {
+                continue;
+            }
+
             if (config.RootFs.DiffIds.Count != image.Layers.Count)
             {
                 throw new ImageException(ImageError.Invalid, $"the image has {image.Layers.Count} layers, but its configuration names {config.RootFs.DiffIds.Count}");
@@ -68,7 +73,8 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
             loaded.AddRange(names.Count == 0 ? [new LoadedImage(id, null)] : names.Select(n => new LoadedImage(id, n.FamiliarTag)));
         }
 
-        return loaded;
+        return platform is null || loaded.Count > 0 ? loaded
+            : throw new ImageException(ImageError.NotFound, $"the archive has no image for the platform {platform}");
     }
 
     public void Dispose()

@@ -78,8 +78,13 @@ public sealed class ImageStore : IImageStore, IDisposable
     }
 
     /// <inheritdoc />
-    public async Task<IReadOnlyList<LoadedImage>> LoadAsync(Stream archive, CancellationToken cancellationToken) => await ReceiveAsync(
-        file => archive.CopyToAsync(file, cancellationToken), import => import.Load(Report, cancellationToken), cancellationToken);
+    public Task<IReadOnlyList<LoadedImage>> LoadAsync(Stream archive, CancellationToken cancellationToken) =>
+        LoadAsync(archive, null, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task<IReadOnlyList<LoadedImage>> LoadAsync(Stream archive, Registry.Platform? platform, CancellationToken cancellationToken) =>
+        await ReceiveAsync(
+            file => archive.CopyToAsync(file, cancellationToken), import => import.Load(platform, Report, cancellationToken), cancellationToken);
 
     /// <inheritdoc />
     public SavedImages Save(IReadOnlyList<string> references)
