@@ -13,6 +13,14 @@ internal readonly record struct ArgumentCount(int Min, int Max)
 
     public static ArgumentCount Between(int min, int max) => new(min, max);
 
+    /// <summary>Reads a usage line, in which <c>[NAME]</c> is optional and <c>...</c> repeats.</summary>
+    public static ArgumentCount Of(string use)
+    {
+        var words = use.Split('\n')[0].Split(' ').Skip(1).Where(word => word != "[OPTIONS]").ToList();
+        var repeats = words.Exists(word => word.Contains("...", StringComparison.Ordinal));
+        return new(words.Count(word => word[0] != '['), repeats ? int.MaxValue : words.Count);
+    }
+
     /// <summary>Null when <paramref name="count"/> arguments are right.</summary>
     public string? Complaint(int count)
     {

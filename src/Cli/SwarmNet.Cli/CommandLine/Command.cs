@@ -3,6 +3,8 @@ namespace SwarmNet.Cli.CommandLine;
 /// <summary>A command or a group of commands. Flags are declared only when the command is run or its help shown, which keeps starting cheap.</summary>
 internal sealed record Command
 {
+    private readonly ArgumentCount? _arguments;
+
     /// <summary>Name and arguments, such as <c>ls [OPTIONS]</c>; <c>{0}</c> is the program's name in a further line.</summary>
     public required string Use { get; init; }
 
@@ -19,7 +21,12 @@ internal sealed record Command
     /// <summary>Whole paths without the program's name, for the "Aliases:" of help. Empty: made from <see cref="Aliases"/>.</summary>
     public string[] AliasPaths { get; init; } = [];
 
-    public ArgumentCount Arguments { get; init; } = ArgumentCount.Any;
+    /// <summary>By default, what <see cref="Use"/> shows.</summary>
+    public ArgumentCount Arguments
+    {
+        get => _arguments ?? (Run is null ? ArgumentCount.Any : ArgumentCount.Of(Use));
+        init => _arguments = value;
+    }
 
     /// <summary>False: everything after the first argument belongs to the command inside the container.</summary>
     public bool Interspersed { get; init; } = true;

@@ -64,6 +64,12 @@ internal static class ListFormat
         invocation.Out.Write(isTable ? TabWriter.Align(text.ToString()) : text.ToString());
     }
 
+    /// <summary>Column titles from <c>FIELD=TITLE,FIELD</c>. A field without a title has its words in upper case.</summary>
+    public static Dictionary<string, string> Titles(string columns) => columns.Split(',').Select(column => column.Split('=')).ToDictionary(
+        column => column[0],
+        column => column is [_, var title] ? title : string.Concat(column[0].Select((letter, i) =>
+            i > 0 && char.IsUpper(letter) && char.IsLower(column[0][i - 1]) ? $" {letter}" : $"{char.ToUpperInvariant(letter)}")));
+
     private static TemplateRow Header(IReadOnlyDictionary<string, string> headers)
     {
         var row = new TemplateRow("formatter.SubHeaderContext") { Labels = new Dictionary<string, string>() };

@@ -10,6 +10,7 @@ internal static class TopCommand
     public static Command Command => new()
     {
         Use = "top [CONTAINER [ps OPTIONS]]",
+        Arguments = ArgumentCount.Any,
         Short = "Watch the swarm live, or display the running processes of a container",
         Long = "Watch the swarm live, or display the running processes of a container\n\n"
             + "Without a container: the swarm's services, nodes and tasks, live, those in trouble first.\n"

@@ -16,7 +16,6 @@ internal static class UiCommand
         Long = "Serve the web dashboard\n\nListens on 127.0.0.1 and prints a link that works once. With --listen, users\n"
             + "sign in with an access token instead, and are limited to its role.",
         Example = "{0} ui\nssh -t -L 8377:127.0.0.1:8377 manager1 {0} ui --port 8377 --write\n{0} ui --listen 0.0.0.0:8443 --cert cert.pem --key key.pem --write",
-        Arguments = ArgumentCount.None,
         Flags = flags =>
         {
             flags.AddText("cert", "PEM file of the TLS certificate for --listen");

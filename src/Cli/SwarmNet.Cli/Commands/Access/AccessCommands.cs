@@ -19,18 +19,18 @@ internal static class AccessCommands
         [
             new Command
             {
-                Use = "create [OPTIONS] NAME", Short = "Grant a role to a new token or client certificate", Arguments = ArgumentCount.Exactly(1), Flags = CreateFlags, Run = Create,
+                Use = "create [OPTIONS] NAME", Short = "Grant a role to a new token or client certificate", Flags = CreateFlags, Run = Create,
                 Long = "Grant a role to a new token or client certificate\n\nThe token is shown once. Commands take it from $SWARM_TOKEN.\nClients connect to a manager's --access-addr.",
                 Example = "{0} access create ci --role deploy --stack shop --publish 8080\n{0} access create ana --role operate --expires 720h --cert-dir ana",
             },
             new Command
             {
-                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List grants", Arguments = ArgumentCount.None, Flags = ListFlags,
+                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List grants", Flags = ListFlags,
                 Run = invocation => List(invocation, invocation.Context.Client.Get(Path).Items()),
             },
             new Command
             {
-                Use = "rm NAME [NAME...]", Aliases = ["remove"], Short = "Revoke one or more grants, and end their open streams", Arguments = ArgumentCount.AtLeast(1),
+                Use = "rm NAME [NAME...]", Aliases = ["remove"], Short = "Revoke one or more grants, and end their open streams",
                 Complete = context => context.Client.Get(Path).Items().Select(grant => grant.Text("Name")),
                 Run = invocation => Each.Run(invocation, name =>
                 {
@@ -40,7 +40,7 @@ internal static class AccessCommands
             },
             new Command
             {
-                Use = "whoami [OPTIONS]", Short = "Show your identity and role", Arguments = ArgumentCount.None, Flags = ListFlags,
+                Use = "whoami [OPTIONS]", Short = "Show your identity and role", Flags = ListFlags,
                 Run = invocation => List(invocation, [invocation.Context.Client.Get("/swarmnet/whoami")]),
             },
         ],

@@ -16,7 +16,6 @@ internal static class AuditCommand
         Use = "audit [OPTIONS]",
         Short = "Show the audit log",
         Example = "{0} audit --since 24h --who ci",
-        Arguments = ArgumentCount.None,
         Flags = Flags,
         Run = Run,
     };

@@ -12,7 +12,6 @@ internal static class ContainerAttach
     {
         Use = "attach [OPTIONS] CONTAINER",
         Short = "Attach local standard input, output, and error streams to a running container",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = ContainerFlags.Attach,
         Run = AttachToRunning,
         AliasPaths = ["container attach", "attach"],
@@ -23,7 +22,6 @@ internal static class ContainerAttach
     {
         Use = "start [OPTIONS] CONTAINER [CONTAINER...]",
         Short = "Start one or more stopped containers",
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = ContainerFlags.Start,
         AliasPaths = ["container start", "start"],
         Complete = ContainerCommands.AllContainerNames,

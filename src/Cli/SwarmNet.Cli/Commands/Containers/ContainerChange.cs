@@ -12,7 +12,6 @@ internal static class ContainerChange
     {
         Use = "restart [OPTIONS] CONTAINER [CONTAINER...]",
         Short = "Restart one or more containers",
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = ContainerFlags.Stop,
         AliasPaths = ["container restart", "restart"],
         Complete = ContainerCommands.AllContainerNames,
@@ -27,7 +26,6 @@ internal static class ContainerChange
     {
         Use = "rename CONTAINER NEW_NAME",
         Short = "Rename a container",
-        Arguments = ArgumentCount.Exactly(2),
         AliasPaths = ["container rename", "rename"],
         Complete = ContainerCommands.AllContainerNames,
         Run = invocation =>
@@ -41,7 +39,6 @@ internal static class ContainerChange
     {
         Use = "update [OPTIONS] CONTAINER [CONTAINER...]",
         Short = "Update configuration of one or more containers",
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = ContainerFlags.Update,
         Complete = ContainerCommands.AllContainerNames,
         Run = UpdateContainers,
@@ -51,7 +48,6 @@ internal static class ContainerChange
     {
         Use = "prune [OPTIONS]",
         Short = "Remove all stopped containers",
-        Arguments = ArgumentCount.None,
         Flags = ContainerFlags.Prune,
         Run = RemoveStopped,
     };
@@ -60,7 +56,6 @@ internal static class ContainerChange
     {
         Use = $"{name} CONTAINER [CONTAINER...]",
         Short = text,
-        Arguments = ArgumentCount.AtLeast(1),
         AliasPaths = [$"container {name}", name],
         Complete = ContainerCommands.ContainerNames,
         Run = invocation => Each.Run(invocation, container =>

@@ -15,23 +15,9 @@ internal static class ContainerCommands
 {
     private const string Table = "{{.ID}}\t{{.Image}}\t{{.Command}}\t{{.RunningFor}}\t{{.Status}}\t{{.Ports}}\t{{.Names}}";
 
-    private static readonly Dictionary<string, string> s_headers = new()
-    {
-        ["ID"] = "CONTAINER ID",
-        ["Image"] = "IMAGE",
-        ["Command"] = "COMMAND",
-        ["CreatedAt"] = "CREATED AT",
-        ["RunningFor"] = "CREATED",
-        ["Ports"] = "PORTS",
-        ["State"] = "STATE",
-        ["Status"] = "STATUS",
-        ["Size"] = "SIZE",
-        ["Names"] = "NAMES",
-        ["Labels"] = "LABELS",
-        ["Mounts"] = "MOUNTS",
-        ["LocalVolumes"] = "LOCAL VOLUMES",
-        ["Networks"] = "NETWORKS",
-    };
+    private static readonly Dictionary<string, string> s_headers = ListFormat.Titles(
+        "ID=CONTAINER ID,Image,Command,CreatedAt,RunningFor=CREATED,Ports,State,Status,Size,Names,Labels,Mounts,LocalVolumes,"
+        + "Networks");
 
     public static Command Group => new()
     {
@@ -45,7 +31,7 @@ internal static class ContainerCommands
             new Command
             {
                 Use = "inspect [OPTIONS] CONTAINER [CONTAINER...]", Short = "Display detailed information on one or more containers",
-                Arguments = ArgumentCount.AtLeast(1), Flags = ContainerFlags.ContainerInspect, Complete = ContainerNames,
+                Flags = ContainerFlags.ContainerInspect, Complete = ContainerNames,
                 Run = invocation => InspectFormat.Write(invocation, invocation.Args, null, name => invocation.Context.Client.GetBytes(
                     $"/containers/{Query.Escape(name)}/json{(invocation.Flags.IsSet("size") ? "?size=1" : "")}")),
             },
@@ -65,7 +51,6 @@ internal static class ContainerCommands
     {
         Use = "ps [OPTIONS]",
         Short = "List containers",
-        Arguments = ArgumentCount.None,
         Flags = ContainerFlags.Ps,
         Run = List,
         AliasPaths = ["container ls", "container list", "container ps", "ps"],
@@ -75,7 +60,6 @@ internal static class ContainerCommands
     {
         Use = "logs [OPTIONS] CONTAINER",
         Short = "Fetch the logs of a container",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = ContainerFlags.Logs,
         Run = ShowLogs,
         AliasPaths = ["container logs", "logs"],
@@ -86,7 +70,6 @@ internal static class ContainerCommands
     {
         Use = "exec [OPTIONS] CONTAINER COMMAND [ARG...]",
         Short = "Execute a command in a running container",
-        Arguments = ArgumentCount.AtLeast(2),
         Interspersed = false,
         Flags = ContainerFlags.Exec,
         Run = ContainerExec.Run,
@@ -98,7 +81,6 @@ internal static class ContainerCommands
     {
         Use = "stop [OPTIONS] CONTAINER [CONTAINER...]",
         Short = "Stop one or more running containers",
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = ContainerFlags.Stop,
         AliasPaths = ["container stop", "stop"],
         Complete = ContainerNames,
@@ -109,7 +91,6 @@ internal static class ContainerCommands
     {
         Use = "kill [OPTIONS] CONTAINER [CONTAINER...]",
         Short = "Kill one or more running containers",
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = ContainerFlags.Kill,
         AliasPaths = ["container kill", "kill"],
         Complete = ContainerNames,
@@ -125,7 +106,6 @@ internal static class ContainerCommands
     {
         Use = "rm [OPTIONS] CONTAINER [CONTAINER...]",
         Short = "Remove one or more containers",
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = ContainerFlags.Rm,
         AliasPaths = ["container rm", "container remove", "rm"],
         Complete = ContainerNames,

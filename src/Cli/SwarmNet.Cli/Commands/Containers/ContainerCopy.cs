@@ -18,7 +18,6 @@ internal static class ContainerCopy
         Short = "Copy files/folders between a container and the local filesystem",
         Long = "Copy files/folders between a container and the local filesystem\n\nUse '-' as the source to read a tar archive from stdin\n"
             + "and extract it to a directory destination in a container.\nUse '-' as the destination to stream a tar archive of a\ncontainer source to stdout.",
-        Arguments = ArgumentCount.Exactly(2),
         Flags = ContainerFlags.Copy,
         Run = Run,
         AliasPaths = ["container cp", "cp"],

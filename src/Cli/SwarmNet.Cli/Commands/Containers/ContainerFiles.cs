@@ -10,7 +10,6 @@ internal static class ContainerFiles
     {
         Use = "diff CONTAINER",
         Short = "Inspect changes to files or directories on a container's filesystem",
-        Arguments = ArgumentCount.Exactly(1),
         AliasPaths = ["container diff", "diff"],
         Complete = ContainerCommands.AllContainerNames,
         Run = invocation =>
@@ -29,7 +28,6 @@ internal static class ContainerFiles
     {
         Use = "commit [OPTIONS] CONTAINER [REPOSITORY[:TAG]]",
         Short = "Create a new image from a container's changes",
-        Arguments = ArgumentCount.Between(1, 2),
         Interspersed = false,
         Flags = ContainerFlags.Commit,
         AliasPaths = ["container commit", "commit"],
@@ -41,7 +39,6 @@ internal static class ContainerFiles
     {
         Use = "export [OPTIONS] CONTAINER",
         Short = "Export a container's filesystem as a tar archive",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = ContainerFlags.Export,
         AliasPaths = ["container export", "export"],
         Complete = ContainerCommands.AllContainerNames,

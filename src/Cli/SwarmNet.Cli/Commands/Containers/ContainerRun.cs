@@ -14,7 +14,6 @@ internal static class ContainerRun
     {
         Use = "run [OPTIONS] IMAGE [COMMAND] [ARG...]",
         Short = "Create and run a new container from an image",
-        Arguments = ArgumentCount.AtLeast(1),
         Interspersed = false,
         Flags = CreationFlags.Run,
         Run = RunContainer,
@@ -26,7 +25,6 @@ internal static class ContainerRun
     {
         Use = "create [OPTIONS] IMAGE [COMMAND] [ARG...]",
         Short = "Create a new container",
-        Arguments = ArgumentCount.AtLeast(1),
         Interspersed = false,
         Flags = CreationFlags.Create,
         AliasPaths = ["container create", "create"],

@@ -14,24 +14,14 @@ internal static class ContainerWatch
     private const string Table = "{{.ID}}\t{{.Name}}\t{{.CPUPerc}}\t{{.MemUsage}}\t{{.MemPerc}}\t{{.NetIO}}\t{{.BlockIO}}\t{{.PIDs}}";
     private const string ClearScreen = "\u001b[2J\u001b[H";
 
-    private static readonly Dictionary<string, string> s_headers = new()
-    {
-        ["BlockIO"] = "BLOCK I/O",
-        ["CPUPerc"] = "CPU %",
-        ["Container"] = "CONTAINER",
-        ["ID"] = "CONTAINER ID",
-        ["MemPerc"] = "MEM %",
-        ["MemUsage"] = "MEM USAGE / LIMIT",
-        ["Name"] = "NAME",
-        ["NetIO"] = "NET I/O",
-        ["PIDs"] = "PIDS",
-    };
+    private static readonly Dictionary<string, string> s_headers = ListFormat.Titles(
+        "BlockIO=BLOCK I/O,CPUPerc=CPU %,Container,ID=CONTAINER ID,MemPerc=MEM %,MemUsage=MEM USAGE / LIMIT,Name,"
+        + "NetIO=NET I/O,PIDs");
 
     public static Command Stats => new()
     {
         Use = "stats [OPTIONS] [CONTAINER...]",
         Short = "Display a live stream of container(s) resource usage statistics",
-        Arguments = ArgumentCount.AtLeast(0),
         Flags = ContainerFlags.Stats,
         Run = ShowStats,
         AliasPaths = ["container stats", "stats"],
@@ -60,7 +50,6 @@ internal static class ContainerWatch
     {
         Use = "wait CONTAINER [CONTAINER...]",
         Short = "Block until one or more containers stop, then print their exit codes",
-        Arguments = ArgumentCount.AtLeast(1),
         AliasPaths = ["container wait", "wait"],
         Complete = ContainerCommands.ContainerNames,
         Run = invocation => Each.Run(
@@ -71,7 +60,6 @@ internal static class ContainerWatch
     {
         Use = "port CONTAINER [PRIVATE_PORT[/PROTO]]",
         Short = "List port mappings or a specific mapping for the container",
-        Arguments = ArgumentCount.Between(1, 2),
         AliasPaths = ["container port", "port"],
         Complete = ContainerCommands.ContainerNames,
         Run = ShowPorts,

@@ -14,20 +14,9 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>Images of the node that is asked: <c>images</c>, <c>load</c>, <c>import</c>, <c>image ...</c>.</summary>
 internal static class ImageCommands
 {
-    private static readonly Dictionary<string, string> s_headers = new()
-    {
-        ["ID"] = "IMAGE ID",
-        ["Repository"] = "REPOSITORY",
-        ["Tag"] = "TAG",
-        ["Digest"] = "DIGEST",
-        ["CreatedSince"] = "CREATED",
-        ["CreatedAt"] = "CREATED AT",
-        ["Size"] = "SIZE",
-        ["Containers"] = "CONTAINERS",
-        ["SharedSize"] = "SHARED SIZE",
-        ["UniqueSize"] = "UNIQUE SIZE",
-        ["VirtualSize"] = "SIZE",
-    };
+    private static readonly Dictionary<string, string> s_headers = ListFormat.Titles(
+        "ID=IMAGE ID,Repository,Tag,Digest,CreatedSince=CREATED,CreatedAt,Size,Containers,SharedSize,UniqueSize,"
+        + "VirtualSize=SIZE");
 
     public static Command Group => new()
     {
@@ -38,7 +27,7 @@ internal static class ImageCommands
             Import, Load, Tag, Pull, ImageTransfer.Push, ImageTransfer.Save, ImageUpkeep.History, ImageUpkeep.Prune, Images.As("ls", "list"), RemoveImage.As("rm", "remove"),
             new Command
             {
-                Use = "inspect [OPTIONS] IMAGE [IMAGE...]", Short = "Display detailed information on one or more images", Arguments = ArgumentCount.AtLeast(1),
+                Use = "inspect [OPTIONS] IMAGE [IMAGE...]", Short = "Display detailed information on one or more images",
                 Flags = ImageFlags.ImageInspect, Complete = ImageNames,
                 Run = invocation => InspectFormat.Write(
                     invocation, invocation.Args, null, name => invocation.Context.Client.GetBytes($"/images/{Escape(name)}/json")),
@@ -50,7 +39,6 @@ internal static class ImageCommands
     {
         Use = "images [OPTIONS] [REPOSITORY[:TAG]]",
         Short = "List images",
-        Arguments = ArgumentCount.Between(0, 1),
         Flags = ImageFlags.Images,
         Run = List,
         AliasPaths = ["image ls", "image list", "images"],
@@ -60,7 +48,6 @@ internal static class ImageCommands
     {
         Use = "load [OPTIONS]",
         Short = "Load an image from a tar archive or STDIN",
-        Arguments = ArgumentCount.None,
         Flags = ImageFlags.Load,
         Run = LoadArchive,
         AliasPaths = ["image load", "load"],
@@ -82,7 +69,6 @@ internal static class ImageCommands
     {
         Use = "pull [OPTIONS] NAME[:TAG|@DIGEST]",
         Short = "Download an image from a registry",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = ImageFlags.ImagePull,
         Run = PullImage,
         AliasPaths = ["image pull", "pull"],
@@ -92,7 +78,6 @@ internal static class ImageCommands
     {
         Use = "tag SOURCE_IMAGE[:TAG] TARGET_IMAGE[:TAG]",
         Short = "Create a tag TARGET_IMAGE that refers to SOURCE_IMAGE",
-        Arguments = ArgumentCount.Exactly(2),
         AliasPaths = ["image tag", "tag"],
         Complete = ImageNames,
         Run = invocation =>
@@ -108,7 +93,6 @@ internal static class ImageCommands
     {
         Use = "rmi [OPTIONS] IMAGE [IMAGE...]",
         Short = "Remove one or more images",
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = ImageFlags.Rmi,
         AliasPaths = ["image rm", "image remove", "rmi"],
         Complete = ImageNames,

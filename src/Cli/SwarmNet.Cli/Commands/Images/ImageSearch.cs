@@ -12,13 +12,13 @@ internal static class ImageSearch
 {
     private const int DescriptionRunes = 45;
 
-    private static readonly Dictionary<string, string> s_headers = new() { ["Name"] = "NAME", ["Description"] = "DESCRIPTION", ["StarCount"] = "STARS", ["IsOfficial"] = "OFFICIAL" };
+    private static readonly Dictionary<string, string> s_headers = ListFormat.Titles(
+        "Name,Description,StarCount=STARS,IsOfficial=OFFICIAL");
 
     public static Command Command => new()
     {
         Use = "search [OPTIONS] TERM",
         Short = "Search Docker Hub for images",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = ImageFlags.Search,
         Run = Search,
         Example = "{0} search --filter is-official=true nginx\n{0} search registry.example:5000/web",

@@ -13,7 +13,6 @@ internal static class ImageTransfer
     {
         Use = "push [OPTIONS] NAME[:TAG]",
         Short = "Upload an image to a registry",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = ImageFlags.Push,
         Run = PushImage,
         AliasPaths = ["image push", "push"],
@@ -24,7 +23,6 @@ internal static class ImageTransfer
     {
         Use = "save [OPTIONS] IMAGE [IMAGE...]",
         Short = "Save one or more images to a tar archive (streamed to STDOUT by default)",
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = ImageFlags.Save,
         Run = SaveImages,
         AliasPaths = ["image save", "save"],

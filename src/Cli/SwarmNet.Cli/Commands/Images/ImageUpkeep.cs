@@ -13,21 +13,13 @@ internal static class ImageUpkeep
 {
     private const int CommandRunes = 45;
 
-    private static readonly Dictionary<string, string> s_historyHeaders = new()
-    {
-        ["ID"] = "IMAGE",
-        ["CreatedSince"] = "CREATED",
-        ["CreatedAt"] = "CREATED AT",
-        ["CreatedBy"] = "CREATED BY",
-        ["Size"] = "SIZE",
-        ["Comment"] = "COMMENT",
-    };
+    private static readonly Dictionary<string, string> s_historyHeaders = ListFormat.Titles(
+        "ID=IMAGE,CreatedSince=CREATED,CreatedAt,CreatedBy,Size,Comment");
 
     public static Command History => new()
     {
         Use = "history [OPTIONS] IMAGE",
         Short = "Show the history of an image",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = ImageFlags.History,
         Run = ShowHistory,
         AliasPaths = ["image history", "history"],
@@ -38,7 +30,6 @@ internal static class ImageUpkeep
     {
         Use = "prune [OPTIONS]",
         Short = "Remove unused images",
-        Arguments = ArgumentCount.None,
         Flags = ImageFlags.Prune,
         Run = PruneImages,
     };

@@ -13,7 +13,6 @@ internal static class RegistryCommands
         Use = "login [OPTIONS] [SERVER]",
         Short = "Authenticate to a registry",
         Long = "Authenticate to a registry.\nDefaults to Docker Hub if no server is specified.",
-        Arguments = ArgumentCount.Between(0, 1),
         Flags = ImageFlags.Login,
         Run = LogIn,
         Example = "{0} login --username ann --password-stdin registry.example:5000 < password.txt",
@@ -24,7 +23,6 @@ internal static class RegistryCommands
         Use = "logout [SERVER]",
         Short = "Log out from a registry",
         Long = "Log out from a registry.\nIf no server is specified, the default is Docker Hub.",
-        Arguments = ArgumentCount.Between(0, 1),
         Run = LogOut,
     };
 

@@ -18,18 +18,8 @@ internal static class NetworkCommands
         + "Otherwise, removal may not be effective and functionality of newly create ingress networks will be impaired.\n"
         + "Are you sure you want to continue? [y/N] ";
 
-    private static readonly Dictionary<string, string> s_headers = new()
-    {
-        ["ID"] = "NETWORK ID",
-        ["Name"] = "NAME",
-        ["Driver"] = "DRIVER",
-        ["Scope"] = "SCOPE",
-        ["IPv4"] = "IPV4",
-        ["IPv6"] = "IPV6",
-        ["Internal"] = "INTERNAL",
-        ["Labels"] = "LABELS",
-        ["CreatedAt"] = "CREATED AT",
-    };
+    private static readonly Dictionary<string, string> s_headers = ListFormat.Titles(
+        "ID=NETWORK ID,Name,Driver,Scope,IPv4,IPv6,Internal,Labels,CreatedAt");
 
     public static Command Group => new()
     {
@@ -39,17 +29,17 @@ internal static class NetworkCommands
         [
             new Command
             {
-                Use = "connect [OPTIONS] NETWORK CONTAINER", Short = "Connect a container to a network", Arguments = ArgumentCount.Exactly(2),
+                Use = "connect [OPTIONS] NETWORK CONTAINER", Short = "Connect a container to a network",
                 Flags = NetworkFlags.Connect, Run = Connect, Complete = NetworkNames,
             },
             new Command
             {
-                Use = "create [OPTIONS] NETWORK", Short = "Create a network", Arguments = ArgumentCount.Exactly(1), Flags = NetworkFlags.Create, Run = Create,
+                Use = "create [OPTIONS] NETWORK", Short = "Create a network", Flags = NetworkFlags.Create, Run = Create,
                 Example = "{0} network create --driver overlay --subnet 10.10.0.0/24 back",
             },
             new Command
             {
-                Use = "disconnect [OPTIONS] NETWORK CONTAINER", Short = "Disconnect a container from a network", Arguments = ArgumentCount.Exactly(2),
+                Use = "disconnect [OPTIONS] NETWORK CONTAINER", Short = "Disconnect a container from a network",
                 Flags = NetworkFlags.Disconnect, Complete = NetworkNames,
                 Run = invocation =>
                 {
@@ -62,7 +52,7 @@ internal static class NetworkCommands
             },
             new Command
             {
-                Use = "doctor [OPTIONS]", Short = "Compare this node's networks with its kernel, and repair differences", Arguments = ArgumentCount.None,
+                Use = "doctor [OPTIONS]", Short = "Compare this node's networks with its kernel, and repair differences",
                 Flags = NetworkFlags.Doctor, Run = NetworkDoctor.Run,
                 Long = "Compare this node's networks with its kernel, and repair differences.\n"
                     + "What they should be is compared with what the kernel has: links, addresses, routes, neighbours, forwarding\nentries, settings, "
@@ -75,21 +65,21 @@ internal static class NetworkCommands
             new Command
             {
                 Use = "inspect [OPTIONS] NETWORK [NETWORK...]", Short = "Display detailed information on one or more networks",
-                Arguments = ArgumentCount.AtLeast(1), Flags = NetworkFlags.Inspect, Complete = NetworkNames,
+                Flags = NetworkFlags.Inspect, Complete = NetworkNames,
                 Run = invocation => InspectFormat.Write(invocation, invocation.Args, null, name => invocation.Context.Client.GetBytes(
                     $"/networks/{Query.Escape(name)}{(invocation.Flags.IsSet("verbose") ? "?verbose=true" : "")}")),
             },
             new Command
             {
-                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List networks", Arguments = ArgumentCount.None, Flags = NetworkFlags.Ls, Run = Ls,
+                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List networks", Flags = NetworkFlags.Ls, Run = Ls,
             },
             new Command
             {
-                Use = "prune [OPTIONS]", Short = "Remove all unused networks", Arguments = ArgumentCount.None, Flags = NetworkFlags.Prune, Run = Prune,
+                Use = "prune [OPTIONS]", Short = "Remove all unused networks", Flags = ContainerFlags.Prune, Run = Prune,
             },
             new Command
             {
-                Use = "rm NETWORK [NETWORK...]", Aliases = ["remove"], Short = "Remove one or more networks", Arguments = ArgumentCount.AtLeast(1),
+                Use = "rm NETWORK [NETWORK...]", Aliases = ["remove"], Short = "Remove one or more networks",
                 Flags = NetworkFlags.Rm, Run = Rm, Complete = NetworkNames,
             },
         ],

@@ -42,12 +42,6 @@ internal static class NetworkFlags
 
     public static void Rm(FlagSet flags) => flags.Bool("force", "f", "Do not error if the network does not exist");
 
-    public static void Prune(FlagSet flags)
-    {
-        flags.AddFilter("Provide filter values (e.g. \"until=<timestamp>\")", "filter");
-        flags.Bool("force", "f", "Do not prompt for confirmation");
-    }
-
     public static void Connect(FlagSet flags)
     {
         flags.AddStrings("alias", "Add network-scoped alias for the container");

@@ -27,33 +27,33 @@ internal static class NodeCommands
         [
             new Command
             {
-                Use = "demote NODE [NODE...]", Short = "Demote one or more nodes from manager in the swarm", Arguments = ArgumentCount.AtLeast(1),
+                Use = "demote NODE [NODE...]", Short = "Demote one or more nodes from manager in the swarm",
                 Run = invocation => ChangeRole(invocation, "worker"), Complete = Hostnames,
             },
             new Command
             {
                 Use = "inspect [OPTIONS] self|NODE [NODE...]", Short = "Display detailed information on one or more nodes",
-                Arguments = ArgumentCount.AtLeast(1), Flags = NodeFlags.Inspect, Run = Inspect, Complete = context => Hostnames(context).Append("self"),
+                Flags = ServiceFlags.Inspect, Run = Inspect, Complete = context => Hostnames(context).Append("self"),
             },
             new Command
             {
-                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List nodes in the swarm", Arguments = ArgumentCount.None, Flags = NodeFlags.Ls, Run = Ls,
+                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List nodes in the swarm", Flags = ServiceFlags.Ls, Run = Ls,
                 Example = "{0} node ls --filter role=manager",
             },
             new Command
             {
-                Use = "promote NODE [NODE...]", Short = "Promote one or more nodes to manager in the swarm", Arguments = ArgumentCount.AtLeast(1),
+                Use = "promote NODE [NODE...]", Short = "Promote one or more nodes to manager in the swarm",
                 Run = invocation => ChangeRole(invocation, "manager"), Complete = Hostnames,
             },
             new Command
             {
-                Use = "ps [OPTIONS] [NODE...]", Short = "List tasks running on one or more nodes, defaults to current node", Flags = NodeFlags.Ps, Run = Ps,
+                Use = "ps [OPTIONS] [NODE...]", Short = "List tasks running on one or more nodes, defaults to current node", Flags = ServiceFlags.Ps, Run = Ps,
                 Complete = Hostnames,
             },
             new Command
             {
                 Use = "rm [OPTIONS] NODE [NODE...]", Aliases = ["remove"], Short = "Remove one or more nodes from the swarm",
-                Arguments = ArgumentCount.AtLeast(1), Flags = NodeFlags.Rm, Complete = Hostnames,
+                Flags = NodeFlags.Rm, Complete = Hostnames,
                 Run = invocation => Each.Run(invocation, name =>
                 {
                     invocation.Context.Client.Delete($"/nodes/{Query.Escape(name)}{(invocation.Flags.IsSet("force") ? "?force=1" : "")}");
@@ -62,7 +62,7 @@ internal static class NodeCommands
             },
             new Command
             {
-                Use = "update [OPTIONS] NODE", Short = "Update a node", Arguments = ArgumentCount.Exactly(1), Flags = NodeFlags.Update, Run = Update,
+                Use = "update [OPTIONS] NODE", Short = "Update a node", Flags = NodeFlags.Update, Run = Update,
                 Example = "{0} node update --availability drain node2\n{0} node update --label-add zone=a node2", Complete = Hostnames,
             },
         ],

@@ -5,28 +5,6 @@ namespace SwarmNet.Cli.Commands.Flags;
 /// <summary>Flags of the node commands: names, defaults and help texts of Docker's CLI.</summary>
 internal static class NodeFlags
 {
-    public static void Ls(FlagSet flags)
-    {
-        flags.AddFilter();
-        flags.AddText("format", FlagTexts.ListFormat);
-        flags.Bool("quiet", "q", "Only display IDs");
-    }
-
-    public static void Ps(FlagSet flags)
-    {
-        flags.AddFilter();
-        flags.AddText("format", "Pretty-print tasks using a Go template");
-        flags.Bool("no-resolve", "", "Do not map IDs to Names");
-        flags.Bool("no-trunc", "", "Do not truncate output");
-        flags.Bool("quiet", "q", "Only display task IDs");
-    }
-
-    public static void Inspect(FlagSet flags)
-    {
-        flags.AddText("format,f", FlagTexts.InspectFormat);
-        flags.Bool("pretty", "", "Print the information in a human friendly format");
-    }
-
     public static void Rm(FlagSet flags) => flags.Bool("force", "f", "Force remove a node from the swarm");
 
     public static void Update(FlagSet flags)

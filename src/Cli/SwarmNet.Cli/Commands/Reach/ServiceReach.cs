@@ -12,7 +12,6 @@ internal static class ServiceReach
         Short = "Execute a command in a running task of a service",
         Long = "Execute a command in a running task of a service\n\nOn a terminal -it is the default, unless one of -i, -t and -d is given.",
         Example = "{0} service exec web -- sh\n{0} service exec --slot 2 web -- cat /etc/hosts",
-        Arguments = ArgumentCount.AtLeast(2),
         Interspersed = false,
         Flags = flags =>
         {
@@ -29,7 +28,6 @@ internal static class ServiceReach
         Use = "stats [OPTIONS] SERVICE",
         Short = "Display the resource usage of the tasks of a service",
         Example = "{0} service stats --no-stream web",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = ContainerFlags.StatsOutput,
         Run = ContainerWatch.ShowServiceStats,
         Complete = ServiceCommands.ServiceNames,

@@ -51,16 +51,16 @@ internal sealed class SecretCommands
                 new Command
                 {
                     Use = $"inspect [OPTIONS] {upper} [{upper}...]", Short = $"Display detailed information on one or more {_kind}s",
-                    Arguments = ArgumentCount.AtLeast(1), Flags = IsSecret ? SecretFlags.Inspect : SecretFlags.ConfigInspect, Run = Inspect, Complete = AllNames,
+                    Flags = ServiceFlags.Inspect, Run = Inspect, Complete = AllNames,
                 },
                 new Command
                 {
-                    Use = "ls [OPTIONS]", Aliases = ["list"], Short = $"List {_kind}s", Arguments = ArgumentCount.None,
-                    Flags = IsSecret ? SecretFlags.Ls : SecretFlags.ConfigLs, Run = Ls,
+                    Use = "ls [OPTIONS]", Aliases = ["list"], Short = $"List {_kind}s",
+                    Flags = ServiceFlags.Ls, Run = Ls,
                 },
                 new Command
                 {
-                    Use = $"rm {upper} [{upper}...]", Aliases = ["remove"], Short = $"Remove one or more {_kind}s", Arguments = ArgumentCount.AtLeast(1),
+                    Use = $"rm {upper} [{upper}...]", Aliases = ["remove"], Short = $"Remove one or more {_kind}s",
                     Complete = AllNames,
                     Run = invocation => Each.Run(invocation, name =>
                     {
@@ -71,7 +71,7 @@ internal sealed class SecretCommands
                 new Command
                 {
                     Use = $"update [OPTIONS] {upper} file|-", Short = $"Make a new version of a {_kind} and move its services to it",
-                    Arguments = ArgumentCount.Exactly(2), Flags = SecretFlags.Update, Run = Update, Complete = AllNames,
+                    Flags = SecretFlags.Update, Run = Update, Complete = AllNames,
                     Example = $"echo 456 | {{0}} {_kind} update answer -",
                 },
             ],
@@ -184,14 +184,7 @@ internal sealed class SecretCommands
     {
         var flags = invocation.Flags;
         var now = invocation.Context.Time.GetUtcNow();
-        var headers = new Dictionary<string, string>
-        {
-            ["ID"] = "ID",
-            ["Name"] = "NAME",
-            ["CreatedAt"] = "CREATED",
-            ["UpdatedAt"] = "UPDATED",
-            ["Labels"] = "LABELS",
-        };
+        var headers = ListFormat.Titles("ID,Name,CreatedAt=CREATED,UpdatedAt=UPDATED,Labels");
         if (IsSecret)
         {
             headers["Driver"] = "DRIVER";

@@ -18,35 +18,9 @@ internal static class SecretFlags
         flags.Bool("quiet", "q", "Suppress progress output");
     }
 
-    public static void Ls(FlagSet flags)
-    {
-        flags.AddFilter();
-        flags.AddText("format", FlagTexts.ListFormat);
-        flags.Bool("quiet", "q", "Only display IDs");
-    }
-
-    public static void Inspect(FlagSet flags)
-    {
-        flags.AddText("format,f", FlagTexts.InspectFormat);
-        flags.Bool("pretty", "", "Print the information in a human friendly format");
-    }
-
     public static void ConfigCreate(FlagSet flags)
     {
         flags.AddList("label,l", "Config labels");
         flags.AddText("template-driver", "Template driver");
-    }
-
-    public static void ConfigLs(FlagSet flags)
-    {
-        flags.AddFilter();
-        flags.AddText("format", FlagTexts.ListFormat);
-        flags.Bool("quiet", "q", "Only display IDs");
-    }
-
-    public static void ConfigInspect(FlagSet flags)
-    {
-        flags.AddText("format,f", FlagTexts.InspectFormat);
-        flags.Bool("pretty", "", "Print the information in a human friendly format");
     }
 }

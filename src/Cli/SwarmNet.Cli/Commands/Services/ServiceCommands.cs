@@ -30,7 +30,7 @@ internal static class ServiceCommands
             ServiceReach.Stats,
             new Command
             {
-                Use = "create [OPTIONS] IMAGE [COMMAND] [ARG...]", Short = "Create a new service", Arguments = ArgumentCount.AtLeast(1), Interspersed = false,
+                Use = "create [OPTIONS] IMAGE [COMMAND] [ARG...]", Short = "Create a new service", Interspersed = false,
                 Flags = ServiceFlags.Create, Run = Create,
                 Example = "{0} service create --name web --replicas 3 --publish 8080:80 busybox httpd -f -p 80\n"
                     + "{0} service create --name agent --mode global --network back busybox sleep 1000",
@@ -39,26 +39,26 @@ internal static class ServiceCommands
             new Command
             {
                 Use = "inspect [OPTIONS] SERVICE [SERVICE...]", Short = "Display detailed information on one or more services",
-                Arguments = ArgumentCount.AtLeast(1), Flags = ServiceFlags.Inspect, Run = Inspect, Complete = ServiceNames,
+                Flags = ServiceFlags.Inspect, Run = Inspect, Complete = ServiceNames,
             },
             new Command
             {
-                Use = "logs [OPTIONS] SERVICE|TASK", Short = "Fetch the logs of a service or task", Arguments = ArgumentCount.Exactly(1),
+                Use = "logs [OPTIONS] SERVICE|TASK", Short = "Fetch the logs of a service or task",
                 Flags = ServiceFlags.Logs, Run = ServiceLogs.Run, Complete = ServiceNames, Example = "{0} service logs --follow --tail 10 web",
             },
             new Command
             {
-                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List services", Arguments = ArgumentCount.None, Flags = ServiceFlags.Ls,
+                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List services", Flags = ServiceFlags.Ls,
                 Run = ServiceList.Run, Example = "{0} service ls --filter mode=global --format '{{.Name}} {{.Replicas}}'",
             },
             new Command
             {
-                Use = "ps [OPTIONS] SERVICE [SERVICE...]", Short = "List the tasks of one or more services", Arguments = ArgumentCount.AtLeast(1),
+                Use = "ps [OPTIONS] SERVICE [SERVICE...]", Short = "List the tasks of one or more services",
                 Flags = ServiceFlags.Ps, Run = Ps, Complete = ServiceNames, Example = "{0} service ps --no-trunc --filter desired-state=running web",
             },
             new Command
             {
-                Use = "rm SERVICE [SERVICE...]", Aliases = ["remove"], Short = "Remove one or more services", Arguments = ArgumentCount.AtLeast(1),
+                Use = "rm SERVICE [SERVICE...]", Aliases = ["remove"], Short = "Remove one or more services",
                 Complete = ServiceNames,
                 Run = invocation => Each.Run(invocation, name =>
                 {
@@ -68,18 +68,18 @@ internal static class ServiceCommands
             },
             new Command
             {
-                Use = "rollback [OPTIONS] SERVICE", Short = "Revert changes to a service's configuration", Arguments = ArgumentCount.Exactly(1),
+                Use = "rollback [OPTIONS] SERVICE", Short = "Revert changes to a service's configuration",
                 Flags = ServiceFlags.Rollback, Run = Rollback, Complete = ServiceNames,
             },
             new Command
             {
                 Use = "scale SERVICE=REPLICAS [SERVICE=REPLICAS...]", Short = "Scale one or multiple replicated services",
-                Arguments = ArgumentCount.AtLeast(1), Flags = ServiceFlags.Scale, Run = Scale, Example = "{0} service scale web=5 api=2",
+                Flags = ServiceFlags.Scale, Run = Scale, Example = "{0} service scale web=5 api=2",
                 Complete = context => ServiceNames(context).Select(name => name + "="),
             },
             new Command
             {
-                Use = "update [OPTIONS] SERVICE", Short = "Update a service", Arguments = ArgumentCount.Exactly(1), Flags = ServiceFlags.Update, Run = Update,
+                Use = "update [OPTIONS] SERVICE", Short = "Update a service", Flags = ServiceFlags.Update, Run = Update,
                 Complete = ServiceNames, Example = "{0} service update --image busybox:1.36 --update-parallelism 2 web\n{0} service update --rollback web\n"
                     + "{0} service update --dry-run --replicas 10 web\n{0} service update --secret-add source=cert,file=cert.pem web",
             },

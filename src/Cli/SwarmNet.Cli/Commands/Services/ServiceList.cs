@@ -12,15 +12,7 @@ internal static class ServiceList
 {
     private const string Table = "{{.ID}}\t{{.Name}}\t{{.Mode}}\t{{.Replicas}}\t{{.Image}}\t{{.Ports}}";
 
-    private static readonly Dictionary<string, string> s_headers = new()
-    {
-        ["ID"] = "ID",
-        ["Name"] = "NAME",
-        ["Mode"] = "MODE",
-        ["Replicas"] = "REPLICAS",
-        ["Image"] = "IMAGE",
-        ["Ports"] = "PORTS",
-    };
+    private static readonly Dictionary<string, string> s_headers = ListFormat.Titles("ID,Name,Mode,Replicas,Image,Ports");
 
     public static int Run(Invocation invocation) => Write(invocation, Find(invocation, Filters.FromFlag(invocation.Flags)));
 

@@ -6,42 +6,21 @@ using SwarmNet.Compose.Notation;
 namespace SwarmNet.Cli.Commands;
 
 /// <summary><c>service inspect --pretty</c>. The odd mix of tabs and blanks is Docker's.</summary>
-internal sealed class ServicePretty
+internal sealed class ServicePretty(TextWriter output, Json service, Names names, DateTimeOffset now)
 {
-    private readonly TextWriter _out;
-    private readonly Json _service;
-    private readonly Json _spec;
-    private readonly Json _container;
-    private readonly Names _names;
-    private readonly DateTimeOffset _now;
-
-    public ServicePretty(TextWriter output, Json service, Names names, DateTimeOffset now)
-    {
-        _out = output;
-        _service = service;
-        _spec = service.At("Spec");
-        _container = _spec.At("TaskTemplate", "ContainerSpec");
-        _names = names;
-        _now = now;
-    }
+    private readonly Json _spec = service.At("Spec");
+    private readonly Json _container = service.At("Spec", "TaskTemplate", "ContainerSpec");
 
     public void Write()
     {
-        Line($"\nID:\t\t{_service.Text("ID")}");
+        Line($"\nID:\t\t{service.Text("ID")}");
         Line($"Name:\t\t{_spec.Text("Name")}");
         var labels = Sorted(_spec.At("Labels"));
-        if (labels.Count > 0)
-        {
-            Line("Labels:");
-            labels.ForEach(label => Line($" {label.Name}={label.Value.Text()}"));
-        }
+        Section("Labels:", labels.ConvertAll(label => $" {label.Name}={label.Value.Text()}"));
 
         var mode = _spec.At("Mode");
         Line("Service Mode:" + (mode.At("Global").Exists ? "\tGlobal" : mode.At("Replicated").Exists ? "\tReplicated" : ""));
-        if (mode.At("Replicated").Exists)
-        {
-            Line($" Replicas:\t{mode.Number("Replicated", "Replicas")}");
-        }
+        LineIf(mode.At("Replicated").Exists, $" Replicas:\t{mode.Number("Replicated", "Replicas")}");
 
         WriteUpdateStatus();
         WritePlacement();
@@ -53,12 +32,8 @@ internal sealed class ServicePretty
         WriteLogDriver();
         WriteResources();
         var networks = _spec.Items("TaskTemplate", "Networks").Concat(_spec.Items("Networks"))
-            .Select(network => _names.Network(network.Text("Target"))).Distinct().ToList();
-        if (networks.Count > 0)
-        {
-            Line($"Networks:{string.Concat(networks.Select(network => " " + network))} ");
-        }
-
+            .Select(network => names.Network(network.Text("Target"))).Distinct().ToList();
+        LineIf(networks.Count > 0, $"Networks:{string.Concat(networks.Select(network => " " + network))} ");
         Line($"Endpoint Mode:\t{_spec.Text("EndpointSpec", "Mode")}");
         WritePorts();
         WriteHealthcheck();
@@ -66,11 +41,15 @@ internal sealed class ServicePretty
 
     private static List<JsonMember> Sorted(Json map) => [.. map.Properties().OrderBy(property => property.Name, StringComparer.Ordinal)];
 
-    private void Line(string text) => _out.Write(text + "\n");
+    private void Line(string text) => output.Write(text + "\n");
+
+    private void LineIf(bool condition, string text) => output.Write(condition ? text + "\n" : "");
+
+    private void Section(string title, List<string> lines) => LineIf(lines.Count > 0, string.Join('\n', lines.Prepend(title)));
 
     private void WriteUpdateStatus()
     {
-        var status = _service.At("UpdateStatus");
+        var status = service.At("UpdateStatus");
         if (status.Text("State").Length == 0)
         {
             return;
@@ -78,14 +57,10 @@ internal sealed class ServicePretty
 
         Line("UpdateStatus:");
         Line($" State:\t\t{status.Text("State")}");
-        if (status.At("StartedAt").Exists)
-        {
-            Line($" Started:\t{PrettyTime.Ago(status.Time("StartedAt"), _now)}");
-        }
-
+        LineIf(status.At("StartedAt").Exists, $" Started:\t{PrettyTime.Ago(status.Time("StartedAt"), now)}");
         if (status.Text("State") == "completed" && status.At("CompletedAt").Exists)
         {
-            Line($" Completed:\t{PrettyTime.Ago(status.Time("CompletedAt"), _now)}");
+            Line($" Completed:\t{PrettyTime.Ago(status.Time("CompletedAt"), now)}");
         }
 
         Line($" Message:\t{status.Text("Message")}");
@@ -96,22 +71,12 @@ internal sealed class ServicePretty
         Line("Placement:");
         var placement = _spec.At("TaskTemplate", "Placement");
         var constraints = placement.Items("Constraints").Select(item => item.Text()).ToList();
-        if (constraints.Count > 0)
-        {
-            Line($" Constraints:\t[{string.Join(' ', constraints)}]");
-        }
+        LineIf(constraints.Count > 0, $" Constraints:\t[{string.Join(' ', constraints)}]");
 
         var preferences = placement.Items("Preferences").Where(item => item.At("Spread").Exists)
             .Select(item => "spread=" + item.Text("Spread", "SpreadDescriptor")).ToList();
-        if (preferences.Count > 0)
-        {
-            Line($" Preferences:   [{string.Join(' ', preferences)}]");
-        }
-
-        if (placement.Number("MaxReplicas") > 0)
-        {
-            Line($" Max Replicas Per Node:   {placement.Number("MaxReplicas")}");
-        }
+        LineIf(preferences.Count > 0, $" Preferences:   [{string.Join(' ', preferences)}]");
+        LineIf(placement.Number("MaxReplicas") > 0, $" Max Replicas Per Node:   {placement.Number("MaxReplicas")}");
     }
 
     private void WriteUpdateConfig(string name, string orderTitle)
@@ -124,22 +89,11 @@ internal sealed class ServicePretty
 
         Line($"{name}:");
         Line($" Parallelism:\t{config.Number("Parallelism")}");
-        if (config.Number("Delay") != 0)
-        {
-            Line($" Delay:\t\t{GoDuration.Format(config.Number("Delay"))}");
-        }
-
+        LineIf(config.Number("Delay") != 0, $" Delay:\t\t{GoDuration.Format(config.Number("Delay"))}");
         Line($" On failure:\t{config.Text("FailureAction")}");
-        if (config.Number("Monitor") != 0)
-        {
-            Line($" Monitoring Period: {GoDuration.Format(config.Number("Monitor"))}");
-        }
-
+        LineIf(config.Number("Monitor") != 0, $" Monitoring Period: {GoDuration.Format(config.Number("Monitor"))}");
         Line($" Max failure ratio: {GoText.Float(config.At("MaxFailureRatio") is { ValueKind: JsonValueKind.Number } ratio ? ratio.Element.GetDouble() : 0)}");
-        if (config.Text("Order").Length > 0)
-        {
-            Line($" {orderTitle}{config.Text("Order")}");
-        }
+        LineIf(config.Text("Order").Length > 0, $" {orderTitle}{config.Text("Order")}");
     }
 
     private void WriteContainer()
@@ -148,52 +102,26 @@ internal sealed class ServicePretty
         Line($" Image:\t\t{_container.Text("Image")}");
         Words(" Args:\t\t", "Args");
         Words(" Env:\t\t", "Env");
-        if (_container.Text("Dir").Length > 0)
-        {
-            Line($" Dir:\t\t{_container.Text("Dir")}");
-        }
-
-        if (_container.At("Init").Exists)
-        {
-            Line($" Init:\t\t{(_container.IsTrue("Init") ? "true" : "false")}");
-        }
-
-        if (_container.Text("User").Length > 0)
-        {
-            Line($" User: {_container.Text("User")}");
-        }
+        LineIf(_container.Text("Dir").Length > 0, $" Dir:\t\t{_container.Text("Dir")}");
+        LineIf(_container.At("Init").Exists, $" Init:\t\t{(_container.IsTrue("Init") ? "true" : "false")}");
+        LineIf(_container.Text("User").Length > 0, $" User: {_container.Text("User")}");
 
         var add = _container.Items("CapabilityAdd").Select(item => item.Text()).ToList();
         var drop = _container.Items("CapabilityDrop").Select(item => item.Text()).ToList();
         if (add.Count + drop.Count > 0)
         {
             Line("Capabilities:");
-            if (add.Count > 0)
-            {
-                Line($" Add: {string.Join(", ", add)}");
-            }
-
-            if (drop.Count > 0)
-            {
-                Line($" Drop: {string.Join(", ", drop)}");
-            }
+            LineIf(add.Count > 0, $" Add: {string.Join(", ", add)}");
+            LineIf(drop.Count > 0, $" Drop: {string.Join(", ", drop)}");
         }
 
         var sysctls = Sorted(_container.At("Sysctls"));
-        if (sysctls.Count > 0)
-        {
-            Line("SysCtls:");
-            sysctls.ForEach(item => Line($" {item.Name}: {item.Value.Text()}"));
-        }
+        Section("SysCtls:", sysctls.ConvertAll(item => $" {item.Name}: {item.Value.Text()}"));
 
         var ulimits = _container.Items("Ulimits").OrderBy(item => item.Text("Name"), StringComparer.Ordinal).ToList();
-        if (ulimits.Count > 0)
-        {
-            Line("Ulimits:");
-            ulimits.ForEach(item => Line($" {item.Text("Name")}: {item.Number("Soft")}:{item.Number("Hard")}"));
-        }
+        Section("Ulimits:", ulimits.ConvertAll(item => $" {item.Text("Name")}: {item.Number("Soft")}:{item.Number("Hard")}"));
 
-        var mounts = _container.Items("Mounts").ToList();
+        var mounts = _container.Items("Mounts");
         if (mounts.Count > 0)
         {
             Line("Mounts:");
@@ -205,15 +133,12 @@ internal sealed class ServicePretty
     private void Words(string title, string name)
     {
         var words = _container.Items(name).Select(item => item.Text() + " ").ToList();
-        if (words.Count > 0)
-        {
-            Line(title + string.Concat(words));
-        }
+        LineIf(words.Count > 0, title + string.Concat(words));
     }
 
     private void WriteFiles(string kind, string nameField)
     {
-        var files = _container.Items(kind).ToList();
+        var files = _container.Items(kind);
         if (files.Count == 0)
         {
             return;
@@ -233,11 +158,7 @@ internal sealed class ServicePretty
 
         Line($"Log Driver:\n Name:\t\t{driver.Text("Name")}");
         var options = Sorted(driver.At("Options"));
-        if (options.Count > 0)
-        {
-            Line(" LogOpts:");
-            options.ForEach(option => Line($"  {option.Name}:       {option.Value.Text()}"));
-        }
+        Section(" LogOpts:", options.ConvertAll(option => $"  {option.Name}:       {option.Value.Text()}"));
 
         Line("");
     }
@@ -260,26 +181,15 @@ internal sealed class ServicePretty
             }
 
             Line($" {title}:");
-            if (cpus != 0)
-            {
-                Line($"  CPU:\t\t{GoText.Float(cpus / 1e9)}");
-            }
-
-            if (memory != 0)
-            {
-                Line($"  Memory:\t{Humanize.BinarySize(memory)}");
-            }
-
-            if (pids != 0)
-            {
-                Line($"  PIDs:\t\t{pids}");
-            }
+            LineIf(cpus != 0, $"  CPU:\t\t{GoText.Float(cpus / 1e9)}");
+            LineIf(memory != 0, $"  Memory:\t{Humanize.BinarySize(memory)}");
+            LineIf(pids != 0, $"  PIDs:\t\t{pids}");
         }
     }
 
     private void WritePorts()
     {
-        var ports = _service.Items("Endpoint", "Ports").ToList();
+        var ports = service.Items("Endpoint", "Ports");
         if (ports.Count == 0)
         {
             return;
@@ -304,7 +214,7 @@ internal sealed class ServicePretty
 
         Line($" Healthcheck:\n  Interval = {GoDuration.Format(check.Number("Interval"))}\n  Retries = {check.Number("Retries")}");
         Line($"  StartPeriod =\t{GoDuration.Format(check.Number("StartPeriod"))}\n  Timeout =\t{GoDuration.Format(check.Number("Timeout"))}");
-        var tests = check.Items("Test").ToList();
+        var tests = check.Items("Test");
         if (tests.Count > 0)
         {
             Line("  Tests:");

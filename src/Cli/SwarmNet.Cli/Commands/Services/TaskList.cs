@@ -14,17 +14,8 @@ internal static class TaskList
     private const string Table = "{{.ID}}\t{{.Name}}\t{{.Image}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}\t{{.Ports}}";
     private const int MaxErrorRunes = 30;
 
-    private static readonly Dictionary<string, string> s_headers = new()
-    {
-        ["ID"] = "ID",
-        ["Name"] = "NAME",
-        ["Image"] = "IMAGE",
-        ["Node"] = "NODE",
-        ["DesiredState"] = "DESIRED STATE",
-        ["CurrentState"] = "CURRENT STATE",
-        ["Error"] = "ERROR",
-        ["Ports"] = "PORTS",
-    };
+    private static readonly Dictionary<string, string> s_headers = ListFormat.Titles(
+        "ID,Name,Image,Node,DesiredState,CurrentState,Error,Ports");
 
     public static void Write(Invocation invocation, IReadOnlyList<Json> tasks)
     {

@@ -19,41 +19,41 @@ internal static class StackCommands
         [
             new Command
             {
-                Use = "config [OPTIONS]", Short = "Outputs the final config file, after doing merges and interpolations", Arguments = ArgumentCount.None,
+                Use = "config [OPTIONS]", Short = "Outputs the final config file, after doing merges and interpolations",
                 Flags = StackFlags.Config, Run = StackFiles.Config,
             },
             new Command
             {
-                Use = "deploy [OPTIONS] [STACK]", Aliases = ["up"], Short = "Deploy a new stack or update an existing stack", Arguments = ArgumentCount.Between(0, 1),
+                Use = "deploy [OPTIONS] [STACK]", Aliases = ["up"], Short = "Deploy a new stack or update an existing stack",
                 Flags = StackFlags.Deploy, Run = StackDeployment.Run, Complete = StackNames,
                 Example = "{0} stack deploy -c compose.yaml -c production.yaml shop\n{0} stack deploy --file hello-world.dab hello-world",
             },
             new Command
             {
-                Use = "export STACK", Short = "Write a running stack as a Compose file", Arguments = ArgumentCount.Exactly(1), Run = StackExport.Run, Complete = StackNames,
+                Use = "export STACK", Short = "Write a running stack as a Compose file", Run = StackExport.Run, Complete = StackNames,
             },
             new Command
             {
-                Use = "plan [OPTIONS] [STACK]", Short = "Show what deploying would change", Arguments = ArgumentCount.Between(0, 1),
+                Use = "plan [OPTIONS] [STACK]", Short = "Show what deploying would change",
                 Long = "Show what deploying would change\n\nThe exit code is 0 without changes, 2 with, and 1 when something would be refused.",
                 Flags = StackFlags.Plan, Run = StackPlan.Run, Complete = StackNames,
                 Example = "{0} stack plan -c compose.yaml -o shop.plan shop\n{0} stack deploy --plan shop.plan",
             },
-            new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List stacks", Arguments = ArgumentCount.None, Flags = StackFlags.Ls, Run = Ls },
+            new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List stacks", Flags = StackFlags.Ls, Run = Ls },
             new Command
             {
-                Use = "ps [OPTIONS] STACK", Short = "List the tasks in the stack", Arguments = ArgumentCount.Exactly(1),
+                Use = "ps [OPTIONS] STACK", Short = "List the tasks in the stack",
                 Flags = StackFlags.Ps, Run = Ps, Complete = StackNames, Example = "{0} stack ps --no-trunc --filter desired-state=running shop",
             },
             new Command
             {
-                Use = "rm [OPTIONS] STACK [STACK...]", Aliases = ["remove", "down"], Short = "Remove one or more stacks", Arguments = ArgumentCount.AtLeast(1),
+                Use = "rm [OPTIONS] STACK [STACK...]", Aliases = ["remove", "down"], Short = "Remove one or more stacks",
                 Long = "Remove one or more stacks\n\nWaits until their tasks have stopped and their names are free. Volumes stay.",
                 Flags = StackFlags.Rm, Run = StackRemoval.Run, Complete = StackNames,
             },
             new Command
             {
-                Use = "services [OPTIONS] STACK", Short = "List the services in the stack", Arguments = ArgumentCount.Exactly(1),
+                Use = "services [OPTIONS] STACK", Short = "List the services in the stack",
                 Flags = ServiceFlags.Ls, Run = Services, Complete = StackNames,
             },
         ],
@@ -67,7 +67,7 @@ internal static class StackCommands
 
     private static int Ls(Invocation invocation)
     {
-        var headers = new Dictionary<string, string> { ["Name"] = "NAME", ["Services"] = "SERVICES" };
+        var headers = ListFormat.Titles("Name,Services");
         var rows = Stacks(invocation.Context).Select(stack =>
             new TemplateRow("*formatter.stackContext") { ["Name"] = stack.Key, ["Services"] = stack.Count().ToString(CultureInfo.InvariantCulture) });
         ListFormat.Write(invocation, invocation.Flags.Text("format"), "{{.Name}}\t{{.Services}}", headers, rows);

@@ -14,7 +14,6 @@ internal static class SwarmBackupCommands
     {
         Use = "backup FILE",
         Short = "Write a backup of the swarm to a file",
-        Arguments = ArgumentCount.Exactly(1),
         Run = WriteBackup,
         Example = "{0} backup /backup/swarm-$(date +%F)",
     };
@@ -23,7 +22,6 @@ internal static class SwarmBackupCommands
     {
         Use = "restore [OPTIONS] FILE",
         Short = "Restore a swarm from a backup, with this node as its only manager",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = SwarmFlags.Restore,
         Run = RestoreBackup,
         Example = "{0} restore --advertise-addr 10.0.0.7 /backup/swarm-2026-11-21",

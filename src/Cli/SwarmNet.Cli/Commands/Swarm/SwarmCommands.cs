@@ -15,35 +15,35 @@ internal static class SwarmCommands
     [
         new Command
         {
-            Use = "ca [OPTIONS]", Short = "Display and rotate the root CA", Arguments = ArgumentCount.None, Flags = SwarmFlags.Ca, Run = Ca,
+            Use = "ca [OPTIONS]", Short = "Display and rotate the root CA", Flags = SwarmFlags.Ca, Run = Ca,
         },
         new Command
         {
-            Use = "init [OPTIONS]", Short = "Initialize a swarm", Arguments = ArgumentCount.None, Flags = SwarmFlags.Init, Run = Init,
+            Use = "init [OPTIONS]", Short = "Initialize a swarm", Flags = SwarmFlags.Init, Run = Init,
             Example = "{0} init --advertise-addr 10.0.0.1\n{0} init --advertise-addr eth1 --autolock",
         },
         new Command
         {
-            Use = "join [OPTIONS] HOST:PORT", Short = "Join a swarm as a node and/or manager", Arguments = ArgumentCount.Exactly(1),
+            Use = "join [OPTIONS] HOST:PORT", Short = "Join a swarm as a node and/or manager",
             Flags = SwarmFlags.Join, Run = Join, Example = "{0} join --token SWMTKN-1-... 10.0.0.1:2377",
         },
         new Command
         {
-            Use = "join-token [OPTIONS] (worker|manager)", Short = "Manage join tokens", Arguments = ArgumentCount.Exactly(1),
+            Use = "join-token [OPTIONS] (worker|manager)", Short = "Manage join tokens",
             Flags = SwarmFlags.JoinToken, Run = JoinToken, Example = "{0} join-token -q worker", Complete = _ => ["worker", "manager"],
         },
         new Command
         {
-            Use = "leave [OPTIONS]", Short = "Leave the swarm", Arguments = ArgumentCount.None, Flags = SwarmFlags.Leave, Run = Leave,
+            Use = "leave [OPTIONS]", Short = "Leave the swarm", Flags = SwarmFlags.Leave, Run = Leave,
         },
-        new Command { Use = "unlock", Short = "Unlock swarm", Arguments = ArgumentCount.None, Run = Unlock },
+        new Command { Use = "unlock", Short = "Unlock swarm", Run = Unlock },
         new Command
         {
-            Use = "unlock-key [OPTIONS]", Short = "Manage the unlock key", Arguments = ArgumentCount.None, Flags = SwarmFlags.UnlockKey, Run = UnlockKey,
+            Use = "unlock-key [OPTIONS]", Short = "Manage the unlock key", Flags = SwarmFlags.UnlockKey, Run = UnlockKey,
         },
         new Command
         {
-            Use = "update [OPTIONS]", Short = "Update the swarm", Arguments = ArgumentCount.None, Flags = SwarmFlags.Update, Run = Update,
+            Use = "update [OPTIONS]", Short = "Update the swarm", Flags = SwarmFlags.Update, Run = Update,
             Example = "{0} update --task-history-limit 3",
         },
     ];

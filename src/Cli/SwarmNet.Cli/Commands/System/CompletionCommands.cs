@@ -40,7 +40,6 @@ internal static class CompletionCommands
     {
         Use = "completion (bash|zsh|fish)",
         Short = "Print a completion script for a shell",
-        Arguments = ArgumentCount.Exactly(1),
         Complete = _ => ["bash", "zsh", "fish"],
         Example = "source <({0} completion bash)",
         Run = invocation =>
@@ -60,6 +59,7 @@ internal static class CompletionCommands
     public static Command Complete(Func<Command> root) => new()
     {
         Use = "__complete",
+        Arguments = ArgumentCount.Any,
         Short = "List what may follow the given words",
         Hidden = true,
         Interspersed = false,

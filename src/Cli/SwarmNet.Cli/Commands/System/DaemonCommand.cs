@@ -18,7 +18,6 @@ internal static class DaemonCommand
             + "The configuration file takes the same settings, under Docker's names. A repeated flag is a list there\n"
             + "(--label and \"labels\"). Flags override the file. SIGHUP reloads debug, labels and registries.",
         Example = "{0} daemon &\n{0} init --advertise-addr eth0",
-        Arguments = ArgumentCount.None,
         Flags = flags =>
         {
             flags.AddText("config-file", $"Configuration file (default \"{DaemonConfiguration.DefaultFile}\", if it is there)");

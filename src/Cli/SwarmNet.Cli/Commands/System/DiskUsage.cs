@@ -11,20 +11,12 @@ namespace SwarmNet.Cli.Commands;
 /// <summary><c>system df</c>: what takes room on the node that is asked.</summary>
 internal static class DiskUsage
 {
-    private static readonly Dictionary<string, string> s_headers = new()
-    {
-        ["Type"] = "TYPE",
-        ["TotalCount"] = "TOTAL",
-        ["Active"] = "ACTIVE",
-        ["Size"] = "SIZE",
-        ["Reclaimable"] = "RECLAIMABLE",
-    };
+    private static readonly Dictionary<string, string> s_headers = ListFormat.Titles("Type,TotalCount=TOTAL,Active,Size,Reclaimable");
 
     public static Command Command => new()
     {
         Use = "df [OPTIONS]",
         Short = "Show docker disk usage",
-        Arguments = ArgumentCount.None,
         Flags = SystemFlags.DiskUsage,
         Run = Show,
     };

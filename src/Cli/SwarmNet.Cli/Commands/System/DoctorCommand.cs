@@ -19,7 +19,6 @@ internal static class DoctorCommand
             + "\"network doctor\" compares. Of the swarm: quorum, root certificate, addresses and subnets left.\n"
             + "The exit code is 1 when an error is left; warnings do not count.",
         Example = "{0} doctor\n{0} doctor --repair\n{0} doctor --format json",
-        Arguments = ArgumentCount.None,
         Flags = flags =>
         {
             flags.Bool("repair", "", "Repair differences in the nodes' networks");

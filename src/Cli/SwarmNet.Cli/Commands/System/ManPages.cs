@@ -11,7 +11,6 @@ internal static class ManPages
         Use = "__man FOLDER",
         Short = "Write the manual pages of all commands to a folder",
         Hidden = true,
-        Arguments = ArgumentCount.Exactly(1),
         Run = invocation =>
         {
             WriteAll(invocation.Args[0], [invocation.Context.ProgramName], root());

@@ -31,7 +31,6 @@ internal static class SystemCommands
     {
         Use = "info [OPTIONS]",
         Short = "Display system-wide information",
-        Arguments = ArgumentCount.None,
         Flags = SystemFlags.Info,
         Run = ShowInfo,
         AliasPaths = ["system info", "info"],
@@ -42,7 +41,6 @@ internal static class SystemCommands
     {
         Use = "version [OPTIONS]",
         Short = "Show the version information",
-        Arguments = ArgumentCount.None,
         Flags = SystemFlags.Version,
         Run = ShowVersion,
     };
@@ -51,7 +49,6 @@ internal static class SystemCommands
     {
         Use = "events [OPTIONS]",
         Short = "Get real time events from the server",
-        Arguments = ArgumentCount.None,
         Flags = SystemFlags.Events,
         Run = ShowEvents,
         AliasPaths = ["system events", "events"],
@@ -62,7 +59,6 @@ internal static class SystemCommands
     {
         Use = "inspect [OPTIONS] NAME|ID [NAME|ID...]",
         Short = "Return low-level information on Docker objects",
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = ContainerFlags.Inspect,
         Run = InspectAny,
     };

@@ -19,26 +19,26 @@ internal static class VolumeCommands
         [
             new Command
             {
-                Use = "create [OPTIONS] [VOLUME]", Short = "Create a volume", Arguments = ArgumentCount.Between(0, 1), Flags = CreateFlags, Run = Create,
+                Use = "create [OPTIONS] [VOLUME]", Short = "Create a volume", Flags = CreateFlags, Run = Create,
             },
             new Command
             {
                 Use = "inspect [OPTIONS] VOLUME [VOLUME...]", Short = "Display detailed information on one or more volumes",
-                Arguments = ArgumentCount.AtLeast(1), Flags = VolumeFlags.Inspect, Complete = VolumeNames,
+                Flags = VolumeFlags.Inspect, Complete = VolumeNames,
                 Run = invocation => InspectFormat.Write(
                     invocation, invocation.Args, null, name => invocation.Context.Client.GetBytes($"/volumes/{Query.Escape(name)}")),
             },
             new Command
             {
-                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List volumes", Arguments = ArgumentCount.None, Flags = ListFlags, Run = List,
+                Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List volumes", Flags = ListFlags, Run = List,
             },
             new Command
             {
-                Use = "prune [OPTIONS]", Short = "Remove unused local volumes", Arguments = ArgumentCount.None, Flags = VolumeFlags.Prune, Run = Prune,
+                Use = "prune [OPTIONS]", Short = "Remove unused local volumes", Flags = VolumeFlags.Prune, Run = Prune,
             },
             new Command
             {
-                Use = "rm [OPTIONS] VOLUME [VOLUME...]", Aliases = ["remove"], Short = "Remove one or more volumes", Arguments = ArgumentCount.AtLeast(1),
+                Use = "rm [OPTIONS] VOLUME [VOLUME...]", Aliases = ["remove"], Short = "Remove one or more volumes",
                 Flags = VolumeFlags.Rm, Complete = VolumeNames,
                 Run = invocation => Each.Run(invocation, name =>
                 {
@@ -103,14 +103,7 @@ internal static class VolumeCommands
     private static int List(Invocation invocation)
     {
         var flags = invocation.Flags;
-        var headers = new Dictionary<string, string>
-        {
-            ["Name"] = "VOLUME NAME",
-            ["Driver"] = "DRIVER",
-            ["Scope"] = "SCOPE",
-            ["Mountpoint"] = "MOUNTPOINT",
-            ["Labels"] = "LABELS",
-        };
+        var headers = ListFormat.Titles("Name=VOLUME NAME,Driver,Scope,Mountpoint,Labels");
         var volumes = invocation.Context.Client.Get(Filters.FromFlag(flags).AppendTo("/volumes")).Items("Volumes")
             .OrderBy(volume => volume.Text("Name"), NaturalOrder.Instance);
         ListFormat.Write(

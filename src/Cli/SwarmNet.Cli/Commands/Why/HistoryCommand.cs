@@ -14,7 +14,6 @@ internal static class HistoryCommand
     {
         Use = "history [OPTIONS] SERVICE",
         Short = "List the last changes of a service",
-        Arguments = ArgumentCount.Exactly(1),
         Flags = flags => flags.AddText("format", FlagTexts.ListFormat),
         Complete = ServiceCommands.ServiceNames,
         Run = Run,

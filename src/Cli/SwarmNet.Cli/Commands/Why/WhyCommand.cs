@@ -13,7 +13,6 @@ internal static class WhyCommand
         Short = "Explain what is wrong, and what would help",
         Long = "Explain what is wrong, and what would help.\n\nWithout a name it lists everything that is in trouble.\nThe exit code is 1 when something is wrong.",
         Example = "{0} why\n{0} why web\n{0} why node3\n{0} why db --from web",
-        Arguments = ArgumentCount.Between(0, 1),
         Flags = flags =>
         {
             flags.AddText("format,f", FlagTexts.InspectFormat);

@@ -19,10 +19,10 @@ internal static class InvitationCommands
         Long = "Manage join tokens with labels, an expiry or a use limit\n\nThey are made by join-token with --label, --expires or --uses.",
         Commands =
         [
-            new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List valid invitations", Arguments = ArgumentCount.None, Flags = ListFlags, Run = List },
+            new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List valid invitations", Flags = ListFlags, Run = List },
             new Command
             {
-                Use = "rm ID|TOKEN [ID|TOKEN...]", Aliases = ["remove"], Short = "Revoke one or more invitations; their nodes stay", Arguments = ArgumentCount.AtLeast(1), Run = Remove,
+                Use = "rm ID|TOKEN [ID|TOKEN...]", Aliases = ["remove"], Short = "Revoke one or more invitations; their nodes stay", Run = Remove,
                 Complete = context => context.Client.Get(Path).Items().Select(invitation => invitation.Text("ID")),
             },
         ],

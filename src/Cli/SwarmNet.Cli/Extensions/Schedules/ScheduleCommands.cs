@@ -21,7 +21,6 @@ internal sealed class ScheduleCommands : CliExtension
         {
             Use = "run [OPTIONS] SERVICE",
             Short = "Run a job now, whatever its schedule",
-            Arguments = ArgumentCount.Exactly(1),
             Flags = flags =>
             {
                 flags.Bool("detach", "d", "Exit immediately instead of waiting for the run to end");
@@ -34,7 +33,6 @@ internal sealed class ScheduleCommands : CliExtension
         {
             Use = "runs [OPTIONS] SERVICE",
             Short = "List the last and the next runs of a scheduled job",
-            Arguments = ArgumentCount.Exactly(1),
             Flags = flags => flags.Add("format", "", FlagKind.Text, "string", FlagTexts.ListFormat),
             Complete = ServiceCommands.ServiceNames,
             Run = List,

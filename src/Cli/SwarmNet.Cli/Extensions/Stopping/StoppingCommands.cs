@@ -31,7 +31,6 @@ internal sealed class StoppingCommands : CliExtension
     {
         Use = $"{name} [OPTIONS] SERVICE [SERVICE...]",
         Short = summary,
-        Arguments = ArgumentCount.AtLeast(1),
         Flags = Commands.Flags.ServiceFlags.Rollback,
         Complete = ServiceCommands.ServiceNames,
         Example = $"{{0}} service {name} web api",

@@ -90,15 +90,13 @@ internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? con
 
     private static (List<Usage> Items, long Total) Images(IReadOnlyList<ImageRecord> all, IReadOnlyList<ContainerRecord> users)
     {
-        var layers = all.SelectMany(Layers).GroupBy(layer => layer.DiffId, StringComparer.Ordinal).ToDictionary(
-            group => group.Key, group => (group.First().Bytes, IsShared: group.Count() > 1), StringComparer.Ordinal);
+        var sharedBytes = SharedBytes(all);
         var items = all.Select(image =>
         {
-            var count = users.Count(user => user.ImageId == image.Id);
-            var shared = Layers(image).Where(layer => layers[layer.DiffId].IsShared).Sum(layer => layer.Bytes);
+            var (count, shared) = (users.Count(user => user.ImageId == image.Id), sharedBytes(image));
             return new Usage(image.SizeBytes - shared, count > 0, json => ImageJson.WriteSummary(json, image, count, shared));
         });
-        return ([.. items], layers.Values.Sum(layer => layer.Bytes));
+        return ([.. items], all.SelectMany(Layers).DistinctBy(layer => layer.DiffId).Sum(layer => layer.Bytes));
     }
 
     /// <summary>For each image, the bytes of its layers that another image has too.</summary>
