@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using SwarmNet.Features.Sockets;
 
 namespace SwarmNet.Daemon.Tests;
 

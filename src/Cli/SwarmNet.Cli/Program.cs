@@ -1,6 +1,6 @@
-using SwarmNet.Daemon.Sockets;
 using SwarmNet.Engine.Containers.Shim;
 using SwarmNet.Engine.Names;
+using SwarmNet.Features.Sockets;
 
 // This program is also each container's shim, the resolver and the socket keeper: one file is all there is.
 return ContainerShim.IsAsked(args) ? ContainerShim.Run(args)

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
+using SwarmNet.Features.Metrics;
 
 namespace SwarmNet.Daemon.Tests;
 

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using OpenTelemetry.Metrics;
 using SwarmNet.Engine.Tests;
+using SwarmNet.Features.Metrics;
 
 namespace SwarmNet.Daemon.Tests;
 
@@ -69,7 +70,7 @@ public sealed class OtlpTests
     }
 
     private static RenewedProvider ToNobody(LogText log) =>
-        MetricsExport.StartOtlp(new Uri($"http://{TestDaemon.FreeEndPoint()}"), new() { Id = "id", Hostname = "host", StateFolder = "" }, log);
+        MetricsExport.StartOtlp(new Uri($"http://{TestDaemon.FreeEndPoint()}"), "id", "1.0", "node1", log);
 
     private static DaemonOptions Set(DaemonOptions options, string text) => DaemonSetting.All.Single(setting => setting.Key == "metrics-otlp-endpoint").Set(options, text);
 

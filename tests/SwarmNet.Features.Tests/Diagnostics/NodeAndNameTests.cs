@@ -40,7 +40,7 @@ internal sealed class NodeAndNameTests : WhyFixture
         Assert.That(WhyNode(hoursLater: 5), Does.Contain("its certificate expired 3 h ago"));
     }
 
-    [TestCase("db", "web", "ok", "on back the answer is the virtual address 10.0.")]
+    [TestCase("db", "web", "ok", "on back the answer is the VIP 10.0.")]
     [TestCase("_sql._tcp.SHOP_DB.back.", "web", "ok", "with 2 tasks behind it")]
     [TestCase("tasks.db", "web", "ok", "its tasks' own addresses: 10.0.")]
     [TestCase("db-2", "web", "ok", "its tasks' own addresses: 10.0.")]

@@ -92,7 +92,7 @@ internal sealed class WaitingTests : WhyFixture
         AddNetwork("tiny", "192.168.0.0/29");
         Assert.That(WhyNetwork("tiny"), Is.EqualTo("ok 192.168.0.0/29, free addresses: 5"));
         await CreateAsync(Specs.Replicated("web", 6, "tiny"));
-        Assert.That(Why("web"), Does.Contain("no free address in network tiny").And.Contain("every address of 192.168.0.0/29 is taken\n| service web: 4\n| virtual addresses: 1"));
+        Assert.That(Why("web"), Does.Contain("no free address in network tiny").And.Contain("every address of 192.168.0.0/29 is taken\n| service web: 4\n| VIPs: 1"));
         Assert.That(WhyNetwork("tiny"), Does.StartWith("BAD").And.Contain("in use by service web"));
     }
 

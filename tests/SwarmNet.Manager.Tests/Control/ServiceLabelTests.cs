@@ -24,10 +24,6 @@ public sealed class ServiceLabelTests
         Assert.That(await ControlFixture.RefusalOf(() => _fixture.Control.CreateServiceAsync(spec, default)), Does.Contain("volume-opt=type=nfs"));
     }
 
-    [TestCase(ServiceDependency.Label, "db:ready", false, "has the entry \"db:ready\", where SERVICE[:started|healthy|completed[:optional]] is expected")]
-    [TestCase(ServiceDependency.Label, "db,", false, "has the entry \"\"")]
-    [TestCase(ServiceDependency.Label, "db:healthy:maybe", false, "has the entry")]
-    [TestCase(ServiceDependency.Label, "WEB", false, "web -> web")]
     [TestCase(ServiceDependency.Label, "db", true, "is a label of the service")]
     [TestCase(PullPolicyLabel.Name, "daily", true, "is \"daily\", where always, missing or never is expected")]
     [TestCase(PullPolicyLabel.Name, "never", false, "is a label of the containers")]
@@ -88,33 +84,4 @@ public sealed class ServiceLabelTests
         Assert.That(
             () => ClusterValidator.Check(spec, stored: new ClusterSpec()), Throws.TypeOf<ControlException>().With.Message.Contains(label));
     }
-
-    [Test]
-    public async Task Dependencies_are_bounded()
-    {
-        var most = string.Join(',', Enumerable.Range(0, ServiceDependency.MaxCount));
-        await Create("a", most);
-        Assert.That(await ControlFixture.RefusalOf(() => Create("b", most + ",x")), Does.EndWith("256 services at most"));
-    }
-
-    [Test]
-    public async Task An_update_closes_neither_a_cycle_nor_a_gate()
-    {
-        var (a, _, c) = (await Create("a", "b"), await Create("b", "c:healthy"), await Create("c", ""));
-        Assert.That(await ControlFixture.RefusalOf(() => Update(c, "x,a")), Does.EndWith("c -> a -> b -> c"));
-        Assert.That((await Update(c, "x")).IsGated, Is.False);
-        Assert.That((await Update(a, "b,c")).IsGated, Is.True);
-    }
-
-    private static ServiceSpec Spec(string name, string dependsOn)
-    {
-        var spec = Specs.Replicated(name, 1);
-        spec.Annotations.Labels[ServiceDependency.Label] = dependsOn;
-        return spec;
-    }
-
-    private Task<Service> Create(string name, string dependsOn) => _fixture.Control.CreateServiceAsync(Spec(name, dependsOn), default);
-
-    private Task<Service> Update(Service service, string dependsOn) =>
-        _fixture.Control.UpdateServiceAsync(service.Id, service.Meta.Version.Index, Spec(service.Spec.Annotations.Name, dependsOn), RollbackMode.None, default);
 }

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using SwarmNet.Daemon.Sockets;
+using SwarmNet.Features.Sockets;
 
 namespace SwarmNet.Cli.Client;
 

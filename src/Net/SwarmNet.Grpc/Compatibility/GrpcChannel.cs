@@ -1,6 +1,7 @@
 using System.Net;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using SwarmNet.Manager.Raft;
 
 namespace SwarmNet.Grpc;
 
@@ -81,34 +82,8 @@ public sealed class GrpcChannel : IDisposable
     /// <param name="http">The request, and where the answer goes.</param>
     /// <param name="pathAndQuery">What to ask the peer for, with its leading slash.</param>
     /// <param name="headers">Headers to set, in place of the client's of that name.</param>
-    public async Task<bool> TryForwardAsync(HttpContext http, string pathAndQuery, IEnumerable<KeyValuePair<string, string>> headers)
-    {
-        using var request = HttpForwarding.Request(http, _baseUri + pathAndQuery, headers);
-        HttpResponseMessage response;
-        try
-        {
-            response = await _http.SendAsync(request, http.RequestAborted);
-        }
-        catch (HttpRequestException failure) when (failure.HttpRequestError
-            is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError)
-        {
-            return false;
-        }
-
-        using (response)
-        {
-            try
-            {
-                await HttpForwarding.AnswerAsync(http, response);
-            }
-            catch (Exception failure) when (failure is HttpRequestException or IOException && http.Response.HasStarted)
-            {
-                http.Abort();
-            }
-        }
-
-        return true;
-    }
+    public Task<bool> TryForwardAsync(HttpContext http, string pathAndQuery, IEnumerable<KeyValuePair<string, string>> headers) =>
+        HttpForwarding.TryForwardAsync(_http, http, _baseUri + pathAndQuery, headers);
 
     /// <summary>Closes the connection; calls in progress fail.</summary>
     public void Dispose() => _http.Dispose();

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Net;
 using SwarmNet.DockerEngine;
+using SwarmNet.Features.Metrics;
+using SwarmNet.Features.Sockets;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Gateway;

@@ -8,6 +8,7 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
+using SwarmNet.Features.Sockets;
 using PluginDescription = SwarmNet.Protocol.PluginDescription;
 
 namespace SwarmNet.Daemon;

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using SwarmNet.Daemon.Sockets;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.Features.Metrics;
+using SwarmNet.Features.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
 
@@ -45,7 +45,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         Own(new ContainerMetrics(engine.Containers, new Dictionary<string, string> { ["com.docker.swarm.service.name"] = ServiceMetrics.NameTag }));
         if (Options.MetricsOtlpEndpoint is { } receiver)
         {
-            Own(MetricsExport.StartOtlp(receiver, description, logger));
+            Own(MetricsExport.StartOtlp(receiver, description.Id, description.Version, description.Hostname, logger));
         }
 
         if (Options.MetricsAddr is { } metrics)

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Daemon.Shutdown;
-using SwarmNet.Daemon.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
 

@@ -1,7 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Access;
 using SwarmNet.Manager.History;
-using SwarmNet.Protocol;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 
 namespace SwarmNet.Features;

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
-using SwarmNet.Daemon.Sockets;
+using SwarmNet.Features.Sockets;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 

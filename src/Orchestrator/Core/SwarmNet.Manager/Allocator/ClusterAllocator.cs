@@ -20,10 +20,8 @@ internal sealed class ClusterAllocator : IReconciler
 
     public ClusterAllocator() => Clear();
 
-    /// <inheritdoc/>
     public DateTimeOffset? Due => _queues.HasPending ? DateTimeOffset.MinValue : _queues.RetryAt;
 
-    /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => (change.Before, change.After) switch
     {
         (SwarmTask before, SwarmTask after) => before.NodeId != after.NodeId || before.IsDead() != after.IsDead()
@@ -38,7 +36,6 @@ internal sealed class ClusterAllocator : IReconciler
         _ => false,
     };
 
-    /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now)
     {
         Clear();
@@ -68,7 +65,6 @@ internal sealed class ClusterAllocator : IReconciler
         _queues.Nodes.UnionWith(view.Nodes.All.Select(node => node.Id));
     }
 
-    /// <inheritdoc/>
     public void Observe(in StoreEvent change, DateTimeOffset now)
     {
         switch (change.Subject)
@@ -85,7 +81,6 @@ internal sealed class ClusterAllocator : IReconciler
         }
     }
 
-    /// <inheritdoc/>
     public WriteBatch? Plan(StoreView view, DateTimeOffset now)
     {
         if (_queues.RetryAt <= now)

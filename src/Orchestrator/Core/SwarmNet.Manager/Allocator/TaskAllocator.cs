@@ -174,23 +174,9 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
     /// <summary>A task that waits says why.</summary>
     private static void Explain(WriteBatch batch, SwarmTask task, string reason)
     {
-        if (task.Status.Err == reason)
+        if (task.Status.Err != reason)
         {
-            return;
+            batch.ChangeTask(task.Id, current => current.Status.State == TaskState.New, (waiting, _) => waiting.Status.Err = reason);
         }
-
-        batch.Add(
-            transaction =>
-            {
-                if (transaction.View.Tasks.Get(task.Id) is { Status.State: TaskState.New } current)
-                {
-                    var explained = current.Clone();
-                    explained.Status.Err = reason;
-                    transaction.Update(explained);
-                }
-
-                return true;
-            },
-            static () => { });
     }
 }

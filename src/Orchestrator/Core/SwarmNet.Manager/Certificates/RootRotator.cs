@@ -15,19 +15,14 @@ internal sealed class RootRotator : IReconciler
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc/>
     public DateTimeOffset? Due { get; private set; }
 
-    /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => change.Subject is Cluster { RootCa.RootRotation: not null };
 
-    /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now) => Due = view.Cluster?.RootCa?.RootRotation is null ? null : now;
 
-    /// <inheritdoc/>
     public void Observe(in StoreEvent change, DateTimeOffset now) => Due ??= now;
 
-    /// <inheritdoc/>
     public WriteBatch? Plan(StoreView view, DateTimeOffset now)
     {
         if (RotationProgress.Of(view.Cluster) is not { } progress)
@@ -41,7 +36,7 @@ internal sealed class RootRotator : IReconciler
         var batch = new WriteBatch();
         if (IsOver(view, progress))
         {
-            batch.Add(Finish, static () => { });
+            batch.Add(Finish);
             return batch;
         }
 
@@ -50,7 +45,7 @@ internal sealed class RootRotator : IReconciler
             IsReady(node) && node.Certificate is not null && !IsRenewing(node) && !progress.HasMoved(node) && !(managersWait && node.Role == NodeRole.Manager));
         foreach (var node in next.Take(Batch - view.Nodes.All.Count(IsRenewing)))
         {
-            batch.Add(transaction => Ask(transaction, node), static () => { });
+            batch.Add(transaction => Ask(transaction, node));
         }
 
         return batch.Count > 0 ? batch : null;

@@ -16,17 +16,13 @@ internal sealed class FileReconciler : IReconciler
     private Dictionary<string, DateTimeOffset> _removeAt = [];
     private bool _hasSuperseded;
 
-    /// <inheritdoc/>
     public DateTimeOffset? Due { get; private set; }
 
-    /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => change.Subject is Secret or Config or Service
         || (change.Before is SwarmTask before && !before.IsFinished() && (change.After is not SwarmTask after || after.IsFinished()) && StoredFile.IdsIn(before.Spec).Any());
 
-    /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now) => (_removeAt, Due) = ([], now);
 
-    /// <inheritdoc/>
     public void Observe(in StoreEvent change, DateTimeOffset now)
     {
         if (_hasSuperseded || change.Subject is Secret or Config)
@@ -35,7 +31,6 @@ internal sealed class FileReconciler : IReconciler
         }
     }
 
-    /// <inheritdoc/>
     public WriteBatch? Plan(StoreView view, DateTimeOffset now)
     {
         var files = StoredFile.All(view).ToList();
@@ -48,12 +43,12 @@ internal sealed class FileReconciler : IReconciler
         var batch = new WriteBatch();
         foreach (var expired in unused.Where(file => _removeAt[file.Id] <= now).Chunk(StoreTransaction.MaxActions))
         {
-            batch.Add(transaction => Remove(transaction, expired), static () => { });
+            batch.Add(transaction => Remove(transaction, expired));
         }
 
         foreach (var file in files.Where(file => file.Moving.Count > 0))
         {
-            batch.Add(transaction => FileVersions.MoveSome(transaction, file), static () => { });
+            batch.Add(transaction => FileVersions.MoveSome(transaction, file));
         }
 
         Due = batch.Count > 0 ? now : _removeAt.Count > 0 ? _removeAt.Values.Min() : null;

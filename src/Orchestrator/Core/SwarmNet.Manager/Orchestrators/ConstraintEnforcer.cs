@@ -11,43 +11,23 @@ namespace SwarmNet.Manager.Orchestrators;
 /// reservations; the orchestrator then replaces them (SwarmKit <c>orchestrator/constraintenforcer</c>). So it does with tasks on
 /// overlay networks whose node has lost its address: the requests that are balanced to them would be lost.
 /// </summary>
-internal sealed class ConstraintEnforcer : IReconciler
+internal sealed class ConstraintEnforcer : QueueReconciler
 {
-    private readonly SortedSet<string> _nodes = new(StringComparer.Ordinal);
-
-    /// <inheritdoc/>
-    public DateTimeOffset? Due => _nodes.Count > 0 ? DateTimeOffset.MinValue : null;
-
-    /// <inheritdoc/>
-    public bool Wants(in StoreEvent change) => change is { Before: Node before, After: Node after }
+    public override bool Wants(in StoreEvent change) => change is { Before: Node before, After: Node after }
         && (!Equals(before.Spec, after.Spec) || !Equals(before.Description, after.Description)
             || before.Role != after.Role || before.Status?.Addr != after.Status?.Addr
             || AdmissionRules.IsCutOff(before) != AdmissionRules.IsCutOff(after));
 
-    /// <inheritdoc/>
-    public void Reset(StoreView view, DateTimeOffset now)
-    {
-        _nodes.Clear();
-        _nodes.UnionWith(view.Nodes.All.Select(node => node.Id));
-    }
+    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(((Node)change.After!).Id, now);
 
-    /// <inheritdoc/>
-    public void Observe(in StoreEvent change, DateTimeOffset now) => _nodes.Add(((Node)change.After!).Id);
+    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) => view.Nodes.All.Select(node => node.Id);
 
-    /// <inheritdoc/>
-    public WriteBatch? Plan(StoreView view, DateTimeOffset now)
+    protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
     {
-        var batch = new WriteBatch();
-        while (_nodes.Min is { } nodeId && batch.Count < WriteBatch.Enough)
+        foreach (var task in FindOffenders(view, id))
         {
-            _nodes.Remove(nodeId);
-            foreach (var task in FindOffenders(view, nodeId))
-            {
-                batch.Add(transaction => Reject(transaction, task.Id, nodeId), () => _nodes.Add(nodeId));
-            }
+            batch.ChangeTask(task.Id, current => current.NodeId == id && IsBound(current), Reject);
         }
-
-        return batch.Count > 0 ? batch : null;
     }
 
     // A task of a global service that still waits for its node is the scheduler's to judge, not to be rejected.
@@ -90,21 +70,13 @@ internal sealed class ConstraintEnforcer : IReconciler
             && wanted.MemoryBytes <= resources.AvailableMemoryBytes
             && resources.Generic.TryPick(resources.Node, wanted.Generic) is not null);
 
-    private static bool Reject(StoreTransaction transaction, string taskId, string nodeId)
+    private static void Reject(SwarmTask task, StoreTransaction transaction)
     {
-        if (transaction.View.Tasks.Get(taskId) is not { } current || current.NodeId != nodeId || !IsBound(current))
-        {
-            return true;
-        }
-
-        var task = current.Clone();
         task.Status.State = TaskState.Rejected;
         task.Status.Message = "task rejected by constraint enforcer";
-        task.Status.Err = transaction.View.Nodes.Get(nodeId) is { } node && IsStranded(task, node)
+        task.Status.Err = transaction.View.Nodes.Get(task.NodeId) is { } node && IsStranded(task, node)
             ? "assigned node has lost its address"
             : "assigned node no longer meets constraints";
         task.Status.Timestamp = transaction.Now;
-        transaction.Update(task);
-        return true;
     }
 }

@@ -6,6 +6,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Manager.Raft;
 
 /// <summary>Passes a whole request on to another server and its answer back, as it flows: streams both ways, trailers too.</summary>
+/// <remarks>The obsolete package SwarmNet.Grpc compiles this file too.</remarks>
 internal static class HttpForwarding
 {
     private const int BufferBytes = 16 << 10;
@@ -26,11 +27,16 @@ internal static class HttpForwarding
     /// <param name="http">The request, and where the answer goes.</param>
     /// <param name="path">The path as the next server shall see it, decoded, with its leading slash: it is encoded here, so nothing in it is decoded twice.</param>
     /// <param name="query">The query, encoded as it came; default sends none.</param>
-    /// <param name="header">A header to set, in place of the client's of that name; default sets none.</param>
+    /// <param name="headers">Headers to set, in place of the client's of that name.</param>
+    public static Task<bool> TryForwardAsync(
+        HttpMessageInvoker next, HttpContext http, string path, QueryString query, params KeyValuePair<string, string>[] headers) =>
+        TryForwardAsync(next, http, $"http://{SwarmRoles.Manager}{Encode(path)}{query}", headers);
+
+    /// <summary>The same, to an address that is encoded already.</summary>
     public static async Task<bool> TryForwardAsync(
-        HttpMessageInvoker next, HttpContext http, string path, QueryString query, KeyValuePair<string, string> header = default)
+        HttpMessageInvoker next, HttpContext http, string uri, IEnumerable<KeyValuePair<string, string>> headers)
     {
-        using var request = Request(http, $"http://{SwarmRoles.Manager}{Encode(path)}{query}", header);
+        using var request = Request(http, uri, headers);
         HttpResponseMessage response;
         try
         {
@@ -64,7 +70,7 @@ internal static class HttpForwarding
     private static string Encode(string path) => string.Join('/', path.Split('/').Select(Uri.EscapeDataString));
 
     /// <summary>The request as it goes on: method, headers and body of <paramref name="http"/>.</summary>
-    private static HttpRequestMessage Request(HttpContext http, string uri, KeyValuePair<string, string> header)
+    private static HttpRequestMessage Request(HttpContext http, string uri, IEnumerable<KeyValuePair<string, string>> headers)
     {
         var request = new HttpRequestMessage(new HttpMethod(http.Request.Method), uri)
         {
@@ -85,7 +91,7 @@ internal static class HttpForwarding
             }
         }
 
-        if (header.Key is not null)
+        foreach (var header in headers)
         {
             request.Headers.Remove(header.Key);
             request.Headers.TryAddWithoutValidation(header.Key, header.Value);

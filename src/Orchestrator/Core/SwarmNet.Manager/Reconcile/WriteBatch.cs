@@ -24,7 +24,20 @@ public sealed class WriteBatch
     /// <summary>Adds a write; what it writes is stored together.</summary>
     /// <param name="write">Writes into the transaction; false when the object is no longer as it was planned for.</param>
     /// <param name="undo">Gives back in memory what the write would have stored, and looks at the object again.</param>
-    public void Add(Func<StoreTransaction, bool> write, Action undo) => _items.Add(new Item(write, undo));
+    public void Add(Func<StoreTransaction, bool> write, Action? undo = null) => _items.Add(new Item(write, undo ?? (static () => { })));
+
+    /// <summary>Adds a change of a task, which is dropped when the task is gone or no longer meets <paramref name="condition"/>.</summary>
+    public void ChangeTask(string id, Func<SwarmTask, bool> condition, Action<SwarmTask, StoreTransaction> change) => Add(transaction =>
+    {
+        if (transaction.View.Tasks.Get(id) is { } current && condition(current))
+        {
+            var task = current.Clone();
+            change(task, transaction);
+            transaction.Update(task);
+        }
+
+        return true;
+    });
 
     /// <summary>Writes what comes next and fits into one transaction. May be called again before <see cref="Committed"/>.</summary>
     public void Apply(StoreTransaction transaction)

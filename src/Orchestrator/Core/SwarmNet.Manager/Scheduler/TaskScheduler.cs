@@ -295,19 +295,8 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
             : reasons.Length > 0 ? $"no suitable node ({reasons})" : "no suitable node";
         foreach (var task in group.Tasks.Values.Where(task => task.Status.Err != reason))
         {
-            batch.Add(
-                transaction =>
-                {
-                    if (transaction.View.Tasks.Get(task.Id) is { } current && IsSchedulable(current))
-                    {
-                        var explained = current.Clone();
-                        explained.Status.Err = reason;
-                        transaction.Update(explained);
-                    }
+            batch.ChangeTask(task.Id, IsSchedulable, (waiting, _) => waiting.Status.Err = reason);
 
-                    return true;
-                },
-                () => { });
         }
     }
 }

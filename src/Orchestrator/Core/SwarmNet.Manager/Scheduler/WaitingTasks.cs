@@ -21,8 +21,6 @@ internal sealed class WaitingTasks
     /// <summary>Whether there is any such group.</summary>
     public bool HasRefused => _groups.Count > _pending.Count;
 
-    public Group? GroupOf(string taskId) => _places.GetValueOrDefault(taskId).Group;
-
     public void Clear()
     {
         _groups.Clear();

@@ -101,6 +101,18 @@ public sealed class StoreTransaction
         Add(StoreAction.Types.Kind.Update, logsData ? value : StoredFile.Of(value)!.With(data: ByteString.Empty).Value);
     }
 
+    /// <summary>Stores a changed clone, unless its object has changed or gone since it was read.</summary>
+    internal bool TryUpdate(IMessage value)
+    {
+        var isCurrent = View.Get(value) is { } stored && StoreObject.Version(stored) == StoreObject.Version(value);
+        if (isCurrent)
+        {
+            Update(value);
+        }
+
+        return isCurrent;
+    }
+
     /// <summary>Removes the object with the id of <paramref name="value"/>. Throws <see cref="StoreException"/> when it is gone.</summary>
     public void Remove(IMessage value)
     {

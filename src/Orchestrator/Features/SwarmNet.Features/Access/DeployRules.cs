@@ -1,10 +1,7 @@
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using SwarmNet.Grammar;
-using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Access;
 

@@ -1,7 +1,4 @@
 using System.Text.RegularExpressions;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Access;
 

@@ -1,6 +1,3 @@
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using MountType = SwarmNet.Protocol.Mount.Types.MountType;
 
 namespace SwarmNet.Features.Access;

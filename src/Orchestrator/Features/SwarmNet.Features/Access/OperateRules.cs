@@ -1,8 +1,5 @@
 using Google.Protobuf;
 using SwarmNet.Grammar.Labels;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Access;
 

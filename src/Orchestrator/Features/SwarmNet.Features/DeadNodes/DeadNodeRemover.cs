@@ -1,8 +1,4 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.DeadNodes;
 
@@ -19,20 +15,16 @@ internal sealed class DeadNodeRemover : IReconciler
     private DateTimeOffset? _lookedAt;
     private bool _swarmHasRule;
 
-    /// <inheritdoc/>
     public DateTimeOffset? Due { get; private set; }
 
-    /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => change switch
     {
         { Before: Cluster before, After: Cluster after } => RuleOf(before) != RuleOf(after),
         _ => (change.Before is Node before && Removal.IsDead(before)) || (change.After is Node after && Removal.IsDead(after)),
     };
 
-    /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now) => (_ledSince, _lookedAt, _swarmHasRule, Due) = (now, null, false, now);
 
-    /// <inheritdoc/>
     public void Observe(in StoreEvent change, DateTimeOffset now)
     {
         if (_swarmHasRule || change.Subject is not Node node || DeadNodeLabel.Of(node.Spec?.Annotations) is not null)
@@ -41,7 +33,6 @@ internal sealed class DeadNodeRemover : IReconciler
         }
     }
 
-    /// <inheritdoc/>
     public WriteBatch? Plan(StoreView view, DateTimeOffset now)
     {
         // Its host was suspended, or its clock was set: no node could come back in that time.
@@ -61,16 +52,16 @@ internal sealed class DeadNodeRemover : IReconciler
         var (batch, ledSince, brake) = (new WriteBatch(), _ledSince.ToTimestamp(), new RemovalBrake(view, now));
         if (!ledSince.Equals(cluster.LedSince))
         {
-            batch.Add(transaction => Note(transaction, ledSince), static () => { });
+            batch.Add(transaction => Note(transaction, ledSince));
         }
 
         removals.RemoveAll(removal => brake.Holds(removal) is not null);
         foreach (var removal in removals.Where(removal => removal.At(_ledSince) <= now).Take(MaxPerBatch))
         {
-            batch.Add(transaction => Remove(transaction, removal), static () => { });
+            batch.Add(transaction => Remove(transaction, removal));
             for (var more = view.TasksOfNode(removal.Node.Id).Count(NodeRemoval.IsLive) / NodeRemoval.MaxOrphansPerTransaction; more > 0; more--)
             {
-                batch.Add(transaction => OrphanMore(transaction, removal.Node.Id), static () => { });
+                batch.Add(transaction => OrphanMore(transaction, removal.Node.Id));
             }
         }
 

@@ -1,18 +1,12 @@
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Manager;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.DeadNodes;
 
 /// <summary>Workers that have been down for long are removed, where a label of the swarm or of the node says so.</summary>
 internal sealed class DeadNodesFeature : ExplainingFeature
 {
-    /// <inheritdoc/>
     public override IEnumerable<IReconciler> Reconcilers() => [new DeadNodeRemover()];
 
-    /// <inheritdoc/>
     public override IEnumerable<Reason> Explain(StoreView view, Node node, DateTimeOffset now)
     {
         if (Removal.Of(node, view.Cluster) is not { } removal)

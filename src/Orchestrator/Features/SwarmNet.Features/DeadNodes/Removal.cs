@@ -1,6 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.DeadNodes;
 
 /// <summary>What the rule says of one dead worker. Pure.</summary>

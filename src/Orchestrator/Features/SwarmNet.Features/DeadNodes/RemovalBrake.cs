@@ -1,7 +1,4 @@
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Manager;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.DeadNodes;
 

@@ -1,9 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Dependencies;
 
 /// <summary>A new service waits for those in its label <c>swarmnet.depends-on</c>.</summary>

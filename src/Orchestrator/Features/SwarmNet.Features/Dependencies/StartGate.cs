@@ -1,14 +1,10 @@
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Dependencies;
 
 /// <summary>
 /// The gate of a service's first start. A service that is created with dependencies is stored as gated, and so are the tasks made of it, which the scheduler
 /// leaves pending. This tells them what they wait for; when all dependencies are met it clears the mark of the service, for ever, and then those of its tasks.
 /// </summary>
-internal sealed class StartGate : IReconciler
+internal sealed class StartGate : QueueReconciler
 {
     // Stands among the names of services for "any node": how many tasks a global service wants depends on them.
     private const string Nodes = "*";
@@ -16,33 +12,14 @@ internal sealed class StartGate : IReconciler
     // One look for many reports of a large service.
     private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(50);
 
-    private readonly WorkQueue<string> _queue = new(StringComparer.Ordinal);
-
     // The ids of gated services by the names they wait for, and the other way round.
     private readonly Dictionary<string, HashSet<string>> _waiters = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, HashSet<string>> _awaited = new(StringComparer.Ordinal);
 
-    /// <inheritdoc/>
-    public DateTimeOffset? Due => _queue.Due;
-
-    /// <inheritdoc/>
-    public bool Wants(in StoreEvent change) => change.Subject is Service or Node
+    public override bool Wants(in StoreEvent change) => change.Subject is Service or Node
         || (change.Subject is SwarmTask task && (task.IsHeld() || task.Status.State >= TaskState.Starting));
 
-    /// <inheritdoc/>
-    public void Reset(StoreView view, DateTimeOffset now)
-    {
-        _queue.Clear();
-        _waiters.Clear();
-        _awaited.Clear();
-        foreach (var service in view.Services.All.Where(service => service.IsGated || view.TasksOfService(service.Id).Any(TaskStates.IsHeld)))
-        {
-            _queue.Mark(service.Id, now);
-        }
-    }
-
-    /// <inheritdoc/>
-    public void Observe(in StoreEvent change, DateTimeOffset now)
+    public override void Observe(in StoreEvent change, DateTimeOffset now)
     {
         var (gatedId, name) = change.Subject switch
         {
@@ -52,49 +29,46 @@ internal sealed class StartGate : IReconciler
         };
         if (gatedId is not null)
         {
-            _queue.Mark(gatedId, now + Gather);
+            Queue.Mark(gatedId, now + Gather);
         }
 
         if (_waiters.TryGetValue(name, out var waiters))
         {
             foreach (var id in waiters)
             {
-                _queue.Mark(id, now + Gather);
+                Queue.Mark(id, now + Gather);
             }
         }
     }
 
-    /// <inheritdoc/>
-    public WriteBatch? Plan(StoreView view, DateTimeOffset now)
+    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now)
     {
-        var batch = new WriteBatch();
-        while (batch.Count < WriteBatch.Enough && _queue.TryTake(now, out var id))
+        _waiters.Clear();
+        _awaited.Clear();
+        return view.Services.All.Where(service => service.IsGated || view.TasksOfService(service.Id).Any(TaskStates.IsHeld))
+            .Select(service => service.Id);
+    }
+
+    protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
+    {
+        Forget(id);
+        if (view.Services.Get(id) is not { } service)
         {
-            Forget(id);
-            if (view.Services.Get(id) is { } service)
-            {
-                Plan(batch, view, service, now);
-            }
+            return;
         }
 
-        return batch.Count > 0 ? batch : null;
-    }
-
-    private void Plan(WriteBatch batch, StoreView view, Service service, DateTimeOffset now)
-    {
         var reason = service.IsGated ? Await(view, service, now) : string.Empty;
         if (service.IsGated && reason.Length == 0)
         {
-            batch.Add(transaction => Open(transaction, service), LookAgain);
+            batch.Add(transaction => transaction.TryUpdate(new Service(service) { IsGated = false }), () => Queue.Mark(id, now));
             return;
         }
 
         foreach (var task in view.TasksOfService(service.Id).Where(task => task.IsHeld() && (!service.IsGated || task.Status.Err != reason)))
         {
-            batch.Add(transaction => Tell(transaction, task.Id, reason), LookAgain);
+            // Without a reason to wait, the task is the scheduler's.
+            batch.ChangeTask(task.Id, TaskStates.IsHeld, (held, _) => (held.IsGated, held.Status.Err) = (reason.Length > 0, reason));
         }
-
-        void LookAgain() => _queue.Mark(service.Id, now);
     }
 
     /// <summary>Notes what can change the answer, and says what the service waits for; empty for nothing.</summary>
@@ -124,7 +98,7 @@ internal sealed class StartGate : IReconciler
 
         if (worst?.MetAt is { } at)
         {
-            _queue.Mark(service.Id, at);
+            Queue.Mark(service.Id, at);
         }
 
         return worst?.Reason ?? string.Empty;
@@ -140,32 +114,5 @@ internal sealed class StartGate : IReconciler
                 _waiters.Remove(name);
             }
         }
-    }
-
-    private static bool Open(StoreTransaction transaction, Service service)
-    {
-        if (transaction.View.Services.Get(service.Id)?.Meta.Version.Index != service.Meta.Version.Index)
-        {
-            return false;
-        }
-
-        var open = service.Clone();
-        open.IsGated = false;
-        transaction.Update(open);
-        return true;
-    }
-
-    /// <summary>Gives a task its reason to wait; without one it is the scheduler's.</summary>
-    private static bool Tell(StoreTransaction transaction, string taskId, string reason)
-    {
-        if (transaction.View.Tasks.Get(taskId) is { } current && current.IsHeld())
-        {
-            var task = current.Clone();
-            task.IsGated = reason.Length > 0;
-            task.Status.Err = reason;
-            transaction.Update(task);
-        }
-
-        return true;
     }
 }

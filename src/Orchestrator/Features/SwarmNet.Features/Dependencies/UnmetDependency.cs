@@ -1,8 +1,4 @@
-using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Orchestrators;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Dependencies;
 

@@ -1,7 +1,5 @@
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Files;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics;
 

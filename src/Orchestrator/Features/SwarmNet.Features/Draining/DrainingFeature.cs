@@ -1,6 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Protocol;
 using SwarmNet.Protocol.Extensions.Draining;
 
 namespace SwarmNet.Features.Draining;

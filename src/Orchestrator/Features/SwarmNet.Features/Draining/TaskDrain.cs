@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Grammar.Labels;
-using SwarmNet.Protocol;
 using SwarmNet.Protocol.Extensions.Draining;
 
 namespace SwarmNet.Features.Draining;

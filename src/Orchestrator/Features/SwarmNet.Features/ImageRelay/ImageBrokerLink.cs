@@ -1,5 +1,3 @@
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.ImageRelay;
 
 /// <summary>The image broker of a session's manager.</summary>

@@ -2,9 +2,6 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Grpc.Core;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.ImageRelay;
 

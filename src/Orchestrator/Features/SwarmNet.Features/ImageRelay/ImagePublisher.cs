@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Grpc.Core;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.ImageRelay;
 

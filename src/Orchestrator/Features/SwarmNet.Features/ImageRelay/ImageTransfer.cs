@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.ImageRelay;
 

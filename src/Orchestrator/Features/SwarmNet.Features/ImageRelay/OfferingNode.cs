@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Grpc.Core;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.ImageRelay;
 

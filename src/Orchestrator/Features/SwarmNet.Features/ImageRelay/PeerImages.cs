@@ -4,7 +4,6 @@ using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.ImageRelay;
 

@@ -4,9 +4,6 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Ca;
 using SwarmNet.Grammar.Labels;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Invitations;
 

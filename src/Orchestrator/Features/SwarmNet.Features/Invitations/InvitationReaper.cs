@@ -1,7 +1,3 @@
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Invitations;
 
 /// <summary>Takes invitations that have ended out of the store. They let nobody in before that either; gone, they stay so under a leader whose clock is behind.</summary>
@@ -10,19 +6,14 @@ internal sealed class InvitationReaper : IReconciler
     // A timer cannot wait for years.
     private static readonly TimeSpan s_longestWait = TimeSpan.FromDays(1);
 
-    /// <inheritdoc/>
     public DateTimeOffset? Due { get; private set; }
 
-    /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => change.After is Cluster { Invitations.Count: > 0 };
 
-    /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now) => Due = now;
 
-    /// <inheritdoc/>
     public void Observe(in StoreEvent change, DateTimeOffset now) => Due = now;
 
-    /// <inheritdoc/>
     public WriteBatch? Plan(StoreView view, DateTimeOffset now)
     {
         if (view.Cluster is not { Invitations.Count: > 0 } cluster)
@@ -39,7 +30,7 @@ internal sealed class InvitationReaper : IReconciler
 
         // It stays due, and looks again after the write.
         var batch = new WriteBatch();
-        batch.Add(Prune, static () => { });
+        batch.Add(Prune);
         return batch;
     }
 

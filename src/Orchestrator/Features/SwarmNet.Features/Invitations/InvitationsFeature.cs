@@ -1,18 +1,12 @@
 using System.Security.Cryptography;
-using SwarmNet.Manager;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Invitations;
 
 /// <summary>Further join tokens, with labels for their nodes, a time and a count.</summary>
 internal sealed class InvitationsFeature : ManagerFeature
 {
-    /// <inheritdoc/>
     public override NodeRole? RoleOfToken(string token, Cluster cluster, DateTimeOffset now) => Find(token, cluster, now)?.Role;
 
-    /// <inheritdoc/>
     public override void Join(StoreTransaction transaction, string token, Node node)
     {
         var now = transaction.Now.ToDateTimeOffset();
@@ -28,7 +22,6 @@ internal sealed class InvitationsFeature : ManagerFeature
         transaction.Update(cluster);
     }
 
-    /// <inheritdoc/>
     public override IEnumerable<IReconciler> Reconcilers() => [new InvitationReaper()];
 
     // Every digest is compared in full, and nothing else is looked at by the token: timing tells nothing of any, nor that one has ended.

@@ -1,8 +1,4 @@
 using System.Diagnostics.Metrics;
-using SwarmNet.Manager;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
 
 namespace SwarmNet.Features.Metrics;

@@ -1,7 +1,4 @@
 using SwarmNet.Manager.Orchestrators;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using TaskFactory = SwarmNet.Manager.Orchestrators.TaskFactory;
 
 namespace SwarmNet.Features.Planning;

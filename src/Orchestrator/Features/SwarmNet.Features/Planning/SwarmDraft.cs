@@ -1,10 +1,6 @@
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using SwarmNet.Manager.Allocator;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Planning;
 

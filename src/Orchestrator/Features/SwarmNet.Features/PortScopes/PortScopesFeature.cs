@@ -1,7 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Manager.Control;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.PortScopes;
 
 /// <summary>

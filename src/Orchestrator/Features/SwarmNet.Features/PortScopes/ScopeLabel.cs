@@ -1,7 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using SwarmNet.Manager.Control;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.PortScopes;
 

@@ -1,6 +1,4 @@
 using SwarmNet.Manager.Scheduler;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Rebalancing;
 

@@ -1,7 +1,4 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Rebalancing;
 

@@ -1,5 +1,3 @@
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Rebalancing;
 
 /// <summary>What rebalancing would do to one service.</summary>

@@ -1,8 +1,5 @@
 using SwarmNet.Manager.Orchestrators;
-using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Scheduler;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Rebalancing;
 

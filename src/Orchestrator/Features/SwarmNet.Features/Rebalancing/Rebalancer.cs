@@ -1,8 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Scheduler;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using State = SwarmNet.Protocol.RebalanceStatus.Types.State;
 
 namespace SwarmNet.Features.Rebalancing;
@@ -18,10 +15,8 @@ internal sealed class Rebalancer : IReconciler
     private readonly WorkQueue<string> _services = new(StringComparer.Ordinal);
     private DateTimeOffset? _nodesDue;
 
-    /// <inheritdoc/>
     public DateTimeOffset? Due => _services.Due is { } due && !(_nodesDue < due) ? due : _nodesDue;
 
-    /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => (change.Before, change.After) switch
     {
         (_, Service service) => IsAsked(service) || RebalanceRules.SaysOnJoin(service.Spec.Annotations),
@@ -30,7 +25,6 @@ internal sealed class Rebalancer : IReconciler
         _ => false,
     };
 
-    /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now)
     {
         _services.Clear();
@@ -41,7 +35,6 @@ internal sealed class Rebalancer : IReconciler
         }
     }
 
-    /// <inheritdoc/>
     public void Observe(in StoreEvent change, DateTimeOffset now)
     {
         if (change.After is Service service && IsAsked(service))
@@ -54,7 +47,6 @@ internal sealed class Rebalancer : IReconciler
         }
     }
 
-    /// <inheritdoc/>
     public WriteBatch? Plan(StoreView view, DateTimeOffset now)
     {
         var arrivals = new Lazy<(DateTimeOffset? Last, DateTimeOffset? Next)>(() => Arrivals.Around(view, now));

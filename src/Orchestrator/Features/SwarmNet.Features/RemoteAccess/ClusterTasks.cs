@@ -1,6 +1,4 @@
 using System.Globalization;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Features.RemoteAccess;

@@ -1,7 +1,5 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Engine.Images;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using static SwarmNet.Features.RemoteAccess.NodeAnswer;
 
 namespace SwarmNet.Features.RemoteAccess;

@@ -3,8 +3,6 @@ using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
 using SwarmNet.Ca;
-using SwarmNet.Manager;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.RemoteAccess;
 

@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using SwarmNet.Manager;
 
 namespace SwarmNet.Features.RemoteAccess;
 

@@ -1,8 +1,6 @@
 using System.Threading.Channels;
 using Grpc.Core;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.RemoteAccess;
 

@@ -4,7 +4,6 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.RemoteAccess;
 

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.RemoteAccess;
 

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.RemoteAccess;
 

@@ -1,5 +1,4 @@
 using SwarmNet.Grammar;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Schedules;
 

@@ -1,6 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Schedules;
 
 /// <summary>A run of a scheduled service as people see it; or several in a row that did not take place.</summary>

@@ -1,8 +1,4 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using State = SwarmNet.Protocol.JobRun.Types.State;
 
 namespace SwarmNet.Features.Schedules;

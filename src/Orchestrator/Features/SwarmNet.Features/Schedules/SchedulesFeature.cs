@@ -1,8 +1,4 @@
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Manager;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using State = SwarmNet.Protocol.JobRun.Types.State;
 
 namespace SwarmNet.Features.Schedules;

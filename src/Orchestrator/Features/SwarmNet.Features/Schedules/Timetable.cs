@@ -1,7 +1,6 @@
 using System.Security;
 using System.Text.RegularExpressions;
 using Cronos;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Schedules;
 

@@ -1,9 +1,5 @@
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;
-using SwarmNet.Manager;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Stopping;
 

@@ -1,11 +1,7 @@
 using System.Net;
 using SwarmNet.Features.Diagnostics;
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Manager;
 using SwarmNet.Manager.Allocator;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Subnets;
 

@@ -8,21 +8,6 @@ namespace SwarmNet.Agent.Network;
 /// <summary>How an endpoint's service is balanced: what its labels ask for.</summary>
 public sealed record EndpointPolicy
 {
-    /// <summary>Service label: <c>client-ip</c> = a client meets the same task each time.</summary>
-    public const string AffinityLabel = "swarmnet.affinity";
-
-    /// <summary>Service label: how long a client is remembered, for example <c>30m</c>.</summary>
-    public const string AffinityTimeoutLabel = "swarmnet.affinity.timeout";
-
-    /// <summary>Service or container label: share of new connections, 0 to 256.</summary>
-    public const string WeightLabel = "swarmnet.weight";
-
-    /// <summary>Service label: how long an idle TCP connection is kept.</summary>
-    public const string TcpTimeoutLabel = "swarmnet.timeout.tcp";
-
-    /// <summary>Service label: how long an idle UDP flow is kept.</summary>
-    public const string UdpTimeoutLabel = "swarmnet.timeout.udp";
-
     /// <summary>As a stock engine's endpoint: one share, no affinity, and clients of published ports appear as the entry node.</summary>
     public static EndpointPolicy Stock { get; } = new();
 

@@ -1,5 +1,3 @@
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
 /// <summary>A node, and what it has answered so far.</summary>

@@ -1,5 +1,4 @@
 using SwarmNet.Manager.NewNodes;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 

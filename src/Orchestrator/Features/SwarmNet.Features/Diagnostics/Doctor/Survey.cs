@@ -6,9 +6,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Gossip;
-using SwarmNet.Manager.Store;
 using SwarmNet.Overlay.Probes;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 

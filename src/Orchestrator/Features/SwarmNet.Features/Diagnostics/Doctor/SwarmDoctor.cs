@@ -1,7 +1,5 @@
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Manager.NewNodes;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 

@@ -1,6 +1,4 @@
 using SwarmNet.Manager.Allocator;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 

@@ -1,6 +1,4 @@
-using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Upgrades;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 

@@ -2,8 +2,6 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Features.RemoteAccess;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics.Traffic;
 

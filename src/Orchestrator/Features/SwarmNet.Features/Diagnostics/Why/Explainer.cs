@@ -1,7 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Diagnostics.Why;
 
 /// <summary>Says why things stand as they do, from one view of the store and nothing else: no IO, no leader. Not thread-safe.</summary>

@@ -1,7 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Diagnostics.Why;
 
 /// <summary>A feature that adds reasons to <c>why</c>.</summary>

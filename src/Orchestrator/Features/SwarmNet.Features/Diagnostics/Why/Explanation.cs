@@ -1,5 +1,3 @@
-using SwarmNet.Manager;
-
 namespace SwarmNet.Features.Diagnostics.Why;
 
 /// <summary>One page of reasons. Nodes and tasks have a say in its texts, so each is bounded and free of control characters.</summary>

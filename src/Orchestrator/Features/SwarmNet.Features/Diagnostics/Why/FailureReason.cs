@@ -1,7 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Diagnostics.Why;
 
 /// <summary>The end of a task and its cure. Errors are known by their words: stock engines send nothing else.</summary>

@@ -1,7 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Features.Diagnostics.Why;

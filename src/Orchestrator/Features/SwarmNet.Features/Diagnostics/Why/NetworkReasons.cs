@@ -1,10 +1,5 @@
 using System.Net;
-using SwarmNet.Manager;
 using SwarmNet.Manager.Allocator;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics.Why;
 

@@ -1,10 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using SwarmNet.Manager;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.History;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using Evidence = SwarmNet.Protocol.NodeOutage.Types.Evidence;
 
 namespace SwarmNet.Features.Diagnostics.Why;

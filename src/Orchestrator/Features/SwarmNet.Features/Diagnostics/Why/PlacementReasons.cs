@@ -1,7 +1,4 @@
-using SwarmNet.Manager;
 using SwarmNet.Manager.Scheduler;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics.Why;
 

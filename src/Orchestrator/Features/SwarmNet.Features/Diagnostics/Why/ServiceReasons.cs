@@ -1,9 +1,4 @@
-using SwarmNet.Manager;
-using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Orchestrators;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 
 namespace SwarmNet.Features.Diagnostics.Why;

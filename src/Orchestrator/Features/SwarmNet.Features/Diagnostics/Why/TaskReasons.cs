@@ -1,9 +1,5 @@
-using SwarmNet.Manager;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.Orchestrators;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Diagnostics.Why;
 

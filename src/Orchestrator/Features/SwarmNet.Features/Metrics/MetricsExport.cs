@@ -4,7 +4,7 @@ using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 
-namespace SwarmNet.Daemon;
+namespace SwarmNet.Features.Metrics;
 
 /// <summary>Which meters leave the daemon, and the way by OTLP.</summary>
 internal static partial class MetricsExport
@@ -20,11 +20,13 @@ internal static partial class MetricsExport
         .AddView("swarmnet.service.tasks*", new MetricStreamConfiguration { CardinalityLimit = MaxServiceSeries });
 
     /// <summary>Sends by OTLP/HTTP until the result is disposed of, and once more then. Headers are those of <c>OTEL_EXPORTER_OTLP_HEADERS</c>.</summary>
-    public static RenewedProvider StartOtlp(Uri endpoint, EngineApi.EngineInfo engine, ILogger logger) => new(owner => Sdk.CreateMeterProviderBuilder()
-        .AddDaemon()
-        .ConfigureResource(resource => resource.AddService("swarmnet", serviceVersion: engine.Version, serviceInstanceId: engine.Id).AddAttributes([new("host.name", engine.Hostname)]))
-        .AddReader(new PeriodicExportingMetricReader(new Exporter(endpoint, owner, logger), IntervalMilliseconds))
-        .Build());
+    public static RenewedProvider StartOtlp(Uri endpoint, string id, string version, string hostname, ILogger logger) =>
+        new(owner => Sdk.CreateMeterProviderBuilder()
+            .AddDaemon()
+            .ConfigureResource(resource => resource.AddService("swarmnet", serviceVersion: version, serviceInstanceId: id)
+                .AddAttributes([new("host.name", hostname)]))
+            .AddReader(new PeriodicExportingMetricReader(new Exporter(endpoint, owner, logger), IntervalMilliseconds))
+            .Build());
 
     /// <summary>Without a path it gets the protocol's own. Throws <see cref="FormatException"/>.</summary>
     public static Uri ParseEndpoint(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }

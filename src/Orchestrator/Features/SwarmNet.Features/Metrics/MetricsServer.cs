@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace SwarmNet.Daemon;
+namespace SwarmNet.Features.Metrics;
 
 /// <summary>Serves the meters of all SwarmNet packages and of the runtime to Prometheus at <c>/metrics</c>, and nothing else: anybody who reaches it may ask.</summary>
 internal static class MetricsServer

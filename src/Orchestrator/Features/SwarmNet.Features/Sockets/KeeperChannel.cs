@@ -5,7 +5,7 @@ using SwarmNet.Linux;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
-namespace SwarmNet.Daemon.Sockets;
+namespace SwarmNet.Features.Sockets;
 
 /// <summary>
 /// The connection between a daemon and a <see cref="SocketKeeper"/> (SOCK_SEQPACKET). A list of sockets is one message "INODE PATH" with

@@ -5,7 +5,7 @@ using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 
-namespace SwarmNet.Daemon;
+namespace SwarmNet.Features.Metrics;
 
 /// <summary>OpenTelemetry's Prometheus exporter over a <see cref="RenewedProvider"/>. Only its answer shows an overflow, so that is read before it is sent.</summary>
 internal sealed class ScrapeEndpoint : IDisposable

@@ -3,7 +3,7 @@ using SwarmNet.Linux;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
-namespace SwarmNet.Daemon.Sockets;
+namespace SwarmNet.Features.Sockets;
 
 /// <summary>A listening unix socket and its file. Disposing closes this process's descriptor and leaves the file.</summary>
 /// <param name="Path">Where it was bound.</param>
@@ -56,6 +56,22 @@ internal sealed record ListeningSocket(string Path, ulong Inode, FileDescriptor 
         {
             DockerSocket.Release(DockerSocket.DefaultPath, Path);
             File.Delete(Path);
+        }
+    }
+
+    /// <summary>Whether a process other than a keeper listens there.</summary>
+    public static bool IsServed(string path)
+    {
+        // The timeout bounds the wait for room in a full backlog.
+        using var probe = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { SendTimeout = 1000 };
+        try
+        {
+            probe.Connect(new UnixDomainSocketEndPoint(path));
+            return !SocketKeeper.IsListenerOf(probe);
+        }
+        catch (SocketException e)
+        {
+            return e.SocketErrorCode is SocketError.WouldBlock or SocketError.TimedOut or SocketError.ProtocolType;
         }
     }
 

@@ -7,7 +7,7 @@ using SwarmNet.Linux;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
-namespace SwarmNet.Daemon.Sockets;
+namespace SwarmNet.Features.Sockets;
 
 /// <summary>
 /// The process that holds the API's listening unix sockets while the daemon restarts, so that connections wait in the backlog. It accepts

@@ -1,6 +1,4 @@
-using SwarmNet.Daemon.Sockets;
-
-namespace SwarmNet.Daemon;
+namespace SwarmNet.Features.Sockets;
 
 /// <summary>
 /// The path at which Docker's clients, GUIs and stack files look for an engine: a link to our socket, as long as no other engine has it. One that
@@ -13,7 +11,7 @@ internal static class DockerSocket
     /// <summary>Makes the link; false when another engine answers there, or the place cannot be written.</summary>
     public static bool TryClaim(string path, string socket)
     {
-        if (ApiSockets.IsServed(path))
+        if (ListeningSocket.IsServed(path))
         {
             return new FileInfo(path).LinkTarget == socket;
         }
@@ -31,7 +29,7 @@ internal static class DockerSocket
     }
 
     /// <summary>Whether an engine other than a daemon of ours answers there.</summary>
-    public static bool HasOtherEngine(string path) => new FileInfo(path).LinkTarget is null && ApiSockets.IsServed(path);
+    public static bool HasOtherEngine(string path) => new FileInfo(path).LinkTarget is null && ListeningSocket.IsServed(path);
 
     /// <summary>Removes the link if it is still ours.</summary>
     public static void Release(string path, string socket)

@@ -1,10 +1,11 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using SwarmNet.EngineApi;
+using SwarmNet.Features.Sockets;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
-namespace SwarmNet.Daemon.Sockets;
+namespace SwarmNet.Daemon;
 
 /// <summary>
 /// The daemon's listening unix sockets: taken over from a <see cref="SocketKeeper"/> or bound anew, and handed to a keeper for the next
@@ -64,26 +65,10 @@ internal sealed class ApiSockets : IDisposable
     {
         using var sockets = new ApiSockets(options);
         sockets.DismissKeeper();
-        foreach (var path in sockets.Paths.Append(sockets.ControlPath).Where(path => File.Exists(path) && !IsServed(path)))
+        foreach (var path in sockets.Paths.Append(sockets.ControlPath).Where(path => File.Exists(path) && !ListeningSocket.IsServed(path)))
         {
             DockerSocket.Release(DockerSocket.DefaultPath, path);
             File.Delete(path);
-        }
-    }
-
-    /// <summary>Whether a process other than a keeper listens there.</summary>
-    public static bool IsServed(string path)
-    {
-        // The timeout bounds the wait for room in a full backlog.
-        using var probe = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { SendTimeout = 1000 };
-        try
-        {
-            probe.Connect(new UnixDomainSocketEndPoint(path));
-            return !SocketKeeper.IsListenerOf(probe);
-        }
-        catch (SocketException e)
-        {
-            return e.SocketErrorCode is SocketError.WouldBlock or SocketError.TimedOut or SocketError.ProtocolType;
         }
     }
 
@@ -137,7 +122,7 @@ internal sealed class ApiSockets : IDisposable
         {
             if (!_sockets.Exists(socket => socket.Path == path))
             {
-                _sockets.Add(IsServed(path)
+                _sockets.Add(ListeningSocket.IsServed(path)
                     ? throw new IOException($"Another process serves {path}: stop it or use another socket.")
                     : ListeningSocket.Bind(path, SOCK_STREAM));
             }

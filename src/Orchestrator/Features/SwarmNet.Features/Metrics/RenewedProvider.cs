@@ -1,6 +1,6 @@
 using OpenTelemetry.Metrics;
 
-namespace SwarmNet.Daemon;
+namespace SwarmNet.Features.Metrics;
 
 /// <summary>
 /// The SDK never frees the place of a cumulative series that has ended, so containers that come and go use up any limit. Its provider is then replaced, and

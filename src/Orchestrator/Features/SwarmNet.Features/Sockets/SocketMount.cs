@@ -3,7 +3,7 @@ using Tmds.Linux;
 using static SwarmNet.Linux.LibCExtras;
 using static Tmds.Linux.LibC;
 
-namespace SwarmNet.Daemon.Sockets;
+namespace SwarmNet.Features.Sockets;
 
 /// <summary>Replaces a bind-mounted socket in the mount namespace of a running process (open_tree(2), move_mount(2); Linux 5.2).</summary>
 internal static unsafe class SocketMount

@@ -4,7 +4,7 @@ using SwarmNet.Linux;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
-namespace SwarmNet.Daemon.Sockets;
+namespace SwarmNet.Features.Sockets;
 
 /// <summary>
 /// A bind mount holds a socket's file, not its path. When the daemon had to bind a socket anew, because no keeper held the old one, this
