@@ -1,6 +1,6 @@
 using System.Text;
 using SwarmNet.Ca;
-using SwarmNet.Manager.AtRest;
+using SwarmNet.Features.Backups;
 
 namespace SwarmNet.Cli.Tests;
 

@@ -72,7 +72,7 @@ public sealed class SwarmDraftTests
 
     [TestCase(300UL, 47, "")]
     [TestCase((ulong)Rollout.Budget + 1, 0, "was not tried")]
-    [TestCase((ulong)SwarmLimits.MaxTasks, 0, "was not tried")]
+    [TestCase(SwarmLimits.MaxServiceTasks, 0, "was not tried")]
     public async Task Addresses_and_the_draft_itself_have_an_end(ulong replicas, int unplacedAtLeast, string warning)
     {
         await using var cluster = new SimCluster(1);

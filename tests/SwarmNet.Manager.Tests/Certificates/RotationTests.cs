@@ -1,7 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using SwarmNet.Ca;
-using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Raft;
 using SwarmNet.Manager.Tests;
@@ -64,19 +63,6 @@ public sealed class RotationTests
 
         async Task<StatusCode> BeatAsync(ChannelBase channel) => (await Assert.ThrowsAsync<RpcException>(
             async () => await new DispatcherClient(channel).HeartbeatAsync(new HeartbeatRequest { SessionId = "none" }, cancellationToken: cancellationToken)))!.StatusCode;
-    }
-
-    [Test]
-    public async Task A_backup_from_the_middle_of_a_rotation_goes_on_with_it(CancellationToken cancellationToken)
-    {
-        await using var managers = await TestManagers.StartAsync(1);
-        var root = (await managers.Leader.ChangeAsync(spec => spec.CaConfig.ForceRotate++)).RootCa;
-        var backup = SwarmBackup.Open(managers.Leader.CreateBackup(), null);
-        await using var restored = await ManagerFactory.RestoreAsync(
-            new SwarmManagerOptions { StateDirectory = managers.Folder(2), AdvertiseAddr = managers.Address(2) }, backup, force: true, cancellationToken);
-        Assert.That(restored.Security.Certificate.Root.Pem.ToArray(), Is.EqualTo(root.CaCert.ToByteArray()));
-        await restored.Store.ReportAsync(restored.Security.Certificate);
-        await Eventually.UntilAsync(() => restored.Store.View.Cluster!.RootCa.CaCert.Equals(root.RootRotation.CaCert), cancellationToken);
     }
 
     [Test]

@@ -4,12 +4,10 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using SwarmNet.Ca;
-using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Raft;
-using SwarmNet.Manager.Tests;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Peers;
@@ -65,19 +63,6 @@ public sealed class CfsslTests
             manager.Security.Update(own => own.WithRoot(TrustRoot.Parse(trusted.CaCert.Span)));
             return trusted;
         }
-    }
-
-    [Test]
-    public async Task A_swarm_begins_and_is_restored_with_an_external_root(CancellationToken cancellationToken)
-    {
-        using TempFolder folder = new(), other = new();
-        using var cfssl = new Cfssl();
-        await cfssl.StartAsync(clients: null, cancellationToken);
-        var options = new SwarmManagerOptions { StateDirectory = folder.Path, AdvertiseAddr = "127.0.0.1:1", ClusterSpec = new() { CaConfig = new() { ExternalCas = { cfssl.Server() } } } };
-        await using var manager = await ManagerFactory.BootstrapAsync(options, cancellationToken);
-        Assert.That(manager.Store.View.Cluster!.RootCa.CaKey, Is.Empty);
-        await using var restored = await ManagerFactory.RestoreAsync(options with { StateDirectory = other.Path }, SwarmBackup.Open(manager.CreateBackup(), null), force: true, cancellationToken);
-        Assert.That(restored.Security.Certificate.Root.Pem.ToArray(), Is.EqualTo(cfssl.Root.Certificate.ToByteArray()));
     }
 
     [Test]

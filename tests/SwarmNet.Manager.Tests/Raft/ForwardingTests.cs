@@ -56,7 +56,7 @@ public sealed class ForwardingTests
             http.Response.AppendTrailer("grpc-status", "10");
         });
         using var next = To(back);
-        await using var front = await StartAsync(async http => await HttpForwarding.TryForwardAsync(next, http, "/", QueryString.Empty));
+        await using var front = await StartAsync(async http => await HttpForwarding.TryForwardAsync(next, http, "/", default));
         using var client = To(front);
         using var response = await client.SendAsync(Request(HttpMethod.Get, "/"), cancellationToken);
         await using var body = await response.Content.ReadAsStreamAsync(cancellationToken);
@@ -76,8 +76,8 @@ public sealed class ForwardingTests
         using var next = To(back);
         await using var front = await StartAsync(async http =>
         {
-            Assert.That(await HttpForwarding.TryForwardAsync(nobody, http, "/", QueryString.Empty), Is.False);
-            Assert.That(await HttpForwarding.TryForwardAsync(next, http, "/", QueryString.Empty), Is.True);
+            Assert.That(await HttpForwarding.TryForwardAsync(nobody, http, "/", default), Is.False);
+            Assert.That(await HttpForwarding.TryForwardAsync(next, http, "/", default), Is.True);
         });
         using var client = To(front);
         using var request = Request(HttpMethod.Post, "/");

@@ -83,7 +83,7 @@ public sealed class GrpcChannel : IDisposable
     /// <param name="pathAndQuery">What to ask the peer for, with its leading slash.</param>
     /// <param name="headers">Headers to set, in place of the client's of that name.</param>
     public Task<bool> TryForwardAsync(HttpContext http, string pathAndQuery, IEnumerable<KeyValuePair<string, string>> headers) =>
-        HttpForwarding.TryForwardAsync(_http, http, _baseUri + pathAndQuery, headers);
+        HttpForwarding.TrySendAsync(_http, http, _baseUri + pathAndQuery, headers);
 
     /// <summary>Closes the connection; calls in progress fail.</summary>
     public void Dispose() => _http.Dispose();

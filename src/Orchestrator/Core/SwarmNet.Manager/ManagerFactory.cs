@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
@@ -12,7 +11,7 @@ using SwarmNet.Raft;
 
 namespace SwarmNet.Manager;
 
-/// <summary>The ways to get a running <see cref="SwarmManager"/>: a new swarm, a state folder, a promotion, or a backup.</summary>
+/// <summary>The ways to get a running <see cref="SwarmManager"/>: a new swarm, a state folder, or a promotion.</summary>
 public static partial class ManagerFactory
 {
     private static readonly TimeSpan s_openTimeout = TimeSpan.FromSeconds(10);
@@ -27,30 +26,6 @@ public static partial class ManagerFactory
         ClusterBootstrap.Check(options);
         RequireNoManager(options);
         return await CreateAsync(options, () => MakeAsync(options, cancellationToken), cancellationToken);
-    }
-
-    /// <summary>
-    /// Makes this node the only manager of the swarm in a backup: as the manager that made it, with a new certificate, at the address of the
-    /// options. When it fails, nothing is left behind. Throws <see cref="BackupException"/> with a sentence when that cannot be,
-    /// <see cref="InvalidOperationException"/> when the folder holds a manager already.
-    /// </summary>
-    /// <param name="options">Folder and address; what concerns the cluster is that of the backup.</param>
-    /// <param name="backup">The backup.</param>
-    /// <param name="force">Also while a manager of the swarm answers somewhere.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public static async Task<SwarmManager> RestoreAsync(
-        SwarmManagerOptions options, SwarmBackup backup, bool force, CancellationToken cancellationToken)
-    {
-        RequireNoManager(options);
-        var (certificate, stored) = await IssueForAsync(backup, options.TimeProvider.GetUtcNow(), cancellationToken);
-        if (!force && await SwarmProbe.FindAsync(backup.ManagerAddresses, certificate, cancellationToken) is { } alive)
-        {
-            throw new BackupException(
-                $"A manager of this swarm still answers at {alive}: a restored one beside it would make two swarms of one. "
-                + "Stop the managers that are left, or use --force if it must be.");
-        }
-
-        return await CreateAsync(options, () => SeedAsync(options, backup, certificate, stored, cancellationToken), cancellationToken);
     }
 
     /// <summary>
@@ -78,7 +53,7 @@ public static partial class ManagerFactory
             manager = await OpenAsync(options, Renewed(options, identity, "damaged"), keys, options.Security, cancellationToken);
         }
 
-        if (manager.IsElected)
+        if (manager.RaftStatus.Role == RaftRole.Leader)
         {
             // A disk that is full keeps it from writing, but not from reading.
             await Task.WhenAny(manager.Leadership.Begun, Task.Delay(s_openTimeout, options.TimeProvider, cancellationToken));
@@ -111,7 +86,7 @@ public static partial class ManagerFactory
         return await OpenAsync(options, ManagerIdentity.Load(options.StateDirectory), keys, security, cancellationToken);
     }
 
-    private static void RequireNoManager(SwarmManagerOptions options)
+    internal static void RequireNoManager(SwarmManagerOptions options)
     {
         if (ManagerFolder.Exists(options.StateDirectory))
         {
@@ -120,7 +95,7 @@ public static partial class ManagerFactory
     }
 
     /// <summary>Makes a manager in an emptied folder and waits until it leads. A failure leaves nothing behind.</summary>
-    private static async Task<SwarmManager> CreateAsync(
+    internal static async Task<SwarmManager> CreateAsync(
         SwarmManagerOptions options, Func<Task<SwarmManager>> create, CancellationToken cancellationToken)
     {
         Directory.CreateDirectory(options.StateDirectory);
@@ -144,7 +119,7 @@ public static partial class ManagerFactory
         }
     }
 
-    private static Task<SwarmManager> OpenAsync(
+    internal static Task<SwarmManager> OpenAsync(
         SwarmManagerOptions options, ManagerIdentity identity, KeyFile keys, NodeSecurity? security, CancellationToken cancellationToken)
     {
         return StartAsync(options, identity, keys, bootstrap: false, PrepareAsync, cancellationToken);
@@ -229,42 +204,6 @@ public static partial class ManagerFactory
         }
     }
 
-    private static async Task<SwarmManager> SeedAsync(
-        SwarmManagerOptions options, SwarmBackup backup, NodeCertificate certificate, Certificate stored, CancellationToken cancellationToken)
-    {
-        // A new member of Raft: those of the old swarm, should they come back, do not take it for one of theirs.
-        var identity = new ManagerIdentity(backup.Header.NodeId, NewRaftId(), []);
-        var unlockKey = ClusterLock.KeyOf(backup.Cluster);
-        var keys = KeyFile.Create(options.StateDirectory, unlockKey);
-        keys.Save(keys.Contents with { ClusterVersion = backup.Cluster.Meta?.Version?.Index ?? 0 }, unlockKey);
-        var security = NodeSecurity.Create(options.StateDirectory, certificate, keys.CertificateKey);
-        var state = backup.ForSoleManager(ClusterBootstrap.ManagerStatusOf(options, identity), stored);
-        RaftSeed.Write(
-            new RaftNodeOptions { Directory = ManagerFolder.LogPath(options.StateDirectory), NodeId = identity.RaftId, DataKeys = keys.Contents.Keys.DataKeys },
-            state.VersionIndex,
-            backup.Header.Term,
-            state.ToByteArray());
-        identity.Save(options.StateDirectory);
-        return await OpenAsync(options, identity, keys, security, cancellationToken);
-    }
-
-    private static async Task<(NodeCertificate Certificate, Certificate Stored)> IssueForAsync(SwarmBackup backup, DateTimeOffset now, CancellationToken cancellationToken)
-    {
-        var cluster = backup.Cluster;
-        try
-        {
-            return await OwnCertificate.IssueAsync(cluster.RootCa, cluster.Spec.CaConfig, new PeerIdentity(cluster.Id, SwarmRoles.Manager, backup.Header.NodeId), now, cancellationToken);
-        }
-        catch (CaException e) when (e.Code == Grpc.Core.StatusCode.Unavailable)
-        {
-            throw new BackupException($"The restored manager has no certificate to show yet, and the swarm's external CA must sign one without: {e.Message}");
-        }
-        catch (CaException e)
-        {
-            throw new BackupException($"The swarm's CA in the backup cannot be used: {e.Message} Use another backup.");
-        }
-    }
-
     private static bool KnowsOthers(ManagerIdentity identity) => identity.Peers.Any(peer => peer.NodeId != identity.NodeId);
 
     /// <summary>
@@ -290,7 +229,7 @@ public static partial class ManagerFactory
         return renewed;
     }
 
-    private static ulong NewRaftId() => (BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) >> 1) | 1;
+    internal static ulong NewRaftId() => (BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) >> 1) | 1;
 
     private static RaftNodeOptions RaftOptions(
         SwarmManagerOptions options, ManagerIdentity identity, KeyFile keys, bool bootstrap, RaftConnections connections) => new()

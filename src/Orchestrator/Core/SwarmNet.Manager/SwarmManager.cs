@@ -101,8 +101,7 @@ public sealed class SwarmManager : IAsyncDisposable
 
     internal Leadership Leadership { get; }
 
-    /// <summary>Whether Raft has made this manager the leader; its services may not run yet.</summary>
-    internal bool IsElected => _raft.Status.Role == RaftRole.Leader;
+    internal RaftStatus RaftStatus => _raft.Status;
 
     /// <summary>
     /// Returns when <see cref="Store"/> has everything that was acknowledged, by whichever manager, before the call. Throws
@@ -178,9 +177,6 @@ public sealed class SwarmManager : IAsyncDisposable
             }
         }
     }
-
-    /// <summary>A backup of what this manager's store holds now, as the bytes of its file; see <see cref="ConfirmReadAsync"/>.</summary>
-    public byte[] CreateBackup() => SwarmBackup.Create(Store.View, NodeId, _raft.Status.Term, _options.TimeProvider.GetUtcNow());
 
     /// <summary>Opens the port. Throws <see cref="IOException"/> when the address is taken. Once only.</summary>
     public async Task ListenAsync(IPEndPoint listen, CancellationToken cancellationToken)

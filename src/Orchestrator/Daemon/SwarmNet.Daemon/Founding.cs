@@ -3,6 +3,7 @@ using SwarmNet.Agent.Network;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Backups;
 using SwarmNet.Manager;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Control;
@@ -35,7 +36,7 @@ internal sealed class Founding(NodePlace place)
     {
         var backup = SwarmBackup.Open(request.Backup, request.UnlockKey);
         var addresses = place.Resolve(request.ListenAddr, request.AdvertiseAddr, request.DataPathAddr);
-        return FoundAsync(addresses, options => ManagerFactory.RestoreAsync(options, backup, request.Force, cancellationToken));
+        return FoundAsync(addresses, options => ManagerBackups.RestoreAsync(options, backup, request.Force, cancellationToken));
     });
 
     /// <summary>The survivor of a swarm that lost its majority for good becomes its only manager, at the addresses asked for.</summary>

@@ -2,8 +2,8 @@ using System.Text;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Features.Backups;
 using SwarmNet.Linux;
-using SwarmNet.Manager.AtRest;
 
 namespace SwarmNet.Cli.Commands;
 

@@ -1,5 +1,6 @@
 using SwarmNet.Ca;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.Features.Backups;
 
 namespace SwarmNet.EngineApi.Swarm;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Raft;
 
@@ -30,10 +29,10 @@ internal static class HttpForwarding
     /// <param name="headers">Headers to set, in place of the client's of that name.</param>
     public static Task<bool> TryForwardAsync(
         HttpMessageInvoker next, HttpContext http, string path, QueryString query, params KeyValuePair<string, string>[] headers) =>
-        TryForwardAsync(next, http, $"http://{SwarmRoles.Manager}{Encode(path)}{query}", headers);
+        TrySendAsync(next, http, $"http://{Protocol.SwarmRoles.Manager}{Encode(path)}{query}", headers);
 
     /// <summary>The same, to an address that is encoded already.</summary>
-    public static async Task<bool> TryForwardAsync(
+    public static async Task<bool> TrySendAsync(
         HttpMessageInvoker next, HttpContext http, string uri, IEnumerable<KeyValuePair<string, string>> headers)
     {
         using var request = Request(http, uri, headers);

@@ -1,4 +1,4 @@
-namespace SwarmNet.Manager.AtRest;
+namespace SwarmNet.Features.Backups;
 
 /// <summary>What came of reading a backup.</summary>
 public enum BackupStatus

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using SwarmNet.Ca;
 
-namespace SwarmNet.Manager.AtRest;
+namespace SwarmNet.Features.Backups;
 
 /// <summary>
 /// The bytes of a backup, described in <c>docs/manager-files.md</c>. Little endian:

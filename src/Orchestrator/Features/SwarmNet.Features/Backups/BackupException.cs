@@ -1,4 +1,4 @@
-namespace SwarmNet.Manager.AtRest;
+namespace SwarmNet.Features.Backups;
 
 /// <summary>A backup that cannot be restored; the message says what was found and what to do.</summary>
 /// <param name="message">A sentence.</param>

@@ -1,9 +1,8 @@
 using Google.Protobuf;
 using SwarmNet.Ca;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
+using SwarmNet.Manager.AtRest;
 
-namespace SwarmNet.Manager.AtRest;
+namespace SwarmNet.Features.Backups;
 
 /// <summary>
 /// All that a swarm's managers know, at one moment: its objects with its secrets and the key of its CA. With autolock it is sealed with the

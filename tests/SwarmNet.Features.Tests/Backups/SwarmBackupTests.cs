@@ -1,12 +1,14 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using SwarmNet.Ca;
+using SwarmNet.Features.Backups;
+using SwarmNet.Manager;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Tests.Control;
 using SwarmNet.Manager.Tests.Store;
 using SwarmNet.Protocol;
 
-namespace SwarmNet.Manager.Tests.AtRest;
+namespace SwarmNet.Features.Tests.Backups;
 
 public sealed class SwarmBackupTests
 {

@@ -1,9 +1,8 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using SwarmNet.Ca;
-using SwarmNet.Protocol;
 
-namespace SwarmNet.Manager.AtRest;
+namespace SwarmNet.Features.Backups;
 
 /// <summary>Asks whether a swarm still has a manager anywhere.</summary>
 internal static class SwarmProbe

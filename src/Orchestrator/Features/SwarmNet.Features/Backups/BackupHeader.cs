@@ -1,4 +1,4 @@
-namespace SwarmNet.Manager.AtRest;
+namespace SwarmNet.Features.Backups;
 
 /// <summary>What a backup says of itself, readable without a key.</summary>
 /// <param name="ClusterId">The swarm.</param>
