@@ -1,0 +1,64 @@
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+
+namespace SwarmNet.Docs.Tests;
+
+/// <summary>What docs/architecture.md promises about the projects.</summary>
+public sealed class ArchitectureTests
+{
+    /// <summary>A project may reference its own group and those before it.</summary>
+    private static readonly string[] s_groups = ["Net", "Raft", "Core", "Runtime", "Features", "Api", "Daemon", "Cli"];
+
+    [Test]
+    public void References_point_downward()
+    {
+        var references = Files("src", "*.csproj").SelectMany(project => ReferencesOf(project).Select(to => (From: project, To: to))).ToList();
+        var upward = references.Where(reference => Rank(reference.To) > Rank(reference.From))
+            .Select(reference => $"{Path.GetFileName(reference.From)} -> {Path.GetFileName(reference.To)}");
+
+        // This obsolete package keeps SwarmKit's method table for existing programs.
+        Assert.That(upward, Is.EqualTo(["SwarmNet.Grpc.csproj -> SwarmNet.Protocol.csproj"]));
+    }
+
+    [TestCase("Manager")]
+    [TestCase("Agent")]
+    [TestCase("Ca")]
+    [TestCase("Protocol")]
+    public void The_core_is_tested_without_features(string name)
+    {
+        var project = Files($"tests/SwarmNet.{name}.Tests", "*.csproj").Single();
+        Assert.That(ReferencesOf(project).Where(to => GroupOf(to) >= 0).Max(Rank), Is.LessThan(Array.IndexOf(s_groups, "Features")));
+    }
+
+    [Test]
+    public void The_daemon_lists_every_feature_once()
+    {
+        var declared = Matches(Files("src/Orchestrator/Features", "*.cs"), @"sealed class (\w+)\b.* : (?:Manager|Explaining)Feature");
+        var listed = Matches(Files("src/Orchestrator/Daemon", "FeatureList.cs"), @"new (\w+)\(");
+        Assert.That(listed, Is.Not.Empty.And.EquivalentTo(declared));
+    }
+
+    [Test]
+    public void No_class_is_spread_over_more_than_two_files()
+    {
+        var spread = Files("src/Orchestrator", "*.csproj").SelectMany(project =>
+            Matches(Files(Path.GetDirectoryName(project)!, "*.cs"), @"partial class (\w+)").CountBy(name => name).Where(type => type.Value > 2));
+        Assert.That(spread.Select(type => type.Key), Is.EqualTo(["ControlApi"]));
+    }
+
+    private static IEnumerable<string> Files(string folder, string pattern) =>
+        Directory.EnumerateFiles(Path.Combine(Package.Repository, folder), pattern, SearchOption.AllDirectories)
+            .Where(file => !file.Contains("/obj/", StringComparison.Ordinal));
+
+    private static List<string> Matches(IEnumerable<string> files, string pattern) =>
+        [.. files.SelectMany(file => Regex.Matches(File.ReadAllText(file), pattern).Select(match => match.Groups[1].Value))];
+
+    private static IEnumerable<string> ReferencesOf(string project) => XDocument.Load(project).Descendants("ProjectReference")
+        .Select(reference => Path.GetFullPath(reference.Attribute("Include")!.Value, Path.GetDirectoryName(project)!));
+
+    /// <summary>The group is the folder that holds the project's folder; -1 for a project of the tests.</summary>
+    private static int GroupOf(string project) => Array.IndexOf(s_groups, Directory.GetParent(project)!.Parent!.Name);
+
+    private static int Rank(string project) =>
+        GroupOf(project) is >= 0 and var rank ? rank : throw new AssertionException($"{project} is in no known group.");
+}
