@@ -52,6 +52,8 @@ public static class KnownLabels
     public static DurationLabel DrainTime { get; } = new("swarmnet.drain-time", TimeSpan.Zero, TimeSpan.FromHours(1))
     {
         Targets = Service,
+        Level = 2,
+        IsReadByWorkers = true,
         Help = "Longest wait for a task's connections to end before it is stopped",
         Default = "2s",
         HasFlag = true,
@@ -63,6 +65,7 @@ public static class KnownLabels
     public static WordLabel ScheduleOverlap { get; } = new("swarmnet.schedule-overlap", "skip", "replace", "queue")
     {
         Targets = Service,
+        Level = 2,
         Help = "Action on a run that is due while another runs",
         Default = "skip",
         HasFlag = true,
@@ -73,6 +76,7 @@ public static class KnownLabels
     public static CountLabel ScheduleKeep { get; } = new("swarmnet.schedule-keep", 1, 50)
     {
         Targets = Service,
+        Level = 2,
         Help = "Number of runs whose tasks and logs are kept",
         Default = "5",
         HasFlag = true,
@@ -83,6 +87,7 @@ public static class KnownLabels
     public static DurationLabel MoveTimeout { get; } = new("swarmnet.move-timeout", TimeSpan.Zero, TimeSpan.FromDays(1))
     {
         Targets = Service,
+        Level = 2,
         Help = "How long the new task of a start-first move may take to run",
         Default = "5m",
         HasFlag = true,
@@ -93,6 +98,8 @@ public static class KnownLabels
     public static DurationLabel FenceAfter { get; } = new("swarmnet.fence-after", TimeSpan.FromSeconds(15), TimeSpan.FromHours(1))
     {
         Targets = Container,
+        Level = 4,
+        IsReadByWorkers = true,
         Help = "Stop the task when its node has reached no manager for so long, and replace it only after that",
         MustBeInPlace = true,
     };
@@ -101,6 +108,8 @@ public static class KnownLabels
     public static WordLabel PullPolicy { get; } = new("swarmnet.pull-policy", "always", "missing", "never")
     {
         Targets = Container,
+        Level = 2,
+        IsReadByWorkers = true,
         Help = "When a node pulls the image",
         MustBeInPlace = true,
         SetBy = "`pull_policy`",
@@ -111,6 +120,7 @@ public static class KnownLabels
         new("swarmnet.remove-dead-nodes", TimeSpan.FromMinutes(1), TimeSpan.FromDays(365))
         {
             Targets = Node | Swarm,
+            Level = 2,
             Help = "Remove workers that have been down for so long, such as 24h or 7d",
             Default = "never",
             AcceptsNever = true,
@@ -121,6 +131,7 @@ public static class KnownLabels
     public static DurationLabel CertGrace { get; } = new("swarmnet.cert-grace", TimeSpan.Zero, TimeSpan.FromDays(365))
     {
         Targets = Swarm,
+        Level = 2,
         Help = "How long a node's expired certificate is still renewed, 0 for not at all",
         Default = "30d",
         HasFlag = true,
@@ -130,6 +141,7 @@ public static class KnownLabels
     public static BooleanLabel Stopped { get; } = new("swarmnet.stopped")
     {
         Targets = Service,
+        Level = 2,
         Help = "Whether the service is stopped and has no tasks",
         Default = "false",
         SetBy = "`service stop`, `service start`",
@@ -147,6 +159,7 @@ public static class KnownLabels
         new TextLabel("swarmnet.host-ip", "a list of [PORT=]ADDRESS[/LENGTH]", "cidrs")
         {
             Targets = Service,
+            Level = 2,
             Help = "Publish ports only on the nodes' addresses in these ([PORT=]CIDR,...)",
             HasFlag = true,
             HasComposeKey = true,
@@ -156,6 +169,7 @@ public static class KnownLabels
         new TextLabel("swarmnet.allow-from", "a list of [PORT=]ADDRESS[/LENGTH]", "cidrs")
         {
             Targets = Service,
+            Level = 2,
             Help = "Open published ports only to these clients ([PORT=]CIDR,...)",
             HasFlag = true,
             HasComposeKey = true,
@@ -164,6 +178,7 @@ public static class KnownLabels
         new WordLabel("swarmnet.strategy", "spread", "binpack", "random")
         {
             Targets = Service | Swarm,
+            Level = 2,
             Help = "How nodes are chosen for tasks",
             Default = "spread",
             HasFlag = true,
@@ -172,6 +187,7 @@ public static class KnownLabels
         new TextLabel("swarmnet.schedule", "a cron expression, a descriptor such as @hourly, or @every DURATION")
         {
             Targets = Service,
+            Level = 2,
             Help = "When a job runs (\"0 3 * * *\", \"@hourly\", \"@every 90m\")",
             HasFlag = true,
             HasComposeKey = true,
@@ -180,6 +196,7 @@ public static class KnownLabels
         new TextLabel("swarmnet.timezone", "a name such as Europe/Berlin")
         {
             Targets = Service,
+            Level = 2,
             Help = "Time zone of the schedule",
             Default = "UTC",
             HasFlag = true,
@@ -190,6 +207,7 @@ public static class KnownLabels
         new WordLabel("swarmnet.move-order", "start-first", "stop-first")
         {
             Targets = Service,
+            Level = 2,
             Help = "Order of tasks when their node is drained, if it is not the update order",
             HasFlag = true,
             HasComposeKey = true,
@@ -198,6 +216,7 @@ public static class KnownLabels
         new WordLabel("swarmnet.rebalance", "on-join", "off")
         {
             Targets = Service | Swarm,
+            Level = 2,
             Help = "Whether tasks move to a node that joins or comes back",
             Default = "off",
             HasFlag = true,
@@ -206,6 +225,7 @@ public static class KnownLabels
         new TextLabel("swarmnet.rebalance-now", "a text of at most 100 characters")
         {
             Targets = Service,
+            Level = 2,
             Help = "Each new value starts one rebalancing",
             SetBy = "`service rebalance`",
         },
@@ -213,6 +233,7 @@ public static class KnownLabels
         new TextLabel("swarmnet.depends-on", "a list of SERVICE[:started|healthy|completed[:optional]]")
         {
             Targets = Service,
+            Level = 2,
             Help = "Services that the tasks of a new service wait for",
             MustBeInPlace = true,
             SetBy = "`depends_on`",
@@ -220,6 +241,8 @@ public static class KnownLabels
         new TextLabel("swarmnet.pre-stop", "a shell command, a JSON list of arguments, or a JSON list of hooks")
         {
             Targets = Container,
+            Level = 2,
+            IsReadByWorkers = true,
             Help = "Command to run in a task's container before its stop signal",
             HasFlag = true,
             MustBeInPlace = true,
@@ -230,6 +253,7 @@ public static class KnownLabels
         new BooleanLabel("swarmnet.privileged")
         {
             Targets = Container,
+            Level = 2,
             Help = "Whether the containers are privileged",
             Default = "false",
             MustBeInPlace = true,
@@ -238,6 +262,7 @@ public static class KnownLabels
         new TextLabel("swarmnet.devices", "a list of HOST[:CONTAINER][:rwm]")
         {
             Targets = Container,
+            Level = 2,
             Help = "Host devices of the containers",
             MustBeInPlace = true,
             SetBy = "`--device`, `devices`",
@@ -245,6 +270,7 @@ public static class KnownLabels
         new BooleanLabel("swarmnet.admit")
         {
             Targets = Node,
+            Level = 2,
             Help = "Whether the node gets tasks even though its overlay network check has failed",
             Default = "false",
         },
@@ -253,6 +279,7 @@ public static class KnownLabels
         new WordLabel("swarmnet.reach", "all", "read", "none")
         {
             Targets = Swarm,
+            Level = 2,
             Help = "What managers pass on to the containers of other nodes",
             Default = "all",
             HasFlag = true,
@@ -260,6 +287,7 @@ public static class KnownLabels
         new BooleanLabel("swarmnet.allow-privileged")
         {
             Targets = Swarm,
+            Level = 2,
             Help = "Whether services may be privileged and have host devices",
             Default = "false",
             SetBy = "`--allow-privileged`",
@@ -273,6 +301,7 @@ public static class KnownLabels
         new TextLabel("swarmnet.reserved-subnets", "a list of subnets", "cidrs")
         {
             Targets = Swarm,
+            Level = 2,
             Help = "Ranges in which no network gets a subnet, separated by commas",
             HasFlag = true,
         },

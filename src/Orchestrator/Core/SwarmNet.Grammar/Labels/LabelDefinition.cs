@@ -16,6 +16,12 @@ public abstract class LabelDefinition(string name)
     /// <summary>The value that applies when the label is absent; null if there is no such value.</summary>
     public string? Default { get; init; }
 
+    /// <summary>The feature level of the first release that honours it.</summary>
+    public uint Level { get; internal init; } = 1;
+
+    /// <summary>Whether a task's node must have <see cref="Level"/> too, and not only the managers.</summary>
+    public bool IsReadByWorkers { get; internal init; }
+
     /// <summary>The flag that takes its value, without dashes; null if it has none.</summary>
     public string? Flag => HasFlag ? ShortName : null;
 

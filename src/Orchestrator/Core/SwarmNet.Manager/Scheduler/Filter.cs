@@ -1,5 +1,5 @@
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.NewNodes;
-using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Scheduler;
@@ -7,41 +7,59 @@ namespace SwarmNet.Manager.Scheduler;
 /// <summary>One reason for which a node may be refused (SwarmKit <c>manager/scheduler/filter.go</c>).</summary>
 /// <param name="Prepare">Reads the task once and gives the question whether a node may have it; null when the filter does not concern the task.</param>
 /// <param name="Explain">Docker's text for a number of refused nodes.</param>
-/// <param name="Detail">What exactly a refused node lacks.</param>
-internal sealed record Filter(
-    Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Func<int, string> Explain, Func<SwarmTask, NodeInfo, IEnumerable<NodeRefusal>>? Detail = null)
+/// <param name="Kind">Which rule it is.</param>
+internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Func<int, string> Explain, FilterKind Kind)
 {
+    private static readonly LabelDefinition[] s_readByWorkers = [.. KnownLabels.All.Where(label => label.IsReadByWorkers)];
+
     /// <summary>All filters, in the order in which they are asked.</summary>
     public static IReadOnlyList<Filter> All { get; } =
     [
-        new(_ => node => IsReady(node.Node), count => $"{Nodes(count)} not available for new tasks", NodeRefusal.Unavailable),
-        new(task => HasReservations(task) ? node => HasResources(task, node) : null, count => $"insufficient resources on {Nodes(count)}", NodeRefusal.Resources),
-        new(task => node => MissingPlugin(task, node) is null, count => $"missing plugin on {Nodes(count)}", NodeRefusal.Plugin),
-        new(Constraints, count => $"scheduling constraints not satisfied on {Nodes(count)}", NodeRefusal.Constraints),
-        new(task => task.Spec.Placement is { Platforms.Count: > 0 } ? node => HasPlatform(task, node) : null, count => $"unsupported platform on {Nodes(count)}", NodeRefusal.Platform),
+        new(_ => node => IsReady(node.Node), count => $"{Nodes(count)} not available for new tasks", FilterKind.Unavailable),
+        new(task => HasReservations(task) ? node => HasResources(task, node) : null, count => $"insufficient resources on {Nodes(count)}", FilterKind.Resources),
+        new(task => node => MissingPlugin(task, node) is null, count => $"missing plugin on {Nodes(count)}", FilterKind.Plugin),
+        new(Constraints, count => $"scheduling constraints not satisfied on {Nodes(count)}", FilterKind.Constraints),
+        new(task => task.Spec.Placement is { Platforms.Count: > 0 } ? node => HasPlatform(task, node) : null, count => $"unsupported platform on {Nodes(count)}", FilterKind.Platform),
         new(
             task => HostAccess.IsAskedBy(task.Spec) ? node => node.Node.Description?.GrantsHostAccess == true : null,
             count => $"privileged mode and devices not supported on {Nodes(count)}",
-            NodeRefusal.Privileges),
+            FilterKind.Privileges),
         new(
             task => task.Endpoint?.Spec?.Ports.Any(static port => port.IsScoped) == true ? node => node.Node.Description?.ScopesPorts == true : null,
             count => $"ports for chosen addresses or clients not supported on {Nodes(count)}",
-            NodeRefusal.Scopes),
+            FilterKind.Scopes),
         new(
-            task => LabelLevels.NeededBy(task) is { } label ? node => LabelLevels.Suits(label, node.Node) : null,
+            task => NewestLabel(task) is { } label ? node => Honours(label, node.Node) : null,
             count => $"version too old for the service's labels on {Nodes(count)}",
-            NodeRefusal.Version),
-        new(HostPorts, count => $"host-mode port already in use on {Nodes(count)}", NodeRefusal.Ports),
-        new(task => task.Spec.Placement is { MaxReplicas: > 0 } ? node => IsBelowMaxReplicas(task, node) : null, _ => "max replicas per node limit exceed", NodeRefusal.Replicas),
+            FilterKind.Version),
+        new(HostPorts, count => $"host-mode port already in use on {Nodes(count)}", FilterKind.Ports),
+        new(task => task.Spec.Placement is { MaxReplicas: > 0 } ? node => IsBelowMaxReplicas(task, node) : null, _ => "max replicas per node limit exceed", FilterKind.Replicas),
         new(
             task => AdmissionRules.Concerns(task) ? node => node.Node.Admission is not { IsHeld: true } : null,
             count => $"overlay network check not passed on {Nodes(count)}",
-            NodeRefusal.Overlay),
+            FilterKind.Overlay),
     ];
 
     public static bool IsReady(Node node) =>
         node.Status?.State == NodeState.Ready && (node.Spec?.Availability ?? NodeAvailability.Active) == NodeAvailability.Active
         && node.Description?.IsShuttingDown != true && NodeConditions.Obstacle(node) is null;
+
+    /// <summary>The newest label of a task that its node has to honour; null when the task has none.</summary>
+    public static LabelDefinition? NewestLabel(SwarmTask task)
+    {
+        LabelDefinition? newest = null;
+        foreach (var label in s_readByWorkers)
+        {
+            var isSet = (label.TextIn(task.ServiceAnnotations?.Labels) ?? label.TextIn(task.Spec.Container?.Labels)) is not null;
+            newest = isSet && label.Level > (newest?.Level ?? 0) ? label : newest;
+        }
+
+        return newest;
+    }
+
+    /// <summary>Whether a task with this label may run on the node. A Docker Engine may ignore these labels, except for a fence.</summary>
+    private static bool Honours(LabelDefinition label, Node node) => FeatureLevel.Of(node) is var level
+        && ((level == FeatureLevel.DockerEngine && label != KnownLabels.FenceAfter) || level >= label.Level);
 
     private static string Nodes(int count) => count == 1 ? "1 node" : $"{count} nodes";
 

@@ -17,9 +17,8 @@ internal sealed class FilterRun
         }
     }
 
-    /// <summary>Every rule that refuses the node, not only the first: whoever cures one should not be surprised by the next.</summary>
-    public IEnumerable<NodeRefusal> RefusalsOf(SwarmTask task, NodeInfo node) => _active.Where(active => !active.Passes(node))
-        .SelectMany(active => active.Filter.Detail?.Invoke(task, node) ?? [new NodeRefusal(active.Filter.Explain(1), "", "")]);
+    /// <summary>Every rule that refuses the node, not only the first: whoever fixes one should not be surprised by the next.</summary>
+    public IEnumerable<Filter> Refusing(NodeInfo node) => _active.Where(active => !active.Passes(node)).Select(active => active.Filter);
 
     public bool Passes(NodeInfo node)
     {

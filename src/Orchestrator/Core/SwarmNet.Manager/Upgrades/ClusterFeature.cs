@@ -66,7 +66,7 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
         foreach (var (name, text) in labels ?? [])
         {
             // Any manager can become the leader, and a leader ignores the labels that it does not know.
-            if (LabelLevels.Of(name) is > FeatureLevel.First and var level)
+            if (LabelRegistry.Find(name)?.Level is > FeatureLevel.First and var level)
             {
                 yield return new($"the label {name}", level, FeatureScope.Managers);
             }

@@ -1,5 +1,4 @@
 using SwarmNet.Grammar.Labels;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Fencing;
 

@@ -1,7 +1,3 @@
-using SwarmNet.Manager;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Fencing;
 
 /// <summary>The leader's half of <c>swarmnet.fence-after</c>: no replacement starts while the task may still run.</summary>

@@ -19,7 +19,8 @@ internal sealed class PlacementReasons(StoreView view)
             return [];
         }
 
-        return [.. infos.SelectMany(node => filters.RefusalsOf(task, node).Distinct().Select(refusal => (Node: Wording.Name(node.Node), Refusal: refusal)))
+        return [.. infos.SelectMany(node => filters.Refusing(node).SelectMany(filter => NodeRefusal.Of(filter, task, node)).Distinct()
+                .Select(refusal => (Node: Wording.Name(node.Node), Refusal: refusal)))
             .GroupBy(refused => (refused.Refusal.Need, refused.Refusal.Cure))
             .OrderByDescending(rule => rule.Count())
             .Select(rule => new Reason(subject, $"needs {rule.Key.Need}, which rules out {rule.Count()} of {Wording.Count(view.Nodes.Count, "node")}", rule.Key.Cure)

@@ -1,16 +1,31 @@
 using SwarmNet.Manager.NewNodes;
-using SwarmNet.Manager.Upgrades;
-using SwarmNet.Protocol;
+using SwarmNet.Manager.Scheduler;
 
-namespace SwarmNet.Manager.Scheduler;
+namespace SwarmNet.Features.Diagnostics.Why;
 
-/// <summary>Why a <see cref="Filter"/> refused a node, with the figures. Only worked out for whoever asks.</summary>
+/// <summary>Why a <see cref="Filter"/> refused a node, with the figures.</summary>
 /// <param name="Need">What the task needs; the same for all nodes that the rule refuses.</param>
 /// <param name="Fact">What this node has instead.</param>
 /// <param name="Cure">What would help.</param>
 internal sealed record NodeRefusal(string Need, string Fact, string Cure)
 {
-    public static IEnumerable<NodeRefusal> Unavailable(SwarmTask _, NodeInfo node) =>
+    public static IEnumerable<NodeRefusal> Of(Filter filter, SwarmTask task, NodeInfo node) => filter.Kind switch
+    {
+        FilterKind.Unavailable => Unavailable(node),
+        FilterKind.Resources => Resources(task, node),
+        FilterKind.Plugin => Plugin(task, node),
+        FilterKind.Constraints => Constraints(task, node),
+        FilterKind.Platform => Platform(task, node),
+        FilterKind.Privileges => Privileges(node),
+        FilterKind.Scopes => Scopes(node),
+        FilterKind.Version => Version(task, node),
+        FilterKind.Ports => Ports(task, node),
+        FilterKind.Replicas => Replicas(task, node),
+        FilterKind.Overlay => Overlay(node),
+        _ => [new(filter.Explain(1), "", "")],
+    };
+
+    private static IEnumerable<NodeRefusal> Unavailable(NodeInfo node) =>
         node.Node.Description?.IsShuttingDown == true ? [new("a node that is ready", "shut down", "start its host again")]
         : node.Node.Status?.State == NodeState.Ready && NodeConditions.Obstacle(node.Node) is { } obstacle
         ? [new(
@@ -21,10 +36,10 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
         ? [new("an active node", $"availability {Wording.Of(node.Node.Spec.Availability)}", "`swarm node update --availability active NODE`")]
         : [new("a node that is ready", Wording.Of(node.Node.Status?.State ?? default), "see `swarm why NODE`")];
 
-    public static IEnumerable<NodeRefusal> Overlay(SwarmTask _, NodeInfo node) =>
+    private static IEnumerable<NodeRefusal> Overlay(NodeInfo node) =>
         [new("a node that carries overlay traffic", node.Node.Admission.Fault is { Length: > 0 } fault ? fault : "its check is under way", "see `swarm doctor`")];
 
-    public static IEnumerable<NodeRefusal> Resources(SwarmTask task, NodeInfo node)
+    private static IEnumerable<NodeRefusal> Resources(SwarmTask task, NodeInfo node)
     {
         var (wanted, total) = (task.Spec.Resources.Reservations, node.Node.Description?.Resources ?? new Resources());
         if (wanted.MemoryBytes > node.AvailableMemoryBytes)
@@ -50,14 +65,14 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
             new(need, $"{free} of {all} unreserved", $"reserve less ({Wording.Update(task, flag)}), scale other services down, or add a node");
     }
 
-    public static IEnumerable<NodeRefusal> Plugin(SwarmTask task, NodeInfo node)
+    private static IEnumerable<NodeRefusal> Plugin(SwarmTask task, NodeInfo node)
     {
         var (type, name) = Filter.MissingPlugin(task, node)!.Value;
         var others = node.Node.Description.Engine.Plugins.Where(plugin => plugin.Type == type).Select(plugin => plugin.Name);
         return [new($"the {type.ToLowerInvariant()} driver {name}", $"has {Wording.List(others.DefaultIfEmpty("none"), 10)}", "install the plugin on a node with a Docker engine, or use a driver that the nodes have")];
     }
 
-    public static IEnumerable<NodeRefusal> Constraints(SwarmTask task, NodeInfo node)
+    private static IEnumerable<NodeRefusal> Constraints(SwarmTask task, NodeInfo node)
     {
         foreach (var text in task.Spec.Placement.Constraints)
         {
@@ -74,7 +89,7 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
         }
     }
 
-    public static IEnumerable<NodeRefusal> Platform(SwarmTask task, NodeInfo node) =>
+    private static IEnumerable<NodeRefusal> Platform(SwarmTask task, NodeInfo node) =>
     [
         new(
             $"a platform of its image ({Wording.List(task.Spec.Placement.Platforms.Select(platform => $"{platform.Os}/{platform.Architecture}"), 10)})",
@@ -82,19 +97,19 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
             $"build the image for the nodes' platform, then {Wording.Update(task, "--image IMAGE")}"),
     ];
 
-    public static IEnumerable<NodeRefusal> Privileges(SwarmTask _, NodeInfo node) =>
+    private static IEnumerable<NodeRefusal> Privileges(NodeInfo node) =>
         [new("privileged mode or devices", $"engine {node.Node.Description?.Engine?.EngineVersion} grants neither", "add a node that runs this version's daemon")];
 
-    public static IEnumerable<NodeRefusal> Scopes(SwarmTask _, NodeInfo node) =>
+    private static IEnumerable<NodeRefusal> Scopes(NodeInfo node) =>
         [new("ports for chosen addresses or clients", $"engine {node.Node.Description?.Engine?.EngineVersion} would open them to all", "add a node that runs this version's daemon")];
 
-    public static IEnumerable<NodeRefusal> Version(SwarmTask task, NodeInfo node)
+    private static IEnumerable<NodeRefusal> Version(SwarmTask task, NodeInfo node)
     {
-        var label = LabelLevels.NeededBy(task)!;
-        return [new($"feature level {LabelLevels.Of(label)} for {label}", $"has level {FeatureLevel.Of(node.Node)}", "upgrade the node")];
+        var label = Filter.NewestLabel(task)!;
+        return [new($"feature level {label.Level} for {label}", $"has level {FeatureLevel.Of(node.Node)}", "upgrade the node")];
     }
 
-    public static IEnumerable<NodeRefusal> Ports(SwarmTask task, NodeInfo node) =>
+    private static IEnumerable<NodeRefusal> Ports(SwarmTask task, NodeInfo node) =>
         from port in NodeInfo.HostPorts(task).Where(node.IsHostPortUsed)
         let holders = node.Tasks.Where(other => NodeInfo.HostPorts(other).Any(held => (held.Protocol, held.PublishedPort) == (port.Protocol, port.PublishedPort)))
         select new NodeRefusal(
@@ -102,7 +117,7 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
             $"taken by {Wording.List(holders.Select(Wording.ServiceOf))}",
             "publish it in ingress mode or under another number, or run at most one task per node and update stop-first");
 
-    public static IEnumerable<NodeRefusal> Replicas(SwarmTask task, NodeInfo node) =>
+    private static IEnumerable<NodeRefusal> Replicas(SwarmTask task, NodeInfo node) =>
     [
         new(
             $"a node with fewer than {task.Spec.Placement.MaxReplicas} of its service's tasks",

@@ -1,0 +1,16 @@
+namespace SwarmNet.Manager.Scheduler;
+
+internal enum FilterKind
+{
+    Unavailable,
+    Resources,
+    Plugin,
+    Constraints,
+    Platform,
+    Privileges,
+    Scopes,
+    Version,
+    Ports,
+    Replicas,
+    Overlay,
+}
