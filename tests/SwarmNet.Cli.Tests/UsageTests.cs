@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using SwarmNet.Cli.Extensions;
+using SwarmNet.Cli.Features;
 
 namespace SwarmNet.Cli.Tests;
 

@@ -6,7 +6,7 @@ using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Commands.Why;
-using SwarmNet.Cli.Extensions;
+using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Lab;
 using SwarmNet.Cli.Top;
 
@@ -15,7 +15,7 @@ namespace SwarmNet.Cli;
 /// <summary>The command line: what commands there are, and the process's streams for them.</summary>
 internal static class SwarmCli
 {
-    public static Command Root => CliExtension.AmendAll(Core);
+    public static Command Root => CliFeature.AmendAll(Core);
 
     /// <summary>Every top-level command. A new one is registered here and nowhere else.</summary>
     public static Command Core => new()

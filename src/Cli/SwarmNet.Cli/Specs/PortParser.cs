@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
-using SwarmNet.Cli.Extensions;
+using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Grammar;
 
@@ -10,7 +10,7 @@ namespace SwarmNet.Cli.Specs;
 /// <summary>The value of <c>--publish</c>: <c>8080:80/tcp</c>, ranges, or <c>published=8080,target=80,mode=host</c>.</summary>
 internal static class PortParser
 {
-    public static List<PortConfig> Parse(string text) => Parse(text, out var hostIp) is var ports && (hostIp.Length == 0 || CliExtension.All.Any(extension => extension.KeepsHostIp))
+    public static List<PortConfig> Parse(string text) => Parse(text, out var hostIp) is var ports && (hostIp.Length == 0 || CliFeature.All.Any(feature => feature.KeepsHostIp))
         ? ports
         : throw new FormatException("hostip is not supported");
 

@@ -1,6 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Extensions;
+using SwarmNet.Cli.Features;
 
 namespace SwarmNet.Cli.Specs;
 

@@ -1,7 +1,7 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Extensions;
+using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
@@ -48,7 +48,7 @@ internal sealed class ServiceSpecUpdater(FlagSet flags, EngineClient client, Ser
             Removal.WithoutObjects(items, removed, "config", config => (config.ConfigID, config.ConfigName)).Concat(added));
         container.Labels = LabelFlag.Apply(LabelFlag.OfService, flags, container.Labels, ofContainer: true);
         spec.Labels = LabelFlag.Apply(LabelFlag.OfService, flags, _lists.Map("label", spec.Labels))!;
-        CliExtension.CompleteAll(spec, flags);
+        CliFeature.CompleteAll(spec, flags);
         if (!isNew && flags.IsSet("force"))
         {
             _task.ForceUpdate++;

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Extensions;
+using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
@@ -33,9 +33,9 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
                 : throw new CliException($"service {service.Name} exists and is not of the stack {stack.Name}: remove it, or choose another name");
             service.TaskTemplate!.ForceUpdate = running?.TaskTemplate?.ForceUpdate ?? 0;
             KeepScale(service, running);
-            foreach (var extension in running is null || ResetScale ? [] : CliExtension.All)
+            foreach (var feature in running is null || ResetScale ? [] : CliFeature.All)
             {
-                extension.KeepInDeploy(Invocation, service, running!);
+                feature.KeepInDeploy(Invocation, service, running!);
             }
 
             Pin(service, running);

@@ -1,5 +1,5 @@
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Extensions;
+using SwarmNet.Cli.Features;
 
 namespace SwarmNet.Cli.Commands.Flags;
 

@@ -3,10 +3,10 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
 
-namespace SwarmNet.Cli.Extensions.Invitations;
+namespace SwarmNet.Cli.Features.Invitations;
 
 /// <summary><c>swarm join-token</c> with limits makes a further token, which <c>swarm invitation</c> lists and revokes.</summary>
-internal sealed class InvitationsExtension : CliExtension
+internal sealed class InvitationsFeature : CliFeature
 {
     /// <inheritdoc/>
     protected override Command Amend(string path, Command command) => path switch

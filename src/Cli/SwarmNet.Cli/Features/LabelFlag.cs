@@ -2,7 +2,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar.Labels;
 
-namespace SwarmNet.Cli.Extensions;
+namespace SwarmNet.Cli.Features;
 
 /// <summary>
 /// A flag <c>--NAME</c> that sets the label <c>swarmnet.NAME</c>. The manager checks its value; an empty one removes the label.

@@ -6,7 +6,7 @@ using SwarmNet.Features.Sockets;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
-namespace SwarmNet.Cli.Extensions.Draining;
+namespace SwarmNet.Cli.Features.Draining;
 
 /// <summary><c>swarm daemon --shutdown</c>: sends SIGPWR to the process at the daemon's socket, and waits for its end.</summary>
 internal static class ShutdownFlag

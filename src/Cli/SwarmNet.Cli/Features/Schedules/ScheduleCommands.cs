@@ -8,10 +8,10 @@ using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 
-namespace SwarmNet.Cli.Extensions.Schedules;
+namespace SwarmNet.Cli.Features.Schedules;
 
 /// <summary>The flags of a schedule, <c>swarm service run</c> and <c>swarm service runs</c>.</summary>
-internal sealed class ScheduleCommands : CliExtension
+internal sealed class ScheduleCommands : CliFeature
 {
     private static readonly string[] s_columns = ["Run", "Due", "State", "Took", "Message"];
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);

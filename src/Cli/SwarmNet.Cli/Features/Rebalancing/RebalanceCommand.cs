@@ -3,7 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
 
-namespace SwarmNet.Cli.Extensions.Rebalancing;
+namespace SwarmNet.Cli.Features.Rebalancing;
 
 /// <summary><c>swarm service rebalance</c>: not Docker's.</summary>
 internal static class RebalanceCommand

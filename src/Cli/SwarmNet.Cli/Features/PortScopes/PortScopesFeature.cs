@@ -3,10 +3,10 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
-namespace SwarmNet.Cli.Extensions.PortScopes;
+namespace SwarmNet.Cli.Features.PortScopes;
 
 /// <summary>Published ports on chosen addresses and for chosen clients. The address in a <c>--publish</c> becomes an entry of the label.</summary>
-internal sealed class PortScopesExtension : CliExtension
+internal sealed class PortScopesFeature : CliFeature
 {
     public override bool KeepsHostIp => true;
 

@@ -1,15 +1,15 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 
-namespace SwarmNet.Cli.Extensions;
+namespace SwarmNet.Cli.Features;
 
 /// <summary>The commands and flags of something that Docker's swarm does not have: one folder below this one.</summary>
-internal abstract class CliExtension
+internal abstract class CliFeature
 {
-    public static IReadOnlyList<CliExtension> All { get; } =
+    public static IReadOnlyList<CliFeature> All { get; } =
     [
-        new Draining.DrainingExtension(), new Schedules.ScheduleCommands(), new Rebalancing.RebalancingExtension(),
-        new Stopping.StoppingCommands(), new Invitations.InvitationsExtension(), new PortScopes.PortScopesExtension(),
+        new Draining.DrainingFeature(), new Schedules.ScheduleCommands(), new Rebalancing.RebalancingFeature(),
+        new Stopping.StoppingCommands(), new Invitations.InvitationsFeature(), new PortScopes.PortScopesFeature(),
     ];
 
     /// <summary>Whether <see cref="Complete"/> keeps the address of a <c>--publish</c>, which is refused otherwise.</summary>
@@ -18,15 +18,15 @@ internal abstract class CliExtension
     /// <summary>Lets each add to what the flags of <c>service create</c> or <c>service update</c> have made.</summary>
     public static ServiceSpec CompleteAll(ServiceSpec spec, FlagSet flags)
     {
-        foreach (var extension in All)
+        foreach (var feature in All)
         {
-            extension.Complete(spec, flags);
+            feature.Complete(spec, flags);
         }
 
         return spec;
     }
 
-    /// <summary>A command and those below it, as all extensions want them.</summary>
+    /// <summary>A command and those below it, as all features want them.</summary>
     public static Command AmendAll(Command command, string path = "")
     {
         if (command.Commands.Length > 0)
@@ -35,7 +35,7 @@ internal abstract class CliExtension
             command = command with { Commands = [.. command.Commands.Select(below => AmendAll(below, path is "" or "swarm" ? below.Name : $"{path} {below.Name}"))] };
         }
 
-        return All.Aggregate(command, (amended, extension) => extension.Amend(path, amended));
+        return All.Aggregate(command, (amended, feature) => feature.Amend(path, amended));
     }
 
     /// <summary>Carries what was set by hand from the running service over to the one of a stack's files. Not called with <c>--reset-scale</c>.</summary>

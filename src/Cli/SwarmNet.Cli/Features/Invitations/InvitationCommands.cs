@@ -5,7 +5,7 @@ using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Templates;
 
-namespace SwarmNet.Cli.Extensions.Invitations;
+namespace SwarmNet.Cli.Features.Invitations;
 
 /// <summary><c>swarm invitation ...</c>: not Docker's.</summary>
 internal static class InvitationCommands

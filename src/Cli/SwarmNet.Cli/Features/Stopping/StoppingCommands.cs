@@ -5,10 +5,10 @@ using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
-namespace SwarmNet.Cli.Extensions.Stopping;
+namespace SwarmNet.Cli.Features.Stopping;
 
 /// <summary><c>swarm service stop</c>, <c>start</c> and <c>restart</c>: updates that any client could send.</summary>
-internal sealed class StoppingCommands : CliExtension
+internal sealed class StoppingCommands : CliFeature
 {
     private const string Label = "swarmnet.stopped";
 
