@@ -38,8 +38,8 @@ public sealed class SwarmDoctorTests
         TestContext.Out.WriteLine(sick.Output + sick.Error);
         Assert.That(sick.ExitCode, Is.EqualTo(1));
         Assert.That(sick.Text, Does.Contain("error [checksum] no overlay frames with an offloaded checksum get from node2 to node1 and node3")
-            .And.Contain("cure: on node2: 'ethtool -K eth0 ")
-            .And.Contain("error [port] no pings of the gossip succeed from node3 to node2, or back")
+            .And.Contain("remedy: on node2: 'ethtool -K eth0 ")
+            .And.Contain("error [port] no gossip pings succeed from node3 to node2, or back")
             .And.Contain("error [route] node1: the subnet 10.9.0.0/24 of network unused overlaps the route 10.9.0.128/25 dev eth0")
             .And.Not.Contain("network ingress overlaps")
             .And.Contain("warning [mtu] the MTU is 1400 from node1 and node2 to node3"));

@@ -28,7 +28,7 @@ public sealed class WhyTests
         Assert.That((await RunAsync("service history web")).Lines[^1], Does.Match("updated +busybox.* Env +paused"));
 
         await lab.CutAsync("node3");
-        await WhyAsync("node3", "the gossip lost it");
+        await WhyAsync("node3", "gossip lost contact with it");
         await WhyAsync("", "1 node, 5 services in trouble");
         Assert.That(
             (await RunAsync("events --since 1h --until 0s --filter scope=swarm")).Text,

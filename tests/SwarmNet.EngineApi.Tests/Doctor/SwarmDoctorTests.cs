@@ -35,7 +35,7 @@ internal sealed class SwarmDoctorTests
             "error overlay n3: no overlay frames (4789/udp) get from n2 to n3",
             "error checksum n9: no overlay frames with an offloaded checksum get from n9 to",
             "error port n1: no connections to the managers' port",
-            "error port n5: no pings of the gossip",
+            "error port n5: no gossip pings",
             "warning mtu n8: the MTU is 1371 ");
     }
 
@@ -43,7 +43,7 @@ internal sealed class SwarmDoctorTests
     public async Task Two_sites_and_a_fault_of_all_are_one_finding_each() => Expect(
         await new SimulatedSwarm(6) { Mtu = (from, to) => from > 3 == to > 3 ? 1500 : 0, IsOpen = port => !port.IsUdp }.ExamineAsync(),
         "error overlay : no overlay frames (4789/udp) get from n4, n5 and n6 to n1, n2 and n3, or back",
-        "error port : no pings of the gossip succeed between any two of 6 nodes");
+        "error port : no gossip pings succeed between any two of 6 nodes");
 
     [Test]
     public async Task Neither_one_lost_frame_nor_an_mtu_that_the_networks_keep_to_is_a_finding()
@@ -91,7 +91,7 @@ internal sealed class SwarmDoctorTests
                   "IsCertain": {{(n == 3 ? "false" : "true")}}}]
                 """),
         }.ExamineAsync(),
-        "error port n3: no pings of the gossip",
+        "error port n3: no gossip pings",
         "warning firewall n1: n1: the chain c blocks 2377/tcp from other nodes",
         "warning firewall n3: n3: the chain c may block 7946/udp from other nodes");
 

@@ -146,6 +146,6 @@ internal sealed class ReachTests
         Assert.That(await nodes.AnswerAsync("HTTP/1.1 200 OK\r\n\r\n[7,{\"Node\":\"other\",\"Names\":[\"a\\u001bb\"]}]"), Does.StartWith("GET /containers/json?all=1 "));
         var list = JsonNode.Parse((await asking).Body)!;
         Assert.That(list["Items"]!.AsArray().Select(item => $"{item!["Node"]} {item["Names"]![0]}"), Is.EqualTo(new[] { $"{TestManager.ManagerId} /web.1.x", "node2 a b" }));
-        Assert.That(list["Missing"]!.ToString(), Does.Contain("node down cannot be reached: it is down").And.Contain("node stock cannot be reached: it runs a stock Docker engine"));
+        Assert.That(list["Missing"]!.ToString(), Does.Contain("node down cannot be reached: it is down").And.Contain("node stock cannot be reached: it runs Docker Engine"));
     }
 }

@@ -29,7 +29,7 @@ internal sealed class FailureTests : WhyFixture
     }
 
     [Test]
-    public async Task A_paused_update_resumes_as_its_cure_says()
+    public async Task A_paused_update_resumes_as_its_remedy_says()
     {
         await CreateAsync(Specs.Replicated("web", 2), spec => spec.Update = new() { Parallelism = 1, Delay = new() { Seconds = 3 } });
         await UpdateAsync("web", spec => spec.Task.Container.Image = "busybox:2");
@@ -63,13 +63,13 @@ internal sealed class FailureTests : WhyFixture
     [TestCase(TaskState.Rejected, "No such image: a", "try to pull it there")]
     [TestCase(TaskState.Failed, "task: non-zero exit (137): dockerexec: unhealthy container", "--health-start-period")]
     [TestCase(TaskState.Complete, "", "foreground")]
-    public async Task An_end_has_its_cure(TaskState state, string error, string cure)
+    public async Task An_end_has_its_remedy(TaskState state, string error, string remedy)
     {
         await CreateAsync(Specs.Replicated("web", 1));
         var task = End("web", error, state: state);
         var reason = Ask.Of(Named("web")).Reasons[0];
         Assert.That(reason.Text, Does.EndWith(error.Length > 0 ? error : "exit code 0"));
-        Assert.That(reason.Cure, Does.Contain(cure));
+        Assert.That(reason.Remedy, Does.Contain(remedy));
         Assert.That(reason.LogOf, Is.EqualTo(state == TaskState.Rejected ? "" : task.Id), "as from a stock engine");
     }
 
@@ -104,7 +104,7 @@ internal sealed class FailureTests : WhyFixture
         End("web", "\e]0;title\a\nforged", new() { LogLines = { Enumerable.Repeat("\e[31msecret" + new string('x', 1000), 100) } });
         var reason = Ask.Of(Named("web")).Reasons[0];
         Assert.That(reason.Lines, Has.Count.EqualTo(TaskStatusLimits.MaxLines).And.All.StartsWith("secret").And.All.Length.AtMost(TaskStatusLimits.MaxLine));
-        Assert.That(reason.Text + reason.Cure, Does.Not.Match(@"\p{Cc}|reboot"));
+        Assert.That(reason.Text + reason.Remedy, Does.Not.Match(@"\p{Cc}|reboot"));
         Assert.That(string.Concat(Swarm.Nodes.Select(node => new AssignmentSet(node.Id).Next(Swarm.View))), Does.Contain("forged").And.Not.Contain("secret"));
     }
 

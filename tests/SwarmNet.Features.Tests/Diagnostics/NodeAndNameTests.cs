@@ -22,7 +22,7 @@ internal sealed class NodeAndNameTests : WhyFixture
             Assert.That(WhyNode(hoursLater: 0), Does.StartWith(i < 3 ? "ok" : "BAD"));
         }
 
-        Assert.That(WhyNode(hoursLater: 0), Does.Contain("flaps: down at least 8 times").And.Contain("for 2 s: its heartbeats stopped, but its daemon still gossiped"));
+        Assert.That(WhyNode(hoursLater: 0), Does.Contain("flaps: down at least 8 times").And.Contain("for 2 s: its heartbeats stopped, but its daemon still took part in gossip"));
         Assert.That(WhyNode(hoursLater: 1), Does.StartWith("ok"));
     }
 
@@ -48,11 +48,11 @@ internal sealed class NodeAndNameTests : WhyFixture
     [TestCase("queue", "web", "BAD", "ask for shop_queue")]
     [TestCase("store", "web", "BAD", "is a name of several services: shop_db, shop_queue")]
     [TestCase("idle", "web", "BAD", "swarm service scale idle=1")]
-    [TestCase("db", "alone", "BAD", "shares no network with alone\n| alone is on no network with names\n| shop_db is on back\n-> `swarm service update --network-add back alone`")]
+    [TestCase("db", "alone", "BAD", "shares no network with alone\n| alone is on no network with service discovery\n| shop_db is on back\n-> `swarm service update --network-add back alone`")]
     [TestCase("alone", "web", "BAD", "--network-add back alone")]
     [TestCase("shop_bd", "web", "BAD", "Did you mean \"shop_db\"?")]
     [TestCase("legacy", "alone", "ok", "resolves to 192.0.2.1")]
-    [TestCase("example.org", "alone", "ok", "goes to the name servers of the task's node")]
+    [TestCase("example.org", "alone", "ok", "is forwarded to the name servers of the task's node")]
     [TestCase("example.org", "web", "BAD", "on internal networks only")]
     public async Task A_name_is_explained_from_where_it_is_asked(string name, string from, string verdict, string text)
     {
@@ -78,6 +78,6 @@ internal sealed class NodeAndNameTests : WhyFixture
         cluster.RootCa.RootRotation = new() { CaCert = new RootChange(null, DateTimeOffset.UtcNow).First(cluster.Spec.CaConfig).CaCert };
         Swarm.Commit(transaction => transaction.Update(cluster));
         Swarm.UpdateNode("n1", node => node.Status.State = NodeState.Down);
-        Assert.That(Page(Ask.Of(Swarm.View.Nodes.Get("n1")!)), Does.Contain("the rotation of the root certificate waits for it"));
+        Assert.That(Page(Ask.Of(Swarm.View.Nodes.Get("n1")!)), Does.Contain("the rotation of the root certificate is waiting for this node"));
     }
 }

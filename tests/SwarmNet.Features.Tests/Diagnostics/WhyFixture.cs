@@ -25,7 +25,7 @@ internal abstract class WhyFixture
     public async Task TearDown() => await Swarm.DisposeAsync();
 
     protected static string Page(Explanation explanation) => string.Join('\n', explanation.Reasons
-        .SelectMany(reason => reason.Lines.Select(line => "| " + line).Prepend($"{reason.Subject}: {reason.Text}").Append("-> " + reason.Cure))
+        .SelectMany(reason => reason.Lines.Select(line => "| " + line).Prepend($"{reason.Subject}: {reason.Text}").Append("-> " + reason.Remedy))
         .Prepend($"{(explanation.IsHealthy ? "ok" : "BAD")} {explanation.Summary}"));
 
     protected Service Named(string name) => Swarm.View.Services.FindByName(name)!;

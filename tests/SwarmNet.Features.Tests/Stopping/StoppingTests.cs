@@ -45,7 +45,7 @@ internal sealed class StoppingTests
             Assert.That(web.Counts, Is.EqualTo(new ServiceTaskCounts(0, 0, 0) { Standby = "stopped" }));
             Assert.That(web.Stored.UpdateStatus.State, Is.EqualTo(State.UpdateCompleted), "what ends the wait of Docker's client");
             Assert.That((web.Why.IsHealthy, web.Why.Summary), Is.EqualTo((true, "0/0 running, stopped")));
-            Assert.That(web.Why.Reasons.Single().Cure, Does.Contain("swarm service start web"));
+            Assert.That(web.Why.Reasons.Single().Remedy, Does.Contain("swarm service start web"));
         });
 
         web.Update(Start);

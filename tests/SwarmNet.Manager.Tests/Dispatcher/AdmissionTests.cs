@@ -146,7 +146,7 @@ public sealed class AdmissionTests
         await Eventually.UntilAsync(() => manager.Store.View.Nodes.All.Count(node => node.Admission?.Fault == "lost") == 3, cancellationToken);
         Assert.That(Get("silent").Admission.IsHeld);
         var held = Get("cured");
-        Assert.That(held.Status.Message, Is.EqualTo("this node gets no tasks that need overlay networks until this is cured: lost"));
+        Assert.That(held.Status.Message, Is.EqualTo("this node gets no tasks that need overlay networks until this is fixed: lost"));
         await UntilAsync(() => Get("silent").Admission is null);
         Assert.That(Get("cured"), Is.SameAs(held), "the same fault is not written again");
 

@@ -14,7 +14,7 @@ internal static partial class Wording
     public static string Of<T>(T value)
         where T : struct, Enum => value.ToString().ToLowerInvariant();
 
-    /// <summary>A node chooses its host name, and cures are pasted into shells: for an odd one the id stands.</summary>
+    /// <summary>A node chooses its host name, and remedies are pasted into shells: for an odd one the id stands.</summary>
     public static string Name(Node node) => node.Description?.Hostname is { } name && Hostname().IsMatch(name) ? name : node.Id;
 
     public static string NodeName(StoreView view, string id) => view.Nodes.Get(id) is { } node ? Name(node) : $"the removed node {id}";

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using SwarmNet.EngineApi;
 using SwarmNet.Features.Sockets;

@@ -53,7 +53,7 @@ internal static class DoctorCommand
             invocation.Out.WriteLine($"{Outcome(finding)} [{finding.Text("Check")}] {finding.Text("Text")}");
             if (!finding.IsTrue("Repaired"))
             {
-                invocation.Out.WriteLine($"  cure: {finding.Text("Cure")}");
+                invocation.Out.WriteLine($"  remedy: {finding.Text("Cure")}");
             }
         }
 

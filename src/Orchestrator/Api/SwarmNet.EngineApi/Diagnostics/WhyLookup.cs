@@ -27,7 +27,7 @@ internal static class WhyLookup
         }
         else if (found.Count > 1 && found[0].Type != found[1].Type)
         {
-            // Cures name services without a type, and a network is often called as its service is.
+            // Remedies name services without a type, and a network is often called as its service is.
             return found[0].Explain().With(new Reason(key, $"is also the name of a {found[1].Type}", $"see `swarm why {found[1].Id}`") { IsNote = true });
         }
 

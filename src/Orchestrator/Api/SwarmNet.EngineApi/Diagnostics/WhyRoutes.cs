@@ -60,7 +60,7 @@ internal sealed class WhyRoutes(ISwarmNode node, Func<ClusterAccess> cluster, Ti
             json.WriteStartObject();
             json.WriteString("Subject", reason.Subject);
             json.WriteString("Text", reason.Text);
-            json.WriteString("Cure", reason.Cure);
+            json.WriteString("Cure", reason.Remedy);
             json.StringList("Lines", reason.Lines);
             json.WriteBoolean("Note", reason.IsNote);
             json.StringIfAny("LogOf", reason.LogOf);

@@ -109,7 +109,7 @@ internal sealed class NetworkAllocator(AllocationQueues queues)
     {
         if (!_shortages.TryGetValue(network.Id, out var remedy))
         {
-            _shortages[network.Id] = remedy = !NetworkRules.IsIngress(network) ? AddressShortage.FullCure(network)
+            _shortages[network.Id] = remedy = !NetworkRules.IsIngress(network) ? AddressShortage.FullRemedy(network)
                 : TryGrow(batch, view, network) ? ""
                 : IngressGrowth.Obstacle(view, network, _segments) ?? "no VXLAN id is left to extend it with";
         }

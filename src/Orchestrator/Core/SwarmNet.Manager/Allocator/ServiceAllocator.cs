@@ -112,7 +112,7 @@ internal sealed class ServiceAllocator(AllocationQueues queues, NetworkAllocator
             if (queues.IsStuck(queues.Networks, missing))
             {
                 var spec = view.Networks.Get(missing)?.Spec;
-                Fail(id, $"no free subnet for network {spec?.Annotations.Name ?? missing}{(spec is not null && AddressShortage.IsOutOfSubnets(spec) ? $": {AddressShortage.PoolCure(view)}" : "")}");
+                Fail(id, $"no free subnet for network {spec?.Annotations.Name ?? missing}{(spec is not null && AddressShortage.IsOutOfSubnets(spec) ? $": {AddressShortage.PoolRemedy(view)}" : "")}");
             }
 
             return;

@@ -16,7 +16,7 @@ public static class AdmissionRules
     /// <summary>What a node's status and the node itself say; empty while no fault is known.</summary>
     public static string Message(NodeAdmission? admission) => admission is not { Fault.Length: > 0 } ? ""
         : admission.LacksAddress ? (admission.IsHeld ? $"this node gets no tasks: {admission.Fault}" : admission.Fault)
-        : admission.IsHeld ? $"this node gets no tasks that need overlay networks until this is cured: {admission.Fault}"
+        : admission.IsHeld ? $"this node gets no tasks that need overlay networks until this is fixed: {admission.Fault}"
         : $"overlay traffic fails at this node or at the others: {admission.Fault}";
 
     internal static NodeAdmission? AtSession(StoreView view, Node stored, NodeDescription? description, string address) =>

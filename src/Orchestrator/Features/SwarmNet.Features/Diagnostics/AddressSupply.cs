@@ -52,11 +52,11 @@ public static class AddressSupply
 
         if (SegmentsOf(view).TryAllocate(view, spec) is not var (ipam, _))
         {
-            return AddressShortage.IsOutOfSubnets(spec) ? $"the network waits for a subnet, the address pool is used up: {AddressShortage.PoolCure(view)}" : "";
+            return AddressShortage.IsOutOfSubnets(spec) ? $"the network waits for a subnet, the address pool is used up: {AddressShortage.PoolRemedy(view)}" : "";
         }
 
         network.Ipam = ipam;
-        return string.Join("; ", ExplainingFeature.Collect(view, feature => feature.Explain(view, network)).Select(reason => $"{reason.Text}: {reason.Cure}"));
+        return string.Join("; ", ExplainingFeature.Collect(view, feature => feature.Explain(view, network)).Select(reason => $"{reason.Text}: {reason.Remedy}"));
     }
 
     /// <summary>The networks that have a tenth of their addresses left, or less.</summary>

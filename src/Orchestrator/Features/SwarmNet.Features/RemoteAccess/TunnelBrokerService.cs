@@ -59,7 +59,7 @@ internal sealed class TunnelBrokerService(ClusterStore store, CancellationToken 
         null => "it is not in this swarm",
         { Status.State: NodeState.Down } => "it is down",
         { Description: null } => "it has not finished joining",
-        { Description.OpensTunnels: false } => "it runs a stock Docker engine or an earlier version, which managers cannot ask: use its own socket",
+        { Description.OpensTunnels: false } => "it runs Docker Engine or an earlier version, which managers cannot query: use its own socket",
         _ => null,
     };
 

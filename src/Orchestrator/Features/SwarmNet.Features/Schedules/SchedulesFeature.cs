@@ -80,8 +80,9 @@ internal sealed class SchedulesFeature : ExplainingFeature
         foreach (var run in runs.Past.Where(run => run.State is State.Missed or State.Skipped).GroupBy(run => run.State).Select(kind => kind.Last()))
         {
             var isOver = begun is not null && begun > run.DueAt;
-            var cure = run.State == State.Missed ? $"`swarm service run {name}` runs it now" : $"see `swarm service runs {name}`, and --schedule-overlap";
-            yield return new(name, $"{Wording.Count((long)run.More + 1, "run")} {Wording.Of(run.State)}, from {Wording.Span(now - run.DueAt.ToDateTimeOffset())} ago: {run.Message}", isOver ? "" : cure) { IsNote = isOver };
+            var remedy = run.State == State.Missed ? $"`swarm service run {name}` runs it now" : $"see `swarm service runs {name}`, and --schedule-overlap";
+            yield return new(name,
+                $"{Wording.Count((long)run.More + 1, "run")} {Wording.Of(run.State)}, from {Wording.Span(now - run.DueAt.ToDateTimeOffset())} ago: {run.Message}", isOver ? "" : remedy) { IsNote = isOver };
         }
 
         if (runs.Past.LastOrDefault(run => run.StartedAt is not null) is { State: State.Failed } failed && runs.Running is null)

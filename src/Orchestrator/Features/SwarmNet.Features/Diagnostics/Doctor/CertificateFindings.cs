@@ -13,14 +13,17 @@ internal static class CertificateFindings
         if (Validity(view.Cluster?.RootCa?.CaCert) is var (_, end) && end - now < TimeSpan.FromDays(90))
         {
             yield return end > now
-                ? new(Finding.Warning, "certificate", "", $"the root certificate {Left(end - now)}", "'swarm ca --rotate' replaces it: no node is trusted beyond that day")
+                ? new(Finding.Warning, "certificate", "", $"the root certificate {Left(end - now)}",
+                    "replace it with 'swarm ca --rotate': after it expires, no node is trusted")
                 : new(Finding.Error, "certificate", "", $"the root certificate {Left(end - now)}", "move the services to a new swarm: no node is trusted any more");
         }
 
         if (RotationProgress.Of(view.Cluster) is { } rotation && view.Nodes.All.Count(node => node.Status?.State != NodeState.Ready && !rotation.HasMoved(node)) is > 0 and var away)
         {
             yield return new(
-                Finding.Warning, "certificate", "", $"the rotation of the root waits for nodes that are away ({away}), and the old root is still trusted", "bring them back, or remove them with 'swarm node rm'");
+                Finding.Warning, "certificate", "",
+                $"the root certificate rotation is waiting for nodes that are unavailable ({away}), and the old root is still trusted",
+                "bring them back, or remove them with 'swarm node rm'");
         }
     }
 
@@ -30,8 +33,10 @@ internal static class CertificateFindings
         if (Validity(node.Node.Certificate?.Certificate_) is var (start, end) && end - now < (end - start) / 6)
         {
             yield return end > now
-                ? new(Finding.Warning, "certificate", node.Name, $"its certificate {Left(end - now)} and was not renewed", "it renews by itself once it reaches the leader; its log says what fails")
-                : new(Finding.Error, "certificate", node.Name, $"its certificate {Left(end - now)}", "check the clock; within --cert-grace it renews by itself once it runs; later it joins again, without a leader after 'swarm init --force-new-cluster' on one manager");
+                ? new(Finding.Warning, "certificate", node.Name, $"its certificate {Left(end - now)} and was not renewed",
+                    "it is renewed automatically once the node reaches the leader; the node's log shows the error")
+                : new(Finding.Error, "certificate", node.Name, $"its certificate {Left(end - now)}",
+                    "check the clock, and start the daemon: it renews within --cert-grace. After that, the node must join again; if there is no leader, first run 'swarm init --force-new-cluster' on one manager");
         }
     }
 

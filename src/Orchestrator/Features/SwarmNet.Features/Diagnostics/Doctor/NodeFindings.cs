@@ -24,7 +24,8 @@ internal static class NodeFindings
     {
         if (node.Node.Status is { State: NodeState.Down } status)
         {
-            yield return new(Finding.Error, "node", node.Name, $"down ({status.Message})", "start its host and daemon; if it is gone for good: swarm node rm NODE");
+            yield return new(Finding.Error, "node", node.Name, $"down ({status.Message})",
+                "start its host and daemon; if it is lost permanently, run: swarm node rm NODE");
             yield break;
         }
 
@@ -32,7 +33,8 @@ internal static class NodeFindings
         {
             yield return node.Node.Description is { AnswersProbes: false }
                 ? new(Finding.Warning, "node", node.Name, "not examined: a Docker engine, or an older version", "check it by hand, or run this version there")
-                : new(Finding.Error, "node", node.Name, $"not examined: {silence}", "see that its daemon runs and reaches this manager's port and a leader, and ask again");
+                : new(Finding.Error, "node", node.Name, $"not examined: {silence}",
+                    "check that its daemon is running and can reach this manager's port and the leader, then try again");
         }
 
         if (node.Node.Admission is { LacksAddress: true } admission)
@@ -46,8 +48,8 @@ internal static class NodeFindings
                 Finding.Warning,
                 "admission",
                 node.Name,
-                "failed the check at its join or at its new address, and gets no tasks that need overlay networks",
-                $"it is admitted by itself once it is cured; to admit it as it is: swarm node update --label-add {AdmissionRules.Label}=true NODE");
+                "failed the overlay network check after joining or changing its address, and gets no tasks that need overlay networks",
+                $"it is admitted automatically once the fault is fixed; to admit it anyway, run: swarm node update --label-add {AdmissionRules.Label}=true NODE");
         }
 
         if (node.End is { Fault.Length: > 0 } end && node.Facts?.Lacks.Contains(new KernelLack(end.Fault, end.Cure)) != true)
@@ -58,7 +60,8 @@ internal static class NodeFindings
         if (node.End is { Device: "" } && node.Node.Admission is not { LacksAddress: true })
         {
             yield return new(
-                Finding.Error, "address", node.Name, $"no link has its data path address {node.End.Address}", "give it back to the host, or see \"Moved addresses\" in the runbook");
+                Finding.Error, "address", node.Name, $"no link has its data path address {node.End.Address}",
+                "restore that address on the host, or see \"Moved addresses\" in the runbook");
         }
     }
 
@@ -77,7 +80,7 @@ internal static class NodeFindings
                 "disk",
                 node.Name,
                 $"{facts.FreeBytes / MiB} MiB of {facts.TotalBytes / MiB} MiB are free for {facts.Folder}",
-                "make room; there 'swarm system df' shows what takes it, and 'swarm system prune' removes what is not used");
+                "free disk space; on that node 'swarm system df' shows what uses it, and 'swarm system prune' removes what is not used");
         }
 
         foreach (var lack in facts.Lacks.OfType<KernelLack>().Take(MaxItems))
@@ -108,7 +111,7 @@ internal static class NodeFindings
             "network",
             node.Name,
             index < MaxItems ? $"{difference.Scope}: {difference.Object} {difference.Difference}" : $"{all.Count - MaxItems} more differences",
-            difference.Repaired ? "" : repair ? "cure the other findings first; if it stays, replace the tasks: swarm service update --force SERVICE" : "swarm doctor --repair",
+            difference.Repaired ? "" : repair ? "fix the other findings first; if the difference remains, replace the tasks: swarm service update --force SERVICE" : "swarm doctor --repair",
             Repaired: difference.Repaired));
     }
 

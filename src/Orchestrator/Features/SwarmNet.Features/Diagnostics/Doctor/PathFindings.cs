@@ -16,8 +16,8 @@ internal static class PathFindings
             $"no overlay frames with an offloaded checksum get {group.Way}: ping works and TCP does not",
             $"on {group.Names(path => path.From.Name)}: 'ethtool -K {Device(group)} tx-checksum-ip-generic off tx-udp_tnl-csum-segmentation off', also at each boot")),
         .. Ports(paths, PortKind.Manager, "connections to the managers' port"),
-        .. Ports(paths, PortKind.GossipTcp, "connections of the gossip"),
-        .. Ports(paths, PortKind.GossipUdp, "pings of the gossip"),
+        .. Ports(paths, PortKind.GossipTcp, "gossip connections"),
+        .. Ports(paths, PortKind.GossipUdp, "gossip pings"),
         .. PathGroup.Fold(paths, Carries, path => path.Heard.LargestBytes < path.FullBytes).Select(Mtu),
     ];
 
@@ -30,7 +30,7 @@ internal static class PathFindings
             Finding.Error,
             "port",
             $"no {what} succeed {group.Way}",
-            $"allow {(kind == PortKind.GossipUdp ? "UDP" : "TCP")} to {group.Names(path => path.Ports[kind].EndPoint)} in the firewalls, and see that the daemon listens there"));
+            $"allow {(kind == PortKind.GossipUdp ? "UDP" : "TCP")} to {group.Names(path => path.Ports[kind].EndPoint)} in the firewalls, and check that the daemon is listening there"));
 
     private static Finding Mtu(PathGroup group)
     {
@@ -41,6 +41,6 @@ internal static class PathFindings
             Finding.Warning,
             "mtu",
             $"the MTU is {found} {group.Way}, and overlay networks need {wanted}: large transfers may stall",
-            $"give all links on the way an MTU of {wanted}, or create the overlay networks, ingress too, with --opt {Survey.MtuOption}={found}");
+            $"give all links on the path an MTU of {wanted}, or create the overlay networks, ingress too, with --opt {Survey.MtuOption}={found}");
     }
 }

@@ -87,5 +87,5 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
     }
 
     private static NodeAdmission Fail(IEnumerable<Finding> findings, bool isHeld) =>
-        new() { IsHeld = isHeld, Fault = string.Join("; ", findings.Take(3).Select(finding => finding.Printable()).Select(finding => $"{finding.Text} (cure: {finding.Cure})")) };
+        new() { IsHeld = isHeld, Fault = string.Join("; ", findings.Take(3).Select(finding => finding.Printable()).Select(finding => $"{finding.Text} (remedy: {finding.Cure})")) };
 }

@@ -16,8 +16,8 @@ internal static class SwarmFindings
                 Finding.Error,
                 "quorum",
                 "",
-                $"there is no leader: {majority} of the {managers.Count} managers must reach each other; what is said of other nodes may be out of date",
-                "bring managers back; if they are gone for good, on one that is left: swarm init --force-new-cluster");
+                $"there is no leader: {majority} of the {managers.Count} managers must reach each other; the findings about other nodes may be out of date",
+                "restart the missing managers; if they are lost permanently, run this on a remaining one: swarm init --force-new-cluster");
         }
         else if (lost.Count > 0)
         {
@@ -31,7 +31,8 @@ internal static class SwarmFindings
         }
         else if (managers.Count > 0 && managers.Count % 2 == 0)
         {
-            yield return new(Finding.Warning, "quorum", "", $"{managers.Count} managers survive no more failures than {managers.Count - 1}", "promote or demote one node");
+            yield return new(Finding.Warning, "quorum", "",
+                $"{managers.Count} managers tolerate no more failures than {managers.Count - 1}", "promote or demote one node");
         }
     }
 
@@ -50,7 +51,8 @@ internal static class SwarmFindings
         var enough = (AddressSupply.Overlays(view).Count() / 9) + 1;
         if (AddressSupply.NextSubnets(view, enough).Count is var subnets && subnets < enough)
         {
-            yield return new(Finding.Warning, "pool", "", $"subnets left in the default address pool: {subnets}", AddressShortage.PoolCure(view));
+            yield return new(Finding.Warning, "pool", "",
+                $"subnets left in the default address pool: {subnets}", AddressShortage.PoolRemedy(view));
         }
     }
 }

@@ -57,7 +57,7 @@ public sealed class Explainer
         var troubled = kinds.SelectMany(kind => kind.Where(one => !one.IsHealthy).OrderBy(one => one.Name, StringComparer.Ordinal)).ToList();
         var summary = troubled.Count == 0 ? "nothing is in trouble"
             : string.Join(", ", troubled.CountBy(one => one.Type).Select(kind => Wording.Count(kind.Value, kind.Key))) + " in trouble";
-        var reasons = troubled.Select(one => new Reason($"{one.Type} {one.Name}", (one.Type == "service" ? $"{one.Summary}; " : "") + one.Reasons[0].Text, one.Reasons[0].Cure));
+        var reasons = troubled.Select(one => new Reason($"{one.Type} {one.Name}", (one.Type == "service" ? $"{one.Summary}; " : "") + one.Reasons[0].Text, one.Reasons[0].Remedy));
         return new("swarm", _view.Cluster?.Id ?? "", "", summary, reasons);
     }
 }

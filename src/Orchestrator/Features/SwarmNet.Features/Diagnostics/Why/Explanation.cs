@@ -19,7 +19,7 @@ public sealed class Explanation
         {
             Subject = Wording.Plain(reason.Subject),
             Text = Wording.Plain(reason.Text),
-            Cure = Wording.Plain(reason.Cure),
+            Remedy = Wording.Plain(reason.Remedy),
             Lines = [.. reason.Lines.Select(Wording.Plain)],
         });
     }

@@ -1,6 +1,6 @@
 namespace SwarmNet.Features.Diagnostics.Why;
 
-/// <summary>The end of a task and its cure. Errors are known by their words: stock engines send nothing else.</summary>
+/// <summary>The end of a task and its remedy. Errors are known by their words: stock engines send nothing else.</summary>
 internal static class FailureReason
 {
     public static Reason Of(StoreView view, string subject, string service, TaskFailure failure, DateTimeOffset now)
@@ -13,14 +13,15 @@ internal static class FailureReason
         var hasLogThere = failure is { Details: null, State: not TaskState.Rejected } && view.Tasks.Get(failure.TaskId) is not null
             && view.Nodes.Get(failure.NodeId)?.Status?.State == NodeState.Ready;
         var id = failure.TaskId[..Math.Min(12, failure.TaskId.Length)];
-        return new(subject, $"task {id} {verb} on {node} {Wording.Span(now - failure.At.ToDateTimeOffset())} ago: {error}{limit}", Cure(failure, service, node))
+        return new(subject,
+            $"task {id} {verb} on {node} {Wording.Span(now - failure.At.ToDateTimeOffset())} ago: {error}{limit}", Remedy(failure, service, node))
         {
             Lines = [.. details.LogLines, .. details.HealthLines.Select(line => "health check: " + line)],
             LogOf = hasLogThere ? failure.TaskId : "",
         };
     }
 
-    private static string Cure(TaskFailure failure, string service, string node)
+    private static string Remedy(TaskFailure failure, string service, string node)
     {
         return failure switch
         {
@@ -32,15 +33,15 @@ internal static class FailureReason
             _ when Says("no matching manifest", "exec format error") => $"build the image for the platform of {node}",
             _ when Says("manifest for") => $"push that tag, or name one that exists ({Update("--image IMAGE")})",
             _ when Says("answered 429") => $"log in for a higher rate limit (`swarm login`, then {Update("--with-registry-auth")}), or use a registry mirror",
-            _ when Says("no space left") => $"free disk space on {node}; `swarm system df` there tells what takes it",
+            _ when Says("no space left") => $"free disk space on {node}; `swarm system df` there shows what uses the space",
             _ when Says("No such image", "could not be pulled") => $"check the image's name, and that {node} reaches and trusts its registry: try to pull it there",
             _ when Says("bind source path") => $"create the path on {node}, or constrain the service to nodes that have it",
             _ when Says("already in use", "already allocated") => $"stop what holds the port or address on {node}, or choose another",
             _ when Says("no longer meets constraints") => $"restore the labels or resources of {node}, unless the move was intended",
             _ when Says("executable file") || failure.ExitCode is 126 or 127 => "check its command and entrypoint: the program is missing from the image, or not executable",
-            { ExitCode: 137 } => $"it got SIGKILL: look on {node} for a reboot, a lack of memory, or somebody's `kill`",
+            { ExitCode: 137 } => $"it received SIGKILL: check {node} for a reboot, a lack of memory, or a manual `kill`",
             _ when Says("non-zero exit") => $"fix what the program reports; `swarm service logs {service}` has more",
-            _ => $"fix what the error names, in the service or on {node}",
+            _ => $"fix the cause that the error names, in the service or on {node}",
         };
 
         bool Says(params string[] phrases) => phrases.Any(phrase => failure.Err.Contains(phrase, StringComparison.OrdinalIgnoreCase));

@@ -37,7 +37,7 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
         {
             return Page("does not resolve", matches.DistinctBy(match => match.Service.Id).Select(match => new Reason(
                 NameOf(match.Service),
-                $"has no task that is running and healthy on {NameOf(match.Network)}, and only those are answered",
+                $"has no task that is running and healthy on {NameOf(match.Network)}, and DNS returns only such tasks",
                 match.Service.Spec.Replicated is { Replicas: 0 } ? $"`swarm service scale {NameOf(match.Service)}=1`" : $"see `swarm why {NameOf(match.Service)}`")));
         }
 
@@ -60,14 +60,16 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
         var (service, network) = (NameOf(match.Service), NameOf(match.Network));
         if (NetworkRules.IsNodeLocal(match.Network))
         {
-            return new(service, $"{network} is a {NetworkRules.DriverName(match.Network.Spec)} network, whose names do not reach other nodes", "put both services on an overlay network too");
+            return new(service,
+                $"{network} is a {NetworkRules.DriverName(match.Network.Spec)} network, where service discovery does not work across nodes",
+                "put both services on an overlay network too");
         }
 
         var vips = (match.Service.Endpoint?.VirtualIps ?? []).Where(vip => vip.NetworkId == match.Network.Id).Select(vip => vip.Addr).ToList();
         var own = Addresses(match.Tasks.SelectMany(task => task.Networks).Where(end => end.Network.Id == match.Network.Id).SelectMany(end => end.Addresses));
         var answer = match.IsOfTasks ? $"its tasks' own addresses: {own}"
             : vips.Count == 0 ? $"its tasks' own addresses (dnsrr), which go stale in clients that cache them: {own}"
-            : $"the virtual address {Addresses(vips)}, with {Wording.Count(match.Tasks.Count, "task")} behind it";
+            : $"the VIP {Addresses(vips)}, with {Wording.Count(match.Tasks.Count, "task")} behind it";
         return new(service, $"on {network} the answer is {answer}", "if a task gets another answer, run `swarm network doctor` on its node") { IsNote = true };
 
         static string Addresses(IEnumerable<string> cidrs) => Wording.List(cidrs.Select(cidr => cidr.Split('/')[0]));
@@ -82,14 +84,15 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
             return new(name, $"{text}, the network that it shares with {_client}", $"ask for {name}, or give it an alias there");
         }
 
-        var cure = NetworkRules.Attachments(from.Spec).Any(end => view.Networks.Get(end.Target) is { } network && NetworkRules.DriverName(network.Spec) == "host")
-                ? $"{_client} is on the host's network, which has no names of the swarm: use a published port of {name}"
+        var remedy = NetworkRules.Attachments(from.Spec).Any(end => view.Networks.Get(end.Target) is { } network && NetworkRules.DriverName(network.Spec) == "host")
+                ? $"{_client} is on the host's network, which has no service discovery: use a published port of {name}"
             : (match?.Network ?? its.FirstOrDefault()) is { } theirs ? Wording.Update(_client, $"--network-add {NameOf(theirs)}")
             : _networks.Count > 0 ? Wording.Update(name, $"--network-add {NameOf(_networks[0])}")
             : "`swarm network create -d overlay NAME`, then `swarm service update --network-add NAME` for both";
-        return new(name, $"shares no network with {_client}", match is null && !Same(name, _name) ? $"{cure}, and ask for {name}" : cure) { Lines = [On(_client, _networks), On(name, its)] };
+        return new(name,
+            $"shares no network with {_client}", match is null && !Same(name, _name) ? $"{remedy}, and ask for {name}" : remedy) { Lines = [On(_client, _networks), On(name, its)] };
 
-        static string On(string who, List<Network> networks) => $"{who} is on {(networks.Count > 0 ? Wording.List(networks.Select(NameOf), 10) : "no network with names")}";
+        static string On(string who, List<Network> networks) => $"{who} is on {(networks.Count > 0 ? Wording.List(networks.Select(NameOf), 10) : "no network with service discovery")}";
     }
 
     private Explanation Unknown()
@@ -97,10 +100,12 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
         var near = Suggestion.For(_name, _networks.SelectMany(network => view.ServiceNames.On(network.Id).Keys).Concat(view.Services.All.Select(NameOf))).Trim();
         var servers = from.Spec.Task.Container?.DnsConfig?.Nameservers is { Count: > 0 } own ? Wording.List(own) : "the name servers of the task's node";
         var isOutside = _name.Contains('.', StringComparison.Ordinal) && !_name.StartsWith(Tasks, StringComparison.OrdinalIgnoreCase) && near.Length == 0;
-        var cure = near.Length > 0 ? near : "check the spelling against `swarm service ls`";
+        var remedy = near.Length > 0 ? near : "check the spelling against `swarm service ls`";
         var reason = _networks.Count > 0 && _networks.TrueForAll(network => network.Spec.Internal) && !NetworkRules.HasIngressPort(from.Spec)
-            ? new Reason(asked, $"no service has this name, and nobody outside is asked: {_client} is on internal networks only", isOutside ? "add a network that is not --internal" : cure)
-            : new Reason(asked, $"no service has this name, so the question goes to {servers}", isOutside ? "" : cure) { IsNote = isOutside };
+            ? new Reason(asked,
+                $"no service has this name, and the query is not forwarded: {_client} is on internal networks only", isOutside ? "add a network that is not --internal" : remedy)
+            : new Reason(asked,
+                $"no service has this name, so the query is forwarded to {servers}", isOutside ? "" : remedy) { IsNote = isOutside };
         var attachable = _networks.Where(network => network.Spec.Attachable).Select(NameOf).ToList();
         return Page(
             "is not the name of a service",

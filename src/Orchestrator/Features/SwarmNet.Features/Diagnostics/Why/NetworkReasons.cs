@@ -51,12 +51,13 @@ internal sealed class NetworkReasons(StoreView view)
 
         if (network.Spec.DriverConfig?.Options.GetValueOrDefault(NetworkSegments.VxlanIdList) is { } ids)
         {
-            return new(name, $"has not got the VXLAN ids {ids}, which another network may have", $"create it again without {NetworkSegments.VxlanIdList}");
+            return new(name, $"did not get the VXLAN IDs {ids}, which another network may be using",
+                $"create it again without {NetworkSegments.VxlanIdList}");
         }
 
         var pools = string.Join(", ", (view.Cluster?.DefaultAddressPool ?? []).DefaultIfEmpty(DefaultPools.Usual));
         return wanted.Exists(subnet => !subnet.IsIPv6()) ? new(name, "the leader has not allocated it yet", "ask again")
-            : new(name, $"got no subnet: the address pool {pools} is used up", AddressShortage.PoolCure(view));
+            : new(name, $"got no subnet: the address pool {pools} is used up", AddressShortage.PoolRemedy(view));
     }
 
     private static List<IPNetwork> Prefixes(IPAMOptions? ipam) => [.. (ipam?.Configs ?? []).Where(config => config.Subnet.Length > 0).Select(config => IPNetwork.Parse(config.Subnet))];
@@ -71,7 +72,7 @@ internal sealed class NetworkReasons(StoreView view)
     private IEnumerable<Holder> AllHolders() =>
     [
         .. view.Tasks.All.Where(task => !task.IsDead()).SelectMany(task => task.Networks.Select(end => new Holder(end.Network.Id, NameOf(task), end.Addresses, task.IsRunnable()))),
-        .. view.Services.All.SelectMany(service => (service.Endpoint?.VirtualIps ?? []).GroupBy(vip => vip.NetworkId, vip => vip.Addr)).Select(vips => new Holder(vips.Key, "virtual addresses", vips)),
+        .. view.Services.All.SelectMany(service => (service.Endpoint?.VirtualIps ?? []).GroupBy(vip => vip.NetworkId, vip => vip.Addr)).Select(vips => new Holder(vips.Key, "VIPs", vips)),
         .. view.Nodes.All.SelectMany(node => node.Attachments).Select(end => new Holder(end.Network.Id, "nodes", end.Addresses)),
     ];
 

@@ -25,13 +25,14 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
                 name,
                 $"its certificate expired {Wording.Span(now - expiry)} ago ({expiry:u}), so managers refuse its connections",
                 CertificateGrace.Covers(view.Cluster?.Spec, expiry, now)
-                    ? $"start its daemon before {expiry + CertificateGrace.Of(view.Cluster?.Spec):u}, and it renews by itself; a stock engine has to join again"
+                    ? $"start its daemon before {expiry + CertificateGrace.Of(view.Cluster?.Spec):u}, and the certificate is renewed automatically; a Docker Engine has to join again"
                     : $"check the clocks; if they are right, run {demote}`swarm node rm --force {node.Id}` here, then `swarm leave --force` and `swarm join` there");
         }
 
         if (status.State != NodeState.Ready && RotationProgress.Of(view.Cluster)?.HasMoved(node) == false)
         {
-            yield return new(name, "the rotation of the root certificate waits for it", $"bring it back, or `swarm node rm {node.Id}`");
+            yield return new(name, "the rotation of the root certificate is waiting for this node",
+                $"bring it back, or `swarm node rm {node.Id}`");
         }
 
         if (status.State == NodeState.Down)
@@ -73,13 +74,13 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
     {
         if (node.Outages is not [.., { UpAt: null } outage])
         {
-            return new(name, $"is down: {node.Status.Message}", Read(new NodeOutage(), node).Cure);
+            return new(name, $"is down: {node.Status.Message}", Read(new NodeOutage(), node).Remedy);
         }
 
-        var (since, (text, cure)) = (outage.DownAt.ToDateTimeOffset(), Read(outage, node));
+        var (since, (text, remedy)) = (outage.DownAt.ToDateTimeOffset(), Read(outage, node));
         var others = view.Nodes.All.Where(other => other.Id != node.Id && outage.Evidence is not (Evidence.Left or Evidence.ShutDown)
             && other.Outages.Any(its => its.Evidence is not (Evidence.Left or Evidence.ShutDown) && (its.DownAt.ToDateTimeOffset() - since).Duration() <= s_together)).ToList();
-        return new(name, $"down for {Wording.Span(now - since)}: {text}", cure)
+        return new(name, $"down for {Wording.Span(now - since)}: {text}", remedy)
         {
             Lines = others.Count == 0 ? [] : [$"{Wording.List(others.Select(Wording.Name))} went down at the same time: look at what they share, and at the leader's network"],
         };
@@ -99,18 +100,23 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
         };
     }
 
-    private static (string Text, string Cure) Read(NodeOutage outage, Node node)
+    private static (string Text, string Remedy) Read(NodeOutage outage, Node node)
     {
         var (silence, host) = (outage.AfterElection ? "it did not report to the new leader" : "its heartbeats stopped", node.Status?.Addr is { Length: > 0 } address ? address : "its host");
         return outage.Evidence switch
         {
             Evidence.Left => ("it left the swarm", $"`swarm node rm {node.Id}`"),
-            Evidence.ShutDown => ("its host was shut down in order", $"start {host} again"),
-            Evidence.GossipAlive => ($"{silence}, but its daemon still gossiped", $"check that {host} reaches the managers' port (2377/tcp), and its clock"),
-            Evidence.HostAnswers => ($"{silence} and the gossip lost it, but its host still answered", $"its daemon has stopped or hangs: restart it on {host}"),
-            Evidence.HostSilent => ($"{silence}, the gossip lost it, and its host answered no probe while others did", $"check the power and the network of {host}"),
-            Evidence.GossipLost => ($"{silence} and the gossip lost it too", $"check that {host} is up and connected, and that its daemon runs"),
-            _ => ($"{silence}, and it had left the gossip or was not in it", $"start the daemon on {host}; if it runs, check that it reaches the managers' port (2377/tcp)"),
+            Evidence.ShutDown => ("its host was shut down gracefully", $"start {host} again"),
+            Evidence.GossipAlive => ($"{silence}, but its daemon still took part in gossip",
+                $"check that {host} reaches the managers' port (2377/tcp), and its clock"),
+            Evidence.HostAnswers => ($"{silence} and gossip lost contact with it, but its host still answered",
+                $"its daemon has stopped or hangs: restart it on {host}"),
+            Evidence.HostSilent => ($"{silence}, gossip lost contact with it, and its host answered no probe while others did",
+                $"check the power and the network of {host}"),
+            Evidence.GossipLost => ($"{silence} and gossip lost contact with it too",
+                $"check that {host} is up and connected, and that its daemon runs"),
+            _ => ($"{silence}, and it was not a gossip member at that time",
+                $"start the daemon on {host}; if it runs, check that it reaches the managers' port (2377/tcp)"),
         };
     }
 

@@ -6,8 +6,8 @@ namespace SwarmNet.Features.Diagnostics.Why;
 /// <summary>Why a <see cref="Filter"/> refused a node, with the figures.</summary>
 /// <param name="Need">What the task needs; the same for all nodes that the rule refuses.</param>
 /// <param name="Fact">What this node has instead.</param>
-/// <param name="Cure">What would help.</param>
-internal sealed record NodeRefusal(string Need, string Fact, string Cure)
+/// <param name="Remedy">What would help.</param>
+internal sealed record NodeRefusal(string Need, string Fact, string Remedy)
 {
     public static IEnumerable<NodeRefusal> Of(Filter filter, SwarmTask task, NodeInfo node) => filter.Kind switch
     {
@@ -37,7 +37,7 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
         : [new("a node that is ready", Wording.Of(node.Node.Status?.State ?? default), "see `swarm why NODE`")];
 
     private static IEnumerable<NodeRefusal> Overlay(NodeInfo node) =>
-        [new("a node that carries overlay traffic", node.Node.Admission.Fault is { Length: > 0 } fault ? fault : "its check is under way", "see `swarm doctor`")];
+        [new("a node that carries overlay traffic", node.Node.Admission.Fault is { Length: > 0 } fault ? fault : "its overlay network check is still running", "see `swarm doctor`")];
 
     private static IEnumerable<NodeRefusal> Resources(SwarmTask task, NodeInfo node)
     {
@@ -83,8 +83,8 @@ internal sealed record NodeRefusal(string Need, string Fact, string Cure)
             }
             else if (!parsed[0].Matches(node.Node))
             {
-                var cure = parsed[0] is { IsEqual: true, NodeLabel: { } label } ? $"label a node (`swarm node update --label-add '{label}={parsed[0].Value}' NODE`), or {drop}" : drop;
-                yield return new(text, actual.Length > 0 ? $"is \"{actual}\"" : "not set", cure);
+                var remedy = parsed[0] is { IsEqual: true, NodeLabel: { } label } ? $"label a node (`swarm node update --label-add '{label}={parsed[0].Value}' NODE`), or {drop}" : drop;
+                yield return new(text, actual.Length > 0 ? $"is \"{actual}\"" : "not set", remedy);
             }
         }
     }

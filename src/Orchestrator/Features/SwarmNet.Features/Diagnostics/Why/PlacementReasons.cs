@@ -21,9 +21,10 @@ internal sealed class PlacementReasons(StoreView view)
 
         return [.. infos.SelectMany(node => filters.Refusing(node).SelectMany(filter => NodeRefusal.Of(filter, task, node)).Distinct()
                 .Select(refusal => (Node: Wording.Name(node.Node), Refusal: refusal)))
-            .GroupBy(refused => (refused.Refusal.Need, refused.Refusal.Cure))
+            .GroupBy(refused => (refused.Refusal.Need, refused.Refusal.Remedy))
             .OrderByDescending(rule => rule.Count())
-            .Select(rule => new Reason(subject, $"needs {rule.Key.Need}, which rules out {rule.Count()} of {Wording.Count(view.Nodes.Count, "node")}", rule.Key.Cure)
+            .Select(rule => new Reason(subject,
+                $"needs {rule.Key.Need}, which rules out {rule.Count()} of {Wording.Count(view.Nodes.Count, "node")}", rule.Key.Remedy)
             {
                 Lines = Lines([.. rule.GroupBy(refused => refused.Refusal.Fact, refused => refused.Node).OrderByDescending(fact => fact.Count()).ThenBy(fact => fact.Key, StringComparer.Ordinal)]),
             })];

@@ -31,7 +31,7 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
             var sample = new SwarmTask { ServiceAnnotations = service.Spec.Annotations, Spec = new() { Placement = new() { Constraints = { service.Spec.Task.Placement?.Constraints ?? [] } } } };
             var served = newest.Select(task => task.NodeId).ToHashSet();
             reasons.AddRange(placement.Of(name, sample, view.Nodes.All.Where(node => !served.Contains(node.Id)))
-                .Select(reason => served.Count > 0 ? reason with { IsNote = true, Cure = "" } : reason));
+                .Select(reason => served.Count > 0 ? reason with { IsNote = true, Remedy = "" } : reason));
         }
 
         var summary = service.JobStatus is null ? $"{counts.Running}/{counts.Desired} running"

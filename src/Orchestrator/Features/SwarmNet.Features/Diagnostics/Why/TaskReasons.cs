@@ -11,7 +11,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
     private static readonly TimeSpan s_recovered = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan s_forgotten = TimeSpan.FromDays(1);
 
-    /// <summary>For tasks of one service. <paramref name="told"/>: a failure whose evidence and cure are on the page already.</summary>
+    /// <summary>For tasks of one service. <paramref name="told"/>: a failure whose evidence and remedy are on the page already.</summary>
     public IEnumerable<Reason> Of(IReadOnlyList<SwarmTask> tasks, TaskFailure? told = null)
     {
         var open = tasks.Where(task => !task.IsFinished() && task.DesiredState <= TaskState.Complete).ToList();
@@ -56,11 +56,12 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         var (task, subject, error) = (tasks[0], Subject(tasks), tasks[0].Status.Err);
         if (task.Status.State == TaskState.New)
         {
-            // A cure may follow, which the network's own reason has too.
+            // A remedy may follow, which the network's own reason has too.
             var lack = error.Split(": ")[0];
             var causes = view.Networks.All.Where(network => $"{lack} ".Contains($"network {network.Spec.Annotations.Name} ", StringComparison.Ordinal))
                 .SelectMany(networks.Of).Where(reason => !reason.IsNote).ToList();
-            return causes.Count > 0 ? [new(subject, lack), .. causes] : [new(subject, error, "free what it asks for, or choose another port, address or network")];
+            return causes.Count > 0 ? [new(subject, lack), .. causes] : [new(subject, error,
+                "free the resource that it asks for, or choose another port, address or network")];
         }
 
         if (ServiceDependency.FromReason(error) is { } awaited)
@@ -70,7 +71,8 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         }
 
         var nodes = task.NodeId.Length == 0 ? view.Nodes.All : tasks.Select(bound => view.Nodes.Get(bound.NodeId)).OfType<Node>();
-        return placement.Of(subject, task, nodes) is { Count: > 0 } refusals ? refusals : [new(subject, error, "ask again: no rule is in its way any more")];
+        return placement.Of(subject, task, nodes) is { Count: > 0 } refusals ? refusals : [new(subject, error,
+            "run this command again: no placement rule blocks the task any more")];
     }
 
     /// <summary>The task's own end, or that of the one that it replaces.</summary>
@@ -122,7 +124,8 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         return task.Status switch
         {
             _ when !IsHeard(task) => new(Subject(tasks), $"was {Wording.Of(task.Status.State)} when {node} last reported", $"see `swarm why {node}`"),
-            { Details.Obstacle: { Length: > 0 } obstacle } => new(Subject(tasks), $"{node} has been retrying for {Wording.Span(age)}: {obstacle}", $"fix that on {node}; the task then goes on"),
+            { Details.Obstacle: { Length: > 0 } obstacle } => new(Subject(tasks),
+                $"{node} has been retrying for {Wording.Span(age)}: {obstacle}", $"fix that on {node}, and the task continues"),
             { State: TaskState.Running } => null,
             { State: TaskState.Ready } when task.DesiredState == TaskState.Ready => new(
                 Subject(tasks),
@@ -133,8 +136,9 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             _ => Step("has yet to take the next step", $"check the daemon and the free disk space on {node}"),
         };
 
-        Reason Step(string what, string cure) =>
-            new(Subject(tasks), $"{Wording.Of(task.Status.State)} for {Wording.Span(age)}: {node} {what}", age < s_slow ? "" : cure) { IsNote = age < s_slow };
+        Reason Step(string what, string remedy) =>
+            new(Subject(tasks),
+                $"{Wording.Of(task.Status.State)} for {Wording.Span(age)}: {node} {what}", age < s_slow ? "" : remedy) { IsNote = age < s_slow };
     }
 
     private bool IsHeard(SwarmTask task) => view.Nodes.Get(task.NodeId)?.Status?.State == NodeState.Ready;
