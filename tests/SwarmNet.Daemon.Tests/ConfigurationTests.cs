@@ -75,6 +75,7 @@ public sealed class ConfigurationTests
     [TestCase("""{"hosts": "tcp://127.0.0.1:1"}""", "\"hosts\" in * takes a list")]
     [TestCase("""{"hostname": "a", "hostname": "b"}""", "names a setting twice")]
     [TestCase("""{"live-restore": false}""", "\"live-restore\" in *: containers always go on while the daemon is stopped")]
+    [TestCase("""{"image-gc": "80,85"}""", "it is off, or a high and a low percentage")]
     [TestCase("""{"log-driver": "splunk"}""", "no log driver named \"splunk\"")]
     [TestCase("""{"log-opts": {"frob": "1"}}""", "unknown log opt 'frob' for json-file log driver")]
     [TestCase("""{"balancer": "lvs"}""", "it is auto, bpf, nftables or ipvs, not \"lvs\"")]

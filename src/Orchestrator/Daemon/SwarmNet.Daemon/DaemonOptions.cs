@@ -36,6 +36,9 @@ public sealed record DaemonOptions
     /// <summary>Whether metrics have the bytes of each published port, for which every packet pays.</summary>
     public bool CountsPortBytes { get; init; }
 
+    /// <summary>The disk usage in percent above which unused images are removed, and down to which; 100 for never.</summary>
+    public (int High, int Low) ImageGc { get; init; } = (85, 80);
+
     /// <summary>Logs more.</summary>
     public bool IsDebug { get; init; }
 

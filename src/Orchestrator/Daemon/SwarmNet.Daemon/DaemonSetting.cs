@@ -44,6 +44,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Text("hostname", "string", "Name of this host in the swarm (default: the machine's)", (o, v) => o with { Hostname = v }),
         List("hosts", "list", "Additional API address: unix:///PATH or tcp://ADDRESS:PORT", (o, v) => o with { Hosts = [.. o.Hosts, ApiAddress.Parse(v)] })
             with { Flag = "host", Shorthand = "H" },
+        Text("image-gc", "string", "Remove unused pulled images above HIGH percent of disk usage, down to LOW: HIGH,LOW or off (default 85,80)",
+            (o, v) => o with { ImageGc = Marks(v) }),
         List("insecure-registries", "list", "Registries without TLS or with an untrusted certificate: HOST[:PORT] or 10.0.0.0/8", (o, v) => o with { Registries = o.Registries.WithInsecure(v) })
             with { Flag = "insecure-registry", IsReloadable = true },
         List("labels", "list", "Labels of this engine, for constraints on engine.labels.NAME", (o, v) => o with { Labels = With(o.Labels, v) }) with { Flag = "label", IsReloadable = true },
@@ -102,6 +104,12 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         "auto" => DockerSocket.HasOtherEngine(DockerSocket.DefaultPath) ? EngineKind.Docker : EngineKind.Own,
         _ => throw new FormatException($"it is own, docker or auto, not \"{name}\""),
     };
+
+    private static (int High, int Low) Marks(string text) => text == "off" ? (100, 100)
+        : text.Split(',', StringSplitOptions.TrimEntries) is [var first, var second]
+            && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var high)
+            && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var low) && low < high && high < 100 ? (high, low)
+        : throw new FormatException($"it is off, or a high and a low percentage such as 85,80, not \"{text}\"");
 
     private static IPEndPoint EndPoint(string text) =>
         ApiAddress.ParseEndPoint(text) is { Port: > 0 } endPoint ? endPoint : throw new FormatException($"it takes an address and a port, such as 127.0.0.1:9323, not \"{text}\"");

@@ -17,6 +17,8 @@ internal sealed class OwnHostEngine : HostEngine
     private readonly ImageStore _images;
     private readonly ImagePuller _puller;
     private readonly ContainerEngine _containers;
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _collecting = Task.CompletedTask;
 
     private OwnHostEngine(HostEdge edge, ImageStore images, ImagePuller puller, ContainerNetworks networks, ContainerEngine containers)
         : base(edge, networks) => (_images, _puller, _containers) = (images, puller, containers);
@@ -52,7 +54,14 @@ internal sealed class OwnHostEngine : HostEngine
             };
             Format1Migration.Run(engine, images, loggers.CreateLogger(typeof(Format1Migration)));
             var containers = new ContainerEngine(engine, images, puller, networks, logger: loggers.CreateLogger<ContainerEngine>());
-            return new OwnHostEngine(edge, images, puller, networks, containers);
+            var collector = new ImageCollector(images, containers.List, "com.docker.swarm.service.id", loggers.CreateLogger<ImageCollector>())
+            {
+                HighPercent = options.ImageGc.High,
+                LowPercent = options.ImageGc.Low,
+            };
+            var opened = new OwnHostEngine(edge, images, puller, networks, containers);
+            opened._collecting = collector.RunAsync(opened._stopping.Token);
+            return opened;
         }
         catch
         {
@@ -73,6 +82,9 @@ internal sealed class OwnHostEngine : HostEngine
 
     public override async ValueTask DisposeAsync()
     {
+        await _stopping.CancelAsync();
+        await _collecting;
+        _stopping.Dispose();
         await _containers.DisposeAsync();
         await base.DisposeAsync();
         _images.Dispose();

@@ -78,7 +78,13 @@ internal sealed partial class ImageCatalog
         DurableFile.Replace(ConfigPath(id), configJson, DurableFile.Public);
         try
         {
-            var record = Record(id, configJson, new RepositoryEntry { RepoTags = old?.RepoTags ?? [], RepoDigests = [.. digests], Parent = old?.Parent ?? parent });
+            var record = Record(id, configJson, new RepositoryEntry
+            {
+                RepoTags = old?.RepoTags ?? [],
+                RepoDigests = [.. digests],
+                Parent = old?.Parent ?? parent,
+                CanBePulled = repoDigest is not null && old?.CanBePulled != false,
+            });
             Save(names.Aggregate(_images.SetItem(id, record), (images, name) => WithName(images, id, name)));
             return _images[id];
         }
@@ -89,7 +95,8 @@ internal sealed partial class ImageCatalog
         }
     }
 
-    public void Tag(string id, ImageReference name) => Save(WithName(_images, id, name));
+    public void Tag(string id, ImageReference name) =>
+        Save(WithName(_images.SetItem(id, _images[id] with { CanBePulled = false }), id, name));
 
     public void Update(ImageRecord image) => Save(_images.SetItem(image.Id, image));
 
@@ -179,6 +186,7 @@ internal sealed partial class ImageCatalog
         {
             LayerBytes = sizes,
             Parent = names.Parent ?? "",
+            CanBePulled = names.CanBePulled,
             MountedLayers = Layers.Stack(config.RootFs.DiffIds),
         };
     }
@@ -187,7 +195,13 @@ internal sealed partial class ImageCatalog
     {
         var file = new RepositoryFile
         {
-            Images = images.ToDictionary(i => i.Key, i => new RepositoryEntry { RepoTags = i.Value.RepoTags, RepoDigests = i.Value.RepoDigests, Parent = i.Value.Parent }),
+            Images = images.ToDictionary(i => i.Key, i => new RepositoryEntry
+            {
+                RepoTags = i.Value.RepoTags,
+                RepoDigests = i.Value.RepoDigests,
+                Parent = i.Value.Parent,
+                CanBePulled = i.Value.CanBePulled,
+            }),
         };
         DurableFile.Replace(RepositoryPath, JsonSerializer.SerializeToUtf8Bytes(file, ImageJson.Default.RepositoryFile), DurableFile.Public);
         _images = images;

@@ -109,4 +109,7 @@ internal sealed record RepositoryEntry
 
     /// <summary>See <see cref="ImageRecord.Parent"/>; null in files of earlier versions.</summary>
     public string? Parent { get; init; }
+
+    /// <summary>See <see cref="ImageRecord.CanBePulled"/>; false in files of earlier versions.</summary>
+    public bool CanBePulled { get; init; }
 }

@@ -21,6 +21,9 @@ public sealed record ImageRecord(
     /// <summary>The image of the container that it was made from; empty when it was made elsewhere.</summary>
     public string Parent { get; init; } = "";
 
+    /// <summary>The image and all its tags came from registries. It was never loaded, imported, committed or tagged here.</summary>
+    internal bool CanBePulled { get; init; }
+
     /// <summary>See <see cref="LayerStore.Stack"/>.</summary>
     internal IReadOnlyList<string> MountedLayers { get; init; } = [];
 }

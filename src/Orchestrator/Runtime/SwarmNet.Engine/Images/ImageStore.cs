@@ -29,6 +29,8 @@ public sealed class ImageStore : IImageStore, IDisposable
     /// <summary>An image came, went or changed its names. Handlers must not block.</summary>
     public event Action<ImageEvent>? Happened;
 
+    internal string Folder => _catalog.Folder;
+
     internal LayerStore Layers => _catalog.Layers;
 
     internal ManifestStore Manifests => _catalog.Manifests;

@@ -1,0 +1,98 @@
+using System.Text;
+using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Images;
+
+namespace SwarmNet.Engine.Tests.Images;
+
+[FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
+public sealed class ImageCollectorTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly List<ContainerRecord> _containers = [];
+    private ImageStore _store;
+    private ImageCollector _collector;
+    private DateTimeOffset _now = DateTimeOffset.UnixEpoch;
+    private int _otherPercent;
+
+    public ImageCollectorTests() => (_store, _collector) = Open();
+
+    private IEnumerable<string> Names => _store.List().SelectMany(image => image.RepoTags).Select(tag => tag.Split(':')[0]);
+
+    public void Dispose()
+    {
+        _store.Dispose();
+        _folder.Dispose();
+    }
+
+    [Test]
+    public async Task Above_the_high_mark_the_least_recently_used_images_go_down_to_the_low_mark()
+    {
+        foreach (var name in new[] { "used-lately", "old", "older", "new" })
+        {
+            await PullAsync(name);
+            await CollectAsync(0);
+        }
+
+        Run("used-lately", null);
+        await CollectAsync(73);
+        Assert.That(Names.Count(), Is.EqualTo(4), "at 85 %");
+
+        _containers.Clear();
+        await CollectAsync(74);
+        Assert.That(Names, Is.EquivalentTo(new[] { "used-lately", "new" }));
+    }
+
+    [Test]
+    public async Task What_cannot_be_pulled_again_or_is_needed_stays()
+    {
+        await _store.ImportAsync(new MemoryStream(), "imported", "1", [], null, default);
+        await _store.AddDigestAsync(_store.Inspect("imported:1").Id, $"imported@{ImageStore.Digest([])}", [], default);
+        foreach (var name in new[] { "retagged", "first", "second", "third" })
+        {
+            await PullAsync(name);
+        }
+
+        await _store.TagAsync("retagged:1", "mine:1", default);
+        foreach (var name in new[] { "first", "second", "third" })
+        {
+            _containers.Clear();
+            Run(name, "web");
+            await CollectAsync(0);
+        }
+
+        _store.Dispose();
+        (_store, _collector) = Open();
+        await CollectAsync(0);
+        await PullAsync("fresh");
+        await CollectAsync(100);
+        Assert.That(Names, Is.EquivalentTo(new[] { "imported", "retagged", "mine", "second", "third", "fresh" }));
+    }
+
+    // Each image takes 3 % of the disk.
+    private (ImageStore, ImageCollector) Open()
+    {
+        var store = new ImageStore(_folder.Path);
+        return (store, new ImageCollector(store, () => _containers, "service") { UsedPercent = _ => _otherPercent + (3 * store.List().Count) });
+    }
+
+    private Task CollectAsync(int otherPercent)
+    {
+        _otherPercent = otherPercent;
+        return _collector.CollectAsync(_now += TimeSpan.FromHours(1), default);
+    }
+
+    private Task<ImageRecord?> PullAsync(string name)
+    {
+        var config = Encoding.UTF8.GetBytes($$"""{"rootfs":{"diff_ids":[]},"author":"{{name}}"}""");
+        return _store.AddPulledAsync(config, new ImageReference(name, "1", null), [config], default);
+    }
+
+    private void Run(string image, string? service) => _containers.Add(new ContainerRecord
+    {
+        Id = image,
+        Config = new ContainerConfig { Spec = new() },
+        ImageId = _store.Inspect(image + ":1").Id,
+        State = ContainerState.Running,
+        Labels = service is null ? new Dictionary<string, string>() : new() { ["service"] = service },
+    });
+}
