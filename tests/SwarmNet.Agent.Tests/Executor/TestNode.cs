@@ -69,7 +69,7 @@ internal sealed class TestNode : IAsyncDisposable
             });
             foreach (var name in new[] { "sh", "cat", "echo", "sleep", "id", "hostname", "env", "ls", "dd", "kill", "stat", "touch", "test", "mount", "true", "false", "tail", "seq", "mkdir", "ln", "tr" })
             {
-                writer.WriteEntry(new PaxTarEntry(TarEntryType.HardLink, "bin/" + name) { LinkName = "bin/busybox" });
+                writer.WriteEntry(new PaxTarEntry(TarEntryType.HardLink, "bin/" + name) { LinkName = "bin/busybox", Mode = (UnixFileMode)0x1ED });
             }
 
             Text(writer, "etc/passwd", "root:x:0:0:root:/root:/bin/sh\nweb:x:33:34:web:/var/www:/bin/sh\n");
