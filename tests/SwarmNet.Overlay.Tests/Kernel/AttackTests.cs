@@ -64,6 +64,7 @@ public sealed class AttackTests
         using (var guard = TunnelGuard.Open(_net["host1"], 4789, AddressFamily.InterNetwork))
         {
             guard.Protect(4097);
+            await Task.Delay(TestHost.FastPathLease * 2 ?? TimeSpan.Zero); // who was heard a moment ago has a lease
             Assert.That(await Hears("10.99.0.50"), Is.False);
             Assert.That(guard.SetPeers(4097, [IPAddress.Parse("10.99.0.2")]), Is.EqualTo(1));
             Assert.That(guard.SetPeers(4097, [IPAddress.Parse("10.99.0.2")]), Is.Zero);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Linux;
+using SwarmNet.Overlay.Acceleration;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Networks;
@@ -44,7 +45,15 @@ internal sealed class TestHost : IDisposable
             LocalSources = [Gateway.Subnet],
             IsolatesIngress = isolated,
         });
+        if (FastPathLease is { } lease)
+        {
+            UseFastPath(lease);
+        }
     }
+
+    /// <summary>Null unless all hosts are to use the fast path.</summary>
+    public static TimeSpan? FastPathLease =>
+        Environment.GetEnvironmentVariable("SWARMNET_FAST_PATH") == "1" ? TimeSpan.FromMilliseconds(100) : null;
 
     public int Number { get; }
 
@@ -64,6 +73,16 @@ internal sealed class TestHost : IDisposable
 
     public RoutingMesh Mesh { get; }
 
+    public FastPath? FastPath { get; private set; }
+
+    public void UseFastPath(TimeSpan lease)
+    {
+        FastPath?.Dispose();
+        FastPath = FastPath.Open(new FastPathOptions { HostNamespace = Namespace, LocalVtep = IPAddress.Parse(Ip), Lease = lease });
+        Demo.UseFastPath(FastPath);
+        Ingress.UseFastPath(FastPath);
+    }
+
     /// <summary>A task: 10.0.1.T on demo (eth0), 10.0.0.T on ingress (eth1), the gateway (eth2).</summary>
     public NetworkNamespace AddTask(string name, int number)
     {
@@ -77,6 +96,8 @@ internal sealed class TestHost : IDisposable
         IPAddress address = IPAddress.Parse(ingressIp ?? $"10.0.0.{number}");
         Demo.AttachEndpoint(task, "eth0", IPAddress.Parse($"10.0.1.{number}"));
         Ingress.AttachEndpoint(task, "eth1", address);
+        Demo.DeclareNoForwarding(IPAddress.Parse($"10.0.1.{number}"));
+        Ingress.DeclareNoForwarding(address);
         Gateway.Attach(task, "eth2");
         _returnPaths.Add(ReturnPath.Open(new ReturnPathOptions
         {
@@ -100,6 +121,7 @@ internal sealed class TestHost : IDisposable
         Gateway.Dispose();
         Ingress.Dispose();
         Demo.Dispose();
+        FastPath?.Dispose();
     }
 
     public void Delete()

@@ -42,8 +42,23 @@ public enum BpfHelper
     /// <summary>(skb, offset, to*, length) → 0 or −errno.</summary>
     SkbLoadBytes = 26,
 
+    /// <summary>(skb, PACKET_*) → 0 or −errno.</summary>
+    SkbChangeType = 32,
+
+    /// <summary>(skb) → the hash of the packet's flow.</summary>
+    GetHashRecalc = 34,
+
     /// <summary>(context) → the socket's number, never used again.</summary>
     GetSocketCookie = 46,
+
+    /// <summary>(skb, hash) → 0: replaces the hash of the packet's flow.</summary>
+    SetHash = 48,
+
+    /// <summary>(skb, bytes to add or remove, BPF_ADJ_ROOM_*, flags) → 0 or −errno.</summary>
+    SkbAdjustRoom = 50,
+
+    /// <summary>(skb, index, state*, length, flags) → 0, or −errno when IPsec has not decrypted the packet.</summary>
+    SkbGetXfrmState = 66,
 
     /// <summary>(map, socket, first value* or 0, 1 = create) → value*, or 0.</summary>
     SkStorageGet = 107,
@@ -56,6 +71,15 @@ public enum BpfHelper
 
     /// <summary>(ring buffer, data*, length, flags) → 0 or −errno.</summary>
     RingbufOutput = 130,
+
+    /// <summary>(skb, BPF_CSUM_LEVEL_*) → 0, the number of verified checksums less one, or −errno.</summary>
+    CsumLevel = 135,
+
+    /// <summary>(index of a veth, flags) → what the program should return for the other end to receive the packet.</summary>
+    RedirectPeer = 155,
+
+    /// <summary>() → CLOCK_MONOTONIC_COARSE, nanoseconds.</summary>
+    KtimeGetCoarseNs = 160,
 
     /// <summary>(−errno): what a refused system call fails with in place of EPERM.</summary>
     SetRetval = 187,

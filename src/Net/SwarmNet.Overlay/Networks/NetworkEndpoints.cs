@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Acceleration;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Networks;
@@ -8,7 +9,8 @@ namespace SwarmNet.Overlay.Networks;
 /// <summary>
 /// The endpoints of an <see cref="OverlayNetwork"/> on this host: their interfaces, what each may say of itself, and that their addresses are no peer's. Not thread-safe; its owner locks.
 /// </summary>
-internal sealed class NetworkEndpoints(OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links, NetworkPeers peers) : IDisposable
+internal sealed class NetworkEndpoints(
+    OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links, NetworkPeers peers, NetworkAcceleration acceleration) : IDisposable
 {
     private const string PortPrefix = "ep";
 
@@ -56,9 +58,11 @@ internal sealed class NetworkEndpoints(OverlayNetworkOptions options, NetworkNam
             _senders?.Set(pair.PortName, pair.Mac, pair.Address, pair.Address6);
             using Rtnetlink targetSide = Rtnetlink.Open(pair.Target);
             pair.Ensure(links, targetSide);
+            acceleration.Set(pair);
         }
         catch when (isNew)
         {
+            acceleration.Remove(pair.Address);
             Forget(pair.Address); // a peer of this address is entered again with the next change
             throw;
         }
@@ -66,6 +70,7 @@ internal sealed class NetworkEndpoints(OverlayNetworkOptions options, NetworkNam
 
     public void Detach(IPAddress address)
     {
+        acceleration.Remove(address);
         Forget(address);
         links.Execute(new RtnetlinkBatch().DeleteLink(PortOf(address), ignoreMissing: true));
         _senders?.Remove(PortOf(address));
@@ -81,6 +86,7 @@ internal sealed class NetworkEndpoints(OverlayNetworkOptions options, NetworkNam
         List<IPAddress> lost = [.. _endpoints.Keys.Where(address => !found.ContainsKey(address))];
         foreach (IPAddress address in lost)
         {
+            acceleration.Remove(address);
             Forget(address);
             _senders?.Remove(PortOf(address));
         }
@@ -100,6 +106,11 @@ internal sealed class NetworkEndpoints(OverlayNetworkOptions options, NetworkNam
         var repairs = new List<Repair>();
         using Rtnetlink targetSide = Rtnetlink.Open(pair.Target);
         pair.Ensure(links, targetSide, repairs);
+        if (!pair.IsInspection)
+        {
+            acceleration.Set(pair);
+        }
+
         StaleNeighbours.Drop(targetSide, pair.InterfaceName, peers.Resolve, pair.IsInspection, repairs);
         return repairs;
     }

@@ -23,6 +23,9 @@ internal sealed class NetworkPeers(OverlayNetworkOptions options, Rtnetlink link
     /// <summary>Whether the kernel has what the claims last settled on; else it is read.</summary>
     private bool _isInForce;
 
+    /// <summary>Called after the tunnel entry of a MAC address was replaced or removed.</summary>
+    public Action<MacAddress>? Moved { get; init; }
+
     /// <inheritdoc cref="OverlayNetwork.SetPeers"/>
     public int Set(IReadOnlyList<OverlayPeer> peers)
     {
@@ -143,6 +146,14 @@ internal sealed class NetworkPeers(OverlayNetworkOptions options, Rtnetlink link
         else
         {
             links.Execute(batch);
+        }
+
+        foreach (Difference<ForwardingEntry> change in changes)
+        {
+            if (change is { Entry.Kind: ForwardingKind.Tunnel, Observed: not null })
+            {
+                Moved?.Invoke(change.Entry.Mac);
+            }
         }
     }
 

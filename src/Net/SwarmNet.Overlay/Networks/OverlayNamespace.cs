@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Acceleration;
 
 namespace SwarmNet.Overlay.Networks;
 
@@ -41,7 +42,7 @@ internal static class OverlayNamespace
         if (links is not null)
         {
             RtnetlinkBatch batch = new RtnetlinkBatch().DeleteGroup(NetworkPlanner.EndpointGroup);
-            foreach (LinkEntry tunnel in links.GetLinks().Where(static link => link.Kind == "vxlan"))
+            foreach (LinkEntry tunnel in links.GetLinks().Where(static link => link.Kind == "vxlan" || link.Name == TransitLink.Name))
             {
                 batch.DeleteLink(tunnel.Name, ignoreMissing: true);
             }

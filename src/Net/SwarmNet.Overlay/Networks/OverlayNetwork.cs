@@ -2,6 +2,7 @@ using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Acceleration;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Networks;
@@ -25,15 +26,18 @@ public sealed class OverlayNetwork : IDisposable
     private readonly NetworkKernel _kernel;
     private readonly NetworkPeers _peers;
     private readonly NetworkEndpoints _endpoints;
+    private readonly NetworkAcceleration _acceleration;
 
     private OverlayNetwork(OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links)
     {
         (Options, Namespace, _links) = (options, ns, links);
         _kernel = new NetworkKernel(options, ns, links);
-        _peers = new NetworkPeers(options, links);
-        _endpoints = new NetworkEndpoints(options, ns, links, _peers);
+        _acceleration = new NetworkAcceleration(options, ns, links);
+        _peers = new NetworkPeers(options, links) { Moved = _acceleration.Forget };
+        _endpoints = new NetworkEndpoints(options, ns, links, _peers, _acceleration);
         try
         {
+            AcceleratedNetwork.RemovePrograms(links);
             Converge();
             _endpoints.Adopt();
         }
@@ -61,6 +65,18 @@ public sealed class OverlayNetwork : IDisposable
             lock (_lock)
             {
                 return [.. _endpoints.Addresses.OrderBy(static address => address.ToUInt32())];
+            }
+        }
+    }
+
+    /// <summary>What has taken the fast path; null while the network does not use one.</summary>
+    public FastPathCounts? FastPathCounts
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _acceleration.Counts;
             }
         }
     }
@@ -187,6 +203,33 @@ public sealed class OverlayNetwork : IDisposable
         }
     }
 
+    /// <summary>
+    /// Lets the first subnet's traffic take a fast path from now on, or with null the kernel's again; neither interrupts it. Endpoints that
+    /// an earlier process attached take part once they are attached again. Disposing this object ends it.
+    /// </summary>
+    /// <remarks>Never for an encrypted network: the fast path does not pass IPsec.</remarks>
+    /// <exception cref="ArgumentException">The network has no tunnel, or another tunnel end or port than the fast path.</exception>
+    /// <exception cref="OverlayException">The kernel refuses. Traffic takes its path, and <see cref="Repair"/> tries again.</exception>
+    public void UseFastPath(FastPath? path)
+    {
+        lock (_lock)
+        {
+            _acceleration.Use(path);
+        }
+    }
+
+    /// <summary>
+    /// Declares that an attached endpoint only has sockets, and routes no packet that it receives. The fast path decapsulates only for such
+    /// endpoints: a large buffer stays marked as a tunnel's, and could not be segmented on its way out again.
+    /// </summary>
+    public void DeclareNoForwarding(IPAddress address)
+    {
+        lock (_lock)
+        {
+            _acceleration.DeclareNoForwarding(address);
+        }
+    }
+
     /// <summary>Removes an endpoint's interface. One that is gone already (with its namespace) is no error.</summary>
     public void DetachEndpoint(IPAddress address)
     {
@@ -205,7 +248,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
-            return [.. Converge(), .. _endpoints.RepairGuard(inspectOnly: false)];
+            return [.. Converge(), .. _endpoints.RepairGuard(inspectOnly: false), .. _acceleration.Repair(inspectOnly: false)];
         }
     }
 
@@ -216,7 +259,7 @@ public sealed class OverlayNetwork : IDisposable
         {
             List<Repair> found = [.. Plan().Select(static change => change.Repair)];
             _peers.Apply(found, inspectOnly: true);
-            return [.. found, .. _endpoints.RepairGuard(inspectOnly: true)];
+            return [.. found, .. _endpoints.RepairGuard(inspectOnly: true), .. _acceleration.Repair(inspectOnly: true)];
         }
     }
 
@@ -257,6 +300,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            _acceleration.Dispose();
             OverlayNamespace.Delete(Options.NamespacePath, _links);
             Dispose();
         }
@@ -265,9 +309,31 @@ public sealed class OverlayNetwork : IDisposable
     /// <summary>Closes the descriptors; the network stays and works.</summary>
     public void Dispose()
     {
-        _endpoints.Dispose();
-        _links.Dispose();
-        Namespace.Dispose();
+        lock (_lock)
+        {
+            _acceleration.Dispose();
+            _endpoints.Dispose();
+            _links.Dispose();
+            Namespace.Dispose();
+        }
+    }
+
+    /// <summary>A network in a namespace without a pin, which ends with this object.</summary>
+    internal static OverlayNetwork OpenUnpinned(OverlayNetworkOptions options)
+    {
+        NetworkNamespace ns = NetworkNamespace.CreateUnpinned();
+        Rtnetlink? links = null;
+        try
+        {
+            links = Rtnetlink.Open(ns);
+            return new OverlayNetwork(options, ns, links);
+        }
+        catch
+        {
+            links?.Dispose();
+            ns.Dispose();
+            throw;
+        }
     }
 
     private void Attach(Func<VethPair> pair)

@@ -42,6 +42,9 @@ public interface ISwarmNode
     /// <summary>This node's part in the doctor's surveys; null outside a swarm.</summary>
     NodeProbes? Probes => null;
 
+    /// <summary>Whether this node's overlay networks use the fast path; null outside a swarm.</summary>
+    FastPathStatus? FastPath => null;
+
     /// <summary>What has failed in the check at this node's join and is not cured yet; empty for nothing.</summary>
     string Admission => "";
 

@@ -39,6 +39,9 @@ public sealed record DaemonOptions
     /// <summary>The disk usage in percent above which unused images are removed, and down to which; 100 for never.</summary>
     public (int High, int Low) ImageGc { get; init; } = (85, 80);
 
+    /// <inheritdoc cref="Agent.Network.NodeNetworkOptions.UsesFastPath"/>
+    public bool UsesFastPath { get; init; } = true;
+
     /// <summary>Logs more.</summary>
     public bool IsDebug { get; init; }
 

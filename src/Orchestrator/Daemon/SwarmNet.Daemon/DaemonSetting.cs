@@ -59,6 +59,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Switch("metrics-port-bytes", "Count the bytes of published ports, which slows small requests by about 3 %", (o, on) => o with { CountsPortBytes = on }),
         List("node-generic-resources", "list", "Generic resources of this node: GPU=UUID1 (named) or SSD=2 (a count)",
             (o, v) => o with { GenericResources = [.. o.GenericResources, Resource(v)] }) with { Flag = "node-generic-resource" },
+        Switch("overlay-fast-path", "Carry overlay traffic by BPF where the kernel can (default true)",
+            (o, on) => o with { UsesFastPath = on }),
         List("registry-mirrors", "list", "Mirrors of Docker Hub, which are tried first: https://HOST[:PORT]", (o, v) => o with { Registries = o.Registries.WithMirror(v) })
             with { Flag = "registry-mirror", IsReloadable = true },
         Text(

@@ -196,6 +196,7 @@ internal sealed class Membership : IAsyncDisposable
             AddressPools = HostEngine.PoolsOf(options),
             Balancer = options.Balancer,
             CountsPortBytes = options.CountsPortBytes,
+            UsesFastPath = options.UsesFastPath,
         },
         engine.Edge,
         loggers.CreateLogger<NodeNetwork>());

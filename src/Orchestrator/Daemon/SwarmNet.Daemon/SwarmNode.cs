@@ -60,6 +60,8 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
 
     public NodeProbes? Probes => _place.Member?.Probes;
 
+    public Agent.Network.FastPathStatus? FastPath => _place.Member?.Network.FastPath;
+
     public string Admission => AdmissionRules.Message(_place.Member?.Session.Node?.Admission);
 
     public AdmissionTrial? Trial

@@ -58,6 +58,11 @@ internal static class DoctorCommand
         }
 
         var counts = outcomes.Select(same => Count(same.Count(), same.Key == "repaired" ? "repair" : same.Key)).DefaultIfEmpty("all is as it should be");
+        if (report.Number("FastPathNodes") is > 0 and var fast && fast < report.Number("Nodes"))
+        {
+            invocation.Out.WriteLine($"The fast path is off on {Count(report.Number("Nodes") - fast, "node")}; 'swarm info' there says why.");
+        }
+
         invocation.Out.WriteLine($"{Count(report.Number("Nodes"), "node")} and {Count(report.Number("Pairs"), "pair")} examined: {string.Join(", ", counts)}");
         return exitCode;
     }

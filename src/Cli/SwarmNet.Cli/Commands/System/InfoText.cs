@@ -141,6 +141,11 @@ internal static class InfoText
         }
 
         line($"  Node Address: {swarm.Text("NodeAddr")}");
+        if (swarm.Text("FastPath") is { Length: > 0 } fastPath)
+        {
+            line($"  Overlay Fast Path: {fastPath}");
+        }
+
         var managers = swarm.Items("RemoteManagers").Select(item => item.Text("Addr")).Order(StringComparer.Ordinal).ToList();
         if (managers.Count > 0)
         {

@@ -60,7 +60,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
         var facts = HostFacts.Read(engine.Version, engine.StateFolder, subnets, question.HasEncrypted ? probes.TunnelAddress.AddressFamily : null);
         facts = facts.WithFirewall(question.Ports ?? [], probes.TunnelAddress);
         var empty = node.Manager is { } manager ? EmptyFiles.In(manager.Store.View).Take(UpgradeFindings.MaxFiles).ToList() : null;
-        await WriteAsync(request, facts with { EmptyFiles = empty }, DoctorJson.Default.HostFacts);
+        await WriteAsync(request, facts with { EmptyFiles = empty, FastPath = node.FastPath }, DoctorJson.Default.HostFacts);
     }
 
     private ApiRoute OfNode(string method, string pattern, Func<ApiRequest, NodeProbes, Task> handler) => new(method, pattern, async request =>

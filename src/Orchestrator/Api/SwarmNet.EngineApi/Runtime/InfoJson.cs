@@ -138,6 +138,7 @@ internal static class InfoJson
         }
 
         json.StringIfAny("Admission", node.Admission);
+        json.StringIfAny("FastPath", node.FastPath?.Text ?? "");
         var warnings = SwarmWarnings(node, cluster);
         if (warnings.Length > 0)
         {

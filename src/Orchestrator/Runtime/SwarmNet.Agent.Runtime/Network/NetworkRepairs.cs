@@ -15,6 +15,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
     private readonly TaskSandboxes _sandboxes;
     private readonly TaskBalancers _balancers;
     private readonly TunnelSecurity _security;
+    private readonly NodeFastPath _fastPath;
     private readonly HostEdge _edge;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -22,10 +23,11 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
 
     /// <summary>Starts the passes.</summary>
     public NetworkRepairs(
-        NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, TaskSandboxes sandboxes, TaskBalancers balancers, TunnelSecurity security, HostEdge edge,
-        TimeProvider time, ILogger logger)
+        NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, TaskSandboxes sandboxes, TaskBalancers balancers, TunnelSecurity security,
+        NodeFastPath fastPath, HostEdge edge, TimeProvider time, ILogger logger)
     {
         (_gate, _overlays, _sandboxes, _balancers, _security, _edge, _time, _logger) = (gate, overlays, sandboxes, balancers, security, edge, time, logger);
+        _fastPath = fastPath;
         _edge.TablesChanged += RepairHostAsync;
         _reconciler = new Reconciler(ReconcileAsync, options.ReconcilePeriod, options.ReconcileJitter, time, Random.Shared.Next());
         _reconciler.Failed += LogReconcileFailed;
@@ -45,6 +47,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
             networkIds = [.. _overlays.All.Select(n => n.Parameters.Id)];
             taskIds = [.. _sandboxes.All.Select(s => s.TaskId)];
             ExamineHost(repair, findings, static _ => true);
+            Examine(findings, "tunnels", repair, () => _fastPath.Repair(inspectOnly: !repair));
             Examine(findings, "balancer", repair, () => _balancers.Repair(inspectOnly: !repair));
         }
 

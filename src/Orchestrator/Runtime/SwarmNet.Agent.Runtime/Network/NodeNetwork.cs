@@ -21,6 +21,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     private readonly NetworkMemory _memory;
     private readonly TunnelSecurity _security;
     private readonly OverlayNetworks _overlays;
+    private readonly NodeFastPath _fastPath;
     private readonly LanNetworks _lans;
     private readonly TaskBalancers _balancers;
     private readonly TaskSandboxes _sandboxes;
@@ -46,6 +47,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _memory.Save(before with { Generation = generation });
         _security = new TunnelSecurity(options.TunnelAddress, options.AdvertisedTunnelAddress, edge) { Port = before.DataPort };
         _overlays = new OverlayNetworks(options, _gate, _security, edge, time, logger) { Generation = generation };
+        _fastPath = new NodeFastPath(options, _gate, _overlays, logger);
         _lans = new LanNetworks(options, edge);
         _metrics = new TrafficMetrics(options.CountsPortBytes, time, logger);
         _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);
@@ -56,12 +58,15 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _overlays.MtuChanged += _sandboxes.FollowMtu;
         _overlays.IngressChanged += _metrics.UseIngress;
         Resumption = new NetworkResumption(_memory, _gate, _overlays, _sandboxes, _security, logger);
-        _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _balancers, _security, edge, time, logger);
+        _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _balancers, _security, _fastPath, edge, time, logger);
         _repairs.Repaired += finding => Repaired?.Invoke(finding);
     }
 
     /// <summary>Raised (on any thread) for every difference that a pass or <see cref="ExamineAsync"/> put right.</summary>
     public event Action<NetworkFinding>? Repaired;
+
+    /// <summary>Whether the overlay networks use the fast path.</summary>
+    public FastPathStatus FastPath => _fastPath.Status;
 
     /// <summary>What is left to do after a restart of the daemon.</summary>
     internal NetworkResumption Resumption { get; }
@@ -193,6 +198,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
         _sandboxes.RemoveAll();
         _overlays.RemoveAll();
+        _fastPath.Close();
         _edge.RemoveUnused();
         _security.Delete();
         foreach (var path in Directory.GetFiles(_options.NamespaceDirectory))
@@ -210,7 +216,9 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _metrics.Dispose();
         await _ipv6Ports.DisposeAsync().ConfigureAwait(false);
         await _repairs.DisposeAsync().ConfigureAwait(false);
+        await _fastPath.DisposeAsync().ConfigureAwait(false);
         await _overlays.DisposeAsync().ConfigureAwait(false);
+        _fastPath.Close();
         await Resumption.DisposeAsync().ConfigureAwait(false);
         _sandboxes.Dispose();
         _lans.Release();

@@ -43,6 +43,9 @@ public sealed record NodeNetworkOptions
     /// <summary>By which means virtual addresses are balanced; null = the first of BPF, nf_tables and IPVS that works. Beside BPF, sandboxes that it cannot serve get one of the others.</summary>
     public BalancerKind? Balancer { get; init; }
 
+    /// <summary>Whether unencrypted networks take the fast path where its self-test passes. Default true.</summary>
+    public bool UsesFastPath { get; init; } = true;
+
     /// <summary>Whether metrics have the bytes of each published port, for which every packet pays.</summary>
     public bool CountsPortBytes { get; init; }
 

@@ -47,6 +47,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     /// <summary>The network with this id has other endpoints now, or is gone; with the virtual addresses that this concerns, null = any. Raised under the gate.</summary>
     public event Action<string, IReadOnlyCollection<IPAddress>?>? Changed;
 
+    /// <summary>The network with this id has been made or adopted. Raised under the gate.</summary>
+    public event Action<string>? Opened;
+
     /// <summary>The network with this id has another MTU now, which its endpoints' interfaces must follow. Raised under the gate.</summary>
     public event Action<string>? MtuChanged;
 
@@ -226,6 +229,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 Told = new(parameters.Id, _edge.Resolver.Claim(parameters.Id)),
             };
             _networks.Add(parameters.Id, state);
+            Opened?.Invoke(parameters.Id);
             _tables?.Join(parameters.Id);
             Refresh(state);
         }

@@ -190,6 +190,10 @@ internal sealed class TaskSandboxes(
                 var network = overlays.Acquire(task.Networks.First(a => a.Network.Id == endpoint.NetworkId).Network, task.Id);
                 network.Overlay.AttachEndpoint(sandbox.Namespace, endpoint.InterfaceName, endpoint.Address, address6: endpoint.Address6?.Address);
                 network.Local.Add(endpoint.Id, endpoint);
+                if (sandbox.Shared is null && TaskBalancers.HasOnlySockets(task.Spec?.Container))
+                {
+                    network.Overlay.DeclareNoForwarding(endpoint.Address);
+                }
             }
 
             sandbox.Result = equip() with { OwnAddresses = lans.Of(sandbox).ToDictionary(lan => lan.Network.Id, lan => $"{lan.Members[task.Id].Address}/{lan.Subnet.Length}") };

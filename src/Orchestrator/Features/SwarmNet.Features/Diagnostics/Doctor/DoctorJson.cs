@@ -3,7 +3,11 @@ using System.Text.Json.Serialization;
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
 /// <summary>The doctor's answer: how many nodes answered, between how many pairs of them frames were sent, and what is wrong.</summary>
-internal sealed record DoctorReport(int Nodes, int Pairs, IReadOnlyList<Finding> Findings);
+internal sealed record DoctorReport(int Nodes, int Pairs, IReadOnlyList<Finding> Findings)
+{
+    /// <summary>How many of the nodes use the fast path.</summary>
+    public int FastPathNodes { get; init; }
+}
 
 internal sealed record FactsQuestion(IReadOnlyList<string> Subnets, bool HasEncrypted)
 {

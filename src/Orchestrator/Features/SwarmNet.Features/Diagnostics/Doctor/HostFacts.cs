@@ -31,6 +31,9 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     /// <summary>Why parts of its firewall could not be read; null from an earlier release.</summary>
     public IReadOnlyList<string>? FirewallErrors { get; init; }
 
+    /// <summary>Whether its overlay networks use the fast path; null from an earlier release.</summary>
+    public FastPathStatus? FastPath { get; init; }
+
     /// <summary>Looks at this host. Kernel features are tried in a scratch namespace.</summary>
     /// <param name="version">Of the daemon.</param>
     /// <param name="folder">The state folder.</param>

@@ -41,7 +41,10 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
             .. FirewallFindings.Of(survey),
         ];
         return new DoctorReport(
-            survey.Nodes.Count(node => node.Silence is null), pairs, [.. findings.OrderBy(finding => (finding.Repaired, finding.Severity != Finding.Error)).Select(finding => finding.Printable())]);
+            survey.Nodes.Count(node => node.Silence is null), pairs, [.. findings.OrderBy(finding => (finding.Repaired, finding.Severity != Finding.Error)).Select(finding => finding.Printable())])
+        {
+            FastPathNodes = survey.Nodes.Count(node => node.Facts?.FastPath?.IsOn == true),
+        };
     }
 
     /// <inheritdoc cref="AdmissionTrial"/>

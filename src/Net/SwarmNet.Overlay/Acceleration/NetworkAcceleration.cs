@@ -1,0 +1,105 @@
+using System.Net;
+using SwarmNet.Linux;
+using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Networks;
+using SwarmNet.Overlay.Repairs;
+
+namespace SwarmNet.Overlay.Acceleration;
+
+/// <summary>
+/// Whether a network uses a fast path, and what it must know of the endpoints to begin at any time. Only the first subnet is accelerated.
+/// Not thread-safe; its owner locks.
+/// </summary>
+internal sealed class NetworkAcceleration(OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links) : IDisposable
+{
+    private readonly Dictionary<IPAddress, (string Port, MacAddress Mac, bool MayForward)> _endpoints = [];
+    private FastPath? _wanted;
+    private AcceleratedNetwork? _active;
+
+    public FastPathCounts? Counts => _active?.Counts;
+
+    /// <inheritdoc cref="OverlayNetwork.UseFastPath"/>
+    public void Use(FastPath? path)
+    {
+        if (path is { Options: var host } && !(options.HasTunnel && host.LocalVtep.Equals(options.LocalVtep) && host.Port == options.Port))
+        {
+            throw new ArgumentException($"The network {options.Id} needs a tunnel with the fast path's address and port.", nameof(path));
+        }
+
+        _wanted = path;
+        if (path is null)
+        {
+            Stop();
+            TransitLink.Delete(links);
+        }
+        else if (_active?.Path != path)
+        {
+            Restart();
+        }
+    }
+
+    /// <summary>An endpoint's interface exists, perhaps anew.</summary>
+    public void Set(VethPair pair)
+    {
+        if (options.IsIn(options.Subnets[0], pair.Address))
+        {
+            bool mayForward = !_endpoints.TryGetValue(pair.Address, out var known) || known.MayForward;
+            _endpoints[pair.Address] = (pair.PortName, pair.Mac, mayForward);
+            _active?.Set(pair.PortName, pair.Mac, mayForward);
+        }
+    }
+
+    /// <inheritdoc cref="OverlayNetwork.DeclareNoForwarding"/>
+    public void DeclareNoForwarding(IPAddress address)
+    {
+        if (_endpoints.TryGetValue(address, out var endpoint))
+        {
+            _endpoints[address] = endpoint with { MayForward = false };
+            _active?.Set(endpoint.Port, endpoint.Mac, mayForward: false);
+        }
+    }
+
+    public void Remove(IPAddress address)
+    {
+        if (_endpoints.Remove(address, out var endpoint))
+        {
+            _active?.Remove(endpoint.Port);
+        }
+    }
+
+    /// <inheritdoc cref="AcceleratedNetwork.Forget"/>
+    public void Forget(MacAddress peer) => _active?.Forget(peer);
+
+    public List<Repair> Repair(bool inspectOnly)
+    {
+        List<Repair> repairs = _wanted is null ? [] : _active?.Inspect() ?? [new Repair("fast path", "had failed to start")];
+        if (!inspectOnly && (repairs.Count > 0 || _active?.HasTunnel == false))
+        {
+            Restart();
+        }
+
+        return repairs;
+    }
+
+    public void Dispose()
+    {
+        _active?.Dispose();
+        _active = null;
+    }
+
+    private void Stop()
+    {
+        Dispose();
+        AcceleratedNetwork.RemovePrograms(links);
+    }
+
+    private void Restart()
+    {
+        Stop();
+        _active = FastPath.Explained(() => new AcceleratedNetwork(_wanted!, options, ns, links));
+        foreach ((string port, MacAddress mac, bool mayForward) in _endpoints.Values)
+        {
+            _active.Set(port, mac, mayForward);
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using System.Net;
+using System.Net.Sockets;
+using SwarmNet.Overlay.Kernel;
+using SwarmNet.Overlay.Mesh;
+using SwarmNet.Overlay.Networks;
+
+namespace SwarmNet.Overlay.Acceleration;
+
+/// <summary>Tasks a (10.0.1.11) and b (.12) on host 1, task c (.13) on host 2, and a machine outside the network (10.99.0.50).</summary>
+internal sealed class FastPathLab : IDisposable
+{
+    public static readonly TimeSpan LongLease = TimeSpan.FromMinutes(1);
+
+    private static readonly (string Name, int Number, int Host)[] _tasks = [("a", 11, 1), ("b", 12, 1), ("c", 13, 2)];
+
+    /// <param name="lease">Of the fast paths.</param>
+    /// <param name="fastHosts">How many of the two hosts have one.</param>
+    public FastPathLab(TimeSpan lease, int fastHosts = 2)
+    {
+        try
+        {
+            Net.Switch("underlay", "eth0", ("host1", "10.99.0.1/24"), ("host2", "10.99.0.2/24"), ("outside", "10.99.0.50/24"));
+            Hosts = [Net.Own(new TestHost(Net, 1, isolated: true)), Net.Own(new TestHost(Net, 2, isolated: true))];
+            Array.ForEach(_tasks, task => Hosts[task.Host - 1].AddTask(task.Name, task.Number));
+            Array.ForEach(Hosts, static host => host.Demo.SetPeers([.. _tasks.Select(static task => Peer(task.Name, task.Host))]));
+            Array.ForEach(Hosts[..fastHosts], host => host.UseFastPath(lease));
+        }
+        catch
+        {
+            Net.Dispose();
+            throw;
+        }
+    }
+
+    public TestNet Net { get; } = new();
+
+    public TestHost[] Hosts { get; }
+
+    public static IPAddress AddressOf(string task) => IPAddress.Parse($"10.0.1.{_tasks.Single(other => other.Name == task).Number}");
+
+    public static OverlayPeer Peer(string task, int host) => new(AddressOf(task), IPAddress.Parse($"10.99.0.{host}"));
+
+    /// <summary>Whether one datagram that is sent now arrives. Sending runs the whole path, so a short wait for none is enough.</summary>
+    public static bool Arrives(Socket from, Socket to, bool expected, int length = 100)
+    {
+        Drain(to);
+        from.SendTo(new byte[length], to.LocalEndPoint!);
+        return to.Poll(expected ? TestNet.Patience : TimeSpan.FromMilliseconds(100), SelectMode.SelectRead)
+            && to.Receive(new byte[65_536]) == length;
+    }
+
+    public static void Drain(Socket socket)
+    {
+        while (socket.Poll(0, SelectMode.SelectRead))
+        {
+            socket.Receive(new byte[65_536]);
+        }
+    }
+
+    public Socket Udp(string ns, string? address = null, int port = 0)
+    {
+        Socket socket = Net.Own(TestNet.OpenSocket(Net[ns], SocketType.Dgram));
+        socket.Bind(new IPEndPoint(address is null ? AddressOf(ns) : IPAddress.Parse(address), port));
+        return socket;
+    }
+
+    public async Task<(Socket Client, Socket Server)> ConnectAsync(string from, string to)
+    {
+        using var timeout = new CancellationTokenSource(TestNet.Patience);
+        using Socket listener = TestNet.OpenSocket(Net[to], SocketType.Stream);
+        listener.Bind(new IPEndPoint(AddressOf(to), 0));
+        listener.Listen();
+        Socket client = Net.Own(TestNet.OpenSocket(Net[from], SocketType.Stream));
+        await client.ConnectAsync(listener.LocalEndPoint!, timeout.Token);
+        return (client, Net.Own(await listener.AcceptAsync(timeout.Token)));
+    }
+
+    /// <summary>Sends data of several sizes both ways, and checks that it arrives intact.</summary>
+    public static async Task ExchangeAsync((Socket Client, Socket Server) connection)
+    {
+        foreach (int length in new[] { 1, 1, 1398, 20_000, 1_000_000 })
+        {
+            await MeshLab.CarryAsync(connection.Client, connection.Server, length);
+            await MeshLab.CarryAsync(connection.Server, connection.Client, length);
+        }
+    }
+
+    public void Dispose() => Net.Dispose();
+}
