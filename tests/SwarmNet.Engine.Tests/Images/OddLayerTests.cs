@@ -232,8 +232,9 @@ public sealed class OddLayerTests
     private ContainerEngine Engine() => new(
         new ContainerEngineOptions
         {
-            StateFolder = _folder["state"],
-            RunFolder = _folder["run"],
+            // Relative paths must keep their meaning, although mounts are made from another working directory.
+            StateFolder = Path.GetRelativePath(".", _folder["state"]),
+            RunFolder = Path.GetRelativePath(".", _folder["run"]),
             CgroupParent = $"swarmnet-layers-{Environment.ProcessId}",
             Shim = [TestShim.Program],
         },

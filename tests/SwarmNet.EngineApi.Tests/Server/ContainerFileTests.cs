@@ -142,6 +142,22 @@ internal sealed class ContainerFileTests : EmbeddedRuntime
 
     [Test]
     [CancelAfter(90_000)]
+    public async Task A_name_that_is_not_text_is_listed_and_copied_and_an_empty_archive_meets_a_read_only_root()
+    {
+        await StartBoxAsync("mkdir /odd; echo 1 >/odd/$(busybox printf 'caf\\351')");
+        Assert.That(await DockerAsync("diff", "box"), Does.Contain("A /odd/caf\uFFFD\n"));
+        await DockerAsync("cp", "box:/odd", Host);
+        Assert.That(Linux.FileNodes.List(Host + "/odd"), Is.EqualTo(new[] { "caf\uDCE9" }));
+        Linux.FileTree.Remove(Host + "/odd");
+
+        await DockerAsync("create", "--name", "sealed", "--read-only", "box:1", "x");
+        Assert.That((await Engine.SendAsync("PUT", "/v1.47/containers/box/archive?path=/", "", "application/x-tar")).Status, Is.EqualTo(200));
+        var refusal = await Engine.SendAsync("PUT", "/v1.47/containers/sealed/archive?path=/", "", "application/x-tar");
+        Assert.That(refusal.Body, Does.Contain("container rootfs is marked read-only"));
+    }
+
+    [Test]
+    [CancelAfter(90_000)]
     public async Task An_exported_file_system_has_nothing_that_is_mounted_in_it()
     {
         await StartBoxAsync("echo text >/file; echo secret >/data/kept", "-v", "vol:/data");

@@ -215,7 +215,8 @@ internal sealed class ImageTests
             "Images 2 1 3.5kB 3.5kB (100%)", "Local Volumes 1 0 200B 200B (100%)",
         }));
         Assert.That(await DockerCommand.RunAsync(engine, null, "system", "df", "-v"), Does.Match("app +1 +[0-9a-f]{12} .* 3.5kB +3kB +500B +0\n").And.Match("other +1 +[0-9a-f]{12} .* 3kB +3kB +0B +1\n"));
-        Assert.That((await engine.SendAsync("GET", "/v1.47/system/df?type=volume")).Body, Does.StartWith("{\"Volumes\":[{"));
+        Assert.That((await engine.SendAsync("GET", "/v1.47/system/df?type=volume")).Body, Does.StartWith("{\"Volumes\":[{").And.Not.Contain("BuildCache"));
+        Assert.That((await engine.SendAsync("GET", "/v1.47/system/df?type=container")).Body, Does.Contain("\"SizeRootFs\":3000"));
     }
 
     [TestCase("GET", "/v1.48/images/made:1/history?platform=", "/v1.47")]

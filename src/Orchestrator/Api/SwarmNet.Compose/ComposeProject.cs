@@ -32,7 +32,11 @@ public sealed class ComposeProject
     /// <exception cref="ComposeException">A file is missing or wrong.</exception>
     public static ComposeProject Load(IReadOnlyList<string> files, ComposeOptions? options = null)
     {
-        ArgumentOutOfRangeException.ThrowIfZero(files.Count);
+        if (files.Count == 0)
+        {
+            throw new ArgumentOutOfRangeException(nameof(files), "Name at least one file, such as compose.yaml.");
+        }
+
         var sources = new Sources(options ?? new());
         return new ComposeProject(new ProjectLoader(sources).Load(files), sources);
     }

@@ -55,7 +55,11 @@ internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? con
                 })]);
             }
 
-            Write(json, "BuildCache", "BuildCacheUsage", []);
+            if (IsAsked("build-cache"))
+            {
+                Write(json, "BuildCache", "BuildCacheUsage", []);
+            }
+
             json.WriteEndObject();
         });
 
@@ -64,7 +68,8 @@ internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? con
         Usage Item(ContainerRecord container)
         {
             var (size, isActive) = (SizeOf(container.ChangesFolder), container.IsRunning || container.State == ContainerState.Restarting);
-            return new(size, isActive, json => ContainerJson.WriteSummary(json, container, time.GetUtcNow(), size));
+            var imageBytes = images?.Find(container.ImageId)?.SizeBytes ?? 0;
+            return new(size, isActive, json => ContainerJson.WriteSummary(json, container, time.GetUtcNow(), size, imageBytes));
         }
 
         // API 1.52 adds a summary of each kind, and with "verbose" moves the list into it.

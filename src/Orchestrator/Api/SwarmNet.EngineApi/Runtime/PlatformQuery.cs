@@ -22,9 +22,7 @@ internal static class PlatformQuery
     public static ImageRecord Inspect(this IImageStore store, string name, Platform? wanted)
     {
         var image = store.Inspect(name);
-        var actual = new Platform(image.Config.Os, image.Config.Architecture);
-        return wanted?.Takes(actual) != false ? image : throw new ApiException(
-            404, $"image with reference {name} was found but its platform ({actual}) does not match the specified platform ({wanted})");
+        return wanted?.Mismatch(name, image.Config) is { } mismatch ? throw new ApiException(404, mismatch) : image;
     }
 
     private static Platform Parse(string text)

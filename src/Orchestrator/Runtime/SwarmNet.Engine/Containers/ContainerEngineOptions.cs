@@ -6,10 +6,10 @@ namespace SwarmNet.Engine.Containers;
 public sealed record ContainerEngineOptions
 {
     /// <summary>Durable state: <c>containers/</c> and <c>volumes/</c> are made here.</summary>
-    public required string StateFolder { get; init; }
+    public required string StateFolder { get; init => field = Path.GetFullPath(value); }
 
     /// <summary>State of this boot: the runtime's own, and sockets.</summary>
-    public required string RunFolder { get; init; }
+    public required string RunFolder { get; init => field = Path.GetFullPath(value); }
 
     /// <summary>Parent cgroup of all containers, relative to the root of the hierarchy.</summary>
     public string CgroupParent { get; init; } = "swarmnet";

@@ -49,7 +49,7 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
         foreach (var image in archive.Images())
         {
             var config = ImageStore.ParseConfig(image.ConfigJson);
-            if (platform?.Takes(new(config.Os, config.Architecture)) == false)
+            if (platform?.Takes(Registry.Platform.Of(config)) == false)
             {
                 continue;
             }

@@ -20,7 +20,7 @@ public sealed class ImageStore : IImageStore, IDisposable
     public ImageStore(string stateFolder, TimeProvider? time = null, ILogger? logger = null)
     {
         _time = time ?? TimeProvider.System;
-        _catalog = new ImageCatalog(stateFolder, logger ?? NullLogger.Instance);
+        _catalog = new ImageCatalog(Path.GetFullPath(stateFolder), logger ?? NullLogger.Instance);
     }
 
     /// <summary>Whether a container uses the image of that id; the executor sets it. Such an image is not deleted.</summary>

@@ -6,10 +6,10 @@ namespace SwarmNet.Engine.Networks;
 public sealed record LocalNetworksOptions
 {
     /// <summary>Folder of the networks that people made; made if missing.</summary>
-    public required string StateFolder { get; init; }
+    public required string StateFolder { get; init => field = Path.GetFullPath(value); }
 
     /// <summary>Folder of the bind mounts that keep namespaces; made if missing.</summary>
-    public required string NamespaceFolder { get; init; }
+    public required string NamespaceFolder { get; init => field = Path.GetFullPath(value); }
 
     /// <summary>Where the subnets of networks come from that are given none.</summary>
     public IReadOnlyList<SubnetPool> AddressPools { get; init; } = SubnetPool.Defaults;
