@@ -7,9 +7,11 @@
 #   stock-engine.sh crash DIR NAME              kill all its processes; its data stay for "boot", which takes the arguments of "up"
 #   stock-engine.sh down DIR NAME               end it, by pid; remove namespaces, link, cgroups, data
 #
+# ENGINE_COMMAND replaces dockerd with another daemon that serves /run/docker.sock.
 # NAME: at most 8 characters, unique on the machine. The engine's socket is DIR/run/docker.sock, its log DIR/dockerd.log.
 set -u
 D=$2 NAME=$3
+read -ra daemon <<<"${ENGINE_COMMAND:-dockerd}"
 alive() { [ -n "${1:-}" ] && kill -0 "$1" 2>/dev/null; }
 rd() { cat "$1" 2>/dev/null || true; }
 die() { echo "stock-engine: $*" >&2; exit 1; }
@@ -82,7 +84,7 @@ INIT
   local booted child; booted=$(rd "$D/init.pid")
   ( cd /; exec setsid nsenter -t "$booted" -m -u -i -n -p -- env -i HOME=/run/home \
       PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-      dockerd --cgroup-parent "/$NAME" >"$D/dockerd.log" 2>&1 </dev/null ) &
+      "${daemon[@]}" --cgroup-parent "/$NAME" >"$D/dockerd.log" 2>&1 </dev/null ) &
   local entered=$!
   for k in $(seq 1200); do child=$(pgrep -P $entered) && break; alive $entered || break; sleep 0.05; done
   echo "$child" > "$D/dockerd.pid"

@@ -116,7 +116,7 @@ public class ContainerTests
 
         var log = await node.LogAsync(task);
 
-        Assert.That(log, Does.Contain("uid=33(web) gid=34(web) groups=50(staff),100"));
+        Assert.That(log, Does.Contain("uid=33(web) gid=34(web) groups=34(web),50(staff),100"));
         Assert.That(log, Does.Contain("h-web-2-node-one\n"));
         Assert.That(log, Does.Contain("10.1.2.3\textra").And.Contain("10.9.8.7\th-web-2-node-one").And.Contain("nameserver 127.0.0.11"));
         Assert.That(log, Does.Contain("A=slot 2").And.Not.Contain("FROM_IMAGE").And.Contain("PATH=/usr/local/sbin:"));

@@ -105,9 +105,9 @@ internal sealed class ContainerTests
         Assert.That((await engine.SendAsync("POST", "/v1.47/containers/bbbb/stop")).Status, Is.EqualTo(304));
         Assert.That((await engine.SendAsync("POST", "/v1.47/containers/aaaa/kill?signal=SIGHUP")).Status, Is.EqualTo(204));
         Assert.That((await engine.SendAsync("POST", "/v1.47/containers/bbbb/kill")).Status, Is.EqualTo(409));
-        Assert.That((await engine.SendAsync("DELETE", "/v1.47/containers/aaaa?force=1")).Status, Is.EqualTo(409), "the swarm's own");
+        Assert.That((await engine.SendAsync("DELETE", "/v1.47/containers/aaaa?force=1")).Status, Is.EqualTo(204), "a task's too");
         Assert.That((await engine.SendAsync("DELETE", "/v1.47/containers/bbbb?force=1")).Status, Is.EqualTo(204));
-        Assert.That(containers.Calls, Is.EqualTo(new[] { "stop aaaa 3", "kill aaaa 1", "remove bbbb True" }));
+        Assert.That(containers.Calls, Is.EqualTo(new[] { "stop aaaa 3", "kill aaaa 1", "remove aaaa True", "remove bbbb True" }));
     }
 
     [TestCase("GET", "/v1.47/containers/{0}/stats?stream=0&one-shot=1", "\"usage\":3145728,\"stats\":{\"inactive_file\":1048576,")]

@@ -11,6 +11,7 @@ internal sealed class StockEngine : IAsyncDisposable
     private readonly string _name = $"s{(char)('a' + (Interlocked.Increment(ref s_started) % 26))}{Environment.ProcessId % 1_000_000}";
     private readonly string _folder;
     private string _outer = "";
+    private string _command = "dockerd";
 
     private StockEngine(string innerAddress)
     {
@@ -25,6 +26,9 @@ internal sealed class StockEngine : IAsyncDisposable
     /// <summary>The engine's hostname.</summary>
     public string Name => _name;
 
+    /// <summary>Has its host's <c>/run</c> as <c>run</c>, and <c>/var/lib/docker</c> as <c>data</c>.</summary>
+    public string Folder => _folder;
+
     /// <summary>The address on our side; only of an engine that is joined to the test's own namespace.</summary>
     public string OuterAddress => $"{InnerAddress[..InnerAddress.LastIndexOf('.')]}.254";
 
@@ -36,6 +40,21 @@ internal sealed class StockEngine : IAsyncDisposable
     {
         var engine = new StockEngine($"10.213.{1 + (Environment.ProcessId % 250)}.1");
         return engine.UpAsync(engine.OuterAddress, cancellationToken);
+    }
+
+    /// <summary>A host like that of a Docker Engine, where another daemon serves <c>/run/docker.sock</c>.</summary>
+    public static Task<StockEngine> StartOtherAsync(string command, CancellationToken cancellationToken)
+    {
+        var engine = new StockEngine($"10.214.{1 + (Environment.ProcessId % 250)}.1") { _command = command };
+        return engine.UpAsync(engine.OuterAddress, cancellationToken);
+    }
+
+    /// <summary>Runs a shell script on the engine's host; its output.</summary>
+    public async Task<string> OnHostAsync(string script, CancellationToken cancellationToken)
+    {
+        var pid = (await File.ReadAllTextAsync(Path.Combine(_folder, "init.pid"), cancellationToken)).Trim();
+        string[] shell = ["env", "-u", "DOCKER_HOST", "HOME=/run/home", "timeout", "180", "bash", "-c", "exec 2>&1\n" + script];
+        return (await RunAsync("nsenter", ["-t", pid, "-m", "-u", "-i", "-n", "-p", .. shell], cancellationToken)).Output;
     }
 
     /// <summary>An engine on a bridge of another namespace.</summary>
@@ -80,7 +99,9 @@ internal sealed class StockEngine : IAsyncDisposable
 
         // What the script starts inherits its output: into a file, or reading it would wait for the engine's end.
         var log = Path.Combine(Path.GetTempPath(), $"{_name}.log");
-        var (exitCode, _) = await RunAsync("bash", ["-c", "exec bash \"$@\" >\"$0\" 2>&1", log, script, command, _folder, _name, .. arguments], cancellationToken);
+        var (exitCode, _) = await RunAsync(
+            "env", [$"ENGINE_COMMAND={_command}", "bash", "-c", "exec bash \"$@\" >\"$0\" 2>&1", log, script, command, _folder, _name, .. arguments],
+            cancellationToken);
         var output = File.Exists(log) ? await File.ReadAllTextAsync(log, cancellationToken) : "";
         File.Delete(log);
         Assert.That(exitCode, Is.Zero, output);

@@ -76,6 +76,8 @@ public sealed record EngineApiOptions
     /// <summary>Where the server logs.</summary>
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
 
+    internal LocalEvents LocalEvents => new(Events, Time);
+
     /// <summary>The newest version of the API that is answered in all its parts.</summary>
     internal ApiVersion MaxVersion => ApiVersion.TryParseSegment("v" + OtherEngine?.ApiVersion, out var version) && version < ApiVersion.Max ? version : ApiVersion.Max;
 }

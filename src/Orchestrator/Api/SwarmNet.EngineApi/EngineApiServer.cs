@@ -163,7 +163,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         AskNode askNode = new NodeClient(options, cluster).AskAsync;
         var doctor = new SwarmDoctor(askNode, options.Time);
         options.Node.Trial = doctor.TryAsync;
-        var networks = new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel);
+        var networks = new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel, options.LocalEvents);
         var services = new ServiceRoutes(cluster, options.Networks);
         return
         [
@@ -198,7 +198,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         [
             .. images.All,
             .. new RegistryRoutes(options.Puller, images).All,
-            .. new ContainerRoutes(options.Containers, name => (options.Images ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time).All,
+            .. new ContainerRoutes(options.Containers, name => (options.Images ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,
             .. new DiskUsageRoutes(options.Images, options.Containers, options.Volumes, options.Time).All,
             .. new VolumeRoutes(options.Volumes, options.Containers).All,
         ];

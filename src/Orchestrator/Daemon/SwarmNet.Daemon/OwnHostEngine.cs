@@ -73,7 +73,9 @@ internal sealed class OwnHostEngine : HostEngine
     public override Task ResumeAsync(EventLog events, CancellationToken cancellationToken)
     {
         _images.Happened += happened => events.Add(EngineEvent.Of(happened, TimeProvider.System.GetUtcNow()));
-        _containers.Happened += happened => events.Add(EngineEvent.Of(happened, TimeProvider.System.GetUtcNow()));
+        _containers.Happened += happened => EngineEvent.AllOf(happened, TimeProvider.System.GetUtcNow()).ToList().ForEach(events.Add);
+        _containers.Volumes.Happened += (action, name) => events.Add(EngineEvent.OfVolume(action, name, TimeProvider.System.GetUtcNow()));
+        ContainerNetworks.Local.LeaseRevoked += _containers.ForgetLease;
         return _containers.ResumeAsync(cancellationToken);
     }
 

@@ -26,6 +26,7 @@ internal static class ContainerHostConfig
 
         var security = flags.List("security-opt").Select(SecurityOptions.Parse).ToList();
         var host = ContainerResources.Build(flags)
+            .With("Annotations", KeyValue.ToDictionary(flags.List("annotation")))
             .With("AutoRemove", flags.IsSet("rm"))
             .With("Binds", flags.List("volume").Select(VolumeBind.Parse).OfType<string>())
             .With("CapAdd", Capabilities.Sorted(flags.List("cap-add")))

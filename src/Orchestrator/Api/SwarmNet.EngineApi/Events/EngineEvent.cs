@@ -32,6 +32,49 @@ public sealed record EngineEvent(
     public static EngineEvent Of(ImageEvent happened, DateTimeOffset time) => new(
         "image", happened.Action, happened.Id, new Dictionary<string, string> { ["name"] = happened.Name }, "local", Timestamp.FromDateTimeOffset(time));
 
+    /// <summary>A container's, after those of its networks and volumes when it starts or exits.</summary>
+    public static IEnumerable<EngineEvent> AllOf(ContainerEvent happened, DateTimeOffset time)
+    {
+        var (container, own) = (happened.Container, Of(happened, time));
+        if (happened.Action is not ("start" or "die"))
+        {
+            return [own];
+        }
+
+        var isStart = happened.Action == "start";
+        var networks = container.Endpoints.Select(end => OfEndpoint(isStart ? "connect" : "disconnect", container, end, time));
+        var volumes = container.MountPoints.Where(mount => mount.Volume.Length > 0).Select(mount => isStart
+            ? OfVolume("mount", mount.Volume, time).With(
+                ("container", container.Id), ("destination", mount.Destination), ("propagation", ""),
+                ("read/write", mount.IsReadOnly ? "false" : "true"))
+            : OfVolume("unmount", mount.Volume, time).With(("container", container.Id)));
+        var seconds = (long)(container.FinishedAt - container.StartedAt).GetValueOrDefault().TotalSeconds;
+        return [.. networks, .. volumes, isStart ? own : own.With(("execDuration", $"{seconds}"))];
+    }
+
+    /// <summary>A local volume's.</summary>
+    public static EngineEvent OfVolume(string action, string name, DateTimeOffset time) => Local("volume", action, name, time).With(("driver", "local"));
+
+    internal static EngineEvent OfEndpoint(string action, ContainerRecord container, ContainerEndpoint end, DateTimeOffset time)
+    {
+        var type = end.Network == "host" ? "host" : end.Lease is not null || container.Config.Owner.Length > 0 ? "overlay" : "bridge";
+        return Local("network", action, end.NetworkId, time).With(("container", container.Id), ("name", end.Network), ("type", type));
+    }
+
+    internal static EngineEvent Local(string type, string action, string id, DateTimeOffset time) =>
+        new(type, action, id, new Dictionary<string, string>(), "local", Timestamp.FromDateTimeOffset(time));
+
+    internal EngineEvent With(params ReadOnlySpan<(string Name, string Value)> details)
+    {
+        var attributes = new Dictionary<string, string>(Attributes);
+        foreach (var (name, value) in details)
+        {
+            attributes[name] = value;
+        }
+
+        return this with { Attributes = attributes };
+    }
+
     internal void Write(Utf8JsonWriter json, bool withLegacyFields = true)
     {
         json.WriteStartObject();

@@ -79,7 +79,7 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
     /// <param name="type">Name of the Go struct, for messages.</param>
     public async Task<GoObject> ReadObjectAsync(string type)
     {
-        return GoObject.Parse(await ReadJsonAsync(), type);
+        return Parse(await ReadJsonAsync(), type);
     }
 
     /// <summary>As <see cref="ReadObjectAsync"/>, and leaves the body to be read once more.</summary>
@@ -87,7 +87,7 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
     {
         var body = await ReadJsonAsync();
         http.Request.Body = new MemoryStream(body.ToArray());
-        return GoObject.Parse(body, type);
+        return Parse(body, type);
     }
 
     /// <summary>Answers with JSON and a line feed.</summary>
@@ -174,10 +174,16 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
         await body.WriteAsync(line.WrittenMemory, Aborted);
     }
 
+    /// <summary>Docker has worded syntax errors so since API 1.42.</summary>
+    private GoObject Parse(ReadOnlyMemory<byte> body, string type) =>
+        version < new ApiVersion(1, 42) || body.IsEmpty || GoJsonSyntax.Check(body.Span, "unexpected EOF") is not { } error ? GoObject.Parse(body, type)
+            : throw new GoJsonException(
+                error.EndsWith("after top-level value", StringComparison.Ordinal) ? "unexpected content after JSON" : "invalid JSON: " + error);
+
     private void CheckJsonContent()
     {
         var type = http.Request.ContentType ?? "";
-        if (type.Length == 0 && http.Request.ContentLength is null or 0)
+        if (type.Length == 0 && http.Request.ContentLength is null or 0 && http.Request.Headers.TransferEncoding.Count == 0)
         {
             return;
         }

@@ -36,11 +36,12 @@ internal sealed class HijackedConnection
     public bool HasFrames { get; private init; } = true;
 
     /// <summary>Takes the connection. The request's body must have been read to its end.</summary>
-    public static async Task<HijackedConnection> TakeAsync(ApiRequest request)
+    public static async Task<HijackedConnection> TakeAsync(ApiRequest request, bool isFramed = false)
     {
+        var type = isFramed && request.Version >= new ApiVersion(1, 42) ? "multiplexed" : "raw";
         var isUpgrade = request.Http.Request.Headers.Upgrade.Count > 0;
         var head = Encoding.ASCII.GetBytes(isUpgrade
-            ? "HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.raw-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n"
+            ? $"HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.{type}-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n"
             : "HTTP/1.1 200 OK\r\nContent-Type: application/vnd.docker.raw-stream\r\n\r\n");
         var connection = Take(request.Http, mayHalfClose: true);
         RawStatus.Note(request.Http, head);

@@ -65,6 +65,19 @@ internal static class GoJsonWriter
         json.WriteEndArray();
     }
 
+    /// <summary>Writes the list, or <c>null</c>.</summary>
+    public static void StringListOrNull(this Utf8JsonWriter json, string name, IEnumerable<string>? values)
+    {
+        if (values is null)
+        {
+            json.WriteNull(name);
+        }
+        else
+        {
+            json.StringList(name, values);
+        }
+    }
+
     /// <summary>Writes the list unless it is empty.</summary>
     public static void StringListIfAny(this Utf8JsonWriter json, string name, IReadOnlyCollection<string> values)
     {

@@ -20,6 +20,9 @@ internal readonly struct GoObject
         this.path = path;
     }
 
+    /// <summary>An object without keys.</summary>
+    public static GoObject Empty => new(default, "", "");
+
     /// <summary>Parses a request body. Throws <see cref="GoJsonException"/>.</summary>
     /// <param name="body">The whole body, UTF-8.</param>
     /// <param name="type">Name of the Go struct, for messages.</param>
@@ -145,6 +148,21 @@ internal readonly struct GoObject
         }
 
         return list;
+    }
+
+    /// <summary>The JSON text of a value; null when absent.</summary>
+    public string? Raw(string name) => Find(name)?.GetRawText();
+
+    /// <summary>A terminal's rows and columns; empty when absent.</summary>
+    public List<ushort> Size(string name)
+    {
+        var sides = new List<ushort>();
+        foreach (var value in Elements(name, "[2]uint").Take(2))
+        {
+            sides.Add(value.ValueKind == JsonValueKind.Number && value.TryGetUInt16(out var side) ? side : throw Mismatch(value, name, "uint16"));
+        }
+
+        return sides;
     }
 
     /// <summary>True when the key has a list or map with something in it.</summary>

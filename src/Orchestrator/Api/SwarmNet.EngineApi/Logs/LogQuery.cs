@@ -20,7 +20,7 @@ public sealed record LogQuery(
     bool Stdout, bool Stderr, bool Follow, bool Timestamps, bool Details, long? Tail, Timestamp? Since, Timestamp? Until)
 {
     /// <summary>Reads the query. Throws <see cref="ApiException"/>.</summary>
-    internal static LogQuery Of(ApiRequest request)
+    internal static LogQuery Of(ApiRequest request, bool isOfContainer = false)
     {
         var (stdout, stderr) = (request.QueryFlag("stdout"), request.QueryFlag("stderr"));
         if (!stdout && !stderr)
@@ -34,7 +34,7 @@ public sealed record LogQuery(
             request.QueryFlag("follow"),
             request.QueryFlag("timestamps"),
             request.QueryFlag("details"),
-            ParseTail(request.Query("tail")),
+            ParseTail(request.Query("tail"), isOfContainer),
             ParseTime("since", request.Query("since")),
             ParseTime("until", request.Query("until")));
     }
@@ -69,9 +69,10 @@ public sealed record LogQuery(
         Tail = Tail is { } lines ? (int)Math.Min(int.MaxValue, lines) : null,
     };
 
-    private static long? ParseTail(string text)
+    private static long? ParseTail(string text, bool isOfContainer)
     {
-        if (text is "" or "all")
+        // For a container Docker takes all that is no count for "all".
+        if (text is "" or "all" || (isOfContainer && !(long.TryParse(text, CultureInfo.InvariantCulture, out var count) && count >= 0)))
         {
             return null;
         }

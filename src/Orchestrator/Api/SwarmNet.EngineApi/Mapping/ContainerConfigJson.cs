@@ -11,6 +11,8 @@ namespace SwarmNet.EngineApi.Mapping;
 /// <summary>The body of <c>POST /containers/create</c>.</summary>
 internal static partial class ContainerConfigJson
 {
+    private static readonly string[] s_healthTimes = ["Interval", "Timeout", "StartPeriod", "StartInterval"];
+
     /// <summary>Reads it. Throws <see cref="ConversionException"/> and <see cref="GoJsonException"/>.</summary>
     /// <param name="name">Name without a slash; empty for one that the engine finds.</param>
     /// <param name="body">The body.</param>
@@ -23,31 +25,37 @@ internal static partial class ContainerConfigJson
             Image = body.String("Image"),
             Hostname = body.String("Hostname"),
             User = body.String("User"),
-            Dir = body.String("WorkingDir"),
+            Dir = WorkingFolder(body.String("WorkingDir")),
             Tty = body.Bool("Tty"),
             OpenStdin = body.Bool("OpenStdin"),
             StopSignal = body.String("StopSignal"),
-            StopGracePeriod = body.OptionalInt64("StopTimeout", "int") is { } seconds ? GoTime.Duration(seconds * 1_000_000_000) : null,
+            StopGracePeriod = body.OptionalInt64("StopTimeout", "int") is { } seconds ? GoTime.Duration(Math.Clamp(seconds, -1, int.MaxValue) * 1_000_000_000) : null,
             Healthcheck = body.Object("Healthcheck", "HealthConfig") is { } health ? ContainerSpecJson.ReadHealth(health) : null,
         };
         if (spec.Image.Length == 0)
         {
-            throw new ConversionException("no image specified: the field Image is missing");
+            throw new ConversionException(
+                body.Names().Count == 0 ? "config cannot be empty in order to create a container"
+                : body.Words("Cmd").Count + body.Words("Entrypoint").Count == 0 ? "no command specified, and no image: the field Image is missing"
+                : "no image specified: the field Image is missing");
         }
 
         spec.Labels.Add(body.Map("Labels"));
         spec.Env.Add(body.Strings("Env"));
         var (entrypoint, command) = (body.Words("Entrypoint"), body.Words("Cmd"));
 
-        // An empty one takes the image's away: what follows is then the whole command line.
-        var isCleared = entrypoint is [""];
-        spec.Command.Add(isCleared ? command : entrypoint);
-        spec.Args.Add(isCleared ? [] : command);
-        foreach (var target in body.Object("Volumes", "Volumes")?.Names() ?? [])
+        // An empty one takes the image's away, and [""] its command too. What follows is then the whole command line.
+        var isCleared = body.Has("Entrypoint") && entrypoint is [] or [""];
+        if (isCleared && command.Count == 0)
         {
-            spec.Mounts.Add(new Mount { Type = Mount.Types.MountType.Volume, Target = target });
+            command = entrypoint is [] && image(spec.Image).Config.Config?.Cmd is { Count: > 0 } own ? [.. own]
+                : throw new ConversionException("no command specified");
         }
 
+        spec.Command.Add(isCleared ? command : entrypoint);
+        spec.Args.Add(isCleared ? [] : command);
+        var host = body.Object("HostConfig", "HostConfig") ?? GoObject.Empty;
+        spec.Mounts.Add(ContainerMountsJson.Read(body, host));
         var ports = (body.Object("ExposedPorts", "PortSet")?.Names() ?? []).Select(Port).ToList();
         var config = new ContainerConfig
         {
@@ -56,12 +64,13 @@ internal static partial class ContainerConfigJson
             Host = new HostOptions
             {
                 Domainname = body.String("Domainname"),
+                Shell = body.Strings("Shell"),
                 StdinOnce = body.Bool("StdinOnce"),
                 ExposedPorts = [.. ports.Select(port => string.Create(CultureInfo.InvariantCulture, $"{port.Number}/{port.Protocol}"))],
             },
         };
-        var host = body.Object("HostConfig", "HostConfig") ?? GoObject.Parse("{}"u8.ToArray(), "HostConfig");
         config = HostConfigJson.Read(host, config);
+        CheckConflicts(body, host, config);
         if (host.Bool("PublishAllPorts"))
         {
             var exposed = ports.Concat((image(spec.Image).Config.Config?.ExposedPorts?.Keys ?? []).Select(Port)).Distinct();
@@ -74,7 +83,9 @@ internal static partial class ContainerConfigJson
             };
         }
 
-        return config with { Host = config.Host with { Networks = ReadEndpoints(body, host, config.Host.NetworkMode) } };
+        var options = body.Bool("NetworkDisabled") ? config.Host with { NetworkMode = "none", Ports = [] }
+            : config.Host with { Networks = ReadEndpoints(body, host, config.Host.NetworkMode) };
+        return config with { Host = options with { Sent = SentFields.Read(body, host) } };
     }
 
     /// <summary>Throws unless the name is empty or one that a container can have.</summary>
@@ -135,6 +146,31 @@ internal static partial class ContainerConfigJson
         }
 
         return requests;
+    }
+
+    private static string WorkingFolder(string path) => path.Length == 0 ? ""
+        : path.StartsWith('/') && !path.Contains('\0', StringComparison.Ordinal) ? "/" + Path.GetFullPath(path).Trim('/')
+        : throw new ConversionException($"the working directory '{path}' is invalid, it needs to be an absolute path");
+
+    private static void CheckConflicts(GoObject body, GoObject host, ContainerConfig config)
+    {
+        var (spec, options) = (config.Spec, config.Host);
+        var health = body.Object("Healthcheck", "HealthConfig") ?? GoObject.Empty;
+        var problem = spec.Env.FirstOrDefault(variable => variable is "" or ['=', ..]) is { } nameless ? $"invalid environment variable: {nameless}"
+            : s_healthTimes.FirstOrDefault(name => health.Int64(name) is not 0 and < 1_000_000) is { } time ? $"{time} in Healthcheck cannot be less than 1ms"
+            : health.Int64("Retries") < 0 ? "Retries in Healthcheck cannot be negative"
+            : options.UTSMode == "host" && spec.Hostname.Length > 0 ? "conflicting options: hostname and the UTS mode"
+            : options.NetworkMode is "container" or "container:" ? "Invalid network mode: invalid container format container:<name|id>"
+            : !options.NetworkMode.StartsWith("container:", StringComparison.Ordinal) ? null
+            : spec.Hostname.Length > 0 ? "conflicting options: hostname and the network mode"
+            : host.HasItems("Dns") ? "conflicting options: dns and the network mode"
+            : spec.Hosts.Count > 0 ? "conflicting options: custom host-to-IP mapping and the network mode"
+            : options.Ports.Count > 0 || host.Bool("PublishAllPorts") ? "conflicting options: port publishing and the container type network mode"
+            : null;
+        if (problem is not null)
+        {
+            throw new ConversionException(problem);
+        }
     }
 
     private static string ReadMac(GoObject body) => body.String("MacAddress") is not { Length: > 0 } text ? ""

@@ -1,11 +1,10 @@
-using System.Text;
-using System.Text.Json;
+using System.Net;
 using Google.Protobuf;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Protocol;
-using RestartPolicy = SwarmNet.Engine.Containers.RestartPolicy;
 using AppArmorMode = SwarmNet.Protocol.Privileges.Types.AppArmorOpts.Types.AppArmorMode;
+using RestartPolicy = SwarmNet.Engine.Containers.RestartPolicy;
 using SeccompMode = SwarmNet.Protocol.Privileges.Types.SeccompOpts.Types.SeccompMode;
 
 namespace SwarmNet.EngineApi.Mapping;
@@ -13,11 +12,6 @@ namespace SwarmNet.EngineApi.Mapping;
 /// <summary>What a container may have of its host (<c>HostConfig</c>), read. What is not supported is refused unless it is empty.</summary>
 internal static class HostConfigJson
 {
-    private static readonly string[] Unsupported =
-    [
-        "BlkioDeviceReadBps", "BlkioDeviceReadIOps", "BlkioDeviceWriteBps", "BlkioDeviceWriteIOps", "BlkioWeightDevice", "DeviceRequests",
-    ];
-
     /// <summary>Reads it into the configuration. Throws <see cref="ConversionException"/> and <see cref="GoJsonException"/>.</summary>
     public static ContainerConfig Read(GoObject body, ContainerConfig config)
     {
@@ -29,7 +23,8 @@ internal static class HostConfigJson
         spec.Sysctls.Add(body.Map("Sysctls"));
         spec.ReadOnly = body.Bool("ReadonlyRootfs");
         spec.Init = body.OptionalBool("Init");
-        spec.OomScoreAdj = body.Int64("OomScoreAdj", "int");
+        spec.OomScoreAdj = body.Int64("OomScoreAdj", "int") is var score && score is >= -1000 and <= 1000 ? score
+            : throw new ConversionException($"Invalid value {score}, range for oom score adj is [-1000, 1000]");
         spec.PidsLimit = Math.Max(0, body.Int64("PidsLimit"));
         spec.Hosts.Add(body.Strings("ExtraHosts").Select(Host));
         foreach (var limit in body.Objects("Ulimits", "Ulimit"))
@@ -38,7 +33,6 @@ internal static class HostConfigJson
         }
 
         ReadDns(body, spec);
-        ReadMounts(body, spec);
         spec.Privileges = ReadSecurity(body.Strings("SecurityOpt"));
         var log = new Driver();
         if (body.Object("LogConfig", "LogConfig") is { } driver)
@@ -47,33 +41,7 @@ internal static class HostConfigJson
             log.Options.Add(driver.Map("Config"));
         }
 
-        return config with { Resources = ReadResources(body), LogDriver = log, Host = ReadHost(body, config.Host) };
-    }
-
-    /// <summary>Limits of memory and processors; also of <c>POST /containers/ID/update</c>.</summary>
-    public static ResourceRequirements ReadResources(GoObject body)
-    {
-        const long Nano = 1_000_000_000;
-        var (memory, swap, quota, period) = (body.Int64("Memory"), body.Int64("MemorySwap"), body.Int64("CpuQuota"), body.Int64("CpuPeriod"));
-        if (memory is > 0 and < 6 << 20)
-        {
-            throw new ConversionException("Minimum memory limit allowed is 6MB");
-        }
-
-        if (swap > 0 && (memory == 0 || swap < memory))
-        {
-            throw new ConversionException(memory == 0
-                ? "You should always set the Memory limit when using Memoryswap limit, see usage"
-                : "Minimum memoryswap limit should be larger than memory limit, see usage");
-        }
-
-        return new ResourceRequirements
-        {
-            Limits = new Resources { MemoryBytes = memory, NanoCpus = quota > 0 ? quota * Nano / (period > 0 ? period : 100_000) : body.Int64("NanoCpus") },
-            Reservations = new Resources { MemoryBytes = body.Int64("MemoryReservation") },
-            SwapBytes = swap switch { 0 => null, < 0 => -1, _ => swap - memory },
-            MemorySwappiness = body.OptionalInt64("MemorySwappiness") is >= 0 and var swappiness ? swappiness : null,
-        };
+        return ContainerLimitsJson.Read(body, config with { LogDriver = log, Host = ReadHost(body, config.Host) });
     }
 
     /// <summary>The restart policy; null when there is none in the body.</summary>
@@ -107,27 +75,32 @@ internal static class HostConfigJson
             DeviceCgroupRules = body.Strings("DeviceCgroupRules"),
             Tmpfs = body.Map("Tmpfs"),
             VolumesFrom = body.Strings("VolumesFrom"),
-            ShmSize = body.Int64("ShmSize"),
-            CpuShares = body.Int64("CpuShares"),
-            CpusetCpus = body.String("CpusetCpus"),
-            CpusetMems = body.String("CpusetMems"),
+            ShmSize = body.Int64("ShmSize") is >= 0 and var size ? size : throw new ConversionException("SHM size can not be less than 0"),
+            MaskedPaths = Paths(body, "MaskedPaths"),
+            ReadonlyPaths = Paths(body, "ReadonlyPaths"),
+            Annotations = body.Map("Annotations") is var notes && !notes.ContainsKey("") ? notes
+                : throw new ConversionException("invalid Annotations: the empty string is not permitted as an annotation key"),
+            ConsoleSize = body.Size("ConsoleSize"),
+            CgroupParent = body.String("CgroupParent"),
+            CgroupnsMode = Mode(body.String("CgroupnsMode"), "cgroup namespace", "host", "private"),
             NetworkMode = body.String("NetworkMode") is { Length: > 0 } mode ? mode : "default",
             Ports = ReadPorts(body),
             RestartPolicy = ReadRestartPolicy(body) ?? new RestartPolicy(),
             AutoRemove = body.Bool("AutoRemove"),
-            PidMode = Mode(body, "PidMode"),
-            IpcMode = Mode(body, "IpcMode"),
-            UTSMode = Mode(body, "UTSMode"),
+            PidMode = Mode(body.String("PidMode"), "PID", "host", "container:"),
+            IpcMode = Mode(body.String("IpcMode"), "IPC", "host", "private", "shareable", "none", "container:"),
+            UTSMode = Mode(body.String("UTSMode"), "UTS", "host"),
         };
         return !host.AutoRemove || host.RestartPolicy.Name == "no" ? host : throw new ConversionException("can't create 'AutoRemove' container with restart policy");
     }
 
-    private static string Mode(GoObject body, string name) => body.String(name) switch
-    {
-        "" or "private" or "shareable" => "",
-        "host" => "host",
-        var other => throw new ConversionException($"{name} \"{other}\" is not supported: \"host\" is, or the container's own"),
-    };
+    private static string Mode(string mode, string kind, params string[] known) =>
+        mode.Length == 0 || known.Any(k => k.EndsWith(':') ? mode.Length > k.Length && mode.StartsWith(k, StringComparison.Ordinal) : mode == k)
+            ? mode : throw new ConversionException($"invalid {kind} mode: {mode}");
+
+    private static List<string>? Paths(GoObject body, string name) => !body.Has(name) ? null
+        : body.Strings(name).Find(path => !path.StartsWith('/')) is { } relative
+            ? throw new ConversionException($"invalid {name}: {relative} is not an absolute path") : body.Strings(name);
 
     /// <summary>The ports that are published by number.</summary>
     public static List<PortBinding> ReadPorts(GoObject body)
@@ -164,26 +137,9 @@ internal static class HostConfigJson
 
     /// <summary><c>name:address</c>, where an IPv6 address has colons of its own.</summary>
     private static string Host(string entry) => entry.Split([':', '='], 2) is [{ Length: > 0 } name, { Length: > 0 } address]
-        ? $"{address.Trim('[', ']')} {name}" : throw new ConversionException($"bad format for add-host: \"{entry}\"");
-
-    private static void ReadMounts(GoObject body, ContainerSpec spec)
-    {
-        // Clients name what they bind among the volumes, too: that asks for no volume of its own.
-        var (own, anonymous) = ((List<Mount>)[.. body.Strings("Binds").Select(BindText.Parse), .. body.Objects("Mounts", "Mount").Select(MountJson.Read)], spec.Mounts.ToList());
-        spec.Mounts.Clear();
-        spec.Mounts.Add(anonymous.Where(volume => !own.Exists(mount => mount.Target.TrimEnd('/') == volume.Target.TrimEnd('/'))));
-        spec.Mounts.Add(own);
-        foreach (var (target, options) in body.Map("Tmpfs"))
-        {
-            var parts = options.Split(',', StringSplitOptions.RemoveEmptyEntries).Where(o => o != "rw").Select(o => (IReadOnlyList<string>)o.Split('=', 2)).ToList();
-            spec.Mounts.Add(new Mount { Type = Mount.Types.MountType.Tmpfs, Target = target, TmpfsOptions = new Mount.Types.TmpfsOptions { Options = TmpfsMountOptions.Write(parts) } });
-        }
-
-        if (spec.Mounts.GroupBy(m => m.Target.TrimEnd('/')).FirstOrDefault(g => g.Count() > 1) is { } twice)
-        {
-            throw new ConversionException($"Duplicate mount point: {twice.Key}");
-        }
-    }
+        ? address == "host-gateway" || IPAddress.TryParse(address, out _) ? $"{address.Trim('[', ']')} {name}"
+            : throw new ConversionException($"invalid IP address in add-host: \"{address}\"")
+        : throw new ConversionException($"bad format for add-host: \"{entry}\"");
 
     private static Privileges ReadSecurity(List<string> options)
     {
@@ -200,6 +156,7 @@ internal static class HostConfigJson
                     privileges.Seccomp = new() { Mode = SeccompMode.Unconfined };
                     break;
                 case ("seccomp", "builtin"):
+                    privileges.Seccomp = new() { Mode = SeccompMode.Default };
                     break;
                 case ("seccomp", _):
                     privileges.Seccomp = new() { Mode = SeccompMode.Custom, Profile = ByteString.CopyFromUtf8(value) };
@@ -220,24 +177,14 @@ internal static class HostConfigJson
 
     private static void Refuse(GoObject body)
     {
-        foreach (var name in Unsupported.Where(body.HasItems))
+        if (body.Bool("OomKillDisable") || body.String("VolumeDriver") is not ("" or "local"))
         {
-            throw new ConversionException($"{name} is not supported by this engine");
-        }
-
-        if (body.Bool("OomKillDisable") || body.Int64("BlkioWeight") != 0 || body.String("CgroupParent").Length > 0 || body.String("VolumeDriver") is not ("" or "local"))
-        {
-            throw new ConversionException("OomKillDisable, BlkioWeight, CgroupParent and VolumeDriver are not supported by this engine");
+            throw new ConversionException($"{(body.Bool("OomKillDisable") ? "OomKillDisable" : "VolumeDriver")} is not supported by this engine");
         }
 
         if (body.String("Isolation") is not ("" or "default"))
         {
             throw new ConversionException($"invalid isolation '{body.String("Isolation")}': on Linux there is \"default\" alone");
-        }
-
-        if (body.String("CgroupnsMode") is not ("" or "private"))
-        {
-            throw new ConversionException($"CgroupnsMode \"{body.String("CgroupnsMode")}\" is not supported: each container sees its own cgroups only");
         }
 
         if (body.String("UsernsMode") is not ("" or "host") || body.String("Runtime") is not ("" or "runc" or "crun"))

@@ -51,7 +51,7 @@ internal static class LocalNetworkJson
         json.WriteEndArray();
         json.WriteEndObject();
         json.WriteBoolean("Internal", network.IsInternal);
-        json.WriteBoolean("Attachable", false);
+        json.WriteBoolean("Attachable", network.IsAttachable);
         json.WriteBoolean("Ingress", false);
         json.WriteStartObject("ConfigFrom");
         json.WriteString("Network", network.ConfigFrom);

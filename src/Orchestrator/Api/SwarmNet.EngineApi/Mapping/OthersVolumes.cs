@@ -29,6 +29,8 @@ internal static class OthersVolumes
                     Type = mount.Volume.Length > 0 ? MountType.Volume : MountType.Bind,
                     Source = mount.Volume.Length > 0 ? mount.Volume : mount.Source,
                     Target = mount.Destination,
+                    BindOptions = mount.Type != "bind" || mount.Propagation.Length == 0 ? null
+                        : new() { Propagation = Enum.Parse<Mount.Types.BindOptions.Types.MountPropagation>(mount.Propagation, ignoreCase: true) },
                     Readonly = mode == "ro" || mount.IsReadOnly,
                 });
             }

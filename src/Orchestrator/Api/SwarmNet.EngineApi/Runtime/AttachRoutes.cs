@@ -1,5 +1,6 @@
 using System.Globalization;
 using SwarmNet.Engine.Containers;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.Protocol;
@@ -7,12 +8,12 @@ using SwarmNet.Protocol;
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>Clients at a container's own terminal or streams, also before it is started.</summary>
-internal sealed class AttachRoutes(IContainerEngine? engine)
+internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
 {
     public IEnumerable<ApiRoute> All =>
     [
-        new("POST", "/containers/{id}/attach", request => AttachAsync(request, HijackedConnection.TakeAsync)),
-        new("GET", "/containers/{id}/attach/ws", request => AttachAsync(request, HijackedConnection.TakeWebSocketAsync)),
+        new("POST", "/containers/{id}/attach", request => AttachAsync(request, isWebSocket: false)),
+        new("GET", "/containers/{id}/attach/ws", request => AttachAsync(request, isWebSocket: true)),
         new("POST", "/containers/{id}/resize", ResizeAsync),
     ];
 
@@ -36,7 +37,7 @@ internal sealed class AttachRoutes(IContainerEngine? engine)
         }
     }
 
-    private async Task AttachAsync(ApiRequest request, Func<ApiRequest, Task<HijackedConnection>> take)
+    private async Task AttachAsync(ApiRequest request, bool isWebSocket)
     {
         var container = ContainerRoutes.Find(engine, request["id"]);
         if (container.State == ContainerState.Paused)
@@ -50,7 +51,9 @@ internal sealed class AttachRoutes(IContainerEngine? engine)
 
         // Before the answer: what the container writes from its start on is what the client waits for.
         await using var process = engine!.Attach(container.Id);
-        var connection = await take(request);
+        events.Container("attach", container);
+        var connection = await (isWebSocket
+            ? HijackedConnection.TakeWebSocketAsync(request) : HijackedConnection.TakeAsync(request, isFramed: !container.Config.Spec.Tty));
         var isFramed = connection.HasFrames && !container.Config.Spec.Tty;
         if (request.QueryFlag("logs"))
         {
@@ -63,6 +66,10 @@ internal sealed class AttachRoutes(IContainerEngine? engine)
         if (request.QueryFlag("stream"))
         {
             await AttachPump.RunAsync(connection, process, isFramed, hasInput, keys, hasOutput, hasError);
+            if (keys?.AreTyped == true)
+            {
+                events.Container("detach", container);
+            }
         }
 
         await connection.CloseAsync();
@@ -77,6 +84,7 @@ internal sealed class AttachRoutes(IContainerEngine? engine)
         }
 
         engine!.Resize(container.Id, Size(request, "h"), Size(request, "w"));
+        events.Container("resize", container, ("height", request.Query("h")), ("width", request.Query("w")));
         return request.WriteEmptyAsync(200);
     }
 }

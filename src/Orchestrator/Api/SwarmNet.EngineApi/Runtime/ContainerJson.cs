@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Images;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.EngineApi.Mapping;
 
 namespace SwarmNet.EngineApi.Runtime;
 
@@ -15,14 +15,16 @@ internal static class ContainerJson
     /// <param name="json">Where.</param>
     /// <param name="container">The container.</param>
     /// <param name="now">For how long it has been so.</param>
+    /// <param name="details">What only the list of containers shows.</param>
     /// <param name="changedBytes">What it has written to its own files; null when nobody asks.</param>
     /// <param name="imageBytes">The size of its image.</param>
     public static void WriteSummary(
-        Utf8JsonWriter json, ContainerRecord container, DateTimeOffset now, long? changedBytes = null, long imageBytes = 0)
+        Utf8JsonWriter json, ContainerRecord container, DateTimeOffset now, long? changedBytes = null, long imageBytes = 0,
+        ListDetails? details = null)
     {
         json.WriteStartObject();
         json.WriteString("Id", container.Id);
-        json.StringList("Names", ["/" + container.Name]);
+        json.StringList("Names", ["/" + container.Name, .. details?.LinkNames[container.Name] ?? []]);
         json.WriteString("Image", container.Image);
         json.WriteString("ImageID", container.ImageId);
         json.WriteString("Command", string.Join(' ', container.Command.Select(Quote)));
@@ -39,6 +41,7 @@ internal static class ContainerJson
         json.WriteString("Status", ContainerStatusText.Of(container, now));
         json.WriteStartObject("HostConfig");
         json.WriteString("NetworkMode", container.Config.Host.NetworkMode);
+        json.MapIfAny("Annotations", details?.HasAnnotations == true ? [.. container.Config.Host.Annotations] : []);
         json.WriteEndObject();
         json.WriteStartObject("NetworkSettings");
         WriteNetworks(json, container);
@@ -47,18 +50,23 @@ internal static class ContainerJson
         json.WriteEndObject();
     }
 
-    /// <summary>Writes its published ports as lists have them.</summary>
-    public static void WritePorts(Utf8JsonWriter json, ContainerRecord container) => json.List("Ports", container.Ports, static (json, port) =>
+    /// <summary>Writes its ports as lists have them.</summary>
+    public static void WritePorts(Utf8JsonWriter json, ContainerRecord container)
     {
-        json.WriteStartObject();
-        json.WriteString("IP", port.HostIp.Length > 0 ? port.HostIp : "0.0.0.0");
-        json.WriteNumber("PrivatePort", port.ContainerPort);
-        json.WriteNumber("PublicPort", port.HostPort);
-        json.WriteString("Type", port.Protocol);
-        json.WriteEndObject();
-    });
+        var exposed = UnpublishedOf(container).Select(text => text.Split('/')).Select(parts =>
+            new PortBinding(ushort.TryParse(parts[0], CultureInfo.InvariantCulture, out var number) ? number : default, parts.ElementAtOrDefault(1) ?? "tcp", "", 0));
+        json.List("Ports", container.Ports.Concat(exposed), static (json, port) =>
+        {
+            json.WriteStartObject();
+            json.StringIfAny("IP", port.HostPort == 0 ? "" : port.HostIp.Length > 0 ? port.HostIp : "0.0.0.0");
+            json.WriteNumber("PrivatePort", port.ContainerPort);
+            json.NumberIfAny("PublicPort", (long)port.HostPort);
+            json.WriteString("Type", port.Protocol);
+            json.WriteEndObject();
+        });
+    }
 
-    public static void Write(Utf8JsonWriter json, ContainerRecord container)
+    public static void Write(Utf8JsonWriter json, ContainerRecord container, ImageConfig? image = null, IReadOnlyList<string>? execIds = null)
     {
         json.WriteStartObject();
         json.WriteString("Id", container.Id);
@@ -67,17 +75,31 @@ internal static class ContainerJson
         json.StringList("Args", container.Command.Skip(1));
         WriteState(json, container);
         json.WriteString("Image", container.ImageId);
+        var folder = Path.GetDirectoryName(container.LogFolder);
+        foreach (var (name, file) in new[] { ("ResolvConfPath", "resolv.conf"), ("HostnamePath", "hostname"), ("HostsPath", "hosts") })
+        {
+            json.WriteString(name, folder is null || container.StartedAt is null ? "" : Path.Combine(folder, file));
+        }
+
         json.WriteString("LogPath", container.LogFolder);
         json.WriteString("Name", "/" + container.Name);
         json.WriteNumber("RestartCount", container.Restarts);
         json.WriteString("Driver", "overlayfs");
         json.WriteString("Platform", "linux");
-        json.WriteNull("ExecIDs");
+        json.WriteString("MountLabel", "");
+        json.WriteString("ProcessLabel", "");
+        json.StringListOrNull("ExecIDs", execIds is { Count: > 0 } ? execIds : null);
+        json.WriteStartObject("GraphDriver");
+        json.Map("Data", [new("UpperDir", container.ChangesFolder)]);
+        json.WriteString("Name", "overlayfs");
+        json.WriteEndObject();
         HostConfigWriter.Write(json, container);
         WriteMounts(json, container);
-        WriteConfig(json, container);
+        ContainerConfigWriter.Write(json, container, image);
         json.WriteStartObject("NetworkSettings");
-        WriteBindings(json, "Ports", container.Ports, "0.0.0.0");
+        json.WriteString("SandboxID", container.NetworkNamespace.Length > 0 ? container.Id : "");
+        json.WriteString("SandboxKey", container.NetworkNamespace);
+        WriteBindings(json, "Ports", container.Ports, "0.0.0.0", UnpublishedOf(container));
         var first = container is { IsRunning: true, Endpoints.Count: > 0 } ? container.Endpoints[0] : null;
         var (address, length) = Split(first?.Addresses, isIPv6: false);
         json.WriteString("Gateway", first?.Gateway ?? "");
@@ -90,9 +112,15 @@ internal static class ContainerJson
     }
 
     /// <summary>Ports by what the container calls them.</summary>
-    public static void WriteBindings(Utf8JsonWriter json, string name, IEnumerable<PortBinding> ports, string hostAddress)
+    public static void WriteBindings(
+        Utf8JsonWriter json, string name, IEnumerable<PortBinding> ports, string hostAddress, IEnumerable<string>? unpublished = null)
     {
         json.WriteStartObject(name);
+        foreach (var port in unpublished ?? [])
+        {
+            json.WriteNull(port);
+        }
+
         foreach (var group in ports.GroupBy(port => string.Create(CultureInfo.InvariantCulture, $"{port.ContainerPort}/{port.Protocol}")))
         {
             json.List(group.Key, group, (json, port) =>
@@ -141,55 +169,6 @@ internal static class ContainerJson
         json.WriteEndObject();
     }
 
-    private static void WriteConfig(Utf8JsonWriter json, ContainerRecord container)
-    {
-        var (spec, host) = (container.Config.Spec, container.Config.Host);
-        json.WriteStartObject("Config");
-        json.WriteString("Hostname", container.Hostname);
-        json.WriteString("Domainname", host.Domainname);
-        json.WriteString("User", container.User);
-        json.WriteBoolean("AttachStdin", host.StdinOnce);
-        json.WriteBoolean("AttachStdout", host.StdinOnce);
-        json.WriteBoolean("AttachStderr", host.StdinOnce);
-        if (container.ExposedPorts.Count > 0)
-        {
-            json.WriteStartObject("ExposedPorts");
-            foreach (var port in container.ExposedPorts)
-            {
-                json.WriteStartObject(port);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndObject();
-        }
-
-        json.WriteBoolean("Tty", spec.Tty);
-        json.WriteBoolean("OpenStdin", spec.OpenStdin);
-        json.WriteBoolean("StdinOnce", host.StdinOnce);
-        json.StringList("Env", container.Environment);
-        json.StringList("Cmd", spec.Command.Count > 0 ? spec.Args : container.Command);
-        ContainerSpecJson.WriteHealth(json, spec.Healthcheck);
-        json.WriteString("Image", container.Image);
-        json.WriteString("WorkingDir", container.WorkingFolder);
-        if (spec.Command.Count > 0)
-        {
-            json.StringList("Entrypoint", spec.Command);
-        }
-        else
-        {
-            json.WriteNull("Entrypoint");
-        }
-
-        json.Map("Labels", container.Labels);
-        json.StringIfAny("StopSignal", spec.StopSignal);
-        if (spec.StopGracePeriod is { } grace)
-        {
-            json.WriteNumber("StopTimeout", grace.Seconds);
-        }
-
-        json.WriteEndObject();
-    }
-
     /// <summary>Writes the networks that it is on.</summary>
     public static void WriteNetworks(Utf8JsonWriter json, ContainerRecord container)
     {
@@ -212,9 +191,11 @@ internal static class ContainerJson
                 json.WriteNull("IPAMConfig");
             }
 
-            WriteNames(json, "Links", [.. request.Links.Select(link => $"{link.Container}:{link.Alias}")]);
-            WriteNames(json, "Aliases", request.Aliases.Count > 0 ? request.Aliases : endpoint.Aliases);
-
+            json.StringListOrNull("Links", request.Links.Count > 0 ? request.Links.Select(link => $"{link.Container}:{link.Alias}") : null);
+            var aliases = request.Aliases.Count > 0 ? request.Aliases : endpoint.Aliases;
+            json.StringListOrNull("Aliases", aliases.Count > 0 ? aliases : null);
+            string[] names = [container.Name, .. aliases, container.Id[..12], container.Hostname];
+            json.StringListOrNull("DNSNames", endpoint.Network is "bridge" or "host" or "none" ? null : names.Distinct());
             json.WriteString("NetworkID", endpoint.NetworkId);
             json.WriteString("EndpointID", container.IsRunning ? container.Id : "");
             json.WriteString("Gateway", endpoint.Gateway);
@@ -231,30 +212,19 @@ internal static class ContainerJson
         json.WriteEndObject();
     }
 
-    private static void WriteNames(Utf8JsonWriter json, string property, IReadOnlyList<string> names)
-    {
-        if (names.Count > 0)
-        {
-            json.StringList(property, names);
-        }
-        else
-        {
-            json.WriteNull(property);
-        }
-    }
-
     /// <summary>Its ends of networks; of one that does not run those that it will have.</summary>
     private static IEnumerable<ContainerEndpoint> EndpointsOf(ContainerRecord container)
     {
         var host = container.Config.Host;
-        return container.IsRunning || container.Config.Owner.Length > 0 ? container.Endpoints
-            : host.NetworkMode == "none" || host.NetworkMode.StartsWith("container:", StringComparison.Ordinal) ? []
+        return host.NetworkMode == "none" ? [new ContainerEndpoint("none", "", [])]
+            : container.IsRunning || container.Config.Owner.Length > 0 ? container.Endpoints.Where(end => end is not { Lease: not null, Addresses.Count: 0 })
+            : host.NetworkMode.StartsWith("container:", StringComparison.Ordinal) ? []
             : host.Networks.Keys.Prepend(host.NetworkMode == "default" ? "bridge" : host.NetworkMode).Distinct()
                 .Select(name => new ContainerEndpoint(name, container.Endpoints.FirstOrDefault(e => e.Network == name)?.NetworkId ?? "", []));
     }
 
     private static void WriteMounts(Utf8JsonWriter json, ContainerRecord container) =>
-        json.List("Mounts", container.MountPoints, static (json, mount) =>
+        json.List("Mounts", container.MountPoints.Where(mount => !container.Config.Host.Tmpfs.ContainsKey(mount.Destination)), (json, mount) =>
         {
             json.WriteStartObject();
             json.WriteString("Type", mount.Type);
@@ -266,11 +236,28 @@ internal static class ContainerJson
                 json.WriteString("Driver", "local");
             }
 
-            json.WriteString("Mode", "");
+            json.WriteString("Mode", ModeOf(container, mount));
             json.WriteBoolean("RW", !mount.IsReadOnly);
             json.WriteString("Propagation", mount.Type == "bind" ? mount.Propagation : "");
             json.WriteEndObject();
         });
+
+    /// <summary>The options of a bind as they were written. Docker says "z" for a volume without any, unless only <c>Volumes</c> names it.</summary>
+    private static string ModeOf(ContainerRecord container, MountPoint mount)
+    {
+        var sent = container.Config.Host.Sent;
+        var bind = Sent("Binds").Select(text => text.ToString().Split(':')).FirstOrDefault(parts => parts.ElementAtOrDefault(1) == mount.Destination);
+        var isNamed = bind is not null || Sent("Mounts").Any(m => m.TryGetProperty("Target", out var target) && target.ValueEquals(mount.Destination));
+        return bind?.ElementAtOrDefault(2) ?? (mount.Type == "volume" && isNamed ? "z" : "");
+
+        IEnumerable<JsonElement> Sent(string name) => sent.GetValueOrDefault(name) is ['[', ..] raw
+            ? JsonElement.Parse(raw).EnumerateArray().Where(item => item.ValueKind != JsonValueKind.Null) : [];
+    }
+
+    /// <summary>Ports that a running container exposes on a network of its own, and does not publish.</summary>
+    private static IEnumerable<string> UnpublishedOf(ContainerRecord container) =>
+        container.NetworkNamespace.Length == 0 || container.Endpoints.Count == 0 ? []
+            : container.ExposedPorts.Except(container.Ports.Select(port => $"{port.ContainerPort}/{port.Protocol}"));
 
     /// <summary>The first address of a family, and the length of its prefix.</summary>
     private static (string Address, int Length) Split(IReadOnlyList<string>? addresses, bool isIPv6) =>
@@ -280,3 +267,8 @@ internal static class ContainerJson
     private static string Quote(string argument) =>
         argument.AsSpan().ContainsAny(" \t\"'") ? "'" + argument.Replace("'", "'\\''", StringComparison.Ordinal) + "'" : argument;
 }
+
+/// <summary>What a list shows of a container beyond its own record.</summary>
+/// <param name="LinkNames">The names <c>/OTHER/ALIAS</c> that links give to containers, by their own names.</param>
+/// <param name="HasAnnotations">Whether the client's version of the API has annotations in lists.</param>
+internal sealed record ListDetails(ILookup<string, string> LinkNames, bool HasAnnotations);

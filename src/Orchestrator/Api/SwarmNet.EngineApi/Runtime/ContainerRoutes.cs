@@ -1,6 +1,9 @@
 using System.Globalization;
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Images;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.Linux;
@@ -8,9 +11,11 @@ using SwarmNet.Linux;
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>The routes under <c>/containers</c> that list, show, stop and remove; others are in classes of their own.</summary>
-internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Engine.Images.ImageRecord> image, TimeProvider time)
+internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, ImageRecord> image, TimeProvider time, LocalEvents events)
 {
     private const int KillSignal = 9;
+
+    private readonly ExecRoutes _execs = new(engine, events);
 
     public IEnumerable<ApiRoute> All =>
     [
@@ -23,10 +28,10 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
         new("DELETE", "/containers/{id}", RemoveAsync),
         new("DELETE", "/containers/{id}/{alias}", UnlinkAsync),
         .. new RunRoutes(engine, image).All,
-        .. new AttachRoutes(engine).All,
-        .. new ExecRoutes(engine).All,
+        .. new AttachRoutes(engine, events).All,
+        .. _execs.All,
         .. new FileRoutes(engine).All,
-        .. new WatchRoutes(engine, time).All,
+        .. new WatchRoutes(engine, time, events).All,
     ];
 
     /// <summary>The container that a path names: whole id, name, or prefix of an id. Throws the 404.</summary>
@@ -39,6 +44,12 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
             return exact;
         }
 
+        if (name.Split('/') is [var parent, var alias]
+            && LinksOf(all.Where(container => container.Name == parent)).FirstOrDefault(link => link.Name == $"/{parent}/{alias}") is { Target: { } target })
+        {
+            return Find(engine, target.Replace('/', ' '));
+        }
+
         return all.Where(container => key.Length > 0 && container.Id.StartsWith(key, StringComparison.Ordinal)).Take(2).ToList() switch
         {
             [var one] => one,
@@ -47,7 +58,7 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
         };
     }
 
-    /// <summary>As <see cref="Find"/>, for what only people's containers are there for: the swarm starts and removes its own.</summary>
+    /// <summary>As <see cref="Find"/>, for what only a standalone container allows.</summary>
     public static ContainerRecord FindOwn(IContainerEngine? engine, string key, string action)
     {
         var container = Find(engine, key);
@@ -56,6 +67,10 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
             $"cannot {action} container {key}: it is a task of the swarm, which starts and removes it: \"docker kill\" has the task replaced, \"docker service update\" changes all, \"docker service rm\" removes all");
     }
 
+    /// <summary>The signal of a request; null for the container's own.</summary>
+    public static int? Signal(ApiRequest request) => request.Query("signal") is not { Length: > 0 } name ? null
+        : SignalNames.TryParse(name, out var signal) ? signal : throw new ApiException(400, $"invalid signal: {name}");
+
     /// <summary>The grace period of a request; null for the container's own.</summary>
     public static TimeSpan? Grace(ApiRequest request) => Number(request.Query("t")) switch
     {
@@ -63,6 +78,9 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
         < 0 => Timeout.InfiniteTimeSpan,
         { } seconds => TimeSpan.FromSeconds(seconds),
     };
+
+    private static IEnumerable<(string Target, string Name)> LinksOf(IEnumerable<ContainerRecord> containers) =>
+        containers.SelectMany(c => c.Config.Host.RequestOf("bridge").Links, (c, link) => (link.Container, $"/{c.Name}/{link.Alias}"));
 
     private Task ListAsync(ApiRequest request)
     {
@@ -73,23 +91,25 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
         var containers = (engine?.List() ?? []).Where(
             container => (all || container.IsRunning || container.State == ContainerState.Restarting) && isWanted(container));
         var now = time.GetUtcNow();
+        var details = new ListDetails(LinksOf(engine?.List() ?? []).ToLookup(l => l.Target, l => l.Name), request.Version >= new ApiVersion(1, 46));
         var hasSize = request.QueryFlag("size");
         return request.WriteListAsync(
             containers.Take(limit),
             (json, container) => ContainerJson.WriteSummary(
                 json, container, now, hasSize ? DiskUsageRoutes.SizeOf(container.ChangesFolder) : null,
-                hasSize ? FindImage(container.ImageId)?.SizeBytes ?? 0 : 0));
+                hasSize ? FindImage(container.ImageId)?.SizeBytes ?? 0 : 0, details));
     }
 
     private Task InspectAsync(ApiRequest request)
     {
         var container = Find(engine, request["id"]);
-        return request.WriteJsonAsync(200, json => ContainerJson.Write(json, container));
+        var defaults = FindImage(container.ImageId)?.Config.Config;
+        return request.WriteJsonAsync(200, json => ContainerJson.Write(json, container, defaults, _execs.IdsOf(container)));
     }
 
     private async Task LogsAsync(ApiRequest request)
     {
-        var query = LogQuery.Of(request);
+        var query = LogQuery.Of(request, isOfContainer: true);
         var container = Find(engine, request["id"]);
         var isFramed = !container.Config.Spec.Tty;
         var lines = engine!.ReadLogAsync(container.Id, query.ToContainer(), request.Aborted);
@@ -106,11 +126,12 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
     private async Task StopAsync(ApiRequest request)
     {
         var container = Find(engine, request["id"]);
-        var grace = Grace(request);
+        var (signal, grace) = (Signal(request), Grace(request));
         var isStopped = !container.IsRunning && container.State != ContainerState.Restarting;
         if (!isStopped)
         {
-            await engine!.StopAsync(container.Id, grace, request.Aborted);
+            // It goes on when the client disconnects.
+            await engine!.StopAsync(container.Id, signal, grace, CancellationToken.None).WaitAsync(request.Aborted);
         }
 
         await request.WriteEmptyAsync(isStopped ? 304 : 204);
@@ -119,14 +140,8 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
     private async Task KillAsync(ApiRequest request)
     {
         var container = Find(engine, request["id"]);
-        var name = request.Query("signal");
-        var signal = KillSignal;
-        if (name.Length > 0 && !SignalNames.TryParse(name, out signal))
-        {
-            throw new ApiException(400, $"invalid signal: {name}");
-        }
-
-        if (!container.IsRunning)
+        var signal = Signal(request) ?? KillSignal;
+        if (!container.IsRunning && container.State != ContainerState.Restarting)
         {
             throw new ApiException(409, $"cannot kill container: {request["id"]}: container {container.Id} is not running");
         }
@@ -135,7 +150,14 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
         if (signal == KillSignal)
         {
             // Nothing survives it: who asks for the container next is to see that it has ended.
-            await engine.WaitAsync(container.Id, WaitCondition.NotRunning, request.Aborted);
+            try
+            {
+                await engine.WaitAsync(container.Id, WaitCondition.NotRunning, request.Aborted);
+            }
+            catch (ContainerException e) when (e.Error == ContainerError.NotFound)
+            {
+                // It was removed at its exit.
+            }
         }
 
         await request.WriteEmptyAsync(204);
@@ -143,13 +165,14 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Eng
 
     private async Task RemoveAsync(ApiRequest request)
     {
-        var container = FindOwn(engine, request["id"], "remove");
+        var container = Find(engine, request["id"]);
         if (request.QueryFlag("link"))
         {
             throw new ApiException(400, $"a link is named CONTAINER/ALIAS, and not {request["id"]}");
         }
 
-        await engine!.RemoveAsync(container.Id, request.QueryFlag("force"), request.QueryFlag("v"), request.Aborted);
+        await engine!.RemoveAsync(container.Id, request.QueryFlag("force"), request.QueryFlag("v"), CancellationToken.None)
+            .WaitAsync(request.Aborted);
         await request.WriteEmptyAsync(204);
     }
 

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using SwarmNet.Engine.Containers;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>Further processes in running containers: made, started on a hijacked connection, asked about afterwards.</summary>
-internal sealed class ExecRoutes(IContainerEngine? engine)
+internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
 {
     // Finished ones are kept for the exit code, and a client that never starts one must not fill the memory.
     private const int Kept = 512;
@@ -22,21 +23,37 @@ internal sealed class ExecRoutes(IContainerEngine? engine)
         new("GET", "/exec/{id}/json", InspectAsync),
     ];
 
+    /// <summary>The execs of a container's current run that have not finished.</summary>
+    public List<string> IdsOf(ContainerRecord container) =>
+        [.. sessions.Values.Where(s => !s.IsFinished && container.IsRunning && IsSameRun(s.Container, container)).Select(s => s.Id)];
+
+    private static bool IsSameRun(ContainerRecord one, ContainerRecord other) => one.Id == other.Id && one.StartedAt == other.StartedAt;
+
+    private static void CheckRunning(ContainerRecord container, string name)
+    {
+        if (container.State != ContainerState.Running)
+        {
+            throw new ApiException(409, container.State switch
+            {
+                ContainerState.Paused => $"Container {name} is paused, unpause the container before exec",
+                ContainerState.Restarting => $"Container {container.Id} is restarting, wait until the container is running",
+                _ => $"container {container.Id} is not running",
+            });
+        }
+    }
+
     private async Task CreateAsync(ApiRequest request)
     {
         var body = await request.ReadObjectAsync("ExecOptions");
         var container = ContainerRoutes.Find(engine, request["id"]);
-        if (!container.IsRunning)
-        {
-            throw new ApiException(409, $"container {container.Id} is not running");
-        }
-
+        CheckRunning(container, request["id"]);
         var wanted = new ExecRequest(body.Strings("Cmd"))
         {
             Environment = body.Strings("Env"),
             WorkingFolder = body.String("WorkingDir"),
             User = body.String("User"),
             HasTerminal = body.Bool("Tty"),
+            ConsoleSize = body.Size("ConsoleSize"),
             HasInput = body.Bool("AttachStdin"),
             IsPrivileged = body.Bool("Privileged"),
         };
@@ -48,7 +65,8 @@ internal sealed class ExecRoutes(IContainerEngine? engine)
         var keys = body.String("DetachKeys");
         _ = AttachRoutes.Keys(keys, hasTerminal: true);
         var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
-        sessions[id] = new ExecSession(id, container.Id, wanted, body.Bool("AttachStdout"), body.Bool("AttachStderr"), keys);
+        sessions[id] = new ExecSession(id, container, wanted, body.Bool("AttachStdout"), body.Bool("AttachStderr"), keys);
+        events.Container($"exec_create: {sessions[id].CommandLine}", container, ("execID", id));
         order.Enqueue(id);
         Forget();
         await request.WriteJsonAsync(201, json =>
@@ -63,12 +81,27 @@ internal sealed class ExecRoutes(IContainerEngine? engine)
     {
         var body = await request.ReadObjectAsync("ExecStartOptions");
         var session = Find(request);
+        var container = engine!.List().FirstOrDefault(c => c.IsRunning && IsSameRun(c, session.Container))
+            ?? throw new ApiException(404, $"No such exec instance: {session.Id}");
+        CheckRunning(container, container.Id);
+        var wanted = body.Size("ConsoleSize") is { Count: 2 } size ? session.Request with { ConsoleSize = size } : session.Request;
         if (!session.TryClaim())
         {
             throw new ApiException(409, $"exec instance {session.Id} has been started already");
         }
 
-        var process = session.Process = await engine!.StartExecAsync(session.ContainerId, session.Request, request.Aborted);
+        events.Container($"exec_start: {session.CommandLine}", container, ("execID", session.Id));
+        var process = session.Process = await engine.StartExecAsync(container.Id, wanted, request.Aborted);
+        session.Pid = process.Pid;
+        if (process.Pid == 0 && body.Bool("Detach"))
+        {
+            // Nobody will read why it could not be started.
+            using var reader = new StreamReader(process.Error ?? process.Output);
+            var reason = await reader.ReadToEndAsync(request.Aborted);
+            await FinishAsync(session, process);
+            throw new ApiException(400, reason.Trim());
+        }
+
         HijackedConnection connection;
         try
         {
@@ -87,7 +120,7 @@ internal sealed class ExecRoutes(IContainerEngine? engine)
                 return;
             }
 
-            connection = await HijackedConnection.TakeAsync(request);
+            connection = await HijackedConnection.TakeAsync(request, isFramed: !body.Bool("Tty"));
         }
         catch
         {
@@ -99,6 +132,11 @@ internal sealed class ExecRoutes(IContainerEngine? engine)
         // Whether there are frames the client says here, and not by whether it had asked for a terminal.
         var keys = AttachRoutes.Keys(session.DetachKeys, session.Request.HasTerminal);
         var isWatched = await AttachPump.RunAsync(connection, process, isFramed: !body.Bool("Tty"), session.Request.HasInput, keys);
+        if (keys?.AreTyped == true)
+        {
+            events.Container("exec_detach", container, ("execID", session.Id));
+        }
+
         var end = FinishAsync(session, process);
         if (isWatched)
         {
@@ -110,7 +148,7 @@ internal sealed class ExecRoutes(IContainerEngine? engine)
     }
 
     /// <summary>A process goes on when nobody watches it.</summary>
-    private static async Task FinishAsync(ExecSession session, IAttachedProcess process)
+    private async Task FinishAsync(ExecSession session, IAttachedProcess process)
     {
         await using (process)
         {
@@ -119,17 +157,19 @@ internal sealed class ExecRoutes(IContainerEngine? engine)
 
         session.Process = null;
         session.IsFinished = true;
+        events.Container("exec_die", session.Container, ("execID", session.Id), ("exitCode", $"{session.ExitCode}"));
     }
 
     private async Task ResizeAsync(ApiRequest request)
     {
+        var (rows, columns) = (AttachRoutes.Size(request, "h"), AttachRoutes.Size(request, "w"));
         var session = Find(request);
         if (session.Process is not { } process)
         {
             throw new ApiException(409, $"exec instance {session.Id} is not running");
         }
 
-        process.Resize(AttachRoutes.Size(request, "h"), AttachRoutes.Size(request, "w"));
+        process.Resize(rows, columns);
         await request.WriteEmptyAsync(200);
     }
 
@@ -160,9 +200,9 @@ internal sealed class ExecRoutes(IContainerEngine? engine)
             json.WriteBoolean("OpenStderr", session.HasError);
             json.WriteBoolean("OpenStdout", session.HasOutput);
             json.WriteBoolean("CanRemove", session.IsFinished);
-            json.WriteString("ContainerID", session.ContainerId);
+            json.WriteString("ContainerID", session.Container.Id);
             json.WriteString("DetachKeys", session.DetachKeys);
-            json.WriteNumber("Pid", session.Process?.Pid ?? 0);
+            json.WriteNumber("Pid", session.Pid);
             json.WriteEndObject();
         });
     }

@@ -3,14 +3,22 @@ using SwarmNet.Engine.Containers;
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>One process asked for in a container, from its making until nobody asks about it any more.</summary>
-internal sealed class ExecSession(string id, string containerId, ExecRequest request, bool hasOutput, bool hasError, string detachKeys)
+internal sealed class ExecSession(
+    string id, ContainerRecord container, ExecRequest request, bool hasOutput, bool hasError, string detachKeys)
 {
     private int claimed;
     private volatile IAttachedProcess? process;
 
     public string Id => id;
 
-    public string ContainerId => containerId;
+    /// <summary>The container when the exec was created. The exec cannot be started in a later run.</summary>
+    public ContainerRecord Container => container;
+
+    /// <summary>Its process id on the host, also after its end; 0 before its start.</summary>
+    public int Pid { get; set; }
+
+    /// <summary>The command as events name it.</summary>
+    public string CommandLine => $"{request.Command[0]} {string.Join(' ', request.Command.Skip(1))}";
 
     public ExecRequest Request => request;
 

@@ -7,7 +7,7 @@ using SwarmNet.EngineApi.Mapping;
 
 namespace SwarmNet.EngineApi.Runtime;
 
-/// <summary>Containers that people run: made, started, changed.</summary>
+/// <summary>Creates, starts and changes standalone containers.</summary>
 internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageRecord> image)
 {
     public IEnumerable<ApiRoute> All =>
@@ -25,11 +25,23 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
     {
         var body = await request.ReadObjectAsync("ContainerConfigWrapper");
         var config = ContainerConfigJson.Read(request.Query("name").TrimStart('/'), body, image);
-        OthersVolumes.Add(config.Spec, config.Host.VolumesFrom, name => ContainerRoutes.Find(engine, name));
+        OthersVolumes.Add(config.Spec, config.Host.VolumesFrom, name => Referenced(name, ""));
         foreach (var link in config.Host is { NetworkMode: "default" or "bridge" } ? config.Host.RequestOf("bridge").Links : [])
         {
-            _ = ContainerRoutes.Find(engine, link.Container);
+            _ = Referenced(link.Container, $"could not get container for {link.Container}: ");
         }
+
+        if (request.Version < new ApiVersion(1, 44) && config.Host.Networks.Count > 1)
+        {
+            var names = string.Join(", ", config.Host.Networks.Keys);
+            throw new ApiException(400, $"Container cannot be created with multiple network endpoints: {names}");
+        }
+
+        var ipc = config.Host.IpcMode.Length == 0 && request.Version < new ApiVersion(1, 40) ? "shareable" : config.Host.IpcMode;
+        config = config with
+        {
+            Host = config.Host with { NetworkMode = ById(config.Host.NetworkMode), PidMode = ById(config.Host.PidMode), IpcMode = ById(ipc) },
+        };
 
         var made = image(config.Spec.Image).Config;
         var platform = request.Query("platform");
@@ -53,6 +65,25 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
         });
     }
 
+    private ContainerRecord Referenced(string name, string context)
+    {
+        try
+        {
+            return ContainerRoutes.Find(engine, name);
+        }
+        catch (ApiException e)
+        {
+            // With 404 a client would try to pull the image.
+            throw new ApiException(400, context + e.Message);
+        }
+    }
+
+    /// <summary>A mode <c>container:NAME</c> survives a rename of that container. One that is not there yet is looked for at the start.</summary>
+    private string ById(string mode) =>
+        mode.Split(':', 2) is ["container", var key] && engine?.List() is { } all
+            && (all.FirstOrDefault(c => c.Name == key) ?? all.FirstOrDefault(c => c.Id.StartsWith(key, StringComparison.Ordinal))) is { } other
+            ? "container:" + other.Id : mode;
+
     private async Task StartAsync(ApiRequest request)
     {
         var container = ContainerRoutes.FindOwn(engine, request["id"], "start");
@@ -63,7 +94,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
 
         if (!container.IsRunning)
         {
-            await engine!.StartAsync(container.Id, request.Aborted);
+            await engine!.StartAsync(container.Id, CancellationToken.None).WaitAsync(request.Aborted);
         }
 
         await request.WriteEmptyAsync(container.IsRunning ? 304 : 204);
@@ -71,9 +102,11 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
 
     private async Task RestartAsync(ApiRequest request)
     {
-        var container = ContainerRoutes.FindOwn(engine, request["id"], "restart");
-        await engine!.StopAsync(container.Id, ContainerRoutes.Grace(request), request.Aborted);
-        await engine.StartAsync(container.Id, request.Aborted);
+        var container = ContainerRoutes.Find(engine, request["id"]);
+
+        // It goes on when the client disconnects.
+        await engine!.RestartAsync(container.Id, ContainerRoutes.Signal(request), ContainerRoutes.Grace(request), CancellationToken.None)
+            .WaitAsync(request.Aborted);
         await request.WriteEmptyAsync(204);
     }
 
@@ -101,24 +134,21 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
     {
         var body = await request.ReadObjectAsync("UpdateConfig");
         var container = ContainerRoutes.FindOwn(engine, request["id"], "update");
-        var (asked, policy) = (HostConfigJson.ReadResources(body), HostConfigJson.ReadRestartPolicy(body));
+        var policy = body.Object("RestartPolicy", "RestartPolicy")?.String("Name") is { Length: > 0 } ? HostConfigJson.ReadRestartPolicy(body) : null;
         if (policy is { Name: not "no" } && container.Config.Host.AutoRemove)
         {
             throw new ApiException(409, "Restart policy cannot be updated because AutoRemove is enabled for the container");
         }
 
-        // What is 0 stays as it is.
-        var resources = container.Config.Resources.Clone();
-        resources.MergeFrom(asked);
+        // Clients before 1.40 always send a limit of processes, which means nothing.
+        var pids = request.Version >= new ApiVersion(1, 40) && body.OptionalInt64("PidsLimit") is { } most ? Math.Max(0, most) : (long?)null;
         await engine!.UpdateAsync(
             container.Id,
-            resources,
-            host => host with
+            ContainerLimitsJson.Read(body, container.Config).Resources,
+            host => ContainerLimitsJson.Read(body, container.Config with { Host = host }).Host with
             {
                 RestartPolicy = policy ?? host.RestartPolicy,
-                CpuShares = body.Int64("CpuShares") is not 0 and var shares ? shares : host.CpuShares,
-                CpusetCpus = body.String("CpusetCpus") is { Length: > 0 } cpus ? cpus : host.CpusetCpus,
-                CpusetMems = body.String("CpusetMems") is { Length: > 0 } nodes ? nodes : host.CpusetMems,
+                PidsLimit = pids ?? host.PidsLimit,
             },
             request.Aborted);
         await request.WriteJsonAsync(200, json =>

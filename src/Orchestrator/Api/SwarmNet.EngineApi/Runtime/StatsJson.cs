@@ -69,9 +69,10 @@ internal static class StatsJson
         json.WriteStartObject(name);
         json.WriteStartObject("cpu_usage");
         json.WriteNumber("total_usage", stats.CpuNanoseconds);
+        json.ListIfAny("percpu_usage", stats.NanosecondsPerCpu, static (json, time) => json.WriteNumberValue(time));
         json.WriteEndObject();
-        json.WriteNumber("system_cpu_usage", stats.MachineNanoseconds);
-        json.WriteNumber("online_cpus", Environment.ProcessorCount);
+        json.NumberIfAny("system_cpu_usage", stats.MachineNanoseconds);
+        json.NumberIfAny("online_cpus", stats.MachineNanoseconds > 0 ? Environment.ProcessorCount : 0L);
         json.WriteEndObject();
     }
 }

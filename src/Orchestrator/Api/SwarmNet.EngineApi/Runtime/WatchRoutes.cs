@@ -1,11 +1,13 @@
+using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>Looking at running containers: what they use, their processes, their end.</summary>
-internal sealed class WatchRoutes(IContainerEngine? engine, TimeProvider time)
+internal sealed class WatchRoutes(IContainerEngine? engine, TimeProvider time, LocalEvents events)
 {
     private static readonly TimeSpan _period = TimeSpan.FromSeconds(1);
 
@@ -40,11 +42,20 @@ internal sealed class WatchRoutes(IContainerEngine? engine, TimeProvider time)
                 await Task.Delay(_period, time, request.Aborted);
             }
         }
-        while (isStream && ContainerRoutes.Find(engine, container.Id).State != ContainerState.Exited);
+        while (isStream && engine!.List().Any(c => c.Id == container.Id && c.State != ContainerState.Exited));
     }
 
-    private (DateTimeOffset Time, ContainerStats Stats)? Read(ContainerRecord container) =>
-        engine!.ReadStats(container.Id) is { } stats ? (time.GetUtcNow(), stats) : null;
+    private (DateTimeOffset Time, ContainerStats Stats)? Read(ContainerRecord container)
+    {
+        try
+        {
+            return engine!.ReadStats(container.Id) is { } stats ? (time.GetUtcNow(), stats) : null;
+        }
+        catch (ContainerException e) when (e.Error == ContainerError.NotFound)
+        {
+            return null;
+        }
+    }
 
     private async Task TopAsync(ApiRequest request)
     {
@@ -56,6 +67,7 @@ internal sealed class WatchRoutes(IContainerEngine? engine, TimeProvider time)
 
         var arguments = request.Query("ps_args") is { Length: > 0 } given ? given : "-ef";
         var table = await engine!.ListProcessesAsync(container.Id, arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries), request.Aborted);
+        events.Container("top", container);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();

@@ -1,5 +1,6 @@
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
@@ -8,7 +9,8 @@ using SwarmNet.Protocol;
 namespace SwarmNet.EngineApi.Swarm;
 
 /// <summary><c>network connect</c> and <c>disconnect</c> for containers of this daemon's own engine.</summary>
-internal sealed class NetworkConnections(Func<ClusterAccess?> manager, ISwarmNode node, ILocalNetworks? local, IContainerEngine? containers)
+internal sealed class NetworkConnections(
+    Func<ClusterAccess?> manager, ISwarmNode node, ILocalNetworks? local, IContainerEngine? containers, LocalEvents events)
 {
     public async Task ConnectAsync(ApiRequest request)
     {
@@ -25,6 +27,7 @@ internal sealed class NetworkConnections(Func<ClusterAccess?> manager, ISwarmNod
         }
 
         await containers!.ConnectAsync(container.Id, network, ContainerConfigJson.ReadEndpoint(body.Object("EndpointConfig", "EndpointSettings")), request.Aborted);
+        events.Endpoints("connect", Runtime.ContainerRoutes.Find(containers, container.Id), container);
         await request.WriteEmptyAsync(200);
     }
 
@@ -35,6 +38,7 @@ internal sealed class NetworkConnections(Func<ClusterAccess?> manager, ISwarmNod
         // Also from a network that is gone, without which it could start again.
         var network = container.Config.Host.NetworkKeys().Contains(key) ? key : LocalName(key) ?? (await FindAsync(request))?.Spec.Annotations.Name ?? key;
         await containers!.DisconnectAsync(container.Id, network, request.Aborted);
+        events.Endpoints("disconnect", container, Runtime.ContainerRoutes.Find(containers, container.Id));
         await request.WriteEmptyAsync(200);
     }
 

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using SwarmNet.Agent.Network;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
@@ -15,9 +16,10 @@ using SwarmNet.Protocol;
 namespace SwarmNet.EngineApi.Swarm;
 
 /// <summary>The routes under <c>/networks</c>: the swarm's networks on a manager, those in use here on a worker, and this node's own everywhere.</summary>
-internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node, ILocalNetworks? local, IContainerEngine? containers, EngineTunnel? other)
+internal sealed class NetworkRoutes(
+    Func<ClusterAccess> cluster, ISwarmNode node, ILocalNetworks? local, IContainerEngine? containers, EngineTunnel? other, LocalEvents events)
 {
-    private NetworkConnections Connections => new(() => Manager, node, local, containers);
+    private NetworkConnections Connections => new(() => Manager, node, local, containers, events);
 
     public IEnumerable<ApiRoute> All =>
     [
@@ -273,6 +275,16 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
             throw new ApiException(403, "configuration network can only contain network specific fields. Network operator fields like [ ingress | internal | attachable | scope ] are not supported.");
         }
 
+        if (body.Object("IPAM", "IPAM")?.String("Driver") is not (null or "" or "default") and var addresses)
+        {
+            throw new ApiException(404, $"plugin \"{addresses}\" not found");
+        }
+
+        if (body.OptionalBool("EnableIPv4") == false)
+        {
+            throw new ApiException(501, "IPv4 cannot be disabled on a network of this engine");
+        }
+
         var ranges = body.Object("IPAM", "IPAM")?.Objects("Config", "IPAMConfig") ?? [];
         var configFrom = body.Object("ConfigFrom", "ConfigReference")?.String("Network") ?? "";
         if (configFrom.Length > 0)
@@ -287,7 +299,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         }
 
         // Without any the texts are empty, and the engine finds a subnet.
-        var none = GoObject.Parse("{}"u8.ToArray(), "IPAMConfig");
+        var none = GoObject.Empty;
         var (range, range6) = (families[false].FirstOrDefault(none), families[true].FirstOrDefault(none));
         var hasIPv6 = body.Bool("EnableIPv6");
         if (!hasIPv6 && families.Contains(true))
@@ -315,11 +327,13 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
                 IPv6Subnet = !hasIPv6 ? "" : range6.String("Subnet") is { Length: > 0 } subnet6 ? subnet6 : LocalNetwork.FreeIPv6Subnet(),
                 IPv6Range = range6.String("IPRange"),
                 IPv6Gateway = range6.String("Gateway"),
+                IsAttachable = body.Bool("Attachable"),
                 IsInternal = body.Bool("Internal"),
                 Options = body.Map("Options"),
                 Labels = body.Map("Labels"),
             },
             request.Aborted);
+        events.Network("create", network);
         await AnswerAsync(request, network.Id);
     }
 
@@ -364,6 +378,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
             }
 
             await local!.RemoveAsync(own.Id, request.Aborted);
+            events.Network("destroy", own);
             await request.WriteEmptyAsync(204);
             return;
         }
@@ -404,6 +419,7 @@ internal sealed class NetworkRoutes(Func<ClusterAccess> cluster, ISwarmNode node
         foreach (var network in (local?.List() ?? []).Where(network => !network.IsPredefined && !network.IsConfigOnly && !UsersOf(network).Any() && IsPrunable(filters, network.Labels, network.Created)))
         {
             await local!.RemoveAsync(network.Id, request.Aborted);
+            events.Network("destroy", network);
             deleted.Add(network.Name);
         }
 

@@ -122,7 +122,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
     public async Task ShutdownAsync(CancellationToken cancellationToken)
     {
-        if (Current is { StartedAt: not null, FinishedAt: null } container)
+        if (Current is ({ StartedAt: not null, FinishedAt: null } or { State: ContainerState.Restarting }) and var container)
         {
             try
             {

@@ -1,3 +1,4 @@
+using SwarmNet.Agent.Network;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
@@ -63,6 +64,11 @@ public sealed class ContainerNetworks(LocalNetworks local) : IContainerNetworks
         // An address on the LAN is known only now.
         return connected.SequenceEqual(ends) ? sandbox : await Local.ArrangeAsync(container, connected, cancellationToken);
     }
+
+    /// <inheritdoc />
+    public Task ShareAsync(string containerId, ContainerRecord sidecar, CancellationToken cancellationToken) =>
+        Swarm is { } swarm && (sidecar.Config.Host.Privileged || !TaskBalancers.HasOnlySockets(sidecar.Config.Spec))
+            ? swarm.BalanceByPacketsAsync(containerId, cancellationToken) : Task.CompletedTask;
 
     /// <inheritdoc />
     public async Task LeaveAsync(string containerId, CancellationToken cancellationToken)

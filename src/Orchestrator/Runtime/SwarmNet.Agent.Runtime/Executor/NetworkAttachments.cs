@@ -84,6 +84,9 @@ public sealed class NetworkAttachments(LocalNetworks local, NodeNetwork network)
         }
     }
 
+    internal Task BalanceByPacketsAsync(string containerId, CancellationToken cancellationToken) =>
+        network.BalanceByPacketsAsync(containerId, cancellationToken);
+
     /// <summary>Takes a container off all networks but those that it keeps, and gives the addresses back.</summary>
     internal Task ReleaseAsync(string containerId, IReadOnlyList<ContainerEndpoint> kept) => Task.WhenAll(
         _attachments.Where(a => a.Value.ContainerId == containerId && !kept.Any(end => end.Lease?.Id == a.Key)).Select(a => GiveBackAsync(containerId, a.Key)));

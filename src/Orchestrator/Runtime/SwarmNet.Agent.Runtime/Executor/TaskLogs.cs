@@ -88,12 +88,14 @@ public sealed class TaskLogs(IOwnedContainers engine) : ILogSource
             Tail = options.Tail < 0 ? (int)Math.Min(int.MaxValue, -(options.Tail + 1)) : null,
         };
         var context = ContextOf(container);
+        List<LogAttr> attributes = [.. container.LogAttributes.Select(a => new LogAttr { Key = a.Key, Value = a.Value })];
         await foreach (var entry in engine.ReadLogAsync(container.Id, query, cancellationToken))
         {
             await lines.WriteAsync(
                 new LogMessage
                 {
                     Context = context,
+                    Attrs = { attributes },
                     Timestamp = Timestamp.FromDateTimeOffset(entry.Time),
                     Stream = entry.IsError ? LogStream.Stderr : LogStream.Stdout,
                     Data = ByteString.CopyFrom(entry.Line.Span),

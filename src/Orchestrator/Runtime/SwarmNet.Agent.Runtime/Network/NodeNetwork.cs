@@ -116,6 +116,13 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         Resumption.TakenUp(taskId);
     }
 
+    /// <summary>Moves a task from socket to packet balancing for good, so that a sidecar's firewall rules see the VIPs.</summary>
+    internal async Task BalanceByPacketsAsync(string containerId, CancellationToken cancellationToken)
+    {
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        _sandboxes.BalanceByPackets(containerId);
+    }
+
     /// <summary>
     /// Removes sandboxes that none of <paramref name="tasks"/> needs, and networks without a sandbox: what a killed daemon left behind; goes on with the
     /// networks that are left. Call it once, before the first task is taken up.

@@ -46,7 +46,7 @@ internal sealed partial class TaskBalancers : IDisposable
     /// <exception cref="OverlayException">They were asked for by name, and do not work.</exception>
     public SocketHooks? HooksFor(SwarmTask task)
     {
-        if (!IsWanted || !HasOnlySockets(task.Spec?.Container))
+        if (!IsWanted || !HasOnlySockets(task.Spec?.Container) || File.Exists(SidecarMarkOf(task.Id)))
         {
             return null;
         }
@@ -85,15 +85,21 @@ internal sealed partial class TaskBalancers : IDisposable
     {
         if (sandbox.Balancer is SocketBalancer shared)
         {
-            shared.RemoveClient(sandbox.Namespace, isEnding: true);
-            if (shared.ClientCount == 0)
-            {
-                // Not deleted: a task that is not adopted yet may see them.
-                _shared.Remove(_shared.First(named => named.Value == shared).Key);
-                shared.Dispose();
-                Forget(static _ => false);
-            }
+            RemoveClient(shared, sandbox.Namespace, isEnding: true);
         }
+        else if (File.Exists(SidecarMarkOf(sandbox.TaskId)))
+        {
+            File.Delete(SidecarMarkOf(sandbox.TaskId));
+        }
+    }
+
+    /// <summary>A task has got a sidecar and a balancer of its own, which it keeps when a later daemon adopts it.</summary>
+    public void Leave(SandboxState sandbox, SocketBalancer shared)
+    {
+        var mark = SidecarMarkOf(sandbox.TaskId);
+        Directory.CreateDirectory(Path.GetDirectoryName(mark)!);
+        File.WriteAllText(mark, "");
+        RemoveClient(shared, sandbox.Namespace, isEnding: false);
     }
 
     /// <summary>These namespaces, by cookie, have ended.</summary>
@@ -137,6 +143,20 @@ internal sealed partial class TaskBalancers : IDisposable
         if (served == 0 && !IsWanted)
         {
             Delete();
+        }
+    }
+
+    private string SidecarMarkOf(string taskId) => Path.GetFullPath($"{_folder}/../sidecars/{taskId}");
+
+    private void RemoveClient(SocketBalancer shared, NetworkNamespace ns, bool isEnding)
+    {
+        shared.RemoveClient(ns, isEnding);
+        if (shared.ClientCount == 0)
+        {
+            // Not deleted: a task that is not adopted yet may see them.
+            _shared.Remove(_shared.First(named => named.Value == shared).Key);
+            shared.Dispose();
+            Forget(static _ => false);
         }
     }
 

@@ -48,6 +48,17 @@ internal sealed class TaskSandboxes(
         return result;
     }
 
+    public void BalanceByPackets(string containerId)
+    {
+        if (All.FirstOrDefault(s => s.ContainerId == containerId) is { Balancer: SocketBalancer shared } sandbox)
+        {
+            // The new balancer has the services before the old one lets go.
+            sandbox.Balancer = balancers.OpenOwn(sandbox.Namespace);
+            Update(sandbox);
+            balancers.Leave(sandbox, shared);
+        }
+    }
+
     /// <summary>Gives a person's container the interface that is its attachment, or adopts it. Its way out, its resolver and its ports are the engine's.</summary>
     public TaskSandbox Connect(SwarmTask task, LentSandbox lent)
     {

@@ -57,6 +57,22 @@ internal static class Cgroups
         ? Read($"{Root}{path}/cgroup.freeze") == "1"
         : Read($"{Root}/freezer{path}/freezer.state") == "FROZEN";
 
+    /// <summary>Lets frozen processes go on, as the runtime's <c>resume</c> does.</summary>
+    public static void Thaw(string path) => Write(path, "freezer", IsVersion2 ? "cgroup.freeze" : "freezer.state", IsVersion2 ? "0" : "THAWED");
+
+    /// <summary>Writes a control file, unless the cgroup is gone.</summary>
+    public static void Write(string path, string controller, string file, string value)
+    {
+        try
+        {
+            File.WriteAllText($"{Root}{(IsVersion2 ? "" : "/" + controller)}{path}/{file}", value);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The container has ended.
+        }
+    }
+
     /// <summary>The folders of the cgroup that exist.</summary>
     public static IEnumerable<string> Folders(string path)
     {
@@ -64,7 +80,18 @@ internal static class Cgroups
         return Directory.GetDirectories(Root).Append(Root).Select(hierarchy => Path.Combine(hierarchy, relative)).Where(Directory.Exists);
     }
 
-    private static string Read(string file) => File.Exists(file) ? File.ReadAllText(file).Trim() : "";
+    /// <summary>A control file's text; empty when the cgroup is gone, or is being removed.</summary>
+    public static string Read(string file)
+    {
+        try
+        {
+            return File.Exists(file) ? File.ReadAllText(file).Trim() : "";
+        }
+        catch (IOException)
+        {
+            return "";
+        }
+    }
 
     private static void RemoveTree(string folder)
     {

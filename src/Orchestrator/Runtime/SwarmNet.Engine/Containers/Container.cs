@@ -33,8 +33,8 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
 
     public string RootFolder => Path.Combine(Folder, "rootfs");
 
-    /// <summary>Makes one change of its state after the other: start, end, removal.</summary>
-    public SemaphoreSlim Gate { get; } = new(1, 1);
+    /// <summary>Ends when its latest start has been announced, and fails when that start did.</summary>
+    public Task Launched { get; set; } = Task.CompletedTask;
 
     /// <summary>The process in this daemon's care; null before the start and after an end in the time of another daemon.</summary>
     public ContainerProcess? Process { get; set; }
@@ -53,6 +53,9 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
 
     public bool IsPaused { get; set; }
 
+    /// <summary>The disk has refused its latest state.</summary>
+    public bool IsUnsaved { get; private set; }
+
     /// <summary>Its files are being removed, or are gone.</summary>
     public bool IsLeaving
     {
@@ -63,8 +66,8 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
     /// <summary>Somebody waits at its gate to remove it. A full fence: a start that has set <see cref="Process"/> sees him, or he sees that.</summary>
     public bool IsToBeRemoved => Interlocked.Add(ref _removers, 0) > 0;
 
-    /// <summary>It waits to be started again by its policy.</summary>
-    public CancellationTokenSource? Restarting { get; set; }
+    /// <summary>The restart that is under way, by its policy or on request; null without one.</summary>
+    public PendingRestart? Restarting { get; set; }
 
     /// <summary>What its end means for its policy is still to be seen to.</summary>
     public bool IsFollowed { get; set; }
@@ -77,6 +80,8 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
 
     /// <summary>Its removal; the last exit code.</summary>
     public TaskCompletionSource<int> Removal { get; } = NewEnd();
+
+    private SemaphoreSlim Gate { get; } = new(1, 1);
 
     /// <summary>Makes the folder; it counts as a container from the moment its file is there.</summary>
     public static Container Create(string folder, ContainerFile file)
@@ -106,7 +111,7 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
         {
             var file = change(_file);
             Write(Path.Combine(Folder, "container.json"), JsonSerializer.SerializeToUtf8Bytes(file, ContainerFileJson.Default.ContainerFile));
-            _file = file;
+            (_file, IsUnsaved) = (file, false);
         }
     }
 
@@ -117,14 +122,38 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
         System.IO.File.Move(path + ".new", path, overwrite: true);
     }
 
-    /// <summary>Takes <see cref="Gate"/> for its removal. A start that has it, or gets it first, gives up rather than wait for a volume's server.</summary>
-    public async Task HoldForRemovalAsync(CancellationToken cancellationToken)
+    /// <summary>Records a fact that holds whether or not the disk has room. What cannot be stored now is stored with the next change.</summary>
+    public void Note(Func<ContainerFile, ContainerFile> change)
+    {
+        lock (_saving)
+        {
+            _file = change(_file);
+            try
+            {
+                Change(static file => file);
+            }
+            catch (IOException)
+            {
+                IsUnsaved = true;
+            }
+        }
+    }
+
+    /// <summary>Waits until nothing else starts, changes or removes it, and keeps it so until the result is disposed.</summary>
+    public async Task<IDisposable> HoldAsync(CancellationToken cancellationToken)
+    {
+        await Gate.WaitAsync(cancellationToken);
+        return new Hold(Gate);
+    }
+
+    /// <summary>Holds it for its removal. A start that holds it first gives up rather than wait for a volume's server.</summary>
+    public async Task<IDisposable> HoldForRemovalAsync(CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _removers);
         try
         {
             Process?.GiveUpMounting();
-            await Gate.WaitAsync(cancellationToken);
+            return await HoldAsync(cancellationToken);
         }
         finally
         {
@@ -179,6 +208,7 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
             MountPoints = file.MountPoints,
             Endpoints = file.Endpoints,
             GatewayInterface = file.GatewayInterface,
+            NetworkNamespace = isRunning ? file.NetworkNamespace : "",
             Ports = isRunning ? file.Ports : [],
             ChangesFolder = Path.Combine(Folder, "upper"),
             LogFolder = LogFolder,
@@ -193,4 +223,16 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
     }
 
     private static TaskCompletionSource<int> NewEnd() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private sealed class Hold(SemaphoreSlim gate) : IDisposable
+    {
+        private SemaphoreSlim? _gate = gate;
+
+        public void Dispose() => Interlocked.Exchange(ref _gate, null)?.Release();
+    }
 }
+
+/// <summary>A restart that has not finished.</summary>
+/// <param name="Cancellation">Prevents the start, unless that has begun.</param>
+/// <param name="Done">Completes when the container has been started, or will not be.</param>
+internal sealed record PendingRestart(CancellationTokenSource Cancellation, Task Done);

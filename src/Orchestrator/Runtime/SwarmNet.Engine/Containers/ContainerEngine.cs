@@ -54,7 +54,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         var runtime = new Lazy<OciRuntime>(() => OciRuntime.Find(options), LazyThreadSafetyMode.PublicationOnly);
         var volumes = new ContainerVolumes(Volumes, _containers, log);
         _maker = new(options, images, Volumes, _containers, runtime, clock);
-        _execs = new(options, _maker, runtime);
+        _execs = new(options, runtime);
         _supervisor = new(options, _containers, images, volumes, runtime, _execs, clock, log);
         _networking = new(_containers, networks ?? new PlainNetworks(options.RunFolder));
         _removal = new(_containers, volumes, _networking, _supervisor, clock, log);
@@ -149,6 +149,11 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     {
         var container = _containers.Get(id);
         var old = container.File.Config.Name;
+        if (name == old)
+        {
+            throw new ContainerException("Renaming a container with the same name as its current name");
+        }
+
         _containers.Rename(container, name);
         _containers.Publish("rename", container, "oldName", "/" + old);
     }
@@ -161,8 +166,9 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         _removal.RemoveAsync(id, force, withVolumes, cancellationToken);
 
     /// <inheritdoc />
-    public Task UpdateAsync(string id, ResourceRequirements? resources, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken) =>
-        _lifecycle.UpdateAsync(id, resources, change, cancellationToken);
+    public async Task UpdateAsync(
+        string id, ResourceRequirements? resources, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken) =>
+        await _lifecycle.UpdateAsync(_containers.Get(id), resources, change, cancellationToken);
 
     /// <inheritdoc />
     public async Task StartAsync(string id, CancellationToken cancellationToken) =>
@@ -170,10 +176,22 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
 
     /// <inheritdoc />
     public async Task StopAsync(string id, TimeSpan? grace, CancellationToken cancellationToken) =>
-        await _lifecycle.StopAsync(_containers.Get(id), grace, cancellationToken);
+        await StopAsync(id, null, grace, cancellationToken);
 
     /// <inheritdoc />
-    public void Kill(string id, int signal) => _lifecycle.Kill(id, signal);
+    public async Task StopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>
+        await _lifecycle.StopAsync(_containers.Get(id), signal, grace, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task RestartAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>
+        await _lifecycle.RestartAsync(_containers.Get(id), signal, grace).WaitAsync(cancellationToken);
+
+    /// <summary>Records that a container has lost its address on a network of the swarm.</summary>
+    public void ForgetLease(string id, string leaseId) => _containers.All.FirstOrDefault(c => c.Id == id)?.Note(
+        file => file with { Endpoints = [.. file.Endpoints.Select(end => end.Lease?.Id == leaseId ? end.Revoked() : end)] });
+
+    /// <inheritdoc />
+    public void Kill(string id, int signal) => _lifecycle.Kill(_containers.Get(id), signal);
 
     /// <inheritdoc />
     public async Task PauseAsync(string id, bool isPaused, CancellationToken cancellationToken) =>
@@ -220,23 +238,38 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     public async Task<bool> WaitUntilHealthyAsync(string id, CancellationToken cancellationToken)
     {
         var container = _containers.Get(id);
-        if (container.Health is not { } health)
+        await Task.WhenAny(container.Launched).WaitAsync(cancellationToken);
+        while (container is { Health: { } health, Supervision: { } supervision })
         {
-            return true;
+            await Task.WhenAny(health.Healthy, health.Unhealthy, supervision).WaitAsync(cancellationToken);
+            await (container.Restarting?.Done ?? Task.CompletedTask).WaitAsync(cancellationToken);
+            if (container.Health == health)
+            {
+                return !health.Unhealthy.IsCompleted;
+            }
         }
 
-        await Task.WhenAny(health.Healthy, health.Unhealthy, container.Supervision!).WaitAsync(cancellationToken);
-        return !health.Unhealthy.IsCompleted;
+        return true;
     }
 
     /// <inheritdoc />
     public async Task<bool> WaitUntilUnhealthyAsync(string id, CancellationToken cancellationToken)
     {
         var container = _containers.Get(id);
-        if (container.Supervision is { } supervision)
+        while (container.Supervision is { } supervision)
         {
             await Task.WhenAny(supervision, container.Health?.Unhealthy ?? supervision).WaitAsync(cancellationToken);
-            return !supervision.IsCompleted;
+            if (!supervision.IsCompleted)
+            {
+                return true;
+            }
+
+            // A requested restart is not the container's end.
+            await (container.Restarting?.Done ?? Task.CompletedTask).WaitAsync(cancellationToken);
+            if (container.Supervision == supervision)
+            {
+                break;
+            }
         }
 
         return false;
@@ -309,6 +342,10 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
             }
 
             container.Log?.Dispose();
+            if (container.IsUnsaved)
+            {
+                container.Note(static file => file);
+            }
         }
 
         _supervisor.Dispose();

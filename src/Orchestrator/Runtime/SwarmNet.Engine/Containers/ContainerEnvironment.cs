@@ -23,9 +23,15 @@ internal static class ContainerEnvironment
     /// <summary>What the process has: the asked ones, and under them PATH, HOSTNAME, HOME, and TERM where there is a terminal.</summary>
     public static IReadOnlyList<string> Of(ContainerFile container, string home)
     {
-        var variables = new List<string>();
         string[] terminal = container.Config.Spec.Tty ? ["TERM=xterm"] : [];
-        foreach (var entry in (string[])[DefaultPath, "HOSTNAME=" + container.Hostname, "HOME=" + home, .. terminal, .. container.Environment])
+        return Merge([DefaultPath, "HOSTNAME=" + container.Hostname, "HOME=" + home, .. terminal, .. container.Environment]);
+    }
+
+    /// <summary>Later entries replace earlier ones of the same name.</summary>
+    public static IReadOnlyList<string> Merge(IEnumerable<string> entries)
+    {
+        var variables = new List<string>();
+        foreach (var entry in entries)
         {
             Set(variables, entry);
         }

@@ -27,8 +27,8 @@ internal sealed class ContainerExec : IAttachedProcess
         (Input, Output, Error) = (runtime.StandardInput.BaseStream, runtime.StandardOutput.BaseStream, runtime.StandardError.BaseStream);
     }
 
-    /// <summary>Its id on the node; 0 when it does not run.</summary>
-    public int Pid => _process?.Pid ?? 0;
+    /// <summary>Its id on the node; 0 when it could not be started.</summary>
+    public int Pid { get; private set; }
 
     /// <summary>What the process reads.</summary>
     public Stream Input { get; private set; }
@@ -66,22 +66,19 @@ internal sealed class ContainerExec : IAttachedProcess
         var exec = new ContainerExec(runtime.Start(arguments, container.File.Config.Spec.OomScoreAdj), isDetached);
         try
         {
-            while (!File.Exists(pidFile) && !exec._runtime.HasExited)
+            while (PidIn(pidFile) == 0 && !exec._runtime.HasExited)
             {
                 await Task.Delay(s_pause, cancellationToken);
             }
 
-            if (!File.Exists(pidFile))
+            exec.Pid = PidIn(pidFile);
+            if (exec.Pid == 0)
             {
                 await exec.FailAsync(listener is not null, cancellationToken);
                 return exec;
             }
 
-            if (int.TryParse(await File.ReadAllTextAsync(pidFile, cancellationToken), CultureInfo.InvariantCulture, out var pid))
-            {
-                exec._process = PidFd.TryOpen(pid);
-            }
-
+            exec._process = PidFd.TryOpen(exec.Pid);
             if (listener is not null)
             {
                 using var connection = await listener.AcceptAsync(cancellationToken);
@@ -131,7 +128,9 @@ internal sealed class ContainerExec : IAttachedProcess
         // Not the runtime's process: without it the other would run on.
         if (_process?.SendSignal(SIGKILL) == true)
         {
+            // The runtime reaps it. Otherwise it would remain a zombie of the container's first process.
             await _process.WaitForExitAsync(CancellationToken.None);
+            await Task.WhenAny(_runtime.WaitForExitAsync(), Task.Delay(TimeSpan.FromSeconds(30)));
         }
 
         if (!_runtime.HasExited)
@@ -143,6 +142,9 @@ internal sealed class ContainerExec : IAttachedProcess
         _runtime.Dispose();
         _terminal?.Dispose();
     }
+
+    /// <summary>0 until the runtime has written it. crun creates the file before that.</summary>
+    private static int PidIn(string file) => File.Exists(file) && int.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var pid) ? pid : 0;
 
     /// <summary>As Docker: 127 when there is no such program, else 126.</summary>
     private async Task FailAsync(bool hasTerminal, CancellationToken cancellationToken)

@@ -1,14 +1,20 @@
 using System.Diagnostics;
+using System.Text;
 using System.Text.Json.Nodes;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>Runs further processes in containers, health checks among them, and lists a container's processes.</summary>
-internal sealed class ContainerExecs(ContainerEngineOptions options, ContainerMaker maker, Lazy<OciRuntime> runtime)
+internal sealed class ContainerExecs(ContainerEngineOptions options, Lazy<OciRuntime> runtime)
 {
+    private const int ProbeOutputBytes = 4096;
+
+    private static readonly TimeSpan s_probeStartTimeout = TimeSpan.FromSeconds(30);
+
     public static async Task<IReadOnlyList<IReadOnlyList<string>>> ListProcessesAsync(Container container, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
     {
-        var processes = Cgroups.Folders(container.File.Cgroup).SelectMany(folder => File.ReadAllLines(Path.Combine(folder, "cgroup.procs"))).ToHashSet(StringComparer.Ordinal);
+        var processes = CgroupHierarchies.Detect().Open(container.File.Cgroup).Processes.Select(pid => $"{pid}").ToHashSet();
         using var ps = Process.Start(new ProcessStartInfo("ps", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var error = ps.StandardError.ReadToEndAsync(cancellationToken);
         var lines = (await ps.StandardOutput.ReadToEndAsync(cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -28,73 +34,104 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, ContainerMa
     {
         if (!container.IsRunning)
         {
-            throw new ContainerException($"Container {container.Id} is not running", ContainerError.Conflict);
+            throw NotRunning(container);
         }
 
-        var path = await WriteExecAsync(container, $"exec-{Guid.NewGuid():N}.json", request.Command, Change, cancellationToken);
-        var terminalSocket = request.HasTerminal ? Path.Combine(options.RunFolder, $"tty-{Guid.NewGuid().ToString("N")[..12]}") : null;
-        return await ContainerExec.StartAsync(runtime.Value, container, path, terminalSocket, cancellationToken);
+        var process = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(container.Folder, "process.json"), cancellationToken))!.AsObject();
+        Apply(request, process, container);
 
-        void Change(JsonObject process)
+        // In the run folder, so that a full disk stops neither health checks nor whoever comes to make room.
+        var name = Path.Combine(options.RunFolder, "exec-" + Guid.NewGuid().ToString("N")[..12]);
+        await using (var file = new FileStream(name + ".json", new FileStreamOptions
         {
-            process["terminal"] = request.HasTerminal;
-            var environment = process["env"]!.AsArray();
-            foreach (var entry in (string[])[.. request.HasTerminal ? ["TERM=xterm"] : Array.Empty<string>(), .. request.Environment])
-            {
-                environment.Add((JsonNode)JsonValue.Create(entry)!);
-            }
-
-            if (request.WorkingFolder.Length > 0)
-            {
-                process["cwd"] = request.WorkingFolder;
-            }
-
-            if (request.User.Length > 0)
-            {
-                var resolved = ContainerUser.Resolve(maker.ViewOf(container), request.User, []);
-                process["user"] = new JsonObject { ["uid"] = resolved.Uid, ["gid"] = resolved.Gid };
-            }
-
-            if (request.IsPrivileged)
-            {
-                process["capabilities"] = new JsonObject { ["bounding"] = All(), ["effective"] = All(), ["permitted"] = All(), ["inheritable"] = All() };
-                process.Remove("apparmorProfile");
-            }
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            UnixCreateMode = DurableFile.Secret,
+        }))
+        {
+            file.Write(Encoding.UTF8.GetBytes(process.ToJsonString()));
         }
 
-        static JsonArray All() => new([.. ContainerCapabilities.Everything().Select(c => (JsonNode)JsonValue.Create(c)!)]);
+        return await ContainerExec.StartAsync(runtime.Value, container, name + ".json", request.HasTerminal ? name : null, cancellationToken);
     }
 
     public async Task<(int ExitCode, string Output)> RunAsync(Container container, ExecRequest request, CancellationToken cancellationToken)
     {
-        await using var process = await StartAsync(container, request with { HasTerminal = false, IsPrivileged = false }, cancellationToken);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var tail = new OutputTail();
-        var reading = Task.WhenAll(tail.ReadAsync(process.Output, long.MaxValue, ending.Token), tail.ReadAsync(process.Error!, long.MaxValue, ending.Token));
-        await process.EndInputAsync();
-        var exitCode = await process.WaitAsync(cancellationToken);
-
-        // A child that it has left behind may keep the pipes open.
-        ending.CancelAfter(TimeSpan.FromSeconds(1));
-        await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return (exitCode, tail.ToString());
+        var process = await StartAsync(container, request with { HasTerminal = false, IsPrivileged = false }, cancellationToken);
+        var exitCode = await FinishAsync(process, (stream, token) => tail.ReadAsync(stream, long.MaxValue, token), cancellationToken);
+        return (exitCode ?? throw new OperationCanceledException(cancellationToken), tail.ToString());
     }
 
-    public async Task<(int ExitCode, string Output)> ProbeAsync(Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
+    /// <summary>Runs a health check. One that is cancelled is killed, and has the exit code -1.</summary>
+    public async Task<(int ExitCode, string Output)> ProbeAsync(
+        Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
-        var path = await WriteExecAsync(container, "health.json", command, static _ => { }, cancellationToken);
-        return await runtime.Value.RunAsync(
-            ["exec", "--process", path, container.Id], cancellationToken, container.File.Config.Spec.OomScoreAdj);
+        // Killing the runtime halfway would leave the process to the container's first one, which may never reap it.
+        using var starting = new CancellationTokenSource(s_probeStartTimeout);
+        List<byte> output = [];
+        var exitCode = await FinishAsync(await StartAsync(container, new ExecRequest(command), starting.Token), ReadAsync, cancellationToken);
+        return (exitCode ?? -1, Encoding.UTF8.GetString([.. output]));
+
+        async Task ReadAsync(Stream stream, CancellationToken token)
+        {
+            var buffer = new byte[ProbeOutputBytes];
+            while (await stream.ReadAsync(buffer, token) is > 0 and var count)
+            {
+                lock (output)
+                {
+                    output.AddRange(buffer.AsSpan(0, Math.Min(count, ProbeOutputBytes - output.Count)));
+                }
+            }
+        }
     }
 
-    private static async Task<string> WriteExecAsync(
-        Container container, string name, IReadOnlyList<string> command, Action<JsonObject> change, CancellationToken cancellationToken)
+    /// <summary>Reads a process's output until it ends, and disposes of it. The exit code is null when the wait was cancelled.</summary>
+    private static async Task<int?> FinishAsync(
+        IAttachedProcess process, Func<Stream, CancellationToken, Task> read, CancellationToken cancellationToken)
     {
-        var process = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(container.Folder, "process.json"), cancellationToken))!.AsObject();
-        change(process);
-        process["args"] = new JsonArray([.. command.Select(a => (JsonNode)JsonValue.Create(a)!)]);
-        var path = Path.Combine(container.Folder, name);
-        await File.WriteAllTextAsync(path, process.ToJsonString(), cancellationToken);
-        return path;
+        await using (process)
+        {
+            using var ending = new CancellationTokenSource();
+            var reading = Task.WhenAll(read(process.Output, ending.Token), read(process.Error!, ending.Token));
+            await process.EndInputAsync();
+            var exit = process.WaitAsync(cancellationToken);
+            await ((Task)exit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // A child that it has left behind may keep the pipes open.
+            ending.CancelAfter(exit.IsCanceled ? 0 : 1000);
+            await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return exit.IsCanceled ? null : await exit;
+        }
     }
+
+    private static void Apply(ExecRequest request, JsonObject process, Container container)
+    {
+        var (file, defaults) = (container.File, new List<string>());
+        if (request.User.Length > 0)
+        {
+            using var root = container.Process?.OpenRoot() ?? throw NotRunning(container);
+            var user = ContainerUser.Resolve(root, request.User, file.Config.Spec.Groups);
+            process["user"] = user.ToJson();
+            defaults.Add("HOME=" + user.Home);
+        }
+
+        defaults.Add(request.HasTerminal ? "TERM=xterm" : "TERM");
+        var inherited = process["env"]!.AsArray().Select(variable => (string)variable!);
+        process["env"] = OciBundle.Strings(ContainerEnvironment.Merge([.. inherited, .. defaults, .. file.Environment, .. request.Environment]));
+        process["args"] = OciBundle.Strings(request.Command);
+        OciBundle.SetTerminal(process, request.HasTerminal, request.ConsoleSize);
+        if (request.WorkingFolder.Length > 0)
+        {
+            process["cwd"] = request.WorkingFolder;
+        }
+
+        if (request.IsPrivileged)
+        {
+            process["capabilities"] = OciBundle.CapabilitySets(ContainerCapabilities.Everything());
+            process.Remove("apparmorProfile");
+        }
+    }
+
+    private static ContainerException NotRunning(Container container) => new($"Container {container.Id} is not running", ContainerError.Conflict);
 }

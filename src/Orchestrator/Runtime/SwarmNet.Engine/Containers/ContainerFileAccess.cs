@@ -11,13 +11,13 @@ internal sealed class ContainerFileAccess(
 {
     public async Task<ContainerFiles> OpenFilesAsync(string id, FileAccess access, CancellationToken cancellationToken)
     {
-        var container = await HoldAsync(id, cancellationToken);
-        var (isHeld, user) = (true, new object());
+        var (container, held) = await HoldAsync(id, cancellationToken);
+        var user = new object();
         try
         {
-            if (RunningRoot(container) is { } running)
+            if (container.Process?.OpenRoot() is { } running)
             {
-                Release();
+                held.Dispose();
                 return new ContainerFiles(container, running, User, Tell, static () => { });
             }
 
@@ -27,30 +27,21 @@ internal sealed class ContainerFileAccess(
             if (access == FileAccess.Read)
             {
                 // However long that takes, nobody waits for it.
-                Release();
+                held.Dispose();
             }
 
             return new ContainerFiles(container, root, User, Tell, () =>
             {
                 mounts.Dispose();
                 volumes.Release(user);
-                Release();
+                held.Dispose();
             });
         }
         catch
         {
             volumes.Release(user);
-            Release();
+            held.Dispose();
             throw;
-        }
-
-        void Release()
-        {
-            if (isHeld)
-            {
-                isHeld = false;
-                container.Gate.Release();
-            }
         }
 
         void Tell(string action) => containers.Publish(action, container);
@@ -66,7 +57,7 @@ internal sealed class ContainerFileAccess(
 
     public async Task<ImageRecord> CommitAsync(string id, CommitRequest request, CancellationToken cancellationToken)
     {
-        var container = await HoldAsync(id, cancellationToken);
+        var (container, held) = await HoldAsync(id, cancellationToken);
         var isFrozen = false;
         try
         {
@@ -92,7 +83,7 @@ internal sealed class ContainerFileAccess(
                 await TryPauseAsync(container, false, CancellationToken.None);
             }
 
-            container.Gate.Release();
+            held.Dispose();
         }
     }
 
@@ -110,51 +101,23 @@ internal sealed class ContainerFileAccess(
         }
     }
 
-    /// <summary>The container, which is neither started nor removed until its gate is released.</summary>
-    private async Task<Container> HoldAsync(string id, CancellationToken cancellationToken)
+    /// <summary>The container, which is neither started nor removed until the hold is disposed.</summary>
+    private async Task<(Container Container, IDisposable Held)> HoldAsync(string id, CancellationToken cancellationToken)
     {
         var container = containers.Get(id);
-        await container.Gate.WaitAsync(cancellationToken);
+        var held = await container.HoldAsync(cancellationToken);
         if (container.Removal.Task.IsCompleted)
         {
-            container.Gate.Release();
+            held.Dispose();
             throw ContainerException.NoSuch(id);
         }
 
-        return container;
+        return (container, held);
     }
 
     private T Compare<T>(Container container, Func<ChangedFiles, T> work)
     {
         using var written = new ScopedTree(FileDescriptor.Open(Path.Combine(container.Folder, "upper"), O_PATH | O_DIRECTORY));
         return work(new ChangedFiles(maker.ViewOf(container), written));
-    }
-
-    /// <summary>The root that its first process has; null when it does not run.</summary>
-    private static ScopedTree? RunningRoot(Container container)
-    {
-        if (container is not { IsRunning: true, Process: { } process })
-        {
-            return null;
-        }
-
-        ScopedTree root;
-        try
-        {
-            root = new ScopedTree(FileDescriptor.Open($"/proc/{process.Pid}/root", O_PATH | O_DIRECTORY));
-        }
-        catch (LinuxException e) when (e.Errno is Errno.ENOENT or Errno.ESRCH)
-        {
-            return null;
-        }
-
-        // While the process is there nobody else has its number.
-        if (process.Signal(0))
-        {
-            return root;
-        }
-
-        root.Dispose();
-        return null;
     }
 }

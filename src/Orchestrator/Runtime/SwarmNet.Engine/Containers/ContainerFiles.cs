@@ -137,7 +137,7 @@ public sealed class ContainerFiles : IDisposable
         using var folder = _root.Find(isWhole ? clean : Path.GetDirectoryName(clean)!);
         if (folder is not { IsFolder: true })
         {
-            throw Missing(path);
+            throw folder is null ? Missing(path) : new ContainerException($"lstat {path}: not a directory");
         }
 
         var name = clean == "/" ? "/" : path.EndsWith("/.", StringComparison.Ordinal) ? "." : Path.GetFileName(clean);

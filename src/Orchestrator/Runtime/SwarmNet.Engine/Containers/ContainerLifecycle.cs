@@ -18,79 +18,85 @@ internal sealed partial class ContainerLifecycle(
     ILogger logger,
     CancellationToken stopping)
 {
+    private static readonly TimeSpan s_longestTimer = TimeSpan.FromDays(49);
+
     public async Task StartAsync(Container container, CancellationToken cancellationToken)
     {
-        container.Restarting?.Cancel();
+        container.Restarting?.Cancellation.Cancel();
         try
         {
-            await StartOnceAsync(container, isByPolicy: false, cancellationToken);
+            using var held = await container.HoldAsync(cancellationToken);
+            await LaunchAsync(container, isByPolicy: false, cancellationToken);
         }
         catch (ContainerException) when (container is { File.Config.Host.AutoRemove: true, Process: null, IsToBeRemoved: false, IsLeaving: false })
         {
-            // There will be no end after which it is removed, and a client may wait for that.
+            // There will be no exit after which it is removed, and a client may wait for that.
             await removal.RemoveAsync(container.Id, force: true, withVolumes: true, CancellationToken.None);
             throw;
         }
     }
 
-    public async Task StopAsync(Container container, TimeSpan? grace, CancellationToken cancellationToken)
+    public async Task StopAsync(Container container, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
     {
-        container.Change(static file => file with { IsStopped = true });
-        container.Restarting?.Cancel();
-        if (container is not { Process: { } process, Supervision: { IsCompleted: false } supervision })
+        var restart = container.Restarting;
+        restart?.Cancellation.Cancel();
+        await TerminateAsync(container, signal, grace, cancellationToken);
+        if (restart is not null)
         {
-            return;
-        }
-
-        container.Health?.Dispose();
-        process.GiveUpMounting();
-        try
-        {
-            await process.StartedAsync(cancellationToken);
-        }
-        catch (ContainerException)
-        {
-            // Never ran; its end is being recorded.
-        }
-
-        supervisor.Signal(container, container.File.StopSignal);
-        if (container.IsPaused)
-        {
-            await supervisor.PauseAsync(container, false, cancellationToken);
-        }
-
-        try
-        {
-            // A timer cannot wait for much more than 49 days.
-            var limit = grace ?? container.File.Config.Spec.StopGracePeriod?.ToTimeSpan() ?? options.DefaultStopGrace;
-            await supervision.WaitAsync(limit.TotalDays > 49 ? Timeout.InfiniteTimeSpan : limit, time, cancellationToken);
-        }
-        catch (TimeoutException)
-        {
-            supervisor.Signal(container, SIGKILL);
-            await supervision.WaitAsync(cancellationToken);
-        }
-
-        containers.Publish("stop", container);
-    }
-
-    public void Kill(string id, int signal)
-    {
-        var container = containers.Get(id);
-        if (!supervisor.Signal(container, signal))
-        {
-            throw new ContainerException($"cannot kill container: {id}: container {id} is not running", ContainerError.Conflict);
+            // It may have been too late to cancel the start.
+            await restart.Done.WaitAsync(cancellationToken);
+            await TerminateAsync(container, signal, grace, cancellationToken);
         }
     }
 
-    public async Task UpdateAsync(string id, ResourceRequirements? resources, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken)
+    /// <summary>The container is held throughout, so its exit neither removes it nor triggers its restart policy.</summary>
+    public async Task RestartAsync(Container container, int? signal, TimeSpan? grace)
     {
-        var container = containers.Get(id);
-        await container.Gate.WaitAsync(cancellationToken);
+        container.Restarting?.Cancellation.Cancel();
+        using var held = await container.HoldAsync(stopping);
+        if (container is { Owner.Length: > 0, IsRunning: false })
+        {
+            throw new ContainerException(
+                $"cannot restart container {container.Id}: its task is not running, and the swarm replaces tasks", ContainerError.Conflict);
+        }
+
+        await RunRestartAsync(container, async cancellationToken =>
+        {
+            await TerminateAsync(container, signal, grace, stopping);
+            await networking.LeaveAsync(container);
+            await LaunchAsync(container, isByPolicy: false, cancellationToken);
+            containers.Publish("restart", container);
+        });
+    }
+
+    public void Kill(Container container, int signal)
+    {
+        var isRestarting = container.Record().State == ContainerState.Restarting;
+
+        // As in Docker, every signal suspends the restart policy unless the container has a stop signal of its own.
+        var isStop = signal == SIGKILL || signal == container.File.StopSignal || !maker.HasStopSignal(container);
+        if (isStop && (container.IsRunning || isRestarting))
+        {
+            container.Note(static file => file with { IsStopped = true });
+            container.Restarting?.Cancellation.Cancel();
+        }
+
+        if (!supervisor.Signal(container, signal, thaws: isStop) && !isRestarting)
+        {
+            throw new ContainerException(
+                $"cannot kill container: {container.Id}: container {container.Id} is not running", ContainerError.Conflict);
+        }
+    }
+
+    public async Task UpdateAsync(
+        Container container, ResourceRequirements? resources, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken)
+    {
+        using var held = await container.HoldAsync(cancellationToken);
         var before = container.File.Config;
+        var after = before with { Resources = resources ?? before.Resources, Host = change(before.Host) };
+        container.Change(file => file with { Config = after with { Name = file.Config.Name } });
         try
         {
-            container.Change(file => file with { Config = file.Config with { Resources = resources ?? file.Config.Resources, Host = change(file.Config.Host) } });
             maker.Remake(container);
             if (container.IsRunning)
             {
@@ -99,18 +105,15 @@ internal sealed partial class ContainerLifecycle(
         }
         catch
         {
-            container.Change(file => file with { Config = before });
+            container.Note(file => file with { Config = before with { Name = file.Config.Name } });
+            maker.Remake(container);
             throw;
-        }
-        finally
-        {
-            container.Gate.Release();
         }
 
         containers.Publish("update", container);
     }
 
-    /// <summary>What ended while no engine was there, for example with the machine.</summary>
+    /// <summary>Handles the standalone containers that ran or exited while no engine was there.</summary>
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
         foreach (var container in containers.All.Where(c => c.Owner.Length == 0).OrderBy(c => c.File.Created).ToList())
@@ -127,6 +130,7 @@ internal sealed partial class ContainerLifecycle(
         }
     }
 
+    /// <summary>After the current run of a standalone container, releases its network and removes or restarts it.</summary>
     public async Task FollowEndAsync(Container container)
     {
         if (container is not { Owner: "", Process: { } ended, Supervision: { } supervision })
@@ -140,124 +144,145 @@ internal sealed partial class ContainerLifecycle(
             return;
         }
 
-        await container.Gate.WaitAsync();
+        using var held = await container.HoldAsync(CancellationToken.None);
+        if (container.Process != ended || container.Removal.Task.IsCompleted)
+        {
+            return;
+        }
+
         try
         {
-            if (container.Process != ended || container.Removal.Task.IsCompleted)
-            {
-                return;
-            }
-
-            await networking.LeaveAsync(container);
-            if (container.File.Config.Host.AutoRemove)
-            {
-                await removal.DeleteAsync(container);
-                return;
-            }
+            await (container.File.Config.Host.AutoRemove ? removal.DeleteAsync(container) : networking.LeaveAsync(container));
         }
         catch (Exception e) when (e is ContainerException or LinuxException or IOException)
         {
             LogNotCleared(container.Id, e.Message);
         }
-        finally
+
+        if (RestartDecision.After(container.File) is { } delay)
         {
-            container.Gate.Release();
+            _ = RestartByPolicyAsync(container, delay);
         }
 
-        var restart = RestartDecision.After(container.File) is { } delay ? RestartAsync(container, delay) : Task.CompletedTask;
         container.IsFollowed = false;
-        await restart;
     }
 
-    private async Task StartOnceAsync(Container container, bool isByPolicy, CancellationToken cancellationToken)
+    /// <summary>Sends the stop signal, and SIGKILL after the grace period. A negative period has no end.</summary>
+    private async Task TerminateAsync(Container container, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
     {
-        await container.Gate.WaitAsync(cancellationToken);
+        container.Note(static file => file with { IsStopped = true });
+        if (container is not { Process: { } process, Supervision: { IsCompleted: false } supervision })
+        {
+            return;
+        }
+
+        process.GiveUpMounting();
+        await Task.WhenAny(container.Launched, supervision).WaitAsync(cancellationToken);
+        container.Health?.Dispose();
+        supervisor.Signal(container, signal ?? container.File.StopSignal, thaws: true);
+        var timeout = grace ?? container.File.Config.Spec.StopGracePeriod?.ToTimeSpan() ?? options.DefaultStopGrace;
         try
         {
-            if (container.Removal.Task.IsCompleted)
+            var isEndless = timeout < TimeSpan.Zero || timeout > s_longestTimer;
+            await supervision.WaitAsync(isEndless ? Timeout.InfiniteTimeSpan : timeout, time, cancellationToken);
+        }
+        catch (TimeoutException)
+        {
+            supervisor.Signal(container, SIGKILL, thaws: true);
+            await supervision.WaitAsync(cancellationToken);
+        }
+
+        containers.Publish("stop", container);
+    }
+
+    /// <summary>Starts the container unless it runs. The caller holds it.</summary>
+    private async Task LaunchAsync(Container container, bool isByPolicy, CancellationToken cancellationToken)
+    {
+        if (container.Removal.Task.IsCompleted)
+        {
+            throw ContainerException.NoSuch(container.Id);
+        }
+
+        if (container.Process is { HasEnded: false })
+        {
+            return;
+        }
+
+        await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
+        try
+        {
+            await networking.JoinAsync(container, cancellationToken);
+            cancellationToken.ThrowIfCancellationRequested();
+            if (container.IsToBeRemoved)
             {
-                throw ContainerException.NoSuch(container.Id);
+                throw new ContainerException(ContainerProcess.GivenUp, ContainerError.NotStarted);
             }
 
-            if (container.Process is { HasEnded: false })
+            maker.PrepareStart(container);
+            supervisor.Launch(container, isByPolicy);
+        }
+        catch
+        {
+            // There will be no exit at which it gives these back.
+            volumes.Release(container);
+            await networking.LeaveAsync(container);
+            throw;
+        }
+
+        _ = FollowEndAsync(container);
+        try
+        {
+            await container.Launched.WaitAsync(cancellationToken);
+        }
+        catch (ContainerException)
+        {
+            await container.Supervision!.WaitAsync(cancellationToken);
+            throw;
+        }
+    }
+
+    private Task RestartByPolicyAsync(Container container, TimeSpan delay) => RunRestartAsync(container, async cancellationToken =>
+    {
+        // At the engine's start "always" also applies to a container that was stopped.
+        var wasStopped = container.File.IsStopped;
+        while (!container.Removal.Task.IsCompleted)
+        {
+            await Task.Delay(delay, time, cancellationToken);
+            try
             {
+                using var held = await container.HoldAsync(cancellationToken);
+                if (wasStopped || !container.File.IsStopped)
+                {
+                    await LaunchAsync(container, isByPolicy: true, cancellationToken);
+                }
+
                 return;
             }
-
-            await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
-            await networking.JoinAsync(container, cancellationToken);
-            try
+            catch (Exception e) when (e is ContainerException or LinuxException or IOException && container.File.FinishedAt is not null)
             {
-                Launch(container, isByPolicy);
-            }
-            catch
-            {
-                // There will be no end at which it gives these back.
-                volumes.Release(container);
-                await networking.LeaveAsync(container);
-                throw;
-            }
-
-            try
-            {
-                await container.Process!.StartedAsync(cancellationToken);
-            }
-            catch (ContainerException)
-            {
-                await container.Supervision!.WaitAsync(cancellationToken);
-                throw;
-            }
-        }
-        finally
-        {
-            container.Gate.Release();
-        }
-
-        containers.Publish("start", container);
-        supervisor.WatchHealth(container);
-        container.TellStart();
-    }
-
-    private void Launch(Container container, bool isByPolicy)
-    {
-        if (container.IsToBeRemoved)
-        {
-            throw new ContainerException(ContainerProcess.GivenUp, ContainerError.NotStarted);
-        }
-
-        if (container.File.IsFromFormat1)
-        {
-            // That bundle has other paths for secrets, and leaves it to the shim to fill volumes.
-            maker.Remake(container);
-            container.EmptyIo();
-            container.Change(static file => file with { IsFromFormat1 = false });
-        }
-
-        supervisor.Launch(container, isByPolicy);
-        _ = FollowEndAsync(container);
-    }
-
-    private async Task RestartAsync(Container container, TimeSpan delay)
-    {
-        using var cancelled = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        container.Restarting = cancelled;
-        try
-        {
-            while (!container.Removal.Task.IsCompleted)
-            {
-                await Task.Delay(delay, time, cancelled.Token);
-                try
+                LogNotRestarted(container.Id, e.Message);
+                if (container.IsFollowed)
                 {
-                    await StartOnceAsync(container, isByPolicy: true, cancelled.Token);
+                    // It was launched, and its exit schedules the next attempt.
                     return;
                 }
-                catch (Exception e) when (e is ContainerException or LinuxException or IOException && container.File.FinishedAt is not null)
-                {
-                    // Its network may be a swarm's, which is not there yet when the machine has just started.
-                    LogNotRestarted(container.Id, e.Message);
-                    delay = RestartDecision.Longer(delay);
-                }
+
+                // Its network may be a swarm's, which is not there yet when the machine has just started.
+                delay = RestartDecision.Longer(delay);
             }
+        }
+    });
+
+    private async Task RunRestartAsync(Container container, Func<CancellationToken, Task> restart)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // Never disposed, because others may cancel it at any time.
+        var pending = container.Restarting = new PendingRestart(new CancellationTokenSource(), done.Task);
+        using var link = stopping.Register(pending.Cancellation.Cancel);
+        try
+        {
+            await restart(pending.Cancellation.Token);
         }
         catch (OperationCanceledException)
         {
@@ -265,7 +290,8 @@ internal sealed partial class ContainerLifecycle(
         }
         finally
         {
-            container.Restarting = null;
+            container.Restarting = container.Restarting == pending ? null : container.Restarting;
+            done.SetResult();
         }
     }
 
@@ -284,7 +310,7 @@ internal sealed partial class ContainerLifecycle(
         }
         else if (RestartDecision.AtStart(container.File))
         {
-            _ = RestartAsync(container, TimeSpan.Zero);
+            _ = RestartByPolicyAsync(container, TimeSpan.Zero);
         }
     }
 

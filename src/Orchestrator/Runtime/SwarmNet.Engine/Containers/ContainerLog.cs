@@ -50,6 +50,9 @@ internal sealed class ContainerLog : IDisposable
         CompressFull();
     }
 
+    /// <summary>A JSON object that is stored with each line as <c>attrs</c>; empty for none.</summary>
+    public string Attributes { get; init; } = "";
+
     internal LogFiles Numbered { get; }
 
     /// <summary>Files that are kept.</summary>
@@ -126,6 +129,7 @@ internal sealed class ContainerLog : IDisposable
         }
         catch (IOException)
         {
+            Announce(isLast);
             return false;
         }
     }
@@ -149,6 +153,11 @@ internal sealed class ContainerLog : IDisposable
             }
         }
 
+        Announce(isLast);
+    }
+
+    private void Announce(bool isLast)
+    {
         TaskCompletionSource grown;
         lock (_gate)
         {
@@ -163,7 +172,7 @@ internal sealed class ContainerLog : IDisposable
     /// <summary>The lines, oldest first.</summary>
     public async IAsyncEnumerable<ContainerLogEntry> ReadAsync(ContainerLogQuery query, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        Drain(isLast: false);
+        TryDrain(isLast: false);
         var cursor = query.Tail is { } wanted ? BeforeLast(wanted, query) : new ContainerLogReader(this);
         try
         {
@@ -321,7 +330,7 @@ internal sealed class ContainerLog : IDisposable
             (next, isLast) = (Math.Min(afterHole ?? end, end), true);
         }
 
-        var suffix = JsonLogLine.Suffix(stream.Name, _time.GetUtcNow());
+        var suffix = JsonLogLine.Suffix(stream.Name, _time.GetUtcNow(), Attributes);
         lines.ResetWrittenCount();
         while (rest.Length > 0)
         {

@@ -33,6 +33,7 @@ internal sealed class ContainerMaker(
         var defaults = image.Config.Config;
         var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
         var hostname = spec.Hostname.Length > 0 ? spec.Hostname
+            : containers.All.FirstOrDefault(c => config.Host.NetworkMode == "container:" + c.Id) is { } other ? other.File.Hostname
             : config.Host.NetworkMode == "host" || config.Host.UTSMode == "host" ? options.Hostname ?? Environment.MachineName : id[..12];
         var user = spec.User.Length > 0 ? spec.User : defaults?.User ?? "";
         var file = new ContainerFile
@@ -49,7 +50,7 @@ internal sealed class ContainerMaker(
             User = user,
             Labels = new Dictionary<string, string>([.. (defaults?.Labels ?? new Dictionary<string, string>()).Where(l => !spec.Labels.ContainsKey(l.Key)), .. spec.Labels]),
             Lower = string.Join(':', image.MountedLayers.Select(LayerStore.Name).Reverse().Distinct()),
-            Cgroup = Cgroups.PathOf(options.CgroupParent, id),
+            Cgroup = CgroupOf(config.Host.CgroupParent, id),
             StopSignal = StopSignal(spec, defaults),
         };
         var container = containers.Add(config.Name, () => Container.Create(Path.Combine(Folder, id), config.Name.Length > 0 ? file : file with { Config = config with { Name = FreeName() } }));
@@ -70,7 +71,6 @@ internal sealed class ContainerMaker(
     {
         var image = images.Inspect(container.File.ImageId);
         MakeBundle(container, ViewOf(image), image.Config.Config);
-        SetNamespace(container);
     }
 
     /// <summary>The image's file tree, for names of users and folders.</summary>
@@ -90,13 +90,13 @@ internal sealed class ContainerMaker(
             Ports = sandbox.Ports,
             IsChangingNetworks = false,
         });
-        var hosts = sandbox.HostsFile(container.File.Config.Spec, container.File.Hostname);
+        var (name, domain) = (container.File.Hostname, container.File.Config.Host.Domainname);
+        var hosts = sandbox.HostsFile(container.File.Config.Spec, domain.Length > 0 ? $"{name}.{domain} {name.Split('.')[0]}" : name);
 
         // In place: a container that runs has the files mounted, not their names.
         File.WriteAllText(Path.Combine(container.Folder, "resolv.conf"), sandbox.ResolvConf);
         File.WriteAllText(Path.Combine(container.Folder, "hostname"), container.File.Hostname + "\n");
         File.WriteAllText(Path.Combine(container.Folder, "hosts"), hosts);
-        SetNamespace(container);
     }
 
     /// <summary>Puts variables of linked containers into its environment, where it has none of the same name, and for those of its last start.</summary>
@@ -124,28 +124,25 @@ internal sealed class ContainerMaker(
         }
     }
 
-    private static void SetNamespace(Container container)
+    /// <summary>Completes the bundle with what is only known at the start.</summary>
+    public void PrepareStart(Container container)
     {
+        if (container.File.IsFromFormat1)
+        {
+            // That bundle has other paths for secrets, and leaves it to the shim to fill volumes.
+            Remake(container);
+            container.EmptyIo();
+            container.Change(static file => file with { IsFromFormat1 = false });
+        }
+
         var path = Path.Combine(container.Folder, "config.json");
         var bundle = JsonNode.Parse(File.ReadAllText(path))!;
-        var namespaces = bundle["linux"]!["namespaces"]!.AsArray();
-        namespaces.RemoveAll(n => (string?)n!["type"] == "network");
-        if (container.File.NetworkNamespace.Length > 0)
-        {
-            namespaces.Add((JsonNode)new JsonObject { ["type"] = "network", ["path"] = container.File.NetworkNamespace });
-        }
-
-        // Earlier releases wrote "rro" alone, which leaves the mount writable with a runtime that does not know it.
-        foreach (var options in bundle["mounts"]!.AsArray().Select(mount => mount!["options"]!.AsArray()))
-        {
-            if (options.Any(option => (string?)option == "rro") && !options.Any(option => (string?)option == "ro"))
-            {
-                options.Add((JsonNode)"ro");
-            }
-        }
-
+        BundleCompletion.Apply(bundle, container, containers);
         File.WriteAllText(path, bundle.ToJsonString());
     }
+
+    public bool HasStopSignal(Container container) =>
+        container.File.Config.Spec.StopSignal.Length > 0 || images.Find(container.File.ImageId)?.Config.Config?.StopSignal is { Length: > 0 };
 
     public static int StopSignal(ContainerSpec spec, ImageConfig? config)
     {
@@ -159,7 +156,25 @@ internal sealed class ContainerMaker(
     {
         string[] command = spec.Command.Count > 0 ? [.. spec.Command, .. spec.Args]
             : [.. config?.Entrypoint ?? [], .. spec.Args.Count > 0 ? spec.Args : config?.Cmd ?? (IReadOnlyList<string>)[]];
-        return command.Length > 0 ? command : throw new ContainerException("No command specified");
+        return command.Length > 0 ? command : throw new ContainerException("no command specified");
+    }
+
+    private string CgroupOf(string parent, string id)
+    {
+        if (parent.Length == 0)
+        {
+            return Cgroups.PathOf(options.CgroupParent, id);
+        }
+
+        if (SystemdScope.IsBooted && !SystemdScope.IsSlice(parent))
+        {
+            throw new ContainerException("cgroup-parent for systemd cgroup should be a valid slice named as \"xxx.slice\"");
+        }
+
+        var parts = parent.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        return parts.Any(part => part is "." or ".." || part.Any(char.IsControl))
+            ? throw new ContainerException($"invalid cgroup parent {parent}: give a path below the root of the cgroup hierarchy")
+            : SystemdScope.IsBooted ? SystemdScope.PathIn(parent, id) + "/container" : "/" + string.Join('/', [.. parts, id]);
     }
 
     private string FreeName()
@@ -177,12 +192,12 @@ internal sealed class ContainerMaker(
     {
         var (config, file) = (container.File.Config, container.File);
         var features = runtime.Value.Features();
-        var plan = MountPlan.Make(container, defaults, view, volumes, features);
+        var plan = MountPlan.Make(container, defaults, view, volumes, features, options.StateFolder);
         container.Change(file => file with { Subpaths = plan.Subpaths, MountPoints = plan.Points });
         var mounts = plan.Mounts;
         var user = ContainerUser.Resolve(view, file.User, config.Spec.Groups);
         var command = file.Command;
-        if (config.Spec.Init == true)
+        if (config.Spec.Init == true && config.Host.PidMode.Length == 0)
         {
             var init = OciRuntime.FindOnPath("docker-init") ?? OciRuntime.FindOnPath("tini-static") ?? OciRuntime.FindOnPath("tini")
                 ?? throw new ContainerException("--init needs docker-init or tini on this node: install the Debian package tini");
@@ -203,6 +218,7 @@ internal sealed class ContainerMaker(
             WorkingFolder = view.Resolve(file.WorkingFolder),
             User = user,
             Mounts = mounts,
+            RootPropagation = plan.RootPropagation,
             HasMemoryCgroup = Cgroups.HasMemory,
             HasSwapLimit = Cgroups.HasSwapLimit,
             IsCgroup2 = Cgroups.IsVersion2,

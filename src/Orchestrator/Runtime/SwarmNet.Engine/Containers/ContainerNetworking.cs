@@ -5,8 +5,6 @@ namespace SwarmNet.Engine.Containers;
 /// <summary>Connects standalone containers to their networks and links. A container with an owner gets its network from that owner.</summary>
 internal sealed class ContainerNetworking(ContainerTable containers, IContainerNetworks networks)
 {
-    private const string OthersNetwork = "container:";
-
     public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) => ChangeNetworksAsync(
         id,
         host => host with
@@ -59,7 +57,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, IContainerN
             LocalSandbox.RemoveInterfaces(file.NetworkNamespace, but: [file.GatewayInterface, .. file.Endpoints.Select(end => end.Interface)]);
             ContainerMaker.Connect(container, await networks.JoinAsync(container.Record(), cancellationToken));
         }
-        else if (!container.File.Config.Host.NetworkMode.StartsWith(OthersNetwork, StringComparison.Ordinal))
+        else if (!ContainerTable.IsShared(container.File.Config.Host.NetworkMode))
         {
             await networks.JoinAsync(container.Record(), cancellationToken);
         }
@@ -71,7 +69,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, IContainerN
         var (name, host) = (container.File.Config.Name, container.File.Config.Host);
         return host is not { NetworkMode: "default" or "bridge" } ? [] : host.RequestOf("bridge").Links.SelectMany(link =>
         {
-            var other = containers.Named(link.Container) ?? containers.All.FirstOrDefault(c => c.Id.StartsWith(link.Container, StringComparison.Ordinal)) ?? throw ContainerException.NoSuch(link.Container);
+            var other = containers.Resolve(link.Container);
             return other.IsRunning && other.File.Endpoints is [{ Addresses.Count: > 0 }, ..] ? LinkVariables.Of(name, link.Alias, other.Record())
                 : throw new ContainerException($"Cannot link to a non running container: /{link.Container} AS /{name}/{link.Alias}", ContainerError.Conflict);
         });
@@ -80,49 +78,43 @@ internal sealed class ContainerNetworking(ContainerTable containers, IContainerN
     private async Task ChangeNetworksAsync(string id, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken)
     {
         var container = containers.Get(id);
-        if (container.File.Config.Host.NetworkMode is var mode && (mode == "host" || mode.StartsWith(OthersNetwork, StringComparison.Ordinal)))
+        if (container.File.Config.Host.NetworkMode is var mode && (mode == "host" || ContainerTable.IsShared(mode)))
         {
             throw new ContainerException("container sharing network namespace with another container or host cannot be connected to any other network", ContainerError.Conflict);
         }
 
-        await container.Gate.WaitAsync(cancellationToken);
+        using var held = await container.HoldAsync(cancellationToken);
+        var before = container.Record();
+        var host = change(before.Config.Host);
+        if (!container.IsRunning)
+        {
+            container.Change(file => file with { Config = file.Config with { Host = host } });
+            return;
+        }
+
+        container.Change(static file => file with { IsChangingNetworks = true });
         try
         {
-            var before = container.Record();
-            var host = change(before.Config.Host);
-            if (!container.IsRunning)
-            {
-                container.Change(file => file with { Config = file.Config with { Host = host } });
-                return;
-            }
-
-            container.Change(static file => file with { IsChangingNetworks = true });
-            try
-            {
-                ContainerMaker.Connect(container, await networks.ChangeAsync(before with { Config = before.Config with { Host = host } }, cancellationToken), host);
-            }
-            catch
-            {
-                ContainerMaker.Connect(container, await networks.ChangeAsync(before, CancellationToken.None));
-                throw;
-            }
+            var sandbox = await networks.ChangeAsync(before with { Config = before.Config with { Host = host } }, cancellationToken);
+            ContainerMaker.Connect(container, sandbox, host);
         }
-        finally
+        catch
         {
-            container.Gate.Release();
+            ContainerMaker.Connect(container, await networks.ChangeAsync(before, CancellationToken.None));
+            throw;
         }
     }
 
     private async Task<Sandbox> SandboxOfAsync(Container container, CancellationToken cancellationToken)
     {
         var mode = container.File.Config.Host.NetworkMode;
-        if (!mode.StartsWith(OthersNetwork, StringComparison.Ordinal))
+        if (!ContainerTable.IsShared(mode))
         {
             return await networks.JoinAsync(container.Record(), cancellationToken);
         }
 
-        var key = mode[OthersNetwork.Length..];
-        var other = containers.All.FirstOrDefault(c => c.Id == key || c.File.Config.Name == key) ?? throw ContainerException.NoSuch(key);
+        var other = containers.SharedBy(mode)!;
+        await networks.ShareAsync(other.Id, container.Record(), cancellationToken);
         return other.IsRunning
             ? new Sandbox(other.File.NetworkNamespace, [], await File.ReadAllTextAsync(Path.Combine(other.Folder, "resolv.conf"), cancellationToken))
             : throw new ContainerException($"cannot join network of a non running container: {other.Id}", ContainerError.Conflict);

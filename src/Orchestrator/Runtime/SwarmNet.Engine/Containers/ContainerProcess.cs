@@ -151,6 +151,28 @@ internal sealed class ContainerProcess : IDisposable
         return init is not null && !HasEnded && init.SendSignal(signal);
     }
 
+    /// <summary>The root folder of the first process; null when that does not run.</summary>
+    public ScopedTree? OpenRoot()
+    {
+        try
+        {
+            var root = new ScopedTree(FileDescriptor.Open($"/proc/{Pid}/root", O_PATH | O_DIRECTORY));
+
+            // While the process is there nobody else has its number.
+            if (Signal(0))
+            {
+                return root;
+            }
+
+            root.Dispose();
+            return null;
+        }
+        catch (LinuxException e) when (e.Errno is Errno.ENOENT or Errno.ESRCH)
+        {
+            return null;
+        }
+    }
+
     public void Dispose()
     {
         _watch.Dispose();

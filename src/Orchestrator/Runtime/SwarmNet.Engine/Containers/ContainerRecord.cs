@@ -89,6 +89,9 @@ public sealed record ContainerRecord
     /// <summary>See <see cref="Sandbox.GatewayInterface"/>.</summary>
     public string GatewayInterface { get; init; } = "";
 
+    /// <summary>Path of its network namespace while it runs; empty on the host's network.</summary>
+    public string NetworkNamespace { get; init; } = "";
+
     /// <summary>Ports that are published on the host now.</summary>
     public IReadOnlyList<PortBinding> Ports { get; init; } = [];
 

@@ -45,27 +45,21 @@ internal sealed class ContainerRemoval(
             volumes.Keep(container);
         }
 
-        container.Restarting?.Cancel();
-        supervisor.Signal(container, SIGKILL);
-        await container.HoldForRemovalAsync(cancellationToken);
-        try
+        container.Restarting?.Cancellation.Cancel();
+        supervisor.Signal(container, SIGKILL, thaws: true);
+        using var held = await container.HoldForRemovalAsync(cancellationToken);
+        if (containers.All.Contains(container))
         {
-            if (containers.All.Contains(container))
-            {
-                await DeleteAsync(container);
-            }
-        }
-        finally
-        {
-            container.Gate.Release();
+            await DeleteAsync(container);
         }
     }
 
     /// <summary>Kills and removes the container with its folder, cgroups, network and anonymous volumes.</summary>
     public async Task DeleteAsync(Container container)
     {
-        if (container is { Process: { HasEnded: false } process, Supervision: { } supervision })
+        if (container is { Process: { } process, Supervision: { } supervision })
         {
+            await Task.WhenAny(container.Launched, supervision);
             process.Signal(SIGKILL);
             await supervision;
         }

@@ -10,6 +10,9 @@ public sealed record ContainerStats
     /// <summary>Processor time of all its processes so far, in nanoseconds.</summary>
     public long CpuNanoseconds { get; init; }
 
+    /// <summary>The same for each processor; empty with cgroup version 2.</summary>
+    public IReadOnlyList<long> NanosecondsPerCpu { get; init; } = [];
+
     /// <summary>Processor time of the whole machine so far, idle included, in nanoseconds.</summary>
     public long MachineNanoseconds { get; init; }
 
@@ -42,6 +45,7 @@ public sealed record ContainerStats
         return new ContainerStats
         {
             CpuNanoseconds = isVersion2 ? Field("cpu.stat", "usage_usec") * 1000 : Number("cpuacct.usage"),
+            NanosecondsPerCpu = [.. Lines("cpuacct.usage_percpu").SelectMany(l => l.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Select(Parse)],
             MachineNanoseconds = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..9].Sum(Parse) * NanosecondsPerTick,
             MemoryBytes = Number(isVersion2 ? "memory.current" : "memory.usage_in_bytes"),
             InactiveFileBytes = Field("memory.stat", isVersion2 ? "inactive_file" : "total_inactive_file"),

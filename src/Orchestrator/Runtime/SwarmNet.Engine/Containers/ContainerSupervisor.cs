@@ -65,10 +65,13 @@ internal sealed partial class ContainerSupervisor(
             Subpaths = file.Subpaths,
         };
         var program = options.Shim.Count > 0 ? options.Shim : ContainerShim.ThisProgram;
-        Supervise(container, ContainerProcess.Start(container, program, order, _events, log.Notify, reason => LogWithoutScope(container.Id, reason)));
+        var process = ContainerProcess.Start(container, program, order, _events, log.Notify, reason => LogWithoutScope(container.Id, reason));
+        container.Process = process;
+        container.Launched = AnnounceAsync(container, process);
+        Supervise(container, process);
         if (container.IsToBeRemoved)
         {
-            container.Process!.GiveUpMounting();
+            process.GiveUpMounting();
         }
     }
 
@@ -94,9 +97,9 @@ internal sealed partial class ContainerSupervisor(
 
         if (File.Exists(Path.Combine(container.IoFolder, "shim")))
         {
-            Supervise(container, ContainerProcess.Adopt(container, _events, log.Notify));
             container.IsPaused = Cgroups.IsFrozen(file.Cgroup);
             OomScore.Repair(file.Cgroup, file.Config.Spec.OomScoreAdj);
+            Supervise(container, ContainerProcess.Adopt(container, _events, log.Notify));
             WatchHealth(container);
             log.Notify();
         }
@@ -128,7 +131,11 @@ internal sealed partial class ContainerSupervisor(
             if (container.Log is null)
             {
                 var driver = ContainerLogLimits.Read(container.File.Config.LogDriver);
-                container.Log = new ContainerLog(container, ContainerLogLimits.Of(driver), time);
+                var attributes = new JsonObject(container.Record().LogAttributes.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value)));
+                container.Log = new ContainerLog(container, ContainerLogLimits.Of(driver), time)
+                {
+                    Attributes = attributes.Count > 0 ? attributes.ToJsonString() : "",
+                };
                 if (driver.HasReceiver)
                 {
                     var source = LogSource.Of(container.Record(), driver, options.Hostname ?? Environment.MachineName);
@@ -140,24 +147,35 @@ internal sealed partial class ContainerSupervisor(
         }
     }
 
-    public void WatchHealth(Container container)
+    private void WatchHealth(Container container)
     {
-        if (container.IsRunning && HealthSettings.Of(container.File.Config.Spec.Healthcheck, images.Find(container.File.ImageId)?.Config.Config?.Healthcheck) is { } settings)
+        var (config, image) = (container.File.Config, images.Find(container.File.ImageId)?.Config.Config);
+        var shell = config.Host.Shell.Count > 0 ? config.Host.Shell : null;
+        if (container.IsRunning && HealthSettings.Of(config.Spec.Healthcheck, image?.Healthcheck, shell) is { } settings)
         {
             container.Health = new HealthMonitor(
                 settings, (command, cancellation) => execs.ProbeAsync(container, command, cancellation), status => containers.Publish($"health_status: {status}", container), time);
         }
     }
 
-    /// <summary>Signals the first process; false when it does not run.</summary>
-    public bool Signal(Container container, int signal)
+    /// <summary>Signals the first process; false when it does not run. A paused one only gets the signal when it is thawed.</summary>
+    public bool Signal(Container container, int signal, bool thaws)
     {
-        if (container.Process?.Signal(signal) != true)
+        if (container is not { IsRunning: true, Process: { HasExited: false } process })
         {
             return false;
         }
 
+        // The event must precede that of the exit.
         containers.Publish("kill", container, "signal", signal.ToString(CultureInfo.InvariantCulture));
+        process.Signal(signal);
+        if (thaws && container.IsPaused)
+        {
+            container.IsPaused = false;
+            containers.Publish("unpause", container);
+            Cgroups.Thaw(container.File.Cgroup);
+        }
+
         return true;
     }
 
@@ -187,6 +205,11 @@ internal sealed partial class ContainerSupervisor(
         var path = Path.Combine(container.Folder, "resources.json");
         await File.WriteAllTextAsync(path, resources.ToJsonString(), cancellationToken);
         await TryRunAsync(container, ["update", "--resources", path], cancellationToken);
+        if (container.File.Config.Host.PidsLimit == 0)
+        {
+            // crun 1.8 cannot lift this limit.
+            Cgroups.Write(container.File.Cgroup, "pids", "pids.max", "max");
+        }
     }
 
     /// <summary>Takes from the runtime what a shim that was killed has left there: a process perhaps, and the name, which the next start needs.</summary>
@@ -210,6 +233,14 @@ internal sealed partial class ContainerSupervisor(
                 _hasLoadedAppArmor = true;
             }
         }
+    }
+
+    private async Task AnnounceAsync(Container container, ContainerProcess process)
+    {
+        await process.StartedAsync(CancellationToken.None);
+        containers.Publish("start", container);
+        WatchHealth(container);
+        container.TellStart();
     }
 
     private void Supervise(Container container, ContainerProcess process)
@@ -237,6 +268,7 @@ internal sealed partial class ContainerSupervisor(
             exitCode = 255;
         }
 
+        await container.Launched.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         container.Health?.Dispose();
         if (container.Log?.TryDrain(isLast: true) == false)
         {
@@ -261,7 +293,7 @@ internal sealed partial class ContainerSupervisor(
         }
 
         var isOutOfMemory = File.Exists(Path.Combine(container.IoFolder, "oom"));
-        container.Change(file => file with { FinishedAt = time.GetUtcNow(), ExitCode = exitCode, Error = failure, IsOutOfMemory = isOutOfMemory });
+        container.Note(file => file with { FinishedAt = time.GetUtcNow(), ExitCode = exitCode, Error = failure, IsOutOfMemory = isOutOfMemory });
         if (isOutOfMemory)
         {
             containers.Publish("oom", container);

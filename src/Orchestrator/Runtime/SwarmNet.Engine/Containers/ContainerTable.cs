@@ -22,6 +22,16 @@ internal sealed class ContainerTable
 
     public Container? Named(string name) => _containers.Values.FirstOrDefault(c => c.File.Config.Name == name);
 
+    /// <summary>The container with that id or name, or whose id starts so.</summary>
+    public Container Resolve(string key) => _containers.GetValueOrDefault(key) ?? Named(key)
+        ?? All.FirstOrDefault(c => key.Length > 0 && c.Id.StartsWith(key, StringComparison.Ordinal)) ?? throw ContainerException.NoSuch(key);
+
+    /// <summary>Whether a network, PID or IPC mode is <c>container:NAME</c>.</summary>
+    public static bool IsShared(string mode) => mode.StartsWith("container:", StringComparison.Ordinal);
+
+    /// <summary>The container whose namespace a mode names; null for another mode.</summary>
+    public Container? SharedBy(string mode) => IsShared(mode) ? Resolve(mode.Split(':', 2)[1]) : null;
+
     /// <summary>Adds a container that is made for the purpose, unless its name is taken.</summary>
     /// <exception cref="ContainerException">It is.</exception>
     public Container Add(string name, Func<Container> make)

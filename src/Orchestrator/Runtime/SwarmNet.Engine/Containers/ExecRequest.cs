@@ -16,6 +16,9 @@ public sealed record ExecRequest(params IReadOnlyList<string> Command)
     /// <summary>It has a terminal.</summary>
     public bool HasTerminal { get; init; }
 
+    /// <summary>The initial size of its terminal, rows and then columns; empty for none.</summary>
+    public IReadOnlyList<ushort> ConsoleSize { get; init; } = [];
+
     /// <summary>Somebody writes to its standard input.</summary>
     public bool HasInput { get; init; }
 

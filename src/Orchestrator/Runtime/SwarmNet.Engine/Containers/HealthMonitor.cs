@@ -1,5 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Engine.Images;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Containers;
@@ -15,13 +16,13 @@ internal sealed record HealthSettings(
     IReadOnlyList<string> Command, TimeSpan Interval, TimeSpan Timeout, TimeSpan StartPeriod, TimeSpan StartInterval, int Retries)
 {
     /// <summary>The settings; null without a check.</summary>
-    public static HealthSettings? Of(HealthConfig? service, ImageHealthcheck? image)
+    public static HealthSettings? Of(HealthConfig? service, ImageHealthcheck? image, IReadOnlyList<string>? shell = null)
     {
         var test = service?.Test is { Count: > 0 } own ? own : image?.Test ?? (IReadOnlyList<string>)[];
         string[]? command = test switch
         {
             ["CMD", _, ..] => [.. test.Skip(1)],
-            ["CMD-SHELL", var line, ..] => ["/bin/sh", "-c", line],
+            ["CMD-SHELL", var line, ..] => [.. shell ?? ["/bin/sh", "-c"], line],
             _ => null,
         };
         return command is null ? null : new HealthSettings(
@@ -176,11 +177,18 @@ internal sealed class HealthMonitor : IDisposable
         }
         catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
         {
-            result = (-1, $"Health check exceeded timeout ({_settings.Timeout.TotalSeconds}s)");
+            result = (-1, "");
         }
-        catch (IOException e)
+        catch (Exception e) when (e is IOException or ContainerException)
         {
             result = (-1, e.Message);
+        }
+
+        _stopping.ThrowIfCancellationRequested();
+        if (result.ExitCode == -1 && timeout.IsCancellationRequested)
+        {
+            var limitText = DurationText.Format(_settings.Timeout.Ticks * 100);
+            result.Output = $"Health check exceeded timeout ({limitText}){(result.Output.Length > 0 ? ": " : "")}{result.Output}";
         }
 
         _probes = [.. _probes.TakeLast(KeptProbes - 1), new HealthProbe(start, _time.GetUtcNow(), result.ExitCode, result.Output)];

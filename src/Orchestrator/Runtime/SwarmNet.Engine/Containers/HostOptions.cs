@@ -2,10 +2,24 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Containers;
 
-/// <summary>What a container that people run can have beside what services can ask for; names as in Docker's <c>HostConfig</c>.</summary>
+/// <summary>What a standalone container can have beside what services can ask for; names as in Docker's <c>HostConfig</c>.</summary>
 public sealed record HostOptions
 {
-    /// <summary>Every capability, every device, no seccomp filter and no AppArmor profile, and the kernel's settings can be written.</summary>
+    /// <summary>What Docker hides from an unprivileged container.</summary>
+    public static IReadOnlyList<string> DefaultMaskedPaths { get; } =
+    [
+        "/proc/asound", "/proc/acpi", "/proc/kcore", "/proc/keys", "/proc/latency_stats", "/proc/timer_list", "/proc/timer_stats",
+        "/proc/sched_debug", "/proc/scsi", "/sys/firmware", "/sys/devices/virtual/powercap",
+    ];
+
+    /// <summary>What Docker makes read-only for an unprivileged container.</summary>
+    public static IReadOnlyList<string> DefaultReadonlyPaths { get; } =
+        ["/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"];
+
+    /// <summary><c>private</c> on a host with cgroup version 2, else <c>host</c>.</summary>
+    public static string DefaultCgroupnsMode => Cgroups.IsVersion2 ? "private" : "host";
+
+    /// <summary>Every capability, every device, no default seccomp filter and no AppArmor profile, and the kernel's settings can be written.</summary>
     public bool Privileged { get; init; }
 
     /// <summary>Devices of the host.</summary>
@@ -35,6 +49,39 @@ public sealed record HostOptions
     /// <summary>Weight beside others when processors are short, 2 to 262144; 0 for 1024.</summary>
     public long CpuShares { get; init; }
 
+    /// <summary>Microseconds of processor time in each <see cref="CpuPeriod"/>; 0 for none given, -1 for no limit.</summary>
+    public long CpuQuota { get; init; }
+
+    /// <summary>Microseconds; 0 for 100 ms.</summary>
+    public long CpuPeriod { get; init; }
+
+    /// <summary>Replaces the specification's limit of processes after an update; 0 for no limit.</summary>
+    public long? PidsLimit { get; init; }
+
+    /// <summary>Paths that it cannot see; null for <see cref="DefaultMaskedPaths"/>, or for none if it is privileged.</summary>
+    public IReadOnlyList<string>? MaskedPaths { get; init; }
+
+    /// <summary>Paths that it cannot write to; null for <see cref="DefaultReadonlyPaths"/>, or for none if it is privileged.</summary>
+    public IReadOnlyList<string>? ReadonlyPaths { get; init; }
+
+    /// <summary>Annotations of its OCI bundle.</summary>
+    public IReadOnlyDictionary<string, string> Annotations { get => field ?? new Dictionary<string, string>(); init; }
+
+    /// <summary>The initial size of its terminal, rows and then columns; empty for none.</summary>
+    public IReadOnlyList<ushort> ConsoleSize { get => field ?? []; init; }
+
+    /// <summary>Runs a health check of the form <c>CMD-SHELL</c>; empty for <c>/bin/sh -c</c>.</summary>
+    public IReadOnlyList<string> Shell { get => field ?? []; init; }
+
+    /// <summary>Its parent cgroup, which under systemd is a slice; empty for the engine's.</summary>
+    public string CgroupParent { get => field ?? ""; init; }
+
+    /// <summary><c>host</c> or <c>private</c>; empty for <see cref="DefaultCgroupnsMode"/>.</summary>
+    public string CgroupnsMode { get => field ?? ""; init; }
+
+    /// <summary>Fields of the API request that are shown as they were sent: JSON by field name. The engine only stores them.</summary>
+    public IReadOnlyDictionary<string, string> Sent { get => field ?? new Dictionary<string, string>(); init; }
+
     /// <summary>Domain of its host name.</summary>
     public string Domainname { get; init; } = "";
 
@@ -56,10 +103,13 @@ public sealed record HostOptions
     /// <summary>It is removed when it has ended.</summary>
     public bool AutoRemove { get; init; }
 
-    /// <summary><c>host</c> for the host's processes, <c>container:ID</c> for another's; empty for its own.</summary>
+    /// <summary><c>host</c> for the host's PID namespace, <c>container:NAME</c> for a running container's; empty for its own.</summary>
     public string PidMode { get; init; } = "";
 
-    /// <summary><c>host</c> for the host's shared memory, <c>container:ID</c> for another's; empty for its own.</summary>
+    /// <summary>
+    /// Its IPC namespace and <c>/dev/shm</c>: its own (empty or <c>private</c>), its own that others may join (<c>shareable</c>), its own
+    /// without <c>/dev/shm</c> (<c>none</c>), the host's (<c>host</c>), or a running, shareable container's (<c>container:NAME</c>).
+    /// </summary>
     public string IpcMode { get; init; } = "";
 
     /// <summary><c>host</c> for the host's name; empty for its own.</summary>

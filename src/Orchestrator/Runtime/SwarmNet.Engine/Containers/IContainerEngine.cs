@@ -18,7 +18,18 @@ public interface IContainerEngine
     /// <summary>Stop signal, grace period (its own when null), kill; returns when its end is on record.</summary>
     Task StopAsync(string id, TimeSpan? grace, CancellationToken cancellationToken);
 
-    /// <summary>Sends a signal to its first process.</summary>
+    /// <summary>Stops it with another signal than its own, if one is given. A negative grace period has no end.</summary>
+    Task StopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>
+        signal is null ? StopAsync(id, grace, cancellationToken) : throw new ContainerException("this engine cannot change the stop signal");
+
+    /// <summary>Stops it if it runs, and starts it again. Automatic removal does not apply to that exit.</summary>
+    async Task RestartAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
+    {
+        await StopAsync(id, signal, grace, cancellationToken);
+        await StartAsync(id, cancellationToken);
+    }
+
+    /// <summary>Signals its first process. SIGKILL and its stop signal (any, if it has none) suspend its restart policy.</summary>
     void Kill(string id, int signal);
 
     /// <summary>Freezes all its processes, or lets them go on.</summary>

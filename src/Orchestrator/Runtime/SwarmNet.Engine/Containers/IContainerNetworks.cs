@@ -11,6 +11,9 @@ public interface IContainerNetworks
     /// <exception cref="ContainerException">As for <see cref="JoinAsync"/>. A call with the configuration of before undoes what was done.</exception>
     Task<Sandbox> ChangeAsync(ContainerRecord container, CancellationToken cancellationToken);
 
+    /// <summary>Called before a container starts in the network namespace of another, whose id is given.</summary>
+    Task ShareAsync(string containerId, ContainerRecord sidecar, CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>Removes what it has of networks; nothing when there is nothing.</summary>
     Task LeaveAsync(string containerId, CancellationToken cancellationToken);
 }

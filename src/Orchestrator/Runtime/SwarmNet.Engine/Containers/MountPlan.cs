@@ -1,32 +1,49 @@
 using System.Security.Cryptography;
+using System.Text;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Linux;
 using SwarmNet.Protocol;
+using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>The mounts of a container: the system's, the configuration's, the image's volumes; checked, with Docker's texts.</summary>
 internal sealed class MountPlan
 {
+    private static readonly string[] NetworkFiles = ["resolv.conf", "hostname", "hosts"];
     private static readonly string[] TmpfsDefaults = ["nosuid", "nodev", "noexec"];
 
-    private readonly OciMount[] _system;
     private readonly List<OciMount> _mounts = [];
     private readonly List<MountPoint> _points = [];
     private readonly Container _container;
     private readonly VolumeStore _volumes;
     private readonly LayerView _image;
     private readonly RuntimeFeatures _runtime;
+    private readonly string _stateFolder;
     private readonly List<string> _subpaths = [];
 
-    private MountPlan(Container container, VolumeStore volumes, LayerView image, RuntimeFeatures runtime)
-    {
-        (_container, _volumes, _image, _runtime) = (container, volumes, image, runtime);
-        _system = System(container.File.Config.Host);
-    }
+    private MountPlan(Container container, VolumeStore volumes, LayerView image, RuntimeFeatures runtime, string stateFolder) =>
+        (_container, _volumes, _image, _runtime, _stateFolder) = (container, volumes, image, runtime, stateFolder);
 
     /// <summary>All mounts, parents before children.</summary>
-    public IReadOnlyList<OciMount> Mounts => [.. _system, .. _mounts.OrderBy(m => m.Destination.Count(c => c == '/'))];
+    public IReadOnlyList<OciMount> Mounts =>
+    [
+        .. System(_container.File.Config.Host)
+            .Where(m => !Has(m.Destination) && !(Has("/dev") && m.Destination.StartsWith("/dev/", StringComparison.Ordinal))),
+        .. _mounts.OrderBy(m => m.Destination.TrimEnd('/').Count(c => c == '/')),
+    ];
+
+    /// <summary>See <see cref="OciBundle.RootPropagation"/>.</summary>
+    public string? RootPropagation => _points.Exists(p => MountPropagation.IsShared(p.Propagation)) ? "shared"
+        : _points.Exists(p => MountPropagation.IsSlave(p.Propagation)) ? "rslave" : null;
+
+    /// <summary>Where the shim attaches its clone of a shared bind's source.</summary>
+    public static string CloneOf(Container container, string target) =>
+        Path.Combine(container.Folder, "shared-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(target)), 0, 8));
+
+    /// <summary>Where the shim attaches its clone of another container's <c>/dev/shm</c>.</summary>
+    public static string SharedMemoryOf(Container container) => Path.Combine(container.Folder, "shm");
 
     /// <summary>See <see cref="ContainerFile.Subpaths"/>.</summary>
     public IReadOnlyList<string> Subpaths => _subpaths;
@@ -34,46 +51,48 @@ internal sealed class MountPlan
     /// <summary>What there is beside what every container has.</summary>
     public IReadOnlyList<MountPoint> Points => _points;
 
-    private static OciMount[] System(HostOptions host) =>
+    private bool Has(string target) => _mounts.Exists(m => m.Destination.TrimEnd('/') == target.TrimEnd('/'));
+
+    private OciMount[] System(HostOptions host) =>
     [
         new("/proc", "proc", "proc", "nosuid", "noexec", "nodev"),
         new("/dev", "tmpfs", "tmpfs", "nosuid", "strictatime", "mode=755", "size=65536k"),
         new("/dev/pts", "devpts", "devpts", "nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"),
         new("/sys", "sysfs", "sysfs", "nosuid", "noexec", "nodev", host.Privileged ? "rw" : "ro"),
         new("/sys/fs/cgroup", "cgroup", "cgroup", host.Privileged ? "rw" : "ro", "nosuid", "noexec", "nodev"),
-        .. host.IpcMode == "host"
-            ? (OciMount[])[new("/dev/mqueue", "bind", "/dev/mqueue", "bind"), new("/dev/shm", "bind", "/dev/shm", "bind")]
-            : [
-                new("/dev/mqueue", "mqueue", "mqueue", "nosuid", "noexec", "nodev"),
-                new("/dev/shm", "tmpfs", "shm", "nosuid", "noexec", "nodev", "mode=1777", $"size={(host.ShmSize > 0 ? host.ShmSize : 64 << 20)}"),
-            ],
+        new("/dev/mqueue", "mqueue", "mqueue", "nosuid", "noexec", "nodev"),
+        .. host.IpcMode == "none" ? (OciMount[])[]
+            : host.IpcMode == "host" ? [new("/dev/shm", "bind", "/dev/shm", ["rbind", "rprivate", .. RestrictionsOf("/dev/shm")])]
+            : ContainerTable.IsShared(host.IpcMode) ? [new("/dev/shm", "bind", SharedMemoryOf(_container), ["rbind", "rprivate", .. TmpfsDefaults])]
+            : [new("/dev/shm", "tmpfs", "shm", "nosuid", "noexec", "nodev", "mode=1777", $"size={(host.ShmSize > 0 ? host.ShmSize : 64 << 20)}")],
     ];
 
     /// <summary>Plans the mounts and makes the volumes, empty ones with what the image has in their place.</summary>
     /// <exception cref="ContainerException">A mount that cannot be made.</exception>
-    public static MountPlan Make(Container container, ImageConfig? config, LayerView image, VolumeStore volumes, RuntimeFeatures runtime)
+    public static MountPlan Make(
+        Container container, ImageConfig? config, LayerView image, VolumeStore volumes, RuntimeFeatures runtime, string stateFolder)
     {
-        var plan = new MountPlan(container, volumes, image, runtime);
+        var plan = new MountPlan(container, volumes, image, runtime, stateFolder);
         var spec = container.File.Config.Spec;
-        foreach (var name in new[] { "resolv.conf", "hostname", "hosts" })
-        {
-            plan._mounts.Add(new OciMount("/etc/" + name, "bind", Path.Combine(container.Folder, name), "rbind", "rprivate"));
-        }
-
         foreach (var mount in spec.Mounts)
         {
             plan.Add(mount);
         }
 
-        var covered = spec.Mounts.Select(m => m.Target.TrimEnd('/')).ToHashSet(StringComparer.Ordinal);
-        foreach (var target in (config?.Volumes?.Keys ?? []).Where(t => !covered.Contains(t.TrimEnd('/'))))
+        foreach (var target in (config?.Volumes?.Keys ?? []).Where(t => !plan.Has(t)))
         {
             plan.AddVolume(new Mount { Target = target });
         }
 
         foreach (var (target, source) in container.File.Config.Files)
         {
-            plan._mounts.Add(new OciMount(target, "bind", source, "bind", "rprivate", "ro", "nosuid", "nodev", "noexec"));
+            plan._mounts.Add(new OciMount(target, "bind", source, "bind", "rprivate", "ro", "nosuid", "nodev", "exec"));
+        }
+
+        foreach (var name in NetworkFiles.Where(name => !plan.Has("/etc/" + name)))
+        {
+            var source = Path.Combine(container.Folder, name);
+            plan._mounts.Add(new OciMount("/etc/" + name, "bind", source, ["rbind", "rprivate", .. spec.ReadOnly ? ["ro"] : (string[])[]]));
         }
 
         return plan;
@@ -85,6 +104,11 @@ internal sealed class MountPlan
         if (!target.StartsWith('/'))
         {
             throw new ContainerException($"invalid mount target, must be an absolute path: {target}");
+        }
+
+        if (Path.GetFullPath(target) == "/")
+        {
+            throw new ContainerException("invalid specification: destination can't be '/'");
         }
 
         switch (mount.Type)
@@ -125,9 +149,19 @@ internal sealed class MountPlan
             Directory.CreateDirectory(source);
         }
 
-        var bind = mount.BindOptions?.Nonrecursive == true ? "bind" : "rbind";
         var propagation = (mount.BindOptions?.Propagation ?? default).ToString().ToLowerInvariant();
-        _mounts.Add(new OciMount(target, "bind", source, [bind, propagation, .. ReadOnly(mount, source)]));
+        var (asked, state) = (source.TrimEnd('/') + "/", _stateFolder.TrimEnd('/') + "/");
+        var isAroundState = asked.StartsWith(state, StringComparison.Ordinal) || state.StartsWith(asked, StringComparison.Ordinal);
+        if (propagation == "rprivate" && isAroundState && MountPropagation.CanReceive(source))
+        {
+            // Docker's default for a bind of "/" and its like, which would otherwise keep the host's mounts busy.
+            propagation = "rslave";
+        }
+
+        // crun takes "rprivate" and its like to mean "rbind" too.
+        string[] kind = mount.BindOptions?.Nonrecursive == true ? ["bind", propagation.TrimStart('r')] : ["rbind", propagation];
+        var bound = MountPropagation.IsShared(propagation) ? CloneOf(_container, target) : source;
+        _mounts.Add(new OciMount(target, "bind", bound, [.. kind, .. mount.Readonly ? ReadOnly(mount, source) : RestrictionsOf(source)]));
         _points.Add(new MountPoint("bind", target, source) { IsReadOnly = mount.Readonly, Propagation = propagation });
     }
 
@@ -142,18 +176,20 @@ internal sealed class MountPlan
             : !_runtime.HasRecursiveReadOnly
                 ? $"OCI runtime ({_runtime.Name}) cannot make mounts read-only recursively: install crun 1.4, runc 1.1 or later"
                 : null;
-        return (mount.Readonly, mount.BindOptions) switch
+        return mount.BindOptions switch
         {
-            (false, _) => [],
-
             // Nothing is below a file, and for "rro" crun would open a socket or a device as a folder.
             _ when File.Exists(source) => ["ro"],
-            (_, { ReadonlyForceRecursive: true }) when obstacle is not null =>
+            { ReadonlyForceRecursive: true } when obstacle is not null =>
                 throw new ContainerException($"mount {mount.Target}: this node's {obstacle}"),
-            (_, { ReadonlyNonrecursive: true } or { Nonrecursive: true }) => ["ro"],
+            { ReadonlyNonrecursive: true } or { Nonrecursive: true } => ["ro"],
             _ => obstacle is null ? ["ro", "rro"] : ["ro"],
         };
     }
+
+    /// <summary>crun would drop these flags of the host's mount from a bind, where Docker's runtime keeps them.</summary>
+    private static string[] RestrictionsOf(string source) =>
+        Path.Exists(source) ? [.. MountPropagation.MountOf(source).Options.Split(',').Intersect(TmpfsDefaults)] : [];
 
     private void AddVolume(Mount mount)
     {
@@ -163,7 +199,7 @@ internal sealed class MountPlan
         if (isAnonymous)
         {
             // The same name at every try: preparing is idempotent.
-            name = Convert.ToHexStringLower(SHA256.HashData(global::System.Text.Encoding.UTF8.GetBytes(_container.Id + target)));
+            name = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(_container.Id + target)));
         }
 
         if (options.DriverConfig is { Name: not ("" or "local") and var driver })
@@ -174,7 +210,16 @@ internal sealed class MountPlan
         var folder = options.Nocopy ? null : _image.FindFolder(target);
         var volume = _volumes.Ensure(
             name, options.Labels.ToDictionary(), isAnonymous ? _container.Id : "", folder is null ? null : data => Fill(folder, data), options.DriverConfig?.Options.ToDictionary());
-        _mounts.Add(new OciMount(target, "bind", Part(volume, options.Subpath), ["rbind", "rprivate", .. ReadOnly(mount, volume.Path)]));
+        if (folder is not null && options.Subpath.Length > 0)
+        {
+            FillPart(folder, volume, options.Subpath);
+        }
+
+        var part = Path.Join(volume.Path, options.Subpath);
+        var flags = mount.Readonly ? ReadOnly(mount, part)
+            : LocalVolumeOptions.Parse(volume.Options) is { IsMounted: true } own ? [.. own.MountOptions.Split(',').Intersect(TmpfsDefaults)]
+            : RestrictionsOf(volume.Path);
+        _mounts.Add(new OciMount(target, "bind", Part(volume, options.Subpath), ["rbind", "rprivate", .. flags]));
         _points.Add(new MountPoint("volume", target, volume.Path, name) { IsReadOnly = mount.Readonly, Propagation = "rprivate" });
     }
 
@@ -187,9 +232,21 @@ internal sealed class MountPlan
         }
 
         var folder = Path.Combine(_container.Folder, "subpath" + (_subpaths.Count / 3));
-        Directory.CreateDirectory(folder);
         _subpaths.AddRange([folder, volume.Path, path]);
         return folder;
+    }
+
+    private void FillPart(string folder, VolumeRecord volume, string path)
+    {
+        using var tree = new ScopedTree(FileDescriptor.Open(volume.Path, O_PATH | O_DIRECTORY));
+        lock (_volumes.LockOf(volume.Name))
+        {
+            using var part = tree.Find(path);
+            if (part is { IsFolder: true } && part.List().Count == 0)
+            {
+                Fill(folder, part.Path + "/.");
+            }
+        }
     }
 
     private void Fill(string folder, string data)

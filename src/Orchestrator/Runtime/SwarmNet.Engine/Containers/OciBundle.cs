@@ -7,14 +7,6 @@ namespace SwarmNet.Engine.Containers;
 /// <summary>Everything that the runtime's <c>config.json</c> is made of, once all names are resolved.</summary>
 internal sealed record OciBundle
 {
-    private static readonly string[] MaskedPaths =
-    [
-        "/proc/asound", "/proc/acpi", "/proc/kcore", "/proc/keys", "/proc/latency_stats", "/proc/timer_list", "/proc/timer_stats",
-        "/proc/sched_debug", "/proc/scsi", "/sys/firmware", "/sys/devices/virtual/powercap",
-    ];
-
-    private static readonly string[] ReadonlyPaths = ["/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"];
-
     public required ContainerConfig Config { get; init; }
 
     public required string RootPath { get; init; }
@@ -32,6 +24,9 @@ internal sealed record OciBundle
     public required ContainerUser User { get; init; }
 
     public required IReadOnlyList<OciMount> Mounts { get; init; }
+
+    /// <summary>What mounts that receive or send propagation need of the root; null without such mounts.</summary>
+    public string? RootPropagation { get; init; }
 
     /// <summary>Whether this kernel can limit memory.</summary>
     public bool HasMemoryCgroup { get; init; } = true;
@@ -68,32 +63,20 @@ internal sealed record OciBundle
         {
             ["destination"] = m.Destination, ["type"] = m.Type, ["source"] = m.Source, ["options"] = Strings(m.Options),
         })]),
+        ["annotations"] = new JsonObject(Host.Annotations.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value))),
         ["linux"] = Linux(),
     };
 
     /// <summary>The process part alone, for further processes of the container.</summary>
     public JsonObject Process(IEnumerable<string> command, bool hasTerminal = false)
     {
-        var capabilities = Capabilities;
-        var effective = User.Uid == 0 ? capabilities : [];
         var process = new JsonObject
         {
-            ["terminal"] = hasTerminal,
-            ["user"] = new JsonObject
-            {
-                ["uid"] = User.Uid,
-                ["gid"] = User.Gid,
-                ["additionalGids"] = new JsonArray([.. User.Groups.Select(g => (JsonNode)JsonValue.Create(g))]),
-            },
+            ["user"] = User.ToJson(),
             ["args"] = Strings(command),
             ["env"] = Strings(Environment),
             ["cwd"] = WorkingFolder,
-            ["capabilities"] = new JsonObject
-            {
-                ["bounding"] = Strings(capabilities),
-                ["effective"] = Strings(effective),
-                ["permitted"] = Strings(effective),
-            },
+            ["capabilities"] = CapabilitySets(Capabilities),
             ["noNewPrivileges"] = Spec.Privileges?.NoNewPrivileges ?? false,
             ["rlimits"] = new JsonArray([.. Spec.Ulimits.UnionBy(DefaultUlimits, u => u.Name).Select(u => (JsonNode)new JsonObject
             {
@@ -101,6 +84,7 @@ internal sealed record OciBundle
             })]),
             ["oomScoreAdj"] = Spec.OomScoreAdj,
         };
+        SetTerminal(process, hasTerminal, Host.ConsoleSize);
         if (!Host.Privileged && Confinement.AppArmorOf(Spec.Privileges) is { } profile)
         {
             process["apparmorProfile"] = profile;
@@ -109,7 +93,20 @@ internal sealed record OciBundle
         return process;
     }
 
-    private static JsonArray Strings(IEnumerable<string> values) => new([.. values.Select(v => (JsonNode)JsonValue.Create(v)!)]);
+    /// <summary>For every user: at execve(2) the kernel takes them from all but root, except those that the program's file grants.</summary>
+    public static JsonObject CapabilitySets(IReadOnlyList<string> names) =>
+        new() { ["bounding"] = Strings(names), ["effective"] = Strings(names), ["permitted"] = Strings(names) };
+
+    public static void SetTerminal(JsonObject process, bool hasTerminal, IReadOnlyList<ushort> size)
+    {
+        process["terminal"] = hasTerminal;
+        if (hasTerminal && size is [var rows, var columns] && rows + columns > 0)
+        {
+            process["consoleSize"] = new JsonObject { ["height"] = rows, ["width"] = columns };
+        }
+    }
+
+    public static JsonArray Strings(IEnumerable<string> values) => new([.. values.Select(v => (JsonNode)JsonValue.Create(v)!)]);
 
     private static JsonObject Device(bool allow, string access, string? type = null, long? major = null, long? minor = null)
     {
@@ -143,7 +140,7 @@ internal sealed record OciBundle
             }
         }
 
-        if (IsCgroup2)
+        if (Host.CgroupnsMode.Length > 0 ? Host.CgroupnsMode == "private" : IsCgroup2)
         {
             namespaces.Add((JsonNode)Namespace("cgroup"));
         }
@@ -166,11 +163,18 @@ internal sealed record OciBundle
             ["cgroupsPath"] = CgroupPath,
             ["sysctl"] = sysctls,
             ["resources"] = Resources(),
-            ["maskedPaths"] = Strings(Host.Privileged ? [] : MaskedPaths),
-            ["readonlyPaths"] = Strings(Host.Privileged ? [] : ReadonlyPaths),
+            ["maskedPaths"] = Strings(Host.MaskedPaths ?? (Host.Privileged ? [] : HostOptions.DefaultMaskedPaths)),
+            ["readonlyPaths"] = Strings(Host.ReadonlyPaths ?? (Host.Privileged ? [] : HostOptions.DefaultReadonlyPaths)),
             ["devices"] = new JsonArray([.. Devices.Select(d => (JsonNode)d.ToNode())]),
         };
-        if (!Host.Privileged && Confinement.SeccompOf(Spec.Privileges, Capabilities) is { } filter)
+        if (RootPropagation is not null)
+        {
+            linux["rootfsPropagation"] = RootPropagation;
+        }
+
+        // A privileged container is only filtered by a profile that it names. A task's specification may name the default for no reason.
+        var isNamed = Spec.Privileges?.Seccomp is { } named && (Config.Owner.Length == 0 || !named.Profile.IsEmpty);
+        if ((!Host.Privileged || isNamed) && Confinement.SeccompOf(Spec.Privileges, Capabilities) is { } filter)
         {
             // The runtime applies it to further processes of the container, too.
             linux["seccomp"] = filter;
@@ -233,11 +237,16 @@ internal sealed record OciBundle
         }
 
         var cpu = new JsonObject();
+        const long PeriodMicroseconds = 100_000;
         if (limits?.NanoCpus > 0)
         {
-            const long PeriodMicroseconds = 100_000;
             cpu["quota"] = Math.Max(1000, limits.NanoCpus * PeriodMicroseconds / 1_000_000_000);
             cpu["period"] = PeriodMicroseconds;
+        }
+        else if (Host.CpuQuota != 0 || Host.CpuPeriod != 0)
+        {
+            cpu["quota"] = Host.CpuQuota > 0 ? Host.CpuQuota : -1;
+            cpu["period"] = Host.CpuPeriod > 0 ? Host.CpuPeriod : PeriodMicroseconds;
         }
 
         if (Host.CpuShares > 0)
@@ -260,9 +269,9 @@ internal sealed record OciBundle
             resources["cpu"] = cpu;
         }
 
-        if (Spec.PidsLimit > 0)
+        if ((Host.PidsLimit ?? Spec.PidsLimit) is > 0 and var processes)
         {
-            resources["pids"] = new JsonObject { ["limit"] = Spec.PidsLimit };
+            resources["pids"] = new JsonObject { ["limit"] = processes };
         }
 
         return resources;

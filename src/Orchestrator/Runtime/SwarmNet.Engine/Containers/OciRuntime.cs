@@ -87,16 +87,15 @@ internal sealed class OciRuntime
         return Process.Start(start)!;
     }
 
-    /// <summary>Runs a command of the runtime to its end: exit code and what it wrote, at most 4 KiB of it.</summary>
-    public async Task<(int ExitCode, string Output)> RunAsync(
-        IEnumerable<string> arguments, CancellationToken cancellationToken, long? oomScore = null)
+    /// <summary>Runs a command of the runtime to its end: exit code and what it wrote.</summary>
+    public async Task<(int ExitCode, string Output)> RunAsync(IEnumerable<string> arguments, CancellationToken cancellationToken)
     {
-        using var process = Start(arguments, oomScore);
+        using var process = Start(arguments);
         process.StandardInput.Close();
         try
         {
-            var output = ReadAsync(process.StandardOutput, cancellationToken);
-            var error = ReadAsync(process.StandardError, cancellationToken);
+            var output = process.StandardOutput.ReadToEndAsync(cancellationToken);
+            var error = process.StandardError.ReadToEndAsync(cancellationToken);
             await process.WaitForExitAsync(cancellationToken);
             return (process.ExitCode, await output + await error);
         }
@@ -132,20 +131,5 @@ internal sealed class OciRuntime
         }
 
         ContainerException Broken(string reason) => new($"the OCI runtime does not work, install it again: {Path} {command}: {reason}");
-    }
-
-    private static async Task<string> ReadAsync(StreamReader reader, CancellationToken cancellationToken)
-    {
-        var kept = new char[4096];
-        var count = 0;
-        var buffer = new char[4096];
-        while (await reader.ReadAsync(buffer, cancellationToken) is var n and > 0)
-        {
-            var take = Math.Min(n, kept.Length - count);
-            buffer.AsSpan(0, take).CopyTo(kept.AsSpan(count));
-            count += take;
-        }
-
-        return new string(kept, 0, count);
     }
 }

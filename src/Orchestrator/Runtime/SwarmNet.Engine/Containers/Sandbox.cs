@@ -47,6 +47,9 @@ public sealed record ContainerEndpoint(string Network, string NetworkId, IReadOn
 
     /// <summary>Whether its network has this name or id.</summary>
     public bool IsOf(string network) => network == Network || network == NetworkId;
+
+    /// <summary>What remains after the lease has ended.</summary>
+    internal ContainerEndpoint Revoked() => this with { Addresses = [], MacAddress = "" };
 }
 
 /// <summary>A place on a network that is not this host's: whoever has given it makes the interface, and says which names are there.</summary>

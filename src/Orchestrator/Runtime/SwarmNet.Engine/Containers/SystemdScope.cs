@@ -27,6 +27,13 @@ public static class SystemdScope
     public static string PathOf(string parent, string id) =>
         $"/{string.Concat(parent.Trim('/').Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'))}.slice/swarmnet-{id}.scope";
 
+    internal static bool IsSlice(string name) => name.EndsWith(".slice", StringComparison.Ordinal)
+        && name[..^".slice".Length].Split('-').All(part => part.Length > 0 && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.'));
+
+    /// <summary>A scope's path in a slice that somebody has named. <c>a-b.slice</c> lies in <c>a.slice</c>.</summary>
+    internal static string PathIn(string slice, string id) =>
+        string.Concat(slice.Index().Where(c => c.Item == '-').Select(c => $"/{slice[..c.Index]}.slice")) + $"/{slice}/swarmnet-{id}.scope";
+
     /// <summary>Makes the scope with this process in it, and returns when it is there. Throws <see cref="IOException"/> when systemd cannot be asked, or refuses.</summary>
     public static async Task StartAsync(string path, int pid, string description = "A container of SwarmNet")
     {

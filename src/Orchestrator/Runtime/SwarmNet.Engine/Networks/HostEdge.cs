@@ -27,7 +27,7 @@ public sealed partial class HostEdge : IAsyncDisposable
     private const ushort FirstEphemeralPort = 61000;
 
     // user_namespaces(7): only the initial namespace maps all ids.
-    private static readonly bool _isInUserNamespace =
+    internal static readonly bool IsInUserNamespace =
         File.Exists("/proc/self/uid_map") && !File.ReadAllText("/proc/self/uid_map").Contains("4294967295", StringComparison.Ordinal);
 
     private readonly HostEdgeOptions _options;
@@ -59,7 +59,7 @@ public sealed partial class HostEdge : IAsyncDisposable
     public event Func<IReadOnlySet<string>, CancellationToken, Task>? TablesChanged;
 
     /// <summary>False in a user namespace whose kernel forbids rewriting packets there. Ports in host mode do not need that.</summary>
-    internal static bool CanRunMesh => !_isInUserNamespace || NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null;
+    internal static bool CanRunMesh => !IsInUserNamespace || NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null;
 
     internal HostResolver Resolver { get; }
 

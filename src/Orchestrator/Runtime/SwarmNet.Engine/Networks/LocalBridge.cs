@@ -1,4 +1,5 @@
 using System.Net;
+using SwarmNet.Grammar;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Networks;
 
@@ -20,7 +21,7 @@ internal sealed class LocalBridge : LocalSegment
             Subnet = Subnet,
             IPv6Subnet = IPv6Subnet,
             Gateway = IPAddress.Parse(network.Gateway),
-            Mtu = network.Options.TryGetValue("com.docker.network.driver.mtu", out var text) && int.TryParse(text, out var mtu) ? mtu : 1500,
+            Mtu = network.Options.TryGetValue(BridgeOptions.Mtu, out var text) && int.TryParse(text, out var mtu) ? mtu : 1500,
             NamespacePath = path,
         });
 
@@ -31,6 +32,16 @@ internal sealed class LocalBridge : LocalSegment
     protected override MacAddress Attach(SegmentMember member)
     {
         _bridge.AttachEndpoint(member.Namespace, member.InterfaceName, member.Address, member.Mac, member.Address6);
+        if (BooleanText.Parse(Network.Options.GetValueOrDefault(BridgeOptions.Communication, "true")) == false)
+        {
+            // Isolated ports reach the bridge itself, and not each other.
+            using var links = Rtnetlink.Open(_bridge.Namespace);
+            foreach (var link in links.GetLinks().Where(link => link.Kind == "veth"))
+            {
+                links.Execute(new RtnetlinkBatch().SetBridgePort(link.Index, new BridgePortSpec { Isolated = true }));
+            }
+        }
+
         return member.Mac;
     }
 

@@ -43,6 +43,9 @@ public sealed record LocalNetwork
     /// <summary>It has no way out.</summary>
     public bool IsInternal { get; init; }
 
+    /// <summary>Only stored and shown: every container can join a local network.</summary>
+    public bool IsAttachable { get; init; }
+
     /// <summary>Nobody can be on it: other networks take their addresses and options from it.</summary>
     public bool IsConfigOnly { get; init; }
 

@@ -73,6 +73,10 @@ internal sealed class LocalNetworkStore
             {
                 LocalLan.Check(network);
             }
+            else
+            {
+                BridgeOptions.Check(network.Options);
+            }
 
             var taken = OfPeople().ToList();
             var subnet = network.Subnet.Length > 0 ? ParseSubnet(network.Subnet)

@@ -37,6 +37,9 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         Directory.CreateDirectory(options.NamespaceFolder);
     }
 
+    /// <summary>A running container has lost its interface on a network of the swarm: the ids of the container and of the lease.</summary>
+    public event Action<string, string>? LeaseRevoked;
+
     private ILocalNetworks Local => this;
 
     /// <inheritdoc />
@@ -135,7 +138,12 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     internal Task<bool> RevokeAsync(string containerId, string leaseId) => UnderGateAsync(() =>
     {
         var found = Find(containerId, leaseId);
-        found?.Sandbox.RemoveInterface(found.Value.End);
+        if (found is var (sandbox, end))
+        {
+            sandbox.Revoke(end);
+            LeaseRevoked?.Invoke(containerId, leaseId);
+        }
+
         return found is not null;
     });
 
@@ -267,7 +275,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         {
             var segment = SegmentOf(network);
             var (request, before) = (RequestOf(container, network), container.Endpoints.FirstOrDefault(e => e.NetworkId == network.Id));
-            List<string> names = [container.Name, .. request.Aliases, container.Id[..12]];
+            List<string> names = [container.Name, .. request.Aliases, container.Id[..12], container.Hostname];
+            names = [.. names.Distinct()];
             if (segment.Members.TryGetValue(sandbox.ContainerId, out var member))
             {
                 segment.Members[sandbox.ContainerId] = member with { Names = names };
@@ -388,7 +397,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         }
 
         var backend = sandbox.GatewayAddress ?? throw new ContainerException("ports cannot be published for a container on internal networks alone");
-        foreach (var port in wanted)
+        var defaultIp = networks.Find(n => !n.IsInternal && !n.IsLan)?.Options.GetValueOrDefault(BridgeOptions.HostBinding) ?? "";
+        foreach (var port in wanted.Select(port => port.HostIp.Length > 0 ? port : port with { HostIp = defaultIp }))
         {
             var protocol = ProtocolOf(port.Protocol);
             var hostIp = port.HostIp is "" or "0.0.0.0" or "::" ? null

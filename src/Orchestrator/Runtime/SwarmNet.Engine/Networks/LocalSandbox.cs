@@ -64,7 +64,14 @@ internal sealed class LocalSandbox(ContainerRecord container, NetworkNamespace n
         Leased = [.. ends.Select(end => end with { Interface = NameInterface(end.NetworkId, end.Interface) })];
     }
 
-    public void RemoveInterface(ContainerEndpoint end)
+    /// <summary>The end keeps its place without an address, so that no other change of networks asks for a new lease.</summary>
+    public void Revoke(ContainerEndpoint end)
+    {
+        RemoveInterface(end);
+        Leased = [.. Leased.Select(other => other == end ? end.Revoked() : other)];
+    }
+
+    private void RemoveInterface(ContainerEndpoint end)
     {
         Resolver.Hide(end.NetworkId);
         using var links = Rtnetlink.Open(Namespace);

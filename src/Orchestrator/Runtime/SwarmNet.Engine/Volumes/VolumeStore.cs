@@ -38,6 +38,9 @@ public sealed partial class VolumeStore
         Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
+    /// <summary>A volume was created or destroyed: Docker's word for that, and its name. Handlers must not block.</summary>
+    public event Action<string, string>? Happened;
+
     /// <summary>All volumes by name.</summary>
     public IReadOnlyList<VolumeRecord> List() =>
         [.. Directory.GetDirectories(_folder).Order(StringComparer.Ordinal).Select(f => Find(Path.GetFileName(f))).OfType<VolumeRecord>()];
@@ -70,7 +73,8 @@ public sealed partial class VolumeStore
     /// <param name="options">Options of the driver <c>local</c>.</param>
     /// <exception cref="ContainerException">The name or the options are wrong, or it is another folder.</exception>
     public VolumeRecord Create(string name, IReadOnlyDictionary<string, string> labels, IReadOnlyDictionary<string, string> options) =>
-        Ensure(name.Length > 0 ? name : Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)), labels, "", null, options);
+        name.Length > 0 ? Ensure(name, labels, "", null, options)
+            : Ensure(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)), Anonymous(labels), "", null, options);
 
     /// <summary>Removes a volume with its data, unless somebody uses it; false then.</summary>
     /// <param name="name">Its name.</param>
@@ -158,12 +162,13 @@ public sealed partial class VolumeStore
                 var file = new VolumeFile
                 {
                     Created = _time.GetUtcNow(),
-                    Labels = labels,
+                    Labels = containerId.Length > 0 ? Anonymous(labels) : labels,
                     Options = options ?? new Dictionary<string, string>(),
                     Device = data == own ? "" : data,
                     ContainerId = containerId,
                 };
                 Write(name, file);
+                Happened?.Invoke("create", name);
             }
 
             return Find(name)!;
@@ -175,9 +180,25 @@ public sealed partial class VolumeStore
     {
         lock (LockOf(name))
         {
-            if (Read(name) is { } file)
+            if (Read(name) is not { } file)
             {
-                Write(name, file with { ContainerId = "" });
+                return;
+            }
+
+            file = file with { ContainerId = "" };
+            try
+            {
+                Write(name, file);
+            }
+            catch (Exception e) when (e is IOException or LinuxException)
+            {
+                // The disk is full. The new text is shorter, so it fits into the file's own blocks.
+                using var stored = File.OpenHandle(FileOf(name), FileMode.Open, FileAccess.Write);
+                var padded = new byte[RandomAccess.GetLength(stored)];
+                padded.AsSpan().Fill((byte)' ');
+                JsonSerializer.SerializeToUtf8Bytes(file, VolumeFileJson.Default.VolumeFile).CopyTo(padded, 0);
+                RandomAccess.Write(stored, padded, 0);
+                RandomAccess.FlushToDisk(stored);
             }
         }
     }
@@ -196,6 +217,7 @@ public sealed partial class VolumeStore
         }
 
         FileTree.Remove(Path.Combine(_folder, name));
+        Happened?.Invoke("destroy", name);
     }
 
     /// <summary>Held by whoever changes a volume's folders.</summary>
@@ -223,6 +245,9 @@ public sealed partial class VolumeStore
         Directory.CreateDirectory(folder);
         ProjectQuota.Set(folder, sizeBytes);
     }
+
+    private static Dictionary<string, string> Anonymous(IReadOnlyDictionary<string, string> labels) =>
+        new(labels) { ["com.docker.volume.anonymous"] = "" };
 
     private VolumeFile? Read(string name) => DurableFile.Read(
         FileOf(name),

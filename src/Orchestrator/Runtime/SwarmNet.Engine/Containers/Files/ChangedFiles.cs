@@ -93,6 +93,12 @@ internal sealed class ChangedFiles(LayerView image, ScopedTree written)
             return;
         }
 
+        // The shim adds these two.
+        if (original is null && (path == "/.dockerenv" || (path == "/etc/mtab" && file.IsLink && file.ReadLink() == "/proc/mounts")))
+        {
+            return;
+        }
+
         var at = _changes.Count;
         _changes.Add(new ContainerChange(path, original is null ? ContainerChangeKind.Added : ContainerChangeKind.Modified));
         if (file.IsFolder)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using SwarmNet.Linux;
 using Tmds.Linux;
 using static SwarmNet.Linux.LibCExtras;
@@ -51,6 +52,8 @@ public static unsafe class ContainerShim
         int exitCode;
         try
         {
+            // Room for the exit code, in case the disk is full by then.
+            File.WriteAllText(Path.Combine(io, "exit.new"), "   ");
             JoinScope(Cgroups.ScopeOf(order.Cgroup));
             MountRoot(order);
             _ = signal(SIGTERM, SIG_IGN);
@@ -62,7 +65,12 @@ public static unsafe class ContainerShim
             exitCode = 125;
         }
 
-        WriteWhole(io, "exit", exitCode.ToString(CultureInfo.InvariantCulture));
+        using (var file = File.OpenHandle(Path.Combine(io, "exit.new"), FileMode.OpenOrCreate, FileAccess.Write))
+        {
+            RandomAccess.Write(file, Encoding.ASCII.GetBytes(exitCode.ToString(CultureInfo.InvariantCulture)), 0);
+        }
+
+        File.Move(Path.Combine(io, "exit.new"), Path.Combine(io, "exit"), overwrite: true);
         return 0;
     }
 
@@ -116,6 +124,7 @@ public static unsafe class ContainerShim
             LinuxException.ThrowLast("make a mount namespace");
         }
 
+        var clones = ClonedMounts.Take(order.Folder);
         MountTable.SetPropagation("/", MS_SLAVE);
         if (OciRuntime.MustNotSeeUnified)
         {
@@ -137,6 +146,8 @@ public static unsafe class ContainerShim
                 : $"mounting the root file system (overlay) failed: {e.Message}");
         }
 
+        AddEngineFiles(Path.Combine(order.Folder, "rootfs"));
+        ClonedMounts.Attach(clones);
         VolumeMounts.Mount(order.Folder);
         for (var i = 0; i < order.Subpaths.Count; i += 3)
         {
@@ -157,23 +168,46 @@ public static unsafe class ContainerShim
         }
     }
 
-    /// <summary>The folder that was entered is the one that is bound, whatever a container does to the path meanwhile.</summary>
+    /// <summary>Programs look for <c>/.dockerenv</c> to learn that they run in a container, and read their mounts from <c>/etc/mtab</c>.</summary>
+    private static void AddEngineFiles(string rootFolder)
+    {
+        var (marker, etc) = (rootFolder + "/.dockerenv", rootFolder + "/etc");
+        if (FileNodes.TryGetStatus(marker) is null)
+        {
+            FileNodes.Make(marker, S_IFREG | 0x1ED);
+        }
+
+        if (FileNodes.TryGetStatus(etc) is null)
+        {
+            Directory.CreateDirectory(etc, (UnixFileMode)0x1ED);
+        }
+
+        // Nothing runs in it yet, so a folder cannot become a link meanwhile.
+        if (S_ISDIR(FileNodes.TryGetStatus(etc)!.Value.stx_mode) && FileNodes.TryGetStatus(etc + "/mtab") is null)
+        {
+            FileNodes.LinkSymbolically("/proc/mounts", etc + "/mtab");
+        }
+    }
+
+    /// <summary>What was opened is what is bound, whatever a container does to the path meanwhile.</summary>
     private static void BindPart(string target, string volume, string path)
     {
         Directory.SetCurrentDirectory(volume);
-        var whole = Directory.GetCurrentDirectory();
-        using CString part = new("./" + path);
-        if (chdir(part) != 0)
+        using CString name = new("./" + path);
+        using var part = new FileDescriptor(open(name, O_PATH | O_CLOEXEC));
+        if (part.Number < 0)
         {
-            throw new ShimException($"the volume has no folder {path}");
+            throw new ShimException($"cannot access path {path}: the volume has no folder {path}");
         }
 
-        if (!(Directory.GetCurrentDirectory() + "/").StartsWith(whole + "/", StringComparison.Ordinal))
+        var opened = $"/proc/self/fd/{part.Number}";
+        if (!(new FileInfo(opened).LinkTarget + "/").StartsWith(Directory.GetCurrentDirectory() + "/", StringComparison.Ordinal))
         {
-            throw new ShimException($"the subpath {path} leads out of its volume");
+            throw new ShimException($"path concatenation escapes the base directory: the subpath {path} leads out of its volume");
         }
 
-        MountTable.Bind(".", target, recursive: true);
+        ClonedMounts.MakeMountPoint(target, isFolder: Directory.Exists(opened));
+        MountTable.Bind(opened, target, recursive: true);
     }
 }
 

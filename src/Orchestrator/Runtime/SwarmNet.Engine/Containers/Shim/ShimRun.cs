@@ -51,13 +51,16 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         using var process = new FileDescriptor(pidfd_open(pid, 0)).OrThrow($"open process {pid}");
         ContainerShim.WriteWhole(io, "started", pid.ToString(CultureInfo.InvariantCulture));
 
+        ReapHelper(pid);
+
         // What the start has left behind would stay for as long as the container runs.
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         new ShimPump(process.Number, output.Number, error.Number, input.Number, control.Number, outputFile.Number, errorFile.Number, order.HasTerminal).Run();
         var exitCode = Reap(pid, process);
         if (WasOutOfMemory())
         {
-            File.WriteAllText("oom", "");
+            // A second name for a file needs neither a block nor an inode.
+            FileNodes.Link("lock", "oom");
         }
 
         RunRuntime(["delete", "--force", order.Id], null, null, null);
@@ -118,11 +121,32 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         return ShellCode(status);
     }
 
+    /// <summary>crun starts the container from a helper, which ends a moment later and would remain a zombie of this process.</summary>
+    private static void ReapHelper(int pid)
+    {
+        // proc_pid_stat(5): pid (name) state ppid
+        var stat = Cgroups.Read($"/proc/{pid}/stat");
+        if (stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var text, ..] && int.TryParse(text, CultureInfo.InvariantCulture, out var parent)
+            && parent != Environment.ProcessId)
+        {
+            _ = waitpid(parent, null, 0);
+        }
+
+        // Looks without reaping first: the container's own exit code is for Reap.
+        const int AnyChild = 0, NoWait = 0x1000000;
+        siginfo_sigchld ended = default;
+        while (waitid(AnyChild, 0, &ended, WEXITED | WNOHANG | NoWait) == 0 && ended.si_pid != 0 && ended.si_pid != pid)
+        {
+            _ = waitpid(ended.si_pid, null, 0);
+            ended = default;
+        }
+    }
+
     /// <summary>memory.events (version 2) or memory.oom_control (version 1) of the container's group counts the processes that were ended.</summary>
     private bool WasOutOfMemory()
     {
         var file = Cgroups.IsVersion2 ? $"/sys/fs/cgroup{order.Cgroup}/memory.events" : $"/sys/fs/cgroup/memory{order.Cgroup}/memory.oom_control";
-        return File.Exists(file) && File.ReadLines(file).Any(static line => line.StartsWith("oom_kill ", StringComparison.Ordinal) && line != "oom_kill 0");
+        return Cgroups.Read(file).Split('\n').Any(static line => line.StartsWith("oom_kill ", StringComparison.Ordinal) && line != "oom_kill 0");
     }
 
     /// <summary>wait(2)'s status as shells count: the exit code, or 128 + signal.</summary>

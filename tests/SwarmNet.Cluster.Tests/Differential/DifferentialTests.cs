@@ -1,0 +1,152 @@
+using System.Runtime.InteropServices;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using SwarmNet.Manager.Peers;
+
+namespace SwarmNet.Cluster.Tests.Differential;
+
+/// <summary>
+/// Docker Engine and SwarmNet get the same requests on hosts that are alike. Every difference must be in <c>differences.txt</c>, and every
+/// field of a request in <c>cases.json</c>.
+/// </summary>
+[Category("Kernel")]
+[Category("Peers")]
+[Parallelizable]
+internal sealed class DifferentialTests
+{
+    private static readonly JsonNode s_cases = JsonNode.Parse(File.ReadAllText(ComparedEngine.PathOf("cases.json")))!;
+
+    private static readonly string[][] s_differences =
+        [.. File.ReadLines(ComparedEngine.PathOf("differences.txt")).Where(line => line is not ("" or ['#', ..])).Select(line => line.Split(" :: "))];
+
+    private ComparedEngine _docker = null!;
+    private ComparedEngine _ours = null!;
+
+    private static IEnumerable<string> Containers => NamesOf("containers");
+
+    private static IEnumerable<string> Scenarios => NamesOf("scenarios");
+
+    [OneTimeSetUp]
+    public async Task StartAsync()
+    {
+        Assume.That(StockEngine.Obstacle, Is.Null);
+        var dotnet = Path.GetFullPath(RuntimeEnvironment.GetRuntimeDirectory() + "../../..");
+        var daemon = $"env DOTNET_ROOT={dotnet} {LabHarness.Binary} daemon --data-root /var/lib/docker --host unix:///run/docker.sock";
+        _docker = new ComparedEngine(await StockEngine.StartAsync(CancellationToken.None), "1.41");
+        _ours = new ComparedEngine(await StockEngine.StartOtherAsync(daemon, CancellationToken.None), "1.47");
+        Assert.That(await Task.WhenAll(_docker.RunAsync("prepare"), _ours.RunAsync("prepare")), Is.All.EqualTo("prepared"));
+    }
+
+    [OneTimeTearDown]
+    public async Task StopAsync()
+    {
+        if (_ours is not null)
+        {
+            await _ours.DisposeAsync();
+        }
+
+        if (_docker is not null)
+        {
+            await _docker.DisposeAsync();
+        }
+    }
+
+    [TestCaseSource(nameof(Containers))]
+    public async Task A_container_is_the_same(string name)
+    {
+        var one = s_cases["containers"]![name]!;
+        var request = one["request"]!;
+
+        // What Debian's Docker 20.10 cannot do is checked against the expected effects alone, which follow moby's source.
+        var theirs = one["withoutDocker"] is null ? _docker.ObserveAsync(name, request) : null;
+        var ours = await _ours.ObserveAsync(name, request);
+        var docker = theirs is null ? ours : await theirs;
+        var missing = one["effects"]!.AsObject()
+            .Where(effect => !ours.Any(seen => Regex.IsMatch($"{seen.Key}={seen.Value}", $"^{effect.Value}")))
+            .Select(effect => $"{effect.Key} has not the effect {effect.Value}");
+        var different = docker.Keys.Union(ours.Keys).Order(StringComparer.Ordinal)
+            .Where(key => docker.GetValueOrDefault(key) != ours.GetValueOrDefault(key) && !IsListed($"{name} {key}"))
+            .Select(key => $"{key}: Docker {docker.GetValueOrDefault(key, "(absent)")}; SwarmNet {ours.GetValueOrDefault(key, "(absent)")}");
+        var problems = string.Join('\n', missing.Concat(different));
+        Assert.That(problems.Length, Is.Zero, problems);
+    }
+
+    [TestCaseSource(nameof(Scenarios))]
+    public async Task A_scenario_has_the_same_outcome(string name)
+    {
+        var expected = string.Join('\n', s_cases["scenarios"]![name]!.AsArray());
+        var outputs = await Task.WhenAll(_ours.RunAsync(name), IsListed(name) ? Task.FromResult(expected) : _docker.RunAsync(name));
+        Assert.That(outputs, Is.All.EqualTo(expected), $"SwarmNet:\n{outputs[0]}\nDocker:\n{outputs[1]}");
+    }
+
+    [Test]
+    public async Task Bad_requests_are_refused_in_the_same_words_and_leave_nothing()
+    {
+        List<string> problems = [];
+        foreach (var (message, part) in s_cases["invalid"]!.AsObject())
+        {
+            foreach (var engine in IsListed("invalid " + message) ? [_ours] : new[] { _ours, _docker })
+            {
+                var (status, answer) = await CreateAsync(engine, part!);
+                if (status != 400 || !answer.Contains(message, StringComparison.Ordinal))
+                {
+                    problems.Add($"{(engine == _ours ? "SwarmNet" : "Docker")}, {part!.ToJsonString()}: {status} {answer}");
+                }
+            }
+        }
+
+        Assert.That(problems, Is.Empty, string.Join('\n', problems));
+        Assert.That((await _ours.SendAsync(HttpMethod.Get, "/containers/refused/json")).Status, Is.EqualTo(404));
+    }
+
+    [Test]
+    public async Task Unsupported_fields_are_refused_by_name()
+    {
+        foreach (var (field, value) in s_cases["unsupported"]!.AsObject())
+        {
+            var name = field.Split('.')[1];
+            var (status, answer) = await CreateAsync(_ours, new JsonObject { ["HostConfig"] = new JsonObject { [name] = value!.DeepClone() } });
+            Assert.That($"{status} {answer}", Does.StartWith("400 ").And.Contain(name).IgnoreCase);
+        }
+    }
+
+    [Test]
+    public async Task Every_field_is_covered_or_listed()
+    {
+        // Those of API 1.47, and whatever else the installed Docker Engine shows.
+        await CreateAsync(_docker, new JsonObject(), "fields");
+        var shown = JsonNode.Parse((await _docker.SendAsync(HttpMethod.Get, "/containers/fields/json")).Body)!;
+        var fields = s_cases["fields"]!.AsObject().SelectMany(type => $"{type.Value}".Split(' ')
+            .Concat((shown[type.Key] as JsonObject ?? []).Select(field => field.Key)).Select(name => $"{type.Key}.{name}"));
+        var covered = s_cases["containers"]!.AsObject().SelectMany(one => one.Value!["effects"]!.AsObject().Select(effect => effect.Key))
+            .Concat(NamesOf("unsupported")).Concat(NamesOf("withoutEffect"))
+            .Concat(s_cases["inScenarios"]!.AsObject().Where(field => Scenarios.Contains($"{field.Value}")).Select(field => field.Key));
+        Assert.That(fields.Except(covered), Is.Empty);
+    }
+
+    [Test]
+    public void The_compatibility_page_has_every_difference_and_unsupported_field()
+    {
+        var page = Regex.Replace(File.ReadAllText(Path.Combine(LabHarness.Repository, "docs", "conformance.md")), @"\s+", " ");
+        var texts = s_differences.Select(line => line[1]).Where(reason => !reason.StartsWith("20.10:", StringComparison.Ordinal))
+            .Concat(NamesOf("unsupported").Select(field => $"`{field.Split('.')[1]}`"));
+        Assert.That(texts.Where(text => !page.Contains(text, StringComparison.Ordinal)), Is.Empty);
+    }
+
+    private static IEnumerable<string> NamesOf(string section) => s_cases[section]!.AsObject().Select(one => one.Key);
+
+    private static bool IsListed(string key) => s_differences.Any(line => Regex.IsMatch(key, $"^({line[0]})$"));
+
+    private static async Task<(int Status, string Message)> CreateAsync(ComparedEngine engine, JsonNode part, string name = "refused")
+    {
+        var request = part.DeepClone();
+        request["Image"] = "box";
+        var (status, body) = await engine.SendAsync(HttpMethod.Post, "/containers/create?name=" + name, request);
+        if (status == 201 && name == "refused")
+        {
+            await engine.SendAsync(HttpMethod.Delete, "/containers/" + name);
+        }
+
+        return (status, $"{JsonNode.Parse(body)!["message"]}");
+    }
+}

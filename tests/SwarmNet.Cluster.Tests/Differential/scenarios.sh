@@ -1,0 +1,201 @@
+#!/bin/bash
+# Functions that run on the host of each compared engine. cases.json has the output that is expected of the scenarios.
+here=$(dirname "${BASH_SOURCE[0]}")
+quiet() { "$@" >/dev/null; }
+await() { for _ in $(seq 600); do "$@" >/dev/null 2>&1 && return; sleep 0.1; done; echo "timeout: $*"; }
+show() { docker inspect -f "$2" "$1"; }
+shows() { [ "$(show "$1" "$2")" = "$3" ]; }
+api() { curl -s --unix-socket /run/docker.sock -H 'Content-Type: application/json' "${@:2}" "http://localhost$1"; }
+actions() { docker events --since "$1" --until "$(date +%s.%N)" "${@:3}" --format "$2" | xargs; }
+succeeds() { if "$@" >/dev/null 2>&1; then echo yes; else echo no; fi; }
+zombies() { pgrep -c -r Z "$1"; }
+
+prepare() {
+  mkdir -p /run/root /run/host/{plain,private,shared}
+  bash "$here/../busybox-rootfs.sh" /run/root.tar && tar -C /run/root -xf /run/root.tar
+  install -m 755 "$here/probe.sh" /run/root/bin/probe
+  echo 'web:x:33:34::/var/www:/bin/sh' >>/run/root/etc/passwd
+  printf 'web:x:34:\nstaff:x:50:web\naudio:x:29:\n' >>/run/root/etc/group
+  mkdir -p /run/root/data/part && echo image >/run/root/data/part/file
+  tar -C /run/root -c . | quiet docker import -c 'CMD ["probe"]' - box
+  tar -C /run/root -c . | quiet docker import -c 'ENTRYPOINT ["probe"]' -c 'CMD ["echo","image"]' -c 'USER web' -c 'WORKDIR /var/www' \
+    -c 'ENV A=image B=image' -c 'VOLUME /data' -c 'EXPOSE 81' -c 'LABEL from=image' - full
+  for kind in private shared; do
+    mount -t tmpfs -o size=1m,nosuid,noexec none /run/host/$kind && mount --make-$kind /run/host/$kind
+    mkdir /run/host/$kind/{below,later,inner} && mount -t tmpfs -o size=1m none /run/host/$kind/below
+  done
+  quiet docker network create --subnet 172.28.0.0/24 own
+  quiet docker run -d --name donor --hostname giver --ipc shareable --shm-size 3m -v given:/given box sh -c 'echo hi >/dev/shm/note; exec sleep 900'
+  echo prepared
+}
+
+has_ended() { docker logs "$1" 2>&1 | grep -q '^end='; }
+probed() { await has_ended "$1"; docker logs "$1"; }
+bundle() { cat /var/lib/docker/containers/"$1"/config.json /run/{,docker/}containerd/{,daemon/}io.containerd.runtime.v2.task/moby/"$1"/config.json 2>/dev/null; }
+events_of() { actions "$2" '{{.Action}}' -f container="$1"; }
+
+restart_keeps_an_auto_removed_container() {
+  quiet docker run -d --rm --name kept -v /data box sh -c 'echo run >>/data/runs; exec sleep 99'
+  await docker exec kept cat /data/runs
+  local since; since=$(date +%s.%N)
+  quiet docker restart -t 0 kept
+  actions "$since" '{{.Action}}' -f container=kept -f event=die -f event=stop -f event=start -f event=restart -f event=destroy | xargs -n1 | sort | xargs
+  await docker exec kept sh -c '[ "$(wc -l </data/runs)" = 2 ]'
+  quiet docker kill kept
+  await eval '! docker inspect kept'
+}
+
+kill_suspends_the_restart_policy() {
+  quiet docker run -d --name policy --restart always --stop-signal USR1 --init box sleep 99
+  await docker exec policy pidof sleep
+  quiet docker kill -s TERM policy
+  await shows policy '{{.RestartCount}} {{.State.Status}}' '1 running'
+  quiet docker kill policy
+  await shows policy '{{.State.Status}}' exited
+  show policy '{{.RestartCount}} {{.State.ExitCode}}'
+  quiet docker start policy && quiet docker pause policy && docker rm -f policy
+}
+
+stop_outlives_its_client() {
+  quiet docker run -d --name slow --network none box sleep 99
+  local started; started=$(show slow '{{.State.StartedAt}}')
+  api '/containers/slow/restart?t=2' -X POST -m 1
+  await eval "! shows slow '{{.State.StartedAt}}' $started"
+  await shows slow '{{.State.Status}}' running
+  api '/containers/slow/stop?t=2' -X POST -m 1
+  await shows slow '{{.State.Status}}' exited
+  docker rm slow
+}
+
+stop_uses_signal_and_timeout() {
+  quiet docker run -d --name signalled --network none --stop-signal USR1 --stop-timeout -1 box \
+    sh -c 'trap "exit 7" USR1; touch /ready; while :; do sleep 0.1; done'
+  await docker exec signalled ls /ready
+  quiet docker stop signalled
+  show signalled '{{.State.ExitCode}}'
+  docker logs --tail -1 signalled
+  quiet docker rm signalled
+}
+
+health_checks_end_cleanly() {
+  quiet docker run -d --name forking --network none --health-cmd 'sleep 1000 & true' --health-interval 200ms --health-timeout 20s box sleep 99
+  quiet docker run -d --name hanging --network none --health-cmd 'exec tail -f /dev/null' --health-interval 200ms --health-timeout 300ms \
+    --health-retries 2 box sleep 99
+  await shows forking '{{.State.Health.Status}}' healthy
+  await shows hanging '{{.State.Health.Status}}' unhealthy
+  show hanging '{{(index .State.Health.Log 0).Output}}'
+  await eval '[ "$(zombies "tail|crun")" = 0 ]'
+  quiet docker rm -f forking hanging
+}
+
+execs_have_their_user_and_events() {
+  quiet docker run -d --name entered --network none --group-add audio box sleep 99
+  docker exec entered sh -c 'echo late:x:77:78::/home/late:/bin/sh >>/etc/passwd'
+  local since; since=$(date +%s.%N)
+  docker exec -u late -e A=1 entered sh -c 'echo $(id) $HOME $A ${TERM:-none}'
+  actions "$since" '{{.Action}}' -f container=entered | grep -o 'exec_[a-z]*' | xargs
+  docker diff entered | sort | xargs
+  quiet docker pause entered; succeeds docker exec entered true
+  quiet docker rm -f entered
+}
+
+updates_reach_the_cgroup() {
+  quiet docker run -d --name limited --network none -m 32m box sleep 99
+  quiet docker update --pids-limit 40 --cpu-quota 15000 --cpu-period 100000 -m 40m --memory-swap 50m limited
+  limits() { docker exec limited sh -c 'cd /sys/fs/cgroup; cat pids/pids.max pids.max cpu*/cpu.cfs_quota_us cpu.max 2>/dev/null' | cut -d' ' -f1 | uniq | xargs; }
+  limits
+  show limited '{{with .HostConfig}}{{.PidsLimit}} {{.CpuQuota}} {{.CpuPeriod}} {{.NanoCpus}} {{.MemorySwap}}{{end}}'
+  quiet docker update --pids-limit -1 --cpu-quota -1 limited
+  limits | sed 's/ -1//'
+  quiet docker rm -f limited
+}
+
+mounts_propagate() {
+  quiet docker run -d --name spreading --network none --cap-add SYS_ADMIN --security-opt apparmor=unconfined \
+    -v /run/host/shared:/both:rshared -v /run/host/shared:/in:rslave -v /run/host/shared:/none box sleep 99
+  mount -t tmpfs none /run/host/shared/later && touch /run/host/shared/later/file
+  docker exec spreading sh -c 'ls /*/later/file; mount -t tmpfs none /both/inner; mount -t tmpfs none /in/later; touch /both/inner/file'
+  ls /run/host/shared/{inner,later}/file
+  umount /run/host/shared/{inner,later}
+  quiet docker rm -f spreading
+  mountpoint /run/host/shared/below
+  docker run --rm -v /run/host/private:/in:rslave box true 2>&1 | grep -o 'it is not a shared or slave mount'
+  docker run --rm -v /run/host/private:/in:rshared box true 2>&1 | grep -o 'it is not a shared mount'
+}
+
+bridges_follow_their_options() {
+  local since; since=$(date +%s.%N)
+  quiet docker network create -o com.docker.network.bridge.host_binding_ipv4=127.0.0.1 open
+  quiet docker run -d --name server --hostname www --network open -u 1000 -p 8080:80 -v site:/site box httpd -f -p 80 -h /data/part
+  docker port server
+  await curl -f http://127.0.0.1:8080/file
+  docker run --rm --network open -u 1000 --cap-drop ALL box wget -qO- http://www/file
+  quiet docker rm -f server; quiet docker network rm open; quiet docker volume rm site
+  actions "$since" '{{.Action}}' -f network=open | xargs -n1 | sort | xargs
+  actions "$since" '{{.Action}}' -f volume=site
+}
+
+a_bridge_can_isolate_its_containers() {
+  quiet docker network create -o com.docker.network.bridge.enable_icc=false closed
+  quiet docker run -d --name alone --network closed -p 8081:80 box httpd -f -p 80 -h /data/part
+  await curl -f http://127.0.0.1:8081/file
+  succeeds docker run --rm --network closed box nc -w 1 alone 80 -e true
+  quiet docker rm -f alone
+  succeeds docker network create -o com.docker.network.bridge.name=named named
+}
+
+services_have_the_same_defaults() {
+  docker swarm init --advertise-addr 127.0.0.1 >/dev/null 2>&1
+  printf '#!/bin/sh\nid; cat /proc/sys/net/ipv4/ip_unprivileged_port_start; exec sleep 99\n' | quiet docker config create script -
+  quiet docker service create -d --name web --no-resolve-image -u 1000:1000 --read-only --cap-drop ALL --stop-grace-period 1s --restart-delay 100ms \
+    --config source=script,target=/entry,mode=0555 -e COLOR=red --log-opt env=COLOR --log-driver json-file box /entry
+  await eval 'docker service logs web | grep " 0$"'
+  docker service logs --raw web
+  docker service logs --details web | grep -o 'COLOR=red' | uniq
+  local task; task=$(docker ps -q -f name=web)
+  succeeds docker restart -t 0 "$task"
+  succeeds docker rm -f "$task"
+  await eval "docker ps -q -f name=web | grep -v $task"
+  quiet docker service rm web
+}
+
+a_sidecar_sees_the_vip() {
+  docker swarm init --advertise-addr 127.0.0.1 >/dev/null 2>&1
+  quiet docker network create -d overlay mesh
+  quiet docker service create -d --name site --no-resolve-image --network mesh --stop-grace-period 1s box httpd -f -p 80 -h /data/part
+  await eval 'docker exec $(docker ps -q -f name=site) wget -qO- http://site/file'
+  local task vip; task=$(docker ps -q -f name=site)
+  vip=$(docker service inspect -f '{{(index .Endpoint.VirtualIPs 0).Addr}}' site)
+  quiet docker run -d --name proxy --network "container:$task" --cap-add NET_ADMIN box sh -c 'echo sidecar >/tmp/file; httpd -f -p 99 -h /tmp'
+  await docker exec "$task" wget -qO- http://127.0.0.1:99/file
+  nsenter -n -t "$(show proxy '{{.State.Pid}}')" iptables -t nat -A OUTPUT -d "${vip%/*}" -p tcp --dport 81 -j REDIRECT --to-ports 99
+  docker exec "$task" sh -c 'wget -qO- http://site/file http://site:81/file'
+  quiet docker rm -f proxy; quiet docker service rm site
+}
+
+a_full_disk_stops_nothing() {
+  local id; id=$(docker run -d --network none -v /data box sh -c 'trap "exit 9" TERM; touch /data/ready; while :; do sleep 0.1; done')
+  await docker exec "$id" ls /data/ready
+  local volume; volume=$(show "$id" '{{(index .Mounts 0).Name}}')
+
+  # The daemon's next write of the record finds no room.
+  ln -s /dev/full "/var/lib/docker/containers/$id/container.json.new"
+  quiet docker stop "$id"
+  show "$id" '{{.State.Status}} {{.State.ExitCode}}'
+  quiet docker rm "$id"
+  succeeds docker volume rm "$volume"
+}
+
+the_remaining_fields_have_their_effects() {
+  echo typed | docker run -i --name typing --network none -l tier=1 --log-opt labels=tier --log-opt tag=mine \
+    --mount src=labelled,dst=/data,volume-label=a=b box cat
+  docker logs --details typing
+  docker volume inspect -f '{{.Labels}}' labelled
+  docker run --rm --network host --dns 127.0.0.9 box grep nameserver /etc/resolv.conf 2>/dev/null
+  quiet api '/containers/create?name=shelled' -d '{"Image": "box", "Cmd": ["sleep", "99"], "Shell": ["echo", "-n", "own"],
+    "Healthcheck": {"Test": ["CMD-SHELL", "shell"], "Interval": 200000000}, "HostConfig": {"NetworkMode": "none"}}'
+  quiet docker start shelled
+  await shows shelled '{{.State.Health.Status}}' healthy
+  show shelled '{{(index .State.Health.Log 0).Output}}'
+  quiet docker rm -f typing shelled
+}
