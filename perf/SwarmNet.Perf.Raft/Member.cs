@@ -1,8 +1,3 @@
-using System.Net;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection;
 using SwarmNet.Raft;
 
 namespace SwarmNet.Perf.Raft;
@@ -30,15 +25,10 @@ internal static class Member
             },
             new KeyValues());
 
-        // Without logs: it is measured.
-        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddGrpc();
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(
-            IPEndPoint.Parse(arguments[1]), static listen => listen.Protocols = HttpProtocols.Http2));
-        await using WebApplication app = builder.Build();
-        app.MapGrpcService(KV.BindService(new KVService(cluster)));
-        app.MapGrpcService(Stats.BindService(new StatsService(cluster, () => Interlocked.Read(ref fsyncs))));
-        await app.StartAsync();
-        await cluster.Completion;
+        await MemberFront.RunAsync(
+            arguments[1],
+            (command, cancellationToken) => cluster.ProposeAsync(command, cancellationToken),
+            () => new StatsResponse { Leads = cluster.IsLeader, Fsyncs = Interlocked.Read(ref fsyncs), Term = cluster.Status.Term },
+            cluster.Completion);
     }
 }

@@ -1,11 +1,11 @@
 using SwarmNet.Perf;
 using SwarmNet.Perf.Raft;
 
-// member ...: one of our processes. Otherwise words choose measurements: core, writes, latency, failover, partition; without any, all. alone is
-// the rows of writes with one client. trials=N is how often each kind of failure happens.
-if (args is ["member", ..])
+// member ...: one of our processes. Otherwise words choose measurements: core, writes, latency, failover, partition,
+// dotnext; without any, all. alone is the rows of writes with one client. trials=N is how often each kind of failure happens.
+if (args is ["member" or "dotnext-member", ..])
 {
-    await Member.RunAsync(args[1..]);
+    await (args[0] == "member" ? Member.RunAsync(args[1..]) : DotNextMember.RunAsync(args[1..]));
     return;
 }
 
@@ -30,7 +30,7 @@ catch (Exception exception)
     Environment.ExitCode = 1;
 }
 
-Console.WriteLine(Row.Heading("SwarmNet.Raft", "etcd"));
+Console.WriteLine(Row.Heading("SwarmNet.Raft", words is ["dotnext"] ? "peer" : "etcd"));
 rows.ForEach(Console.WriteLine);
 if (distributions.Count > 0)
 {
@@ -49,7 +49,7 @@ async Task MeasureAsync()
 
     if (Wanted("writes") || Wanted("alone") || Wanted("latency"))
     {
-        using Cluster ours = new OurCluster(Path.Combine(folder, "ours"));
+        using Cluster ours = new DotnetCluster(Path.Combine(folder, "ours"));
         using Cluster peer = new EtcdCluster(Path.Combine(folder, "etcd"));
         StartAll(ours, peer);
         await MeasureLoadAsync(ours, peer);
@@ -59,10 +59,19 @@ async Task MeasureAsync()
     {
         using Hosts ourHosts = new(1);
         using Hosts peerHosts = new(2);
-        using Cluster ours = new OurCluster(Path.Combine(folder, "ours-failing"), ourHosts);
+        using Cluster ours = new DotnetCluster(Path.Combine(folder, "ours-failing"), ourHosts);
         using Cluster peer = new EtcdCluster(Path.Combine(folder, "etcd-failing"), peerHosts);
         StartAll(ours, peer);
         await MeasureFailuresAsync(ours, peer);
+    }
+
+    // Its six processes cost a smoke run 20 s of processor time, so there it must be named.
+    if (Smoke.Or(Wanted("dotnext"), words.Contains("dotnext")))
+    {
+        using Cluster ours = new DotnetCluster(Path.Combine(folder, "ours-again"));
+        using Cluster peer = new DotnetCluster(Path.Combine(folder, "dotnext"), isDotNext: true);
+        StartAll(ours, peer);
+        await MeasureDotNextAsync(ours, peer);
     }
 }
 
@@ -120,6 +129,32 @@ async Task MeasureLoadAsync(Cluster ours, Cluster peer)
         (LoadResult[] a, LoadResult[] b) = await PairedAsync($"{rate:F0} writes/s", ours, peer, cluster => Load.RunAsync(cluster, 64, roundTime, rate));
         Add($"p99 latency at {rate:F0} writes/s, 64 clients", "ms", 1, true, a, b, static r => r.P99Milliseconds);
     }
+}
+
+async Task MeasureDotNextAsync(Cluster ours, Cluster peer)
+{
+    foreach (Cluster cluster in (Cluster[])[ours, peer])
+    {
+        await cluster.WholeAsync();
+        await Load.RunAsync(cluster, 64, 3 * roundTime);
+    }
+
+    foreach (int clients in (int[])[1, 64, 1000])
+    {
+        string what = $"{clients} client{(clients == 1 ? "" : "s")}";
+        (LoadResult[] a, LoadResult[] b) = await PairedAsync(what, ours, peer, cluster => Load.RunAsync(cluster, clients, roundTime));
+        Add($"{what}: acknowledged writes", "/s", 1, false, a, b, static r => r.WritesPerSecond);
+        rows[^1] = rows[^1] with { PeerName = peer.Name };
+    }
+
+    List<(double Ours, double Peer)> gaps = [];
+    while (gaps.Count < trials)
+    {
+        gaps.Add((await Failover.RunAsync(ours, Failure.Killed), await Failover.RunAsync(peer, Failure.Killed)));
+    }
+
+    (double ourGap, double peerGap) = (Median(gaps.Select(static gap => gap.Ours)), Median(gaps.Select(static gap => gap.Peer)));
+    rows.Add(new Row($"leader killed ({trials}×): gap in acknowledged writes, p50", ourGap, peerGap, "ms", 1, true, peer.Name));
 }
 
 async Task MeasureFailuresAsync(Cluster ours, Cluster peer)

@@ -3,13 +3,16 @@ using Grpc.Net.Client;
 
 namespace SwarmNet.Perf.Raft;
 
-internal sealed class OurCluster(string folder, Hosts? hosts = null) : Cluster(folder, 24100, hosts)
+/// <summary>Three processes of this program: our members, or DotNext's.</summary>
+internal sealed class DotnetCluster(string folder, Hosts? hosts = null, bool isDotNext = false)
+    : Cluster(folder, isDotNext ? 24120 : 24100, hosts)
 {
-    public override string Name => "SwarmNet.Raft";
+    public override string Name => isDotNext ? "DotNext" : "SwarmNet.Raft";
 
     protected override ProcessStartInfo Command(int member) => new("dotnet",
     [
-        typeof(Member).Assembly.Location, "member", $"{member + 1}", $"{Address(member)}:{ClientPort(member)}", Path.Combine(Folder, $"{member + 1}"),
+        typeof(Member).Assembly.Location, isDotNext ? "dotnext-member" : "member",
+        $"{member + 1}", $"{Address(member)}:{ClientPort(member)}", Path.Combine(Folder, $"{member + 1}"),
         .. Enumerable.Range(0, 3).Select(m => $"{Address(m)}:{PeerPort(m)}"),
     ]);
 
