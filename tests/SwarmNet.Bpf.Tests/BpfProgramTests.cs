@@ -152,6 +152,21 @@ public sealed class BpfProgramTests
         }
     }
 
+    [Test]
+    public void XDP_needs_no_attach_type_and_others_say_that_they_do()
+    {
+        using NetworkNamespace ns = NetworkNamespace.CreateUnpinned();
+        using var xdp = BpfProgram.Load(BpfProgramType.Xdp, new BpfAssembler().Return(2));
+        using var filter = BpfProgram.Load(BpfProgramType.SchedCls, new BpfAssembler().Return(0));
+        using BpfLink link = xdp.AttachToInterface(1, ns);
+
+        Assert.That(link.IsAttached, Is.True);
+        Assert.That(() => filter.AttachToInterface(1, ns), Throws.TypeOf<BpfException>().With.Message.Contains("TcxIngress"));
+        Assert.That(
+            () => BpfProgram.Load(BpfProgramType.CgroupSockAddr, new BpfAssembler().Return(1)),
+            Throws.TypeOf<BpfException>().With.Message.Contains("give its attach type"));
+    }
+
     private static uint Run(BpfAssembler code)
     {
         using var program = BpfProgram.Load(BpfProgramType.SchedCls, code);

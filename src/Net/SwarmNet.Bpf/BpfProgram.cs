@@ -12,15 +12,16 @@ public sealed unsafe class BpfProgram : BpfObject
     private const int LogSize = 1 << 20;
 
     private readonly string _name;
+    private readonly BpfProgramType _type;
     private readonly BpfAttachType _attachType;
 
-    private BpfProgram(int descriptor, string name, BpfAttachType attachType)
-        : base(descriptor) => (_name, _attachType) = (name, attachType);
+    private BpfProgram(int descriptor, string name, BpfProgramType type, BpfAttachType attachType)
+        : base(descriptor) => (_name, _type, _attachType) = (name, type, type == BpfProgramType.Xdp ? BpfAttachType.Xdp : attachType);
 
     /// <summary>Has the kernel verify and compile a program.</summary>
     /// <param name="type">What it gets and may call.</param>
     /// <param name="code">Its instructions.</param>
-    /// <param name="attachType">Where it will be attached; does not matter for filters of sockets and of traffic control.</param>
+    /// <param name="attachType">Where it will be attached; needed for control groups and for tcx.</param>
     /// <param name="name">For tools and errors: at most 15 letters, digits, underscores and dots.</param>
     /// <param name="licence">Some helpers are for programs whose licence the kernel holds compatible with the GPL.</param>
     /// <exception cref="BpfException">It is refused: the message has the verifier's reason and the instruction.</exception>
@@ -43,7 +44,21 @@ public sealed unsafe class BpfProgram : BpfObject
             call.Set(insns, first);
             call.Set(license, licenceText);
             int descriptor = Load(ref call);
-            return descriptor >= 0 ? new BpfProgram(descriptor, name, attachType) : throw Explain(ref call, LinuxException.LastErrno, code, name);
+            if (descriptor >= 0)
+            {
+                return new BpfProgram(descriptor, name, type, attachType);
+            }
+
+            // The kernel refuses these before its verifier runs, so there is no log.
+            Errno errno = LinuxException.LastErrno;
+            string? reason = (errno, type, attachType) switch
+            {
+                (Errno.E2BIG, _, _) when instructions.Length == 0 => "it has no instructions",
+                (Errno.EINVAL, BpfProgramType.CgroupSockAddr, BpfAttachType.CgroupInetIngress) =>
+                    "give its attach type, such as BpfAttachType.CgroupInet4Connect",
+                _ => null,
+            };
+            throw reason is null ? Explain(ref call, errno, code, name) : new BpfException($"load program {name}", errno, reason);
         }
     }
 
@@ -129,6 +144,11 @@ public sealed unsafe class BpfProgram : BpfObject
 
     private BpfLink Attach(int target, string where)
     {
+        if (_type == BpfProgramType.SchedCls && _attachType is not (BpfAttachType.TcxIngress or BpfAttachType.TcxEgress))
+        {
+            throw new BpfException($"attach program {_name} to {where}", Errno.EINVAL, "load it as BpfAttachType.TcxIngress or TcxEgress");
+        }
+
         using BorrowedFd program = new(Descriptor);
         var call = default(BpfCall);
         call.Set(link_create__prog_fd, program);

@@ -38,16 +38,8 @@ public static class NfTablesProbe
 
     private static NfCapabilities RunInScratchNamespace()
     {
-        string path = Path.Combine(Path.GetTempPath(), $"swarmnet-probe-{Environment.ProcessId}-{Guid.NewGuid():N}");
-        using NetworkNamespace scratch = NetworkNamespace.Create(path, loopbackUp: false);
-        try
-        {
-            return Run(scratch);
-        }
-        finally
-        {
-            NetworkNamespace.Delete(path);
-        }
+        using NetworkNamespace scratch = NetworkNamespace.CreateUnpinned();
+        return Run(scratch);
     }
 
     private static NfTablesBatch Attempt(NfFeature feature)

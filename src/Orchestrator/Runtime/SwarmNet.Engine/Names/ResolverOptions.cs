@@ -4,7 +4,7 @@ namespace SwarmNet.Engine.Names;
 public sealed record ResolverOptions
 {
     /// <summary>For its socket and its standard error; made if missing, for root alone.</summary>
-    public required string Folder { get; init; }
+    public required string Folder { get; init => field = Path.GetFullPath(value); }
 
     /// <summary>This one by default. It must begin with <c>if (ResolverProcess.IsAsked(args)) return ResolverProcess.Run(args);</c></summary>
     public string Program { get; init; } = Environment.ProcessPath!;

@@ -34,7 +34,7 @@ public sealed partial class VolumeStore
     /// <summary>The volumes in a folder, which is made.</summary>
     public VolumeStore(string folder, TimeProvider time, ILogger logger)
     {
-        (_folder, _time, _logger) = (folder, time, logger);
+        (_folder, _time, _logger) = (Path.GetFullPath(folder), time, logger);
         Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
