@@ -7,7 +7,7 @@ namespace SwarmNet.Docs.Tests;
 public sealed class ArchitectureTests
 {
     /// <summary>A project may reference its own group and those before it.</summary>
-    private static readonly string[] s_groups = ["Net", "Raft", "Core", "Runtime", "Features", "Api", "Daemon", "Cli"];
+    private static readonly string[] s_groups = ["Net", "Raft", "Hosting", "Core", "Runtime", "Features", "Api", "Daemon", "Cli"];
 
     [Test]
     public void References_point_downward()

@@ -30,39 +30,81 @@ internal sealed class LocalFeed : IDisposable
     /// <summary>The assembly that <see cref="BuildPrograms"/> makes of a package's program.</summary>
     internal string ProgramOf(Package package) => Path.Combine(FolderOf(package), "bin", "Program.dll");
 
+    private string Samples => Path.Combine(_folder, "samples");
+
+    // The packages folder once more: a variable of the environment would count more than the file.
+    private string[] BuildArguments =>
+    [
+        "--configuration", "Release", $"-p:RestorePackagesPath={Path.Combine(_folder, "restored")}", $"-p:SwarmNetVersion={Version}",
+        "-p:NuGetAudit=false", "-p:RunAnalyzers=false",
+    ];
+
     internal void Pack(IEnumerable<Package> packages) => Dotnet(
         "pack", Solution("packages", packages.Select(package => package.Project)), "--no-build", "--output", Feed,
         "--configuration", Tests.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration, $"-p:RepositoryUrl={RepositoryUrl}");
 
+    /// <summary>The assembly that <see cref="BuildPrograms"/> makes of a folder of <c>docs/samples</c>.</summary>
+    internal string SampleOf(string name) => Path.Combine(Samples, name, "bin", "Release", $"net{Environment.Version.ToString(2)}", $"{name}.dll");
+
+    /// <summary>Builds the first program of each package and all of <c>docs/samples</c>, as one solution.</summary>
     internal void BuildPrograms(IReadOnlyList<Package> packages)
     {
         File.Copy(Path.Combine(Package.Repository, "global.json"), Path.Combine(_folder, "global.json"));
-        File.WriteAllText(Path.Combine(_folder, "nuget.config"), $"""
+        string others = Directory.CreateDirectory(Path.Combine(_folder, "others")).FullName;
+        foreach (string package in Directory.GetDirectories(OthersFolder()).Except(Directory.GetDirectories(OthersFolder(), "swarmnet.*")))
+        {
+            Directory.CreateSymbolicLink(Path.Combine(others, Path.GetFileName(package)), package);
+        }
+
+        // As a fallback folder, others' packages are used where they are, and are not unpacked again.
+        File.WriteAllText(Path.Combine(_folder, "nuget.config"), """
             <configuration>
               <config><add key="globalPackagesFolder" value="restored" /></config>
-              <fallbackPackageFolders><clear /></fallbackPackageFolders>
-              <packageSources><clear /><add key="ours" value="feed" />{new XElement("add", new XAttribute("key", "others"), new XAttribute("value", OthersFolder()))}</packageSources>
-              <packageSourceMapping>
-                <clear />
-                <packageSource key="ours"><package pattern="SwarmNet.*" /></packageSource>
-                <packageSource key="others"><package pattern="*" /></packageSource>
-              </packageSourceMapping>
+              <fallbackPackageFolders><clear /><add key="others" value="others" /></fallbackPackageFolders>
+              <packageSources><clear /><add key="ours" value="feed" /><add key="others" value="others" /></packageSources>
+              <packageSourceMapping><clear /></packageSourceMapping>
             </configuration>
             """);
+        Dotnet("build", [Solution("programs", [.. packages.Select(WriteProject), .. CopySamples()]), .. BuildArguments]);
+    }
 
-        // The folder once more: a variable of the environment would count more than the file.
-        Dotnet("build", Solution("programs", [.. packages.Select(WriteProject)]), $"-p:RestorePackagesPath={Path.Combine(_folder, "restored")}");
+    /// <summary>Compiles a sample that was built ahead of time, and returns the native file.</summary>
+    internal string PublishSample(string name)
+    {
+        string output = Path.Combine(_folder, "native");
+        Dotnet("publish", [Path.Combine(Samples, name), "--no-build", "--output", output, "-p:NativeDebugSymbols=false", .. BuildArguments]);
+        return Path.Combine(output, name);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private static void Dotnet(string verb, params string[] arguments) =>
-        Command.Run($"dotnet {verb}", TimeLimit, "dotnet", [verb, .. arguments, "-nologo", "-verbosity:quiet", "-maxCpuCount:1", "-nodeReuse:false"]);
+    // Profiling for the JIT and a heap per processor cost these short runs more than they gain.
+    private static void Dotnet(string verb, params string[] arguments) => Command.Run(
+        $"dotnet {verb}",
+        TimeLimit,
+        "env",
+        [
+            "DOTNET_TieredPGO=0", "DOTNET_gcServer=0", "dotnet", verb, .. arguments,
+            "-nologo", "-verbosity:quiet", "-maxCpuCount:1", "-nodeReuse:false",
+        ]);
 
     private static string OthersFolder()
     {
         using var assets = JsonDocument.Parse(File.ReadAllBytes(Path.Combine(Package.Repository, "tests", Tests.GetName().Name!, "obj", "project.assets.json")));
         return assets.RootElement.GetProperty("packageFolders").EnumerateObject().First().Name;
+    }
+
+    private string[] CopySamples()
+    {
+        string source = Path.Combine(Package.Repository, "docs", "samples");
+        foreach (string file in Directory.GetDirectories(source).Append(source).SelectMany(Directory.GetFiles))
+        {
+            string copy = Path.Combine(Samples, Path.GetRelativePath(source, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+
+        return Directory.GetFiles(Samples, "*.csproj", SearchOption.AllDirectories);
     }
 
     private string FolderOf(Package package) => Path.Combine(_folder, package.Id);
@@ -84,8 +126,6 @@ internal sealed class LocalFeed : IDisposable
                 <PackageId>Uses.{package.Id}</PackageId>
                 <OutDir>bin</OutDir>
                 <UseAppHost>false</UseAppHost>
-                <RunAnalyzers>false</RunAnalyzers>
-                <NuGetAudit>false</NuGetAudit>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="{package.Id}" Version="{Version}" />

@@ -1,13 +1,14 @@
 using System.IO.Compression;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
 namespace SwarmNet.Docs.Tests;
 
 /// <summary>What <c>dotnet pack</c> makes is complete, and works for somebody who has nothing but the packed files.</summary>
 [Category("Slow")]
-public sealed class PackageTests
+public sealed partial class PackageTests
 {
     private LocalFeed _feed = null!;
 
@@ -30,6 +31,7 @@ public sealed class PackageTests
         using ZipArchive archive = ZipFile.OpenRead(_feed.FileOf(package, "nupkg"));
         Dictionary<string, XElement> said = XDocument.Load(Read(archive, $"{package.Id}.nuspec")).Root!.Elements().First().Elements().ToDictionary(element => element.Name.LocalName);
         using var readme = new StreamReader(Read(archive, said["readme"].Value));
+        string packed = readme.ReadToEnd();
 
         Assert.Multiple(() =>
         {
@@ -38,7 +40,8 @@ public sealed class PackageTests
             Assert.That((string?)said["repository"].Attribute("type"), Is.EqualTo("git"));
             Assert.That((string?)said["repository"].Attribute("url"), Is.EqualTo(LocalFeed.RepositoryUrl));
             Assert.That((string?)said["repository"].Attribute("commit"), Path.Exists(Path.Combine(Package.Repository, ".git")) ? Does.Match("^[0-9a-f]{40,}$") : Is.Null);
-            Assert.That(readme.ReadToEnd(), Is.EqualTo(package.Readme));
+            Assert.That(Link().Replace(packed, ""), Is.EqualTo(Link().Replace(package.Readme, "")));
+            Assert.That(Link().Matches(packed).Select(link => link.Groups[1].Value).Where(link => !WorksFromAPackage(link)), Is.Empty);
             Assert.That(archive.GetEntry(Library(package, "xml")), Is.Not.Null, "what an editor shows of its types");
         });
     }
@@ -57,6 +60,30 @@ public sealed class PackageTests
     [TestCaseSource(nameof(Packages))]
     [Category("Kernel")]
     public void The_program_of_its_README_runs_outside_the_repository(Package package) => SampleRunner.Run(package.Program, _feed.ProgramOf(package));
+
+    [Test]
+    [Category("Kernel")]
+    [CancelAfter(120_000)]
+    public Task The_mini_swarm_balances_over_two_hosts_and_survives_being_killed(CancellationToken cancellationToken) =>
+        MiniSwarmScenario.RunAsync(_feed.SampleOf("mini-swarm"), cancellationToken);
+
+    [Test]
+    [CancelAfter(120_000)]
+    public Task The_key_value_store_grows_shrinks_and_recovers(CancellationToken cancellationToken) =>
+        KeyValueScenario.RunAsync(_feed.SampleOf("key-value"), cancellationToken);
+
+    [Test]
+    [CancelAfter(900_000)]
+    public Task The_DNS_server_compiled_ahead_of_time_forwards_and_reloads(CancellationToken cancellationToken) =>
+        DnsServerScenario.RunAsync(_feed.PublishSample("dns-server"), cancellationToken);
+
+    [GeneratedRegex(@"\]\(([^)\s]+)\)")]
+    private static partial Regex Link();
+
+    private static bool WorksFromAPackage(string link) =>
+        Regex.Match(link, @"^https://example\.test/swarmnet/blob/\w+/([^#]+)") is { Success: true } ours
+            ? Path.Exists(Path.Combine(Package.Repository, ours.Groups[1].Value))
+            : link.StartsWith('#') || link.StartsWith("https://", StringComparison.Ordinal);
 
     private static string Library(Package package, string extension) => $"lib/net{Environment.Version.ToString(2)}/{package.Id}.{extension}";
 

@@ -41,6 +41,7 @@ public sealed class ReadmeSampleTests
             Assert.That(program.Number, Is.EqualTo(1), "no other code comes before it");
             Assert.That(code, Has.Length.InRange(1, 16), "if it cannot be shorter, the package lacks something");
             Assert.That(code, Has.All.Length.AtMost(180));
+            Assert.That(program.Privileges, Is.Not.Null, "a line \"Privileges: …\" says what the programs need");
             Assert.That(program.Output, Is.Not.Null, "a ```text block behind it says what it prints");
         });
     }
@@ -62,7 +63,7 @@ public sealed class ReadmeSampleTests
     [TestCase("Console.WriteLine(\"hello\");", "other\n", "line 1")]
     [TestCase("Console.WriteLine(\"a\\nb\");", "a\n", "the README says")]
     [TestCase("return 3;", null, "failed")]
-    [TestCase("Console.WriteLine(string.Join(' ', Directory.GetFileSystemEntries(\"/run\")));", "/run/netns\n", null)]
+    [TestCase("Console.WriteLine(Directory.GetFileSystemEntries(\"/run\").Length);", "0\n", null)]
     [TestCase("foreach (var i in System.Net.NetworkInformation.NetworkInterface.GetAllNetworkInterfaces()) { Console.WriteLine(i.Name); }", "lo\n", null)]
     [Category("Kernel")]
     public void A_program_is_judged_by_its_status_and_output(string code, string? output, string? complaint)
@@ -76,5 +77,17 @@ public sealed class ReadmeSampleTests
         {
             Assert.That(() => SampleRunner.Run(sample), Throws.TypeOf<AssertionException>().With.Message.Contains(complaint));
         }
+    }
+
+    [TestCase("none", "65534 0000000000000000")]
+    [TestCase("CAP_NET_ADMIN and CAP_BPF", "65534 0000008000001000")]
+    [Category("Kernel")]
+    public void A_program_has_exactly_the_privileges_that_its_README_names(string privileges, string expected)
+    {
+        const string Code = """
+            var status = File.ReadLines("/proc/self/status").Select(line => line.Split('\t')).ToDictionary(line => line[0], line => line[^1]);
+            Console.WriteLine($"{status["Uid:"]} {status["CapEff:"]}");
+            """;
+        SampleRunner.Run(ReadmeSample.Parse("x", $"```csharp run\n{Code}\n```\n```text\n{expected}\n```\nPrivileges: {privileges}.")[0]);
     }
 }

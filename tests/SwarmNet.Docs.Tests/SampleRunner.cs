@@ -1,23 +1,35 @@
+using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 
 namespace SwarmNet.Docs.Tests;
 
 /// <summary>
-/// Runs a sample as a process of its own, as root, in a network namespace where only <c>lo</c> is up and in a mount namespace with an
-/// empty <c>/run</c> that has the folder <c>/run/netns</c>. What it makes there vanishes with it. It must exit with 0 within a minute.
+/// Runs a sample as a process of its own, with exactly the privileges that its README names, on a host that nothing has prepared: a network
+/// namespace where only <c>lo</c> is up, and an empty <c>/run</c>. What it makes there vanishes with it. It must exit with 0 within a minute.
 /// </summary>
 internal static class SampleRunner
 {
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(1);
 
     /// <summary>Builds and runs a sample; with <paramref name="inGuest"/> in the virtual machine, whose kernel has ESP and IPVS.</summary>
-    internal static void Run(ReadmeSample sample, bool inGuest = false)
+    internal static void Run(ReadmeSample sample, bool inGuest = false) => InScratchFolder(folder =>
+    {
+        Build(sample, folder);
+        Run(sample, folder, AppContext.BaseDirectory, Path.Combine(folder, "Sample.dll"), inGuest);
+    });
+
+    /// <summary>Runs what somebody else has built of a sample.</summary>
+    internal static void Run(ReadmeSample sample, string assembly) => InScratchFolder(folder =>
+        Run(sample, folder, Path.GetDirectoryName(assembly)!, Path.Combine(folder, "lib", Path.GetFileName(assembly)), inGuest: false));
+
+    private static void InScratchFolder(Action<string> run)
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("swarmnet-sample-");
         try
         {
-            Build(sample, folder.FullName);
-            Run(sample, Path.Combine(folder.FullName, "Sample.dll"), inGuest);
+            folder.UnixFileMode |= UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
+            Array.ForEach(["lib", "dotnet", "home"], name => folder.CreateSubdirectory(name));
+            run(folder.FullName);
         }
         finally
         {
@@ -25,16 +37,45 @@ internal static class SampleRunner
         }
     }
 
-    /// <summary>Runs what somebody else has built of a sample.</summary>
-    internal static void Run(ReadmeSample sample, string assembly, bool inGuest = false)
+    /// <summary>The command that takes all but these privileges from root.</summary>
+    private static string Restriction(string? privileges)
+    {
+        const string Nobody = "setpriv --reuid=65534 --regid=65534 --clear-groups";
+        string capabilities = string.Join(',', Regex.Matches(privileges ?? "", @"CAP_(\w+)").Select(name => $"+{name.Groups[1].Value}"))
+            .ToLowerInvariant();
+        return privileges switch
+        {
+            null or "root" => "",
+            "none" => Nobody,
+            _ when privileges.Contains("`unshare -rn`", StringComparison.Ordinal) => $"{Nobody} unshare -rn",
+            _ when capabilities.Length > 0 => $"{Nobody} --inh-caps={capabilities} --ambient-caps={capabilities}",
+            _ => throw new FormatException($"\"Privileges: {privileges}\" is not none, root, `unshare -rn` or a list of capabilities."),
+        };
+    }
+
+    private static void Run(ReadmeSample sample, string folder, string libraries, string assembly, bool inGuest)
     {
         // The sample that runs in the guest takes this address for its host's.
-        string address = inGuest ? "ip address add 192.168.0.10/24 dev lo && " : "";
+        string address = inGuest ? "ip address add 192.168.0.10/24 dev lo" : "";
+
+        // The runtime and the libraries may be below a folder that only root can enter.
+        string script = $"""
+            set -e
+            mount -n -t tmpfs -o mode=755 tmpfs /run
+            mount -n --bind "$1" "$0/lib"
+            mount -n --bind "$2" "$0/dotnet"
+            mount -n -t tmpfs tmpfs "$0/home"
+            ip link set lo up
+            {address}
+            cd "$0/home"
+            export HOME="$PWD" TMPDIR="$PWD" DOTNET_TieredPGO=0 DOTNET_EnableDiagnostics=0
+            exec {Restriction(sample.Privileges)} "$0/dotnet/dotnet" "$3" </dev/null
+            """;
+        string dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
         string[] command =
         [
             "unshare", "--net", "--mount", "--propagation", "private", "--kill-child", "--fork",
-            "sh", "-c", $"mount -t tmpfs tmpfs /run && mkdir /run/netns && ip link set lo up && {address}exec dotnet \"$0\" </dev/null",
-            assembly,
+            "sh", "-c", script, folder, libraries, dotnet, assembly,
         ];
         string printed = inGuest
             ? Command.Run(sample.ToString(), TimeLimit * 10, Path.Combine(Package.Repository, "tests/tools/vm-run.sh"), ["--", .. command])
@@ -70,7 +111,8 @@ internal static class SampleRunner
         // Tmds.LibC has a file for each architecture, in folders of their own.
         foreach (string assembly in Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll").Prepend(typeof(Tmds.Linux.LibC).Assembly.Location).DistinctBy(Path.GetFileName))
         {
-            File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(assembly)), assembly);
+            string mounted = Path.Combine("lib", Path.GetRelativePath(AppContext.BaseDirectory, assembly));
+            File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(assembly)), mounted);
         }
 
         File.WriteAllText(Path.Combine(folder, "Sample.runtimeconfig.json"), $$"""

@@ -1,0 +1,147 @@
+using System.Net;
+using System.Runtime.Versioning;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using SwarmNet.Raft;
+
+namespace SwarmNet.Hosting;
+
+/// <summary>Runs a member of a Raft cluster while the host runs. When the member fails or is removed, this service fails.</summary>
+/// <typeparam name="TResult">What the state machine returns for a command.</typeparam>
+[SupportedOSPlatform("linux")]
+public sealed class RaftClusterService<TResult> : BackgroundService, IHealthCheck
+{
+    private readonly SettingsReader _settings;
+    private readonly RaftClusterOptions _options;
+    private readonly IStateMachine<TResult> _machine;
+    private readonly TaskCompletionSource<RaftCluster<TResult>> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    internal RaftClusterService(
+        IConfiguration section, Func<RaftClusterOptions, RaftClusterOptions> configure, IStateMachine<TResult> machine, ILogger logger)
+    {
+        (_settings, _machine) = (new SettingsReader(section), machine);
+        _options = configure(Read(_settings) with { Logger = logger });
+        _settings.Require(nameof(_options.Address), _options.Address.Length > 0, "the host:port where other members reach this one");
+        _settings.Require(nameof(_options.Members), _options.Members.Count > 0, "the addresses of the first members");
+        _settings.Require(nameof(_options.Directory), _options.Directory.Length > 0, "a folder for the log and the snapshots");
+        _settings.Require(
+            nameof(_options.Certificates), _options.Certificates is not null, "None, or the PEM files Certificate, Key and Authority");
+        _settings.Check<RaftClusterOptions>();
+    }
+
+    /// <summary>The member, once it has joined. Hosted services await this, because they are constructed before anything starts.</summary>
+    public Task<RaftCluster<TResult>> Started => _started.Task;
+
+    internal RaftCluster<TResult>? Cluster => Started.IsCompletedSuccessfully ? Started.Result : null;
+
+    /// <summary>Returns when the member has joined, as <see cref="RaftCluster.StartAsync"/> does.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            _started.SetResult(await RaftCluster.StartAsync(_options, _machine, cancellationToken).ConfigureAwait(false));
+        }
+        catch (ArgumentException error)
+        {
+            throw _settings.Refused<RaftClusterOptions>(error);
+        }
+        finally
+        {
+            _started.TrySetCanceled(CancellationToken.None);
+        }
+
+        await base.StartAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Hands the leadership over, if this member has it, and stops the member.</summary>
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken).ConfigureAwait(false);
+        await (Cluster?.DisposeAsync() ?? default).ConfigureAwait(false);
+    }
+
+    /// <summary>Stops a member whose host never did, as after another service failed to start.</summary>
+    public override void Dispose()
+    {
+        base.Dispose();
+        Cluster?.DisposeAsync().AsTask().GetAwaiter().GetResult();
+    }
+
+    /// <summary>Healthy when a majority confirms a read, and degraded while the disk is full.</summary>
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        if (Cluster is not { } cluster)
+        {
+            return HealthCheckResult.Unhealthy("The member has not joined its cluster.");
+        }
+
+        if (cluster.DiskProblem is { } problem)
+        {
+            return HealthCheckResult.Degraded(problem);
+        }
+
+        try
+        {
+            await cluster.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+            return HealthCheckResult.Healthy($"The leader is {cluster.Leader}.");
+        }
+        catch (RaftException error)
+        {
+            return HealthCheckResult.Unhealthy(error.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Cluster!.Completion.WaitAsync(stoppingToken);
+
+    private static RaftClusterOptions Read(SettingsReader settings)
+    {
+        RaftClusterOptions options = new()
+        {
+            Address = settings.Read(nameof(options.Address), ""),
+            Members = settings.List(nameof(options.Members), text => text),
+            Directory = settings.Read(nameof(options.Directory), ""),
+            Certificates = ReadCertificates(settings)!,
+            Listen = settings.Read<IPEndPoint?>(nameof(options.Listen), null, text => SettingsReader.ParseEndPoint(text, null)),
+            DataKeys = settings.List<ReadOnlyMemory<byte>>(nameof(options.DataKeys), text => Convert.FromBase64String(text)),
+        };
+        return options with
+        {
+            IsLearner = settings.Value(nameof(options.IsLearner), options.IsLearner),
+            ForceNewCluster = settings.Value(nameof(options.ForceNewCluster), options.ForceNewCluster),
+            TickInterval = settings.Time(nameof(options.TickInterval), options.TickInterval),
+            ElectionTicks = settings.Value(nameof(options.ElectionTicks), options.ElectionTicks),
+            EagerCommit = settings.Value(nameof(options.EagerCommit), options.EagerCommit),
+            SnapshotEntries = settings.Value(nameof(options.SnapshotEntries), options.SnapshotEntries),
+            SnapshotBytes = settings.Value(nameof(options.SnapshotBytes), options.SnapshotBytes),
+            OldSnapshots = settings.Value(nameof(options.OldSnapshots), options.OldSnapshots),
+            MaxPendingBytes = settings.Value(nameof(options.MaxPendingBytes), options.MaxPendingBytes),
+            MaxCommandBytes = settings.Value(nameof(options.MaxCommandBytes), options.MaxCommandBytes),
+            SegmentBytes = settings.Value(nameof(options.SegmentBytes), options.SegmentBytes),
+        };
+    }
+
+    private static RaftCertificates? ReadCertificates(SettingsReader settings)
+    {
+        (RaftCertificates? none, SettingsReader files) = settings.Section<RaftCertificates?>(
+            nameof(RaftClusterOptions.Certificates),
+            null,
+            text => text.Equals("None", StringComparison.OrdinalIgnoreCase)
+                ? RaftCertificates.None
+                : throw new FormatException("Write None, or give the PEM files Certificate, Key and Authority."));
+        string[] keys = ["Certificate", "Key", "Authority"];
+        string[] paths = [.. keys.Select(key => files.Read(key, ""))];
+        if (paths.All(path => path.Length == 0))
+        {
+            return none;
+        }
+
+        // Files win over None. After a problem with them the start fails, so the stand-in is never used.
+        Array.ForEach(keys, key => files.Require(key, isSet: false, "a PEM file"));
+        return paths.Contains("")
+            ? RaftCertificates.None
+            : files.Try(RaftCertificates.None, () => RaftCertificates.FromPemFiles(paths[0], paths[1], paths[2]));
+    }
+}

@@ -1,0 +1,137 @@
+using System.Net;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using SwarmNet.Dns;
+using SwarmNet.Gossip;
+using SwarmNet.Hosting;
+using SwarmNet.Raft;
+
+namespace SwarmNet.Docs.Tests;
+
+/// <summary>What the README of SwarmNet.Hosting promises.</summary>
+[CancelAfter(60_000)]
+public sealed class HostingTests
+{
+    private const string Gossip = "Gossip:BindAddress=127.0.0.1 Gossip:Port=0";
+
+    private string _folder = null!;
+
+    [SetUp]
+    public void CreateFolder() => _folder = Directory.CreateTempSubdirectory("swarmnet-hosting-").FullName;
+
+    [TearDown]
+    public void DeleteFolder() => Directory.Delete(_folder, recursive: true);
+
+    [TestCase("Gossip:Port=0", "Gossip:BindAddress is missing")]
+    [TestCase("Gossip:BindAddress=here Gossip:Prot=1", "Gossip:BindAddress: .*; Gossip:Prot is no setting")]
+    [TestCase(Gossip + " Gossip:Profile=Quick", "use Lan, Wan, Local or Fast")]
+    [TestCase(Gossip + " Gossip:Profile:ProbeInterval=5", "Gossip:Profile:ProbeInterval: Write a time as")]
+    [TestCase(Gossip + " Gossip:Keys=AAAA", "must have 16, 24 or 32")]
+    [TestCase(Gossip + " Gossip:MaxMembers=1", "Gossip: MaxMembers is 1")]
+    [TestCase(Gossip + " Gossip:Seeds=a:b:c", "neither HOST nor HOST:PORT")]
+    [TestCase("Dns:Listen=127.0.0.1:0", "Dns:Zones is missing")]
+    [TestCase("Dns:Listen=127.0.0.1:0 Dns:Zones:0:Origin=a Dns:Zones:0:File=/none.zone", "Dns:Zones:0: .*none.zone")]
+    [TestCase("Raft:Address=127.0.0.1:1", "Raft:Members is missing.*Raft:Directory is missing.*Raft:Certificates is missing")]
+    [TestCase("Raft:Certificates:Key=k", "Raft:Certificates:Certificate is missing")]
+    [TestCase("Raft:Address=a Raft:Members=a Raft:Directory=d Raft:Certificates=None", "\"a\" is no address")]
+    public async Task A_wrong_setting_fails_the_start_and_is_named(string settings, string expected)
+    {
+        using IHost host = Build(settings);
+
+        await Assert.ThatAsync(() => host.StartAsync(), Throws.TypeOf<OptionsValidationException>().With.Message.Match(expected));
+    }
+
+    [Test]
+    public async Task Gossip_takes_its_profile_joins_its_seeds_and_leaves(CancellationToken cancellationToken)
+    {
+        await using var seed = GossipNode.Start(new() { BindAddress = IPAddress.Loopback, Port = 0 });
+        GossipOptions? bound = null;
+        using IHost host = Build(
+            $"{Gossip} Gossip:Profile=fast Gossip:Profile:GossipNodes=5 Gossip:Seeds={seed.Self.EndPoint}", (_, options) => bound = options);
+        await host.StartAsync(cancellationToken);
+
+        Assert.That(bound?.Profile, Is.EqualTo(GossipProfile.Fast with { GossipNodes = 5 }));
+        Assert.That(host.Services.GetRequiredService<GossipNode>().Members, Has.Count.EqualTo(2));
+        Assert.That(await HealthAsync(host), Is.EqualTo(HealthStatus.Healthy));
+        var left = seed.WatchAsync(cancellationToken).FirstAsync(change => change.Kind == MemberEventKind.Left, cancellationToken);
+        await host.StopAsync(cancellationToken);
+        await left;
+        Assert.That(await HealthAsync(host), Is.EqualTo(HealthStatus.Unhealthy));
+    }
+
+    [Test]
+    public async Task Gossip_starts_degraded_when_no_seed_answers(CancellationToken cancellationToken)
+    {
+        await using var seed = GossipNode.Start(new() { BindAddress = IPAddress.Loopback, Port = 0, Label = "another pool" });
+        using IHost host = Build($"{Gossip} Gossip:Seeds={seed.Self.EndPoint}");
+        await host.StartAsync(cancellationToken);
+
+        Assert.That(await HealthAsync(host), Is.EqualTo(HealthStatus.Degraded));
+    }
+
+    [Test]
+    public void The_plain_binder_reads_a_profile_by_name_and_leaves_the_shared_ones_alone()
+    {
+        static GossipOptions Bind(string setting) => new ConfigurationBuilder().AddCommandLine([setting]).Build().Get<GossipOptions>()!;
+
+        Assert.That(Bind("Profile=Fast").Profile, Is.EqualTo(GossipProfile.Fast));
+        Assert.That((Bind("Profile:GossipNodes=9").Profile.GossipNodes, GossipProfile.Lan.GossipNodes), Is.EqualTo((9, 3)));
+    }
+
+    [Test]
+    public async Task The_DNS_server_prefers_the_nearest_zone_and_forwards_the_rest(CancellationToken cancellationToken)
+    {
+        await using var upstream = DnsServer.Start(new IPEndPoint(IPAddress.Loopback, 0), new DnsZone("c") { "x A 192.0.2.7" });
+        await File.WriteAllTextAsync($"{_folder}/zone", "www CNAME x.c.", cancellationToken);
+        using IHost host = Build($"Dns:Listen=127.0.0.1:0 Dns:Forwarders={upstream.EndPoint} "
+            + $"Dns:Zones:0:Origin=a Dns:Zones:0:File={_folder}/zone Dns:Zones:1:Origin=b.a Dns:Zones:1:File={_folder}/zone");
+        await host.StartAsync(cancellationToken);
+        await using var client = new DnsForwarder([host.Services.GetRequiredService<DnsServer>().EndPoint]);
+        DnsWriter query = new();
+        query.TryAdd(DnsSection.Question, DnsName.Parse("www.b.a").Wire, DnsType.A);
+
+        var answer = await new DnsResponder().RespondAsync(
+            query.Finish(new(1, DnsFlags.RecursionDesired)).Span, default, DnsTransport.Udp, client, new(0), cancellationToken);
+
+        Assert.That(answer.ToArray()[^4..], Is.EqualTo(new byte[] { 192, 0, 2, 7 }));
+    }
+
+    [Test]
+    public async Task A_Raft_member_is_healthy_while_it_runs(CancellationToken cancellationToken)
+    {
+        string address = $"{RunningSample.LoopbackAddress()}:27000";
+        using IHost host = Build($"Raft:Address={address} Raft:Members={address} Raft:Directory={_folder} Raft:Certificates=none");
+        Assert.That(() => host.Services.GetRequiredService<RaftCluster<int>>(), Throws.InvalidOperationException.With.Message.Contains("Started"));
+        await host.StartAsync(cancellationToken);
+
+        RaftCluster<int> cluster = await host.Services.GetRequiredService<RaftClusterService<int>>().Started;
+        Assert.That(await cluster.ProposeAsync(new byte[3], cancellationToken), Is.EqualTo(3));
+        Assert.That(await HealthAsync(host), Is.EqualTo(HealthStatus.Healthy));
+        await host.StopAsync(cancellationToken);
+        Assert.That(await HealthAsync(host), Is.EqualTo(HealthStatus.Unhealthy));
+    }
+
+    private static async Task<HealthStatus> HealthAsync(IHost host) =>
+        (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status;
+
+    private static IHost Build(string settings, Func<IServiceProvider, GossipOptions, GossipOptions>? configure = null)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new() { Args = settings.Split(' ') });
+        IConfigurationSection section = builder.Configuration.GetSection(settings.Split(':')[0]);
+        _ = section.Key switch
+        {
+            "Gossip" => builder.Services.AddGossip(section, configure),
+            "Dns" => builder.Services.AddDnsServer(section),
+            _ => builder.Services.AddSingleton(new Length()).AddRaftCluster<Length, int>(section),
+        };
+        return builder.Build();
+    }
+
+    private sealed class Length : IStateMachine<int>
+    {
+        public int Apply(ulong index, ReadOnlySpan<byte> command) => command.Length;
+    }
+}
