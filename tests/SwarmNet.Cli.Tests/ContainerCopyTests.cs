@@ -74,7 +74,8 @@ internal sealed class ContainerCopyTests
 
         Assert.That(
             () => new FileArchive(new CopyTarget(_folder, null)).Unpack(archive),
-            Throws.TypeOf<CliException>().With.Message.EqualTo("all up to \"first\" is copied, and what follows cannot be read: unexpected EOF"));
+            Throws.TypeOf<CliException>()
+                .With.Message.EqualTo("all up to \"first\" is copied, and what follows cannot be read: unexpected EOF"));
         Assert.That(File.Exists($"{_folder}/first"));
     }
 

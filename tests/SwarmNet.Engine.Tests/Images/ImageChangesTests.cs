@@ -21,7 +21,8 @@ public class ImageChangesTests
         var config = Apply(
             "WORKDIR app/$A/", "EXPOSE 8$A-82/UDP", "USER u$A", "ENTRYPOINT [\"$A\"]", "ONBUILD RUN x",
             "HEALTHCHECK --interval=2s --retries=3 CMD curl $A");
-        Assert.That((config.WorkingDir, config.User, config.Entrypoint![0], config.OnBuild![0]), Is.EqualTo(("/srv/app/1", "u1", "$A", "RUN x")));
+        Assert.That((config.WorkingDir, config.User, config.Entrypoint![0], config.OnBuild![0]),
+            Is.EqualTo(("/srv/app/1", "u1", "$A", "RUN x")));
         Assert.That(config.ExposedPorts!.Keys, Is.EqualTo(new[] { "81/udp", "82/udp" }));
         Assert.That(config.Healthcheck!.Test, Is.EqualTo(new[] { "CMD-SHELL", "curl $A" }));
         Assert.That((config.Healthcheck.Interval, config.Healthcheck.Retries), Is.EqualTo((2_000_000_000L, 3)));

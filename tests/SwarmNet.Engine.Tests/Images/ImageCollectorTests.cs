@@ -72,7 +72,8 @@ public sealed class ImageCollectorTests : IDisposable
     private (ImageStore, ImageCollector) Open()
     {
         var store = new ImageStore(_folder.Path);
-        return (store, new ImageCollector(store, () => _containers, "service") { UsedPercent = _ => _otherPercent + (3 * store.List().Count) });
+        return (store,
+            new ImageCollector(store, () => _containers, "service") { UsedPercent = _ => _otherPercent + (3 * store.List().Count) });
     }
 
     private Task CollectAsync(int otherPercent)

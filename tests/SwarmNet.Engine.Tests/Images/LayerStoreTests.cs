@@ -14,7 +14,7 @@ public class LayerStoreTests
     {
         using var folder = new TemporaryFolder();
         var path = Add(new LayerStore(folder["layers"]), new TarBuilder()
-            .Folder("d/", 0x3FF).File("d/suid", "x", 0x9ED, uid: 33).HardLink("d/same", "d/suid", 0x9ED, uid: 33)
+            .Folder("d/", 0x3FF).File("d/suid", "x", 0x9ED, uid: 33).HardLink("d/same", "d/suid")
             .Link("d/link", "/etc/passwd").Device("d/null", 1, 3)
             .ToArray());
 

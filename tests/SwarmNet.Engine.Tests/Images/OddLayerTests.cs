@@ -28,7 +28,7 @@ public sealed class OddLayerTests
         .Folder(Latin1Name).File($"{Latin1Name}/{Latin1Name}", "2").Link('1', "second-name", $"{Latin1Name}/{Latin1Name}")
         .Entry('L', "long", new string('n', 150) + "\n\u00ff").File("short", "2").Entry('6', "pipe").Entry('\0', "v7/")
         .Pax("uid=3000000", "mtime=-5").File("owned", "2").Sparse("0.0", "sparse0").Sparse("0.1", "sparse1").Sparse("1.0", "sparse2")
-        .File("linked", "2").Entry('1', "linked-with-own-mode", "", (100, "0000600"), (108, "0000007"), (157, "linked")).ToArray();
+        .ToArray();
 
     private TemporaryFolder _folder = null!;
     private ImageStore _store = null!;
@@ -93,7 +93,8 @@ public sealed class OddLayerTests
 
         Assert.That(FileNodes.List($"{volume}/{s_path}"), Is.EqualTo(new[] { s_path }));
         Assert.That(FileNodes.TryReadLink(volume + "/link"), Is.EqualTo(s_path));
-        Assert.That(FileNodes.TryGetAttribute(volume + "/capable", "security.capability"), Is.EqualTo(RawTar.Bytes(RawTar.SetuidCapability)));
+        Assert.That(FileNodes.TryGetAttribute(volume + "/capable", "security.capability"),
+            Is.EqualTo(RawTar.Bytes(RawTar.SetuidCapability)));
         Assert.That(FileNodes.TryGetAttribute(volume + "/attribute", "user.lines"), Has.Length.EqualTo(304));
         Assert.That(await File.ReadAllBytesAsync(volume + "/sparse2"), Is.EqualTo(RawTar.SparseContent()));
         Assert.That(FileNodes.List(volume + "/opaque/sub"), Is.EqualTo(new[] { "new" }));

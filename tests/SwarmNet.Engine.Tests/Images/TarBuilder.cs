@@ -18,8 +18,7 @@ internal sealed class TarBuilder
 
     public TarBuilder Link(string name, string target) => Entry(new PaxTarEntry(TarEntryType.SymbolicLink, name) { LinkName = target });
 
-    public TarBuilder HardLink(string name, string target, int mode = 0x1A4, int uid = 0) =>
-        Entry(new PaxTarEntry(TarEntryType.HardLink, name) { LinkName = target, Mode = (UnixFileMode)mode, Uid = uid, Gid = uid });
+    public TarBuilder HardLink(string name, string target) => Entry(new PaxTarEntry(TarEntryType.HardLink, name) { LinkName = target });
 
     public TarBuilder Device(string name, int major, int minor) =>
         Entry(new PaxTarEntry(TarEntryType.CharacterDevice, name) { DeviceMajor = major, DeviceMinor = minor, Mode = (UnixFileMode)0x1B6 });

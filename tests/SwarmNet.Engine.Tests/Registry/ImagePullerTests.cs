@@ -77,7 +77,8 @@ public sealed class ImagePullerTests : IDisposable
         Assert.That((await PullAsync(_registry.Name("app:1"))).Image.Config.Architecture, Is.EqualTo(Platforms.GoArchitecture));
         Assert.That((await PullAsync(_registry.Name("app:1"), platform: "linux/arm64")).Image.SizeBytes, Is.EqualTo(2));
         Assert.That(() => PullAsync(_registry.Name("app:1"), platform: "linux/s390x"), Fails(ImageError.NotFound, "no matching manifest for linux/s390x"));
-        Assert.That(() => PullAsync(_registry.Name("app:1"), platform: "linux/"), Fails(ImageError.Invalid, "\"linux/\" is an invalid component"));
+        Assert.That(() => PullAsync(_registry.Name("app:1"), platform: "linux/"),
+            Fails(ImageError.Invalid, "\"linux/\" is an invalid component"));
         var inspected = await _puller.InspectAsync(Reference(_registry.Name("app:1")), null, default);
         Assert.That((inspected.Digest, string.Join(' ', inspected.Platforms)), Is.EqualTo((digest, "linux/amd64 linux/arm64")));
     }

@@ -140,7 +140,8 @@ public sealed class RegistryFaultTests : IDisposable
     {
         await using var registry = new MockRegistry();
         await PullAsync($"{registry.Address.Authority}/app", "arm64");
-        Assert.That(_said[^1], Does.StartWith("WARNING: ").And.EndsWith("(linux/s390x) does not match the specified platform (linux/arm64)"));
+        Assert.That(_said[^1],
+            Does.StartWith("WARNING: ").And.EndsWith("(linux/s390x) does not match the specified platform (linux/arm64)"));
     }
 
     /// <summary>Answers with the status and no body, or for 0 breaks the connection.</summary>

@@ -151,7 +151,8 @@ internal sealed class ContainerFileTests : EmbeddedRuntime
         Linux.FileTree.Remove(Host + "/odd");
 
         await DockerAsync("create", "--name", "sealed", "--read-only", "box:1", "x");
-        Assert.That((await Engine.SendAsync("PUT", "/v1.47/containers/box/archive?path=/", "", "application/x-tar")).Status, Is.EqualTo(200));
+        Assert.That((await Engine.SendAsync("PUT", "/v1.47/containers/box/archive?path=/", "", "application/x-tar")).Status,
+            Is.EqualTo(200));
         var refusal = await Engine.SendAsync("PUT", "/v1.47/containers/sealed/archive?path=/", "", "application/x-tar");
         Assert.That(refusal.Body, Does.Contain("container rootfs is marked read-only"));
     }

@@ -34,7 +34,8 @@ internal sealed class ContainerFilterTests
         Assert.That(Select($$"""{"{{key}}":["{{value}}"]}"""), Is.EqualTo(names));
 
     [Test]
-    public void A_key_without_values_selects_everything() => Assert.That(Select("""{"name":[],"id":null}"""), Is.EqualTo("web web2 my-web"));
+    public void A_key_without_values_selects_everything() =>
+        Assert.That(Select("""{"name":[],"id":null}"""), Is.EqualTo("web web2 my-web"));
 
     [Test]
     public void The_cost_of_patterns_is_bounded()
@@ -53,7 +54,8 @@ internal sealed class ContainerFilterTests
         string.Join(' ', s_containers.Where(ContainerFilter.Of(ApiFilters.Parse(filters), null, FindImage)).Select(one => one.Name));
 
     private static ImageRecord? FindImage(string name) =>
-        name == "unknown" ? null : new ImageRecord(name, [], [], 0, new ImageConfigFile(), default) { Parent = name == "child" ? "base" : "" };
+        name == "unknown" ? null
+            : new ImageRecord(name, [], [], 0, new ImageConfigFile(), default) { Parent = name == "child" ? "base" : "" };
 
     private static ContainerRecord Container(string name, string image) => new()
     {

@@ -82,7 +82,8 @@ internal sealed class ImageTests
             await store.TagAsync(id, tag, default);
         }
 
-        var answer = await engine.SendAsync("GET", "/v1.47/images/json?filters=" + Uri.EscapeDataString($$"""{"reference":["{{pattern}}"]}"""));
+        var answer = await engine.SendAsync("GET",
+            "/v1.47/images/json?filters=" + Uri.EscapeDataString($$"""{"reference":["{{pattern}}"]}"""));
         var listed = JsonElement.Parse(answer.Body)[0].GetProperty("RepoTags").EnumerateArray().Select(tag => tag.GetString());
         Assert.That(listed, Is.EquivalentTo(tags.Split(' ')));
     }
@@ -215,7 +216,8 @@ internal sealed class ImageTests
             "Images 2 1 3.5kB 3.5kB (100%)", "Local Volumes 1 0 200B 200B (100%)",
         }));
         Assert.That(await DockerCommand.RunAsync(engine, null, "system", "df", "-v"), Does.Match("app +1 +[0-9a-f]{12} .* 3.5kB +3kB +500B +0\n").And.Match("other +1 +[0-9a-f]{12} .* 3kB +3kB +0B +1\n"));
-        Assert.That((await engine.SendAsync("GET", "/v1.47/system/df?type=volume")).Body, Does.StartWith("{\"Volumes\":[{").And.Not.Contain("BuildCache"));
+        Assert.That((await engine.SendAsync("GET", "/v1.47/system/df?type=volume")).Body,
+            Does.StartWith("{\"Volumes\":[{").And.Not.Contain("BuildCache"));
         Assert.That((await engine.SendAsync("GET", "/v1.47/system/df?type=container")).Body, Does.Contain("\"SizeRootFs\":3000"));
     }
 

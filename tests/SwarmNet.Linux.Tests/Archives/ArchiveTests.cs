@@ -46,7 +46,8 @@ public class ArchiveTests
         {
             "5 v7/ 0", "0 prefix/ustar 0", "0 go17/gnu 0", "0 times 0", "0 second 0", "1 sized-link 0", "0 numbers 0", "0 pax 2",
         }));
-        Assert.That((entries[6].Uid, entries[6].Mode, entries[6].Modified), Is.EqualTo((0xFFFFFFFEu, (ushort)0x1ED, DateTimeOffset.UnixEpoch)));
+        Assert.That((entries[6].Uid, entries[6].Mode, entries[6].Modified),
+            Is.EqualTo((0xFFFFFFFEu, (ushort)0x1ED, DateTimeOffset.UnixEpoch)));
         Assert.That(entries[7].Modified, Is.EqualTo(DateTimeOffset.UnixEpoch.AddMilliseconds(1500)));
     }
 

@@ -88,7 +88,8 @@ public sealed class ArchiveReader(Stream archive)
     private ArchiveEntry? NextHeader()
     {
         Copy(Stream.Null, _unread);
-        _isAtEnd = _isAtEnd || archive.ReadAtLeast(_block.AsSpan(0, _padding), _padding, throwOnEndOfStream: false) < _padding || !TryReadBlock();
+        _isAtEnd = _isAtEnd || archive.ReadAtLeast(_block.AsSpan(0, _padding), _padding, throwOnEndOfStream: false) < _padding
+            || !TryReadBlock();
         if (!_isAtEnd && !_block.AsSpan().ContainsAnyExcept((byte)0))
         {
             _isAtEnd = true;

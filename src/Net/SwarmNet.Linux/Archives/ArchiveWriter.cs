@@ -13,7 +13,9 @@ public sealed class ArchiveWriter(Stream archive)
 
     private readonly Dictionary<(uint Major, uint Minor, ulong Inode), string> _names = [];
 
-    /// <summary>Adds a file, or a directory without its content. A second name of a file becomes a hard link. Sockets are left out.</summary>
+    /// <summary>
+    /// Adds a file, or a directory without its content. A second name of a file becomes a hard link. Sockets are left out.
+    /// </summary>
     /// <param name="file">The file.</param>
     /// <param name="name">Its name in the archive.</param>
     /// <param name="isKept">Selects the extended attributes by name.</param>

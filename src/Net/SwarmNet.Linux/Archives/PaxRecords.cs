@@ -92,6 +92,7 @@ internal sealed class PaxRecords
         var seconds = Decimal(Encoding.UTF8.GetBytes(parts[0]));
         var fraction = parts.Length > 1 ? parts[1] : "";
         return !fraction.All(char.IsAsciiDigit) ? throw TarBlock.Invalid("a time is malformed")
-            : TarBlock.Time(text[0] == '-' ? -1 : seconds, long.Parse(fraction.PadRight(7, '0').AsSpan(0, 7), CultureInfo.InvariantCulture));
+            : TarBlock.Time(
+                text[0] == '-' ? -1 : seconds, long.Parse(fraction.PadRight(7, '0').AsSpan(0, 7), CultureInfo.InvariantCulture));
     }
 }

@@ -88,7 +88,8 @@ internal static class TarBlock
         return hasTimes || !Ascii.IsValid(UpToZero(block[345..500])) ? "" : Text(block[345..500]);
     }
 
-    private static ReadOnlySpan<byte> UpToZero(ReadOnlySpan<byte> field) => field.IndexOf((byte)0) is >= 0 and var end ? field[..end] : field;
+    private static ReadOnlySpan<byte> UpToZero(ReadOnlySpan<byte> field) =>
+        field.IndexOf((byte)0) is >= 0 and var end ? field[..end] : field;
 
     // With the first bit set, the rest is a big-endian number in two's complement.
     private static bool TryNumber(ReadOnlySpan<byte> field, out long value)

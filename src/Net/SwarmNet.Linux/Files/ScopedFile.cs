@@ -76,7 +76,8 @@ public sealed unsafe class ScopedFile : IDisposable
         fixed (byte* at = buffer)
         {
             var length = IsLink ? 0 : (int)listxattr(path, at, MaxAttributeBytes);
-            foreach (var name in length <= 0 ? [] : PathEncoding.GetString(buffer.AsSpan(0, length)).Split('\0', StringSplitOptions.RemoveEmptyEntries))
+            foreach (var name in length <= 0 ? []
+                : PathEncoding.GetString(buffer.AsSpan(0, length)).Split('\0', StringSplitOptions.RemoveEmptyEntries))
             {
                 using CString key = new(name);
                 if ((int)getxattr(path, key, at, MaxAttributeBytes) is >= 0 and var size)

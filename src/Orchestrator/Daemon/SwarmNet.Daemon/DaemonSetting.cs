@@ -44,7 +44,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Text("hostname", "string", "Name of this host in the swarm (default: the machine's)", (o, v) => o with { Hostname = v }),
         List("hosts", "list", "Additional API address: unix:///PATH or tcp://ADDRESS:PORT", (o, v) => o with { Hosts = [.. o.Hosts, ApiAddress.Parse(v)] })
             with { Flag = "host", Shorthand = "H" },
-        Text("image-gc", "string", "Remove unused pulled images above HIGH percent of disk usage, down to LOW: HIGH,LOW or off (default 85,80)",
+        Text("image-gc", "string",
+            "Remove unused pulled images above HIGH percent of disk usage, down to LOW: HIGH,LOW or off (default 85,80)",
             (o, v) => o with { ImageGc = Marks(v) }),
         List("insecure-registries", "list", "Registries without TLS or with an untrusted certificate: HOST[:PORT] or 10.0.0.0/8", (o, v) => o with { Registries = o.Registries.WithInsecure(v) })
             with { Flag = "insecure-registry", IsReloadable = true },

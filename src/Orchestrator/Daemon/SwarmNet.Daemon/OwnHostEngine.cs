@@ -54,7 +54,8 @@ internal sealed class OwnHostEngine : HostEngine
             };
             Format1Migration.Run(engine, images, loggers.CreateLogger(typeof(Format1Migration)));
             var containers = new ContainerEngine(engine, images, puller, networks, logger: loggers.CreateLogger<ContainerEngine>());
-            var collector = new ImageCollector(images, containers.List, "com.docker.swarm.service.id", loggers.CreateLogger<ImageCollector>())
+            var collector = new ImageCollector(images, containers.List, "com.docker.swarm.service.id",
+                loggers.CreateLogger<ImageCollector>())
             {
                 HighPercent = options.ImageGc.High,
                 LowPercent = options.ImageGc.Low,

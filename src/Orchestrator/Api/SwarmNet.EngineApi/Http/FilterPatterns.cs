@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -13,12 +14,14 @@ internal sealed class FilterPatterns
     public const int MaxLength = 1024;
     public const int MaxCount = 256;
 
+    private static readonly SearchValues<char> s_operators = SearchValues.Create(@"\.+*?()|[]{}^$");
     private static readonly TimeSpan s_budget = TimeSpan.FromSeconds(5);
 
     // Go's syntax that .NET spells differently.
     private static readonly (string Go, string Net)[] s_dialect =
     [
-        ("(?P<", "(?<"), ("[:alnum:]", "0-9A-Za-z"), ("[:alpha:]", "A-Za-z"), ("[:digit:]", "0-9"), ("[:lower:]", "a-z"), ("[:upper:]", "A-Z"),
+        ("(?P<", "(?<"), ("[:alnum:]", "0-9A-Za-z"), ("[:alpha:]", "A-Za-z"), ("[:digit:]", "0-9"), ("[:lower:]", "a-z"),
+        ("[:upper:]", "A-Z"),
         ("[:word:]", "0-9A-Za-z_"), ("[:xdigit:]", "0-9A-Fa-f"), ("[:punct:]", @"!-/:-@\[-`{-~"), ("[:space:]", @"\s"),
     ];
 
@@ -26,7 +29,7 @@ internal sealed class FilterPatterns
     private readonly Stopwatch _spent = new();
 
     /// <summary>Whether an expression matches anywhere in the text. An invalid one matches only itself, as in Docker.</summary>
-    public bool IsMatch(string expression, string text) => expression.AsSpan().ContainsAny(@"\.+*?()|[]{}^$")
+    public bool IsMatch(string expression, string text) => expression.AsSpan().ContainsAny(s_operators)
         ? expression == text || Run(Limited(expression), text) == true : text.Contains(expression, StringComparison.Ordinal);
 
     /// <summary>Go's <c>path.Match</c>: <c>*</c> and <c>?</c> stand for anything but a slash, <c>[a-z]</c> for a class.</summary>
@@ -34,7 +37,8 @@ internal sealed class FilterPatterns
         : Run(ToExpression(Limited(glob)), text) ?? throw new ApiException(400, $"syntax error in pattern: {glob}");
 
     private static string Limited(string pattern) =>
-        pattern.Length <= MaxLength ? pattern : throw new ApiException(400, $"invalid filter: a pattern has more than {MaxLength} characters");
+        pattern.Length <= MaxLength ? pattern
+            : throw new ApiException(400, $"invalid filter: a pattern has more than {MaxLength} characters");
 
     private static string ToExpression(string glob)
     {

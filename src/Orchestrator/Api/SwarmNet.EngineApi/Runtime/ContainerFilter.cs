@@ -53,11 +53,13 @@ internal static class ContainerFilter
         }
 
         bool HasPort(ContainerRecord container) =>
-            container.Ports.Any(port => Covers(published, port.HostPort, port.Protocol) || Covers(exposed, port.ContainerPort, port.Protocol))
+            container.Ports.Any(port => Covers(published, port.HostPort, port.Protocol)
+                || Covers(exposed, port.ContainerPort, port.Protocol))
             || container.ExposedPorts.Select(Port).Any(port => port.Range is { } range && Covers(exposed, range.First, port.Protocol));
     }
 
-    private static int ExitCode(string text) => int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var code)
+    private static int ExitCode(string text) =>
+        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var code)
         ? code : throw new ApiException(400, $"invalid filter 'exited={text}': strconv.Atoi: parsing \"{text}\": invalid syntax");
 
     private static (PortRange? Range, string Protocol) Port(string text) =>

@@ -192,7 +192,8 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
     {
         var isPrunable = request.Filters().Allow("until", "label", "label!").Prunable(time.GetUtcNow());
         var (removed, bytes) = (new List<string>(), 0L);
-        foreach (var container in (engine?.List() ?? []).Where(c => c is { Config.Owner.Length: 0, State: ContainerState.Created or ContainerState.Exited } && isPrunable(c.Labels, c.Created)))
+        foreach (var container in (engine?.List() ?? []).Where(c =>
+            c is { Config.Owner.Length: 0, State: ContainerState.Created or ContainerState.Exited } && isPrunable(c.Labels, c.Created)))
         {
             var size = DiskUsageRoutes.SizeOf(container.ChangesFolder);
             await engine!.RemoveAsync(container.Id, force: false, withVolumes: false, request.Aborted);

@@ -37,7 +37,8 @@ internal static class ImageJson
             },
         };
 
-        Dictionary<string, JsonElement>? Keys(string name) => body.Object(name, "map")?.Names().ToDictionary(key => key, _ => s_emptyObject);
+        Dictionary<string, JsonElement>? Keys(string name) =>
+            body.Object(name, "map")?.Names().ToDictionary(key => key, _ => s_emptyObject);
     }
 
     /// <summary>An image in a list.</summary>

@@ -139,7 +139,8 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
         var filters = request.Filters().Allow("dangling", "label", "label!", "until");
         var isWhole = filters.Flag("dangling") == false;
         var isPrunable = filters.Prunable(time.GetUtcNow());
-        bool IsUnwanted(ImageRecord image) => (isWhole || image.RepoTags.Count == 0) && isPrunable(ImageFilter.Labels(image), image.Config.Created);
+        bool IsUnwanted(ImageRecord image) =>
+            (isWhole || image.RepoTags.Count == 0) && isPrunable(ImageFilter.Labels(image), image.Config.Created);
 
         // Children are newer, so they go before their parents are looked at.
         var pruned = await Store.PruneAsync(
@@ -178,7 +179,8 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
     /// <summary>An image in use keeps the tags that its containers were created with, or else the last one.</summary>
     private IEnumerable<string> SpareTags(ImageRecord image)
     {
-        var used = (containers?.List() ?? []).Select(one => ImageReference.TryParse(one.Image, out var name, out _) ? name.FamiliarTag : null);
+        var used = (containers?.List() ?? [])
+            .Select(one => ImageReference.TryParse(one.Image, out var name, out _) ? name.FamiliarTag : null);
         var spare = image.RepoTags.Except(used.OfType<string>()).Order(StringComparer.Ordinal).ToList();
         return spare.Count < image.RepoTags.Count ? spare : spare.SkipLast(1);
     }

@@ -13,7 +13,8 @@ internal static class ArchivedAttributes
 
     /// <summary>The kept attributes of a file.</summary>
     public static List<KeyValuePair<string, byte[]>> Read(string path) =>
-        [.. FileNodes.ListAttributes(path).Where(IsKept).Select(name => KeyValuePair.Create(name, FileNodes.TryGetAttribute(path, name) ?? []))];
+        [.. FileNodes.ListAttributes(path).Where(IsKept)
+            .Select(name => KeyValuePair.Create(name, FileNodes.TryGetAttribute(path, name) ?? []))];
 
     /// <summary>Sets the kept attributes, except those that the file system or the type of file cannot have.</summary>
     public static void Apply(IEnumerable<KeyValuePair<string, byte[]>> attributes, Action<string, byte[]> set)

@@ -38,7 +38,8 @@ public interface IImageStore
     /// <summary>Imports a root file system for <paramref name="platform"/>, or for this machine's if that is null.</summary>
     Task<ImageRecord> ImportAsync(
         Stream archive, string? repository, string? tag, IEnumerable<string> changes, string? message, Registry.Platform? platform,
-        CancellationToken cancellationToken) => platform is null ? ImportAsync(archive, repository, tag, changes, message, cancellationToken)
+        CancellationToken cancellationToken) => platform is null
+            ? ImportAsync(archive, repository, tag, changes, message, cancellationToken)
             : throw new NotSupportedException("This store cannot choose a platform.");
 
     /// <summary>Gives an image one more name; a name that another image had moves.</summary>

@@ -34,7 +34,7 @@ internal sealed class ImageChanges
         Volumes = With(container.Volumes, given.Volumes),
         Entrypoint = given.Entrypoint ?? container.Entrypoint,
         Cmd = given.Entrypoint?.Count > 0 || given.Cmd?.Count > 0 ? given.Cmd : container.Cmd,
-        Healthcheck = (given.Healthcheck, container.Healthcheck) is not ({ } own, { } old) ? given.Healthcheck ?? container.Healthcheck : new()
+        Healthcheck = given.Healthcheck is not { } own ? container.Healthcheck : container.Healthcheck is not { } old ? own : new()
         {
             Test = own.Test?.Count > 0 ? own.Test : old.Test,
             Interval = own.Interval != 0 ? own.Interval : old.Interval,

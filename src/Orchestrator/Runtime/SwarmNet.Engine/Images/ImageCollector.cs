@@ -67,7 +67,8 @@ public sealed partial class ImageCollector(
         var users = containers();
         var kept = users.Select(user => user.ImageId).Concat(Remember(users)).ToHashSet();
         var images = store.List();
-        _lastUsed = images.ToDictionary(image => image.Id, image => kept.Contains(image.Id) ? now : _lastUsed.GetValueOrDefault(image.Id, now));
+        _lastUsed = images.ToDictionary(
+            image => image.Id, image => kept.Contains(image.Id) ? now : _lastUsed.GetValueOrDefault(image.Id, now));
         if (UsedPercent(store.Folder) <= HighPercent)
         {
             return;
@@ -119,7 +120,8 @@ public sealed partial class ImageCollector(
         return history.SelectMany(line => line.Split(' ').Skip(1));
     }
 
-    [LoggerMessage(4131, LogLevel.Information, "Removed the unused image {Name} ({Bytes} bytes), because the disk was more than {Percent} % full")]
+    [LoggerMessage(4131, LogLevel.Information,
+        "Removed the unused image {Name} ({Bytes} bytes), because the disk was more than {Percent} % full")]
     private partial void LogRemoved(string name, long bytes, int percent);
 
     [LoggerMessage(4132, LogLevel.Warning, "Unused images could not be removed: {Reason}")]

@@ -53,7 +53,8 @@ internal sealed class ImageRemover(ImageStore store, ImageCatalog catalog)
     {
         var image = store.Inspect(reference);
         var names = image.RepoTags.Concat(image.RepoDigests).ToList();
-        var isById = !ImageReference.TryParse(reference, out var name, out _) || name.Digest == image.Id || !ImageCatalog.HasName(image, name);
+        var isById = !ImageReference.TryParse(reference, out var name, out _) || name.Digest == image.Id
+            || !ImageCatalog.HasName(image, name);
         if (isById && !force && (image.RepoTags.Count > 1 || names.DistinctBy(Repository).Count() > 1))
         {
             throw new ImageException(

@@ -121,7 +121,8 @@ public sealed class ImageStore : IImageStore, IDisposable
 
     /// <inheritdoc />
     public Task<ImageRecord> ImportAsync(
-        Stream archive, string? repository, string? tag, IEnumerable<string> changes, string? message, CancellationToken cancellationToken) =>
+        Stream archive, string? repository, string? tag, IEnumerable<string> changes, string? message,
+        CancellationToken cancellationToken) =>
         ImportAsync(archive, repository, tag, changes, message, null, cancellationToken);
 
     /// <inheritdoc />
@@ -250,7 +251,8 @@ public sealed class ImageStore : IImageStore, IDisposable
 
         // An image may have no layers.
         config = config is { RootFs.DiffIds: null } ? config with { RootFs = new ImageRootFs() } : config;
-        return config?.RootFs?.DiffIds.All(IsDigest) == true ? config : throw new ImageException(ImageError.Invalid, "the image's configuration names no layers by sha256 digest");
+        return config?.RootFs?.DiffIds.All(IsDigest) == true ? config
+            : throw new ImageException(ImageError.Invalid, "the image's configuration names no layers by sha256 digest");
     }
 
     internal static bool IsDigest(string? text) =>

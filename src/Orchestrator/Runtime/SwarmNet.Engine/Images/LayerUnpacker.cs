@@ -32,7 +32,6 @@ internal sealed class LayerUnpacker(string root, LayerRecord record)
     /// <summary>Sets owner, attributes and mode in this order, because a change of owner drops capabilities and set-id bits.</summary>
     public static void SetMetadata(string path, uint uid, uint gid, ushort mode, IEnumerable<KeyValuePair<string, byte[]>> attributes)
     {
-        // A hard link can name a symbolic link, or a file whose capabilities are not repeated in the link's entry.
         var status = FileNodes.TryGetStatus(path)!.Value;
         if (status.stx_uid != uid || status.stx_gid != gid)
         {
@@ -95,6 +94,12 @@ internal sealed class LayerUnpacker(string root, LayerRecord record)
             return;
         }
 
+        // A hard link shares its metadata with its file. Docker applies the link's, which breaks archives that leave it at a default.
+        if (entry.Type == ArchiveEntryType.HardLink)
+        {
+            return;
+        }
+
         _implied.Remove(path);
         SetMetadata(path, entry.Uid, entry.Gid, entry.Mode, entry.Attributes);
         if (entry.Type == ArchiveEntryType.Directory)
@@ -120,7 +125,8 @@ internal sealed class LayerUnpacker(string root, LayerRecord record)
             if (!_whiteouts.Contains(path))
             {
                 _implied.Add(FileNodes.TryGetStatus(path) is null ? path
-                    : throw new ImageException(ImageError.Invalid, $"a layer has files in {path[root.Length..]}, which is not a directory"));
+                    : throw new ImageException(ImageError.Invalid,
+                        $"a layer has files in {path[root.Length..]}, which is not a directory"));
             }
 
             MakeFolder(path);

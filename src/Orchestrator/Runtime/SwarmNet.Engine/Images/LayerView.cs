@@ -34,7 +34,8 @@ internal sealed class LayerView(IReadOnlyList<string> layers)
     }
 
     /// <summary>The path free of links when the image has a folder there; null otherwise.</summary>
-    public string? FindFolder(string path) => Find(path) is var (canonical, file) && file is not null && FileNodes.IsDirectory(file) ? canonical : null;
+    public string? FindFolder(string path) =>
+        Find(path) is var (canonical, file) && file is not null && FileNodes.IsDirectory(file) ? canonical : null;
 
     /// <summary>The path free of links, whether the image has something there or not.</summary>
     public string Resolve(string path) => Find(path).Canonical;

@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace SwarmNet.Engine.Registry;
 
-/// <summary>Connects to the first address of a host that answers (Happy Eyeballs, RFC 8305), so that broken IPv6 costs little time.</summary>
+/// <summary>
+/// Connects to the first address of a host that answers (Happy Eyeballs, RFC 8305), so that broken IPv6 costs little time.
+/// </summary>
 internal static class DualStack
 {
     private const int MaxAddresses = 16;

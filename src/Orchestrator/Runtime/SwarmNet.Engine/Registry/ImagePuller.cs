@@ -100,7 +100,8 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         var document = await repository.ManifestAsync(cancellationToken);
         progress(new TransferProgress($"Pulling from {name.Path}") { Tag = name.Tag ?? name.Digest });
         var (manifest, chain) = await ForPlatformAsync(
-            document, platform, digest => repository.ManifestAsync(digest, cancellationToken), e => e is ImageException { Error: ImageError.NotFound });
+            document, platform, digest => repository.ManifestAsync(digest, cancellationToken),
+            e => e is ImageException { Error: ImageError.NotFound });
         var configJson = await repository.DocumentAsync(manifest.Config!, cancellationToken);
         var config = ImageStore.ParseConfig(configJson);
         if (Platform.Of(config).Os != "linux")
@@ -179,7 +180,8 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
     {
         var itself = Options with { Mirrors = [] };
         var (repository, _) = await RegistryRepository.AskAsync(
-            new ImageReference($"{domain}/login", "latest", null), credentials, itself, r => r.PingAsync(cancellationToken), RegistryAccess.None);
+            new ImageReference($"{domain}/login", "latest", null), credentials, itself, r => r.PingAsync(cancellationToken),
+            RegistryAccess.None);
         repository.Dispose();
     }
 
@@ -194,7 +196,8 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new ImageException(ImageError.Unreachable, $"{name.Domain} gave no answer within {s_checkTimeout.TotalSeconds:0} seconds");
+            throw new ImageException(ImageError.Unreachable,
+                $"{name.Domain} gave no answer within {s_checkTimeout.TotalSeconds:0} seconds");
         }
     }
 

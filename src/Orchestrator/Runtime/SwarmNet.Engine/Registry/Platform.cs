@@ -19,7 +19,9 @@ public sealed record Platform(string Os, string Architecture, string? Variant = 
     /// <summary>This machine, with the highest variant that its processor runs.</summary>
     public static Platform Host => s_host.Value;
 
-    /// <summary>Reads <c>linux/arm/v7</c>, <c>linux/aarch64</c>, <c>arm64</c> or <c>linux</c>; this machine's for null or nothing.</summary>
+    /// <summary>
+    /// Reads <c>linux/arm/v7</c>, <c>linux/aarch64</c>, <c>arm64</c> or <c>linux</c>; this machine's for null or nothing.
+    /// </summary>
     /// <exception cref="ImageException">It is not of that form.</exception>
     public static Platform Parse(string? text)
     {
@@ -34,7 +36,8 @@ public sealed record Platform(string Os, string Architecture, string? Variant = 
         return parts switch
         {
             [var os] when s_systems.Contains(os) => new Platform(os, Platforms.GoArchitecture),
-            [var architecture] => new Platform("linux", architecture).Canonical() is var one && s_architectures.Contains(one.Architecture) ? one
+            [var architecture] =>
+                new Platform("linux", architecture).Canonical() is var one && s_architectures.Contains(one.Architecture) ? one
                 : throw new ImageException(ImageError.Invalid, $"\"{text}\": unknown operating system or architecture"),
             _ => new Platform(parts[0], parts[1], parts.ElementAtOrDefault(2)).Canonical(),
         };
@@ -44,7 +47,8 @@ public sealed record Platform(string Os, string Architecture, string? Variant = 
 
     /// <summary>The platform that an image states.</summary>
     public static Platform Of(ImageConfigFile image) => new(
-        string.IsNullOrEmpty(image.Os) ? "linux" : image.Os, image.Architecture ?? "", string.IsNullOrEmpty(image.Variant) ? null : image.Variant);
+        string.IsNullOrEmpty(image.Os) ? "linux" : image.Os, image.Architecture ?? "",
+        string.IsNullOrEmpty(image.Variant) ? null : image.Variant);
 
     /// <summary>Whether an image for the other platform runs on this one. Many images state no variant, and fit any.</summary>
     public bool Takes(Platform other) =>

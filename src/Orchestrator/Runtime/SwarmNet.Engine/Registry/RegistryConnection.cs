@@ -177,7 +177,9 @@ internal sealed class RegistryConnection : IDisposable
             ImageError.Unauthorized,
             $"{_what} access denied for {_name.Repository}, repository does not exist or may require 'docker login': {errors ?? $"{what}: {(int)status}"}"),
         HttpStatusCode.NotFound when what.Contains("/manifests/", StringComparison.Ordinal) => new ImageException(ImageError.NotFound, $"manifest for {_name} not found: {errors ?? $"{what}: 404"}"),
-        _ => new ImageException(status == HttpStatusCode.NotFound ? ImageError.NotFound : ImageError.Refused, $"{what}: the registry answered {(int)status}{(errors is null ? "" : $": {errors}")}")
+        _ => new ImageException(
+            status == HttpStatusCode.NotFound ? ImageError.NotFound : ImageError.Refused,
+            $"{what}: the registry answered {(int)status}{(errors is null ? "" : $": {errors}")}")
         {
             IsTransient = status is HttpStatusCode.RequestTimeout or (>= HttpStatusCode.InternalServerError and not HttpStatusCode.NotImplemented),
         },

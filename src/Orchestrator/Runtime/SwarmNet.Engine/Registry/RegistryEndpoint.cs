@@ -18,7 +18,8 @@ internal sealed record RegistryEndpoint(Uri Root, RegistryCredentials? Credentia
         {
             return
             [
-                .. options.Mirrors.Select(mirror => new RegistryEndpoint(mirror, null, !options.IsInsecure(mirror.Authority)) { IsMirror = true }),
+                .. options.Mirrors.Select(
+                    mirror => new RegistryEndpoint(mirror, null, !options.IsInsecure(mirror.Authority)) { IsMirror = true }),
                 new(options.Hub, credentials, IsVerified: true),
             ];
         }

@@ -60,7 +60,8 @@ internal sealed partial class RegistryRepository
         };
     }
 
-    private async Task<HttpStatusCode> UploadOnceAsync(string digest, Stream content, Action<long> sent, CancellationToken cancellationToken)
+    private async Task<HttpStatusCode> UploadOnceAsync(string digest, Stream content, Action<long> sent,
+        CancellationToken cancellationToken)
     {
         using var begin = new HttpRequestMessage(HttpMethod.Post, connection.Address("blobs/uploads/"));
         using var begun = await connection.SendAsync(begin, cancellationToken);

@@ -149,7 +149,8 @@ internal sealed partial class RegistryRepository(ImageReference name, RegistryCo
         },
         cancellationToken);
 
-    private Task<(byte[] Body, string MediaType)> ReadAsync(Func<HttpRequestMessage> create, CancellationToken cancellationToken) => RetryAsync(
+    private Task<(byte[] Body, string MediaType)> ReadAsync(
+        Func<HttpRequestMessage> create, CancellationToken cancellationToken) => RetryAsync(
         async () =>
         {
             using var request = create();
@@ -200,7 +201,8 @@ internal sealed record RegistryDocument(string MediaType, string Digest, byte[] 
         try
         {
             var manifest = JsonSerializer.Deserialize(Bytes, ImageJson.Default.OciManifest);
-            if (manifest is { Config: { } config, Layers: { } layers } && layers.Append(config).All(blob => ImageStore.IsDigest(blob?.Digest)))
+            if (manifest is { Config: { } config, Layers: { } layers }
+                && layers.Append(config).All(blob => ImageStore.IsDigest(blob?.Digest)))
             {
                 return manifest;
             }

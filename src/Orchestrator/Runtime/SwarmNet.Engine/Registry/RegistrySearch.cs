@@ -29,7 +29,8 @@ public sealed class RegistrySearch(Func<RegistryOptions> options)
         try
         {
             var (repository, all) = await RegistryRepository.AskAsync(
-                new ImageReference($"{domain}/search", null, null), credentials, options(), r => r.CatalogAsync(cancellationToken), RegistryAccess.None);
+                new ImageReference($"{domain}/search", null, null), credentials, options(), r => r.CatalogAsync(cancellationToken),
+                RegistryAccess.None);
             repository.Dispose();
             return [.. all.Where(path => path.Contains(part, StringComparison.OrdinalIgnoreCase)).Take(limit).Select(path => new FoundRepository { Name = $"{domain}/{path}" })];
         }
