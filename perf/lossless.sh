@@ -50,7 +50,7 @@ measure() { # measure SOCKET SHUTDOWN: a line for each of the four
 
 ours=$(measure "$1" "$2")
 stock=$(measure "$3" "$4")
-echo "| failed requests through | SwarmNet | Docker | goal | result |"
+echo "| failed requests through | SwarmNet | Docker | target | met |"
 echo "| --- | ---: | ---: | --- | --- |"
 paste -d'|' <(printf '%s\n' "an update of six tasks" "a scale-down to three" "a drain" "a host that is shut down") <(echo "$ours") <(echo "$stock") |
-    awk -F'|' '{ printf "| %s | %s | %s | 0 | %s |\n", $1, $2, $3, $2 + 0 ? "LOSES" : $3 + 0 ? "WINS" : "EVEN" }'
+    awk -F'|' '{ printf "| %s | %s | %s | 0 | %s |\n", $1, $2, $3, $2 + 0 ? "no" : "yes" }'

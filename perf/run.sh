@@ -11,6 +11,7 @@ list() {
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
+    echo "  paths           processor time of the shipped daemon's overlay and mesh, against the hosts' own network and Docker's overlay"
     echo "  growth          [WORD...] how costs grow from 10 to 100,000; words choose (services, tasks, peers, entries); rewrites its tables in perf/README.md and their pictures"
     echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
     echo "  page            the page of swarm ui in Chromium, on 100 simulated nodes with 5,000 tasks: time until it is shown, processor time while it is watched"
@@ -93,18 +94,52 @@ growth() {
         dotnet perf/SwarmNet.Perf.Growth/bin/Release/net10.0/SwarmNet.Perf.Growth.dll "$root" "$@"
 }
 
-observe() {
-    packages crun busybox-static iproute2 util-linux procps jq iperf3 wrk nginx-light
-    build perf/SwarmNet.Perf.DataPlane
-    swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} lab=$lab-o image=/tmp/swarmnet-$lab-rootfs.tar
+prepare_lab() { # prepare_lab SUFFIX: the native file, and functions for a lab that ends with this shell
+    swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} lab=$lab-$1 image=/tmp/swarmnet-$lab-rootfs.tar
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
     clean() { "$swarm" lab down --name "$lab" >/dev/null 2>&1; rm -f "$image"; }
     hosts() { "$swarm" lab "$1" --name "$lab" "${@:2}" || exit 1; }
     host() { hosts status --format json | jq -r ".[$1 - 1].$2"; } # host NUMBER FIELD
     on() { "$swarm" -H "unix://$folder/node$1/run/swarm.sock" "${@:2}" || exit 1; }
-    task() { echo "/proc/$(host "$1" Pid)/root/proc/$(on "$1" inspect -f '{{.State.Pid}}' "$(on "$1" ps -q)")/ns/net"; }
+    task() { echo "/proc/$(host "$1" Pid)/root/proc/$(on "$1" inspect -f '{{.State.Pid}}' "$(on "$1" ps -qf "name=${2:-.}")")/ns/net"; } # task HOST [NAME]
     clean
     trap clean EXIT
+}
+
+paths() {
+    local n name
+    packages crun busybox-static docker.io iproute2 util-linux procps curl jq
+    build perf/SwarmNet.Perf.DataPlane
+    prepare_lab p
+    {
+        hosts up --nodes 4
+        folder=$(host 1 Socket) folder=${folder%/node1/*}
+        scripts/busybox-rootfs.sh "$image"
+        on 1 init --advertise-addr 10.77.0.11
+        on 2 join --token "$(on 1 join-token -q worker)" 10.77.0.11:2377
+        for n in 1 2; do on $n image import "$image" busybox:latest; done
+        on 1 network create -d overlay net
+        for name in client neighbour; do
+            on 1 service create -qd --no-resolve-image --network net --name $name --constraint node.hostname==node1 busybox sleep 1000
+        done
+        on 1 service create -q --no-resolve-image --network net --name server --constraint node.hostname==node2 -p 8080:8080 busybox sleep 1000
+    } >&2
+    address() { on "$1" inspect -f '{{.NetworkSettings.Networks.net.IPAddress}}' "$(on "$1" ps -qf "name=$2")"; }
+    if [ -z "$smoke" ]; then
+        export STOCK_SWARM=$PWD/tests/tools/reference-swarm.sh REFSWARM_NAME=$lab REFSWARM_DIR=/tmp/swarmnet-$lab REFSWARM_NET=10.79.0
+        export REFSWARM_IMG=$REFSWARM_DIR/busybox.tar
+    fi
+    echo "machine: $(nproc) processors, $(uname -r); fast path $(on 1 info -f '{{.Swarm.FastPath}}')"
+    echo
+    taskset -c 0 dotnet perf/SwarmNet.Perf.DataPlane/bin/Release/net10.0/SwarmNet.Perf.DataPlane.dll paths \
+        "$(address 1 neighbour)" "$(address 2 server)" /proc/{"$(host 1 Pid)","$(host 2 Pid)","$(host 3 Pid)","$(host 4 Pid)"}/ns/net \
+        "$(task 1 client)" "$(task 1 neighbour)" "$(task 2 server)"
+}
+
+observe() {
+    packages crun busybox-static iproute2 util-linux procps jq iperf3 wrk nginx-light
+    build perf/SwarmNet.Perf.DataPlane
+    prepare_lab o
     {
         hosts up --nodes 2
         folder=$(host 1 Socket) folder=${folder%/node1/*}
@@ -235,6 +270,7 @@ smoke() {
     fi
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
+    has paths crun busybox jq && try paths paths
     has observe crun busybox jq iperf3 wrk nginx && try observe observe
     exit $failed
 }
@@ -249,6 +285,7 @@ case "${1:-}" in
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
     observe) observe ;;
+    paths) paths ;;
     raft) shift; raft "$@" ;;
     dns) shift; dns "$@" ;;
     gossip) gossip ;;

@@ -7,7 +7,7 @@ namespace SwarmNet.Perf;
 /// <param name="Ours">Our figure.</param>
 /// <param name="Peer">What it is compared with; null for a row whose goal is an absolute figure.</param>
 /// <param name="Unit">Unit of both.</param>
-/// <param name="Goal">The wanted ratio ours / peer, or the wanted figure when there is no peer.</param>
+/// <param name="Goal">The wanted ratio ours / peer, or the wanted figure when there is no peer; NaN for none.</param>
 /// <param name="LowerIsBetter">Of two figures, the lower is the better one.</param>
 /// <param name="PeerName">What the peer is, where it differs from row to row.</param>
 /// <param name="PairedRatio">Median of the ratios of figures taken one right after the other; null = the ratio of the two figures.</param>
@@ -16,39 +16,18 @@ internal sealed record Row(
 {
     public double? Ratio => Peer is null ? null : PairedRatio ?? (Ours / Peer);
 
-    /// <summary>The goal has its tolerance in it: it is met or missed.</summary>
-    public bool IsStrict { get; init; }
-
-    /// <summary>Against the goal: within a tenth of it is no difference on a shared machine.</summary>
-    public string Result
-    {
-        get
-        {
-            double figure = Ratio ?? Ours;
-            if (IsStrict)
-            {
-                return (LowerIsBetter ? figure <= Goal : figure >= Goal) ? "WINS" : "LOSES";
-            }
-
-            if (figure == Goal)
-            {
-                return Peer is null ? "WINS" : "EVEN";
-            }
-
-            double gain = LowerIsBetter ? Goal / figure : figure / Goal;
-            return gain >= 1.1 ? "WINS" : gain > 1 / 1.1 ? "EVEN" : "LOSES";
-        }
-    }
+    /// <summary>Whether the target is met, without any tolerance. Who is faster is for the ratio to say.</summary>
+    public string Result => double.IsNaN(Goal) ? "" : (LowerIsBetter ? (Ratio ?? Ours) <= Goal : (Ratio ?? Ours) >= Goal) ? "yes" : "no";
 
     public override string ToString()
     {
-        string goal = (LowerIsBetter ? "≤ " : "≥ ") + Number(Goal) + (Peer is null ? " " + Unit : "×");
+        string goal = double.IsNaN(Goal) ? "" : (LowerIsBetter ? "≤ " : "≥ ") + Number(Goal) + (Peer is null ? " " + Unit : "×");
         string peer = Peer is null ? "" : $"{Number(Peer.Value)} {Unit}{(PeerName is null ? "" : $" ({PeerName})")}";
         return $"| {Title} | {Number(Ours)} {Unit} | {peer} | {(Ratio is double ratio ? Number(ratio) : "")} | {goal} | {Result} |";
     }
 
     /// <summary>The heading over rows.</summary>
-    public static string Heading(string ours, string peer) => $"| measurement | {ours} | {peer} | ratio | goal | result |\n| --- | ---: | ---: | ---: | --- | --- |";
+    public static string Heading(string ours, string peer) => $"| measurement | {ours} | {peer} | ratio | target | met |\n| --- | ---: | ---: | ---: | --- | --- |";
 
     /// <summary>Three significant digits, however small the number is.</summary>
     private static string Number(double value) =>

@@ -10,6 +10,12 @@ if (args is ["observe", var socket, var server, var client, var vip, var outside
     return 0;
 }
 
+if (args is ["paths", var neighbour, var remote, .. var namespaces])
+{
+    DaemonPaths.Run(namespaces, neighbour, remote);
+    return 0;
+}
+
 // Arguments: words that choose measurements; none = all.
 IMeasurement[] chosen = [.. Measurements.All.Where(m => args.Length == 0 || args.Any(m.Words.Split(' ').Contains))];
 if (chosen.Length == 0)
@@ -33,7 +39,7 @@ foreach (IMeasurement measurement in chosen)
     catch (Exception e)
     {
         failures++;
-        Console.WriteLine($"| {measurement.Words} | failed: {e.Message.ReplaceLineEndings(" ").Replace('|', '/')} | | | | LOSES |");
+        Console.WriteLine($"| {measurement.Words} | failed: {e.Message.ReplaceLineEndings(" ").Replace('|', '/')} | | | | no |");
         Console.Error.WriteLine(e);
     }
 }

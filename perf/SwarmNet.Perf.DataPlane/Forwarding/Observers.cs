@@ -47,14 +47,14 @@ internal sealed class Observers : IDisposable
             throw new InvalidOperationException($"the map does not show what was measured: {map}");
         }
 
-        Console.WriteLine("| measurement | requests | counters | daemons | together | goal | result |\n| --- | ---: | ---: | ---: | ---: | --- | --- |");
+        Console.WriteLine("| measurement | requests | counters | daemons | together | target | met |\n| --- | ---: | ---: | ---: | ---: | --- | --- |");
         foreach ((string name, TrafficPath path, bool keepAlive, bool withBytes) in loads.Append(("mesh with `metrics-port-bytes`", ways[1].Path, true, true)))
         {
             using var load = SteadyLoad.Requests(path, keepAlive);
             (double rate, double loss, double doubt) = observers.CostOfCounters(load, withBytes);
             double cost = loss + share;
             Console.WriteLine($"| {name}, {(keepAlive ? "kept-alive" : "fresh")} connections | {rate:#,0} /s | {loss:0.00} % | {share:0.00} % | {cost:0.00} ± {doubt:0.00} % "
-                + $"| ≤ {GoalPercent} % | {(cost + doubt <= GoalPercent ? "WINS" : cost - doubt > GoalPercent ? "LOSES" : "EVEN")} |");
+                + $"| ≤ {GoalPercent} % | {(cost + doubt <= GoalPercent ? "yes" : cost - doubt > GoalPercent ? "no" : "unclear")} |");
         }
 
         // In per cent of the machine, under each load in turn.

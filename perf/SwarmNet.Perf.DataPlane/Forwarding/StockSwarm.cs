@@ -14,7 +14,8 @@ internal sealed class StockSwarm : IDisposable
 
     /// <param name="tool">Script that makes the engines.</param>
     /// <param name="folder">Where it keeps its files.</param>
-    public StockSwarm(string tool, string folder)
+    /// <param name="hasServers">Whether nginx and iperf3 run in the second container's network.</param>
+    public StockSwarm(string tool, string folder, bool hasServers = true)
     {
         _tool = tool;
         _folder = folder;
@@ -26,7 +27,12 @@ internal sealed class StockSwarm : IDisposable
             Tool("exec 1 docker service create -d --name perf --mode global --network perf --endpoint-mode dnsrr --stop-grace-period 1s busybox:latest sleep 86400");
             (NetworkNamespace client, string clientPath, _) = Container(1);
             (NetworkNamespace server, string serverPath, string address) = Container(2);
-            _owned.Add(new Servers(server, serverPath, Directory.CreateDirectory(Path.Combine(folder, "servers")).FullName));
+            if (hasServers)
+            {
+                _owned.Add(new Servers(server, serverPath, Directory.CreateDirectory(Path.Combine(folder, "servers")).FullName));
+            }
+
+            Server = server;
             TaskToTask = new TrafficPath(client, clientPath, address);
         }
         catch
@@ -35,6 +41,9 @@ internal sealed class StockSwarm : IDisposable
             throw;
         }
     }
+
+    /// <summary>The second container's namespace.</summary>
+    public NetworkNamespace Server { get; } = null!;
 
     /// <summary>Task to task on another host.</summary>
     public TrafficPath TaskToTask { get; } = null!;

@@ -57,9 +57,9 @@ internal sealed class Traffic(string what, TrafficPath ours, TrafficPath peer, s
         return [RowOf("median", 0.5), RowOf("99 of 100 within", 0.99)];
 
         Row RowOf(string title, double share) =>
-            new($"{what}: connect, {title}", ConnectLoop.Percentile(mine, share), ConnectLoop.Percentile(theirs, share), "µs", 1 / goal, LowerIsBetter: true, peerName) { IsStrict = goal < 1 };
+            new($"{what}: connect, {title}", ConnectLoop.Percentile(mine, share), ConnectLoop.Percentile(theirs, share), "µs", 1 / goal, LowerIsBetter: true, peerName);
     }
 
     private Row InTurns(string title, string unit, SteadyLoad one, SteadyLoad other) =>
-        Paired.Run($"{what}: {title}", unit, goal, lowerIsBetter: false, peerName, Turns, one.Turn, other.Turn) with { IsStrict = goal < 1 };
+        Paired.Run($"{what}: {title}", unit, goal, lowerIsBetter: false, peerName, Turns, one.Turn, other.Turn);
 }

@@ -73,7 +73,7 @@ internal sealed class SocketVips : IMeasurement
                 double time = Paired.Milliseconds(() => changed = apply(i));
                 return changed > 0 ? time : throw new InvalidOperationException("the balancer did not see the change");
             })]);
-            return new Row(title, median, null, "ms", 0.1, LowerIsBetter: true) { IsStrict = true };
+            return new Row(title, median, null, "ms", 0.1, LowerIsBetter: true);
         }
     }
 
