@@ -1,6 +1,5 @@
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -73,7 +72,7 @@ internal sealed class SimCluster : IAsyncDisposable
         IReconciler[] reconcilers =
         [
             new ClusterAllocator(), new TaskScheduler(TaskStates.IsHeld), new ServiceReconciler(() => NewId("t")), new TaskReaper(), new ConstraintEnforcer(), new NodeMonitor(),
-            new FileReconciler(), new RootRotator(), .. View.Features.SelectMany(feature => feature.Reconcilers()),
+            new RootRotator(), .. View.Features.SelectMany(feature => feature.Reconcilers()),
         ];
         foreach (var reconciler in reconcilers)
         {

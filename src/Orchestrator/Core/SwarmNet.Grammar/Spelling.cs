@@ -23,7 +23,7 @@ public static class Spelling
     }
 
     /// <summary>Optimal string alignment: insertions, deletions, substitutions, and swaps of neighbours.</summary>
-    private static int Distance(string a, string b)
+    public static int Distance(string a, string b)
     {
         var edits = new int[a.Length + 1, b.Length + 1];
         for (var i = 0; i <= a.Length; i++)

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Certificates;
-using SwarmNet.Manager.Files;
 using SwarmNet.Manager.KeyManager;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Orchestrators;
@@ -27,7 +26,7 @@ internal sealed class LeaderServices : IAsyncDisposable
         IReconciler[] reconcilers =
         [
             new ClusterAllocator(), new Scheduler.TaskScheduler(TaskStates.IsHeld), new ServiceReconciler(), new TaskReaper(),
-            new ConstraintEnforcer(), new NodeMonitor(), new KeyRotator(_random), new RootRotator(), new FileReconciler(),
+            new ConstraintEnforcer(), new NodeMonitor(), new KeyRotator(_random), new RootRotator(),
             .. options.Features.SelectMany(feature => feature.Reconcilers()),
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());

@@ -2,6 +2,7 @@ using SwarmNet.Features.DeadNodes;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Draining;
 using SwarmNet.Features.Fencing;
+using SwarmNet.Features.Files;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Invitations;
 using SwarmNet.Features.PortScopes;
@@ -29,6 +30,7 @@ internal static class FeatureList
         new SubnetsFeature(),
         new PortScopesFeature(),
         new DependenciesFeature(),
+        new FilesFeature(),
         new ImageRelayFeature(),
         new RemoteAccessFeature(),
     ];

@@ -1,8 +1,8 @@
 using System.Buffers;
-using System.Net.Sockets;
 using System.Text.Json;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Access;
 using SwarmNet.Features.RemoteAccess;
@@ -89,18 +89,6 @@ internal sealed class TaskGuard(string socketPath, Func<ClusterAccess> cluster)
         (http.Body, http.ContentLength, http.ContentType) = (new MemoryStream(body.WrittenSpan.ToArray()), body.WrittenCount, "application/json");
     }
 
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
-    {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancellationToken);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
+    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken) =>
+        await NodeClient.ConnectAsync(socketPath, cancellationToken);
 }

@@ -81,6 +81,21 @@ internal sealed class NodeClient(EngineApiOptions options, Func<ClusterAccess> c
 
     public string NameOf(string nodeId) => NodeAnswer.NameOf(cluster().View, nodeId);
 
+    public static async Task<NetworkStream> ConnectAsync(string socketPath, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancellationToken);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
     private static async Task<JsonNode?> ReadAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
     {
         await answer.Content.LoadIntoBufferAsync(MaxAnswerBytes, cancellationToken);
@@ -96,16 +111,6 @@ internal sealed class NodeClient(EngineApiOptions options, Func<ClusterAccess> c
         }
 
         // To ask itself a node needs neither a leader nor the policy's leave.
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(EngineApiServer.TunnelSocketBeside(options.SocketPath)), cancellationToken);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        return await ConnectAsync(EngineApiServer.TunnelSocketBeside(options.SocketPath), cancellationToken);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class ResourceAllocatorService(ClusterStore store) : ResourceAll
         var target = request.Config?.Target ?? "";
         if (request.ContainerId.Length > MaxText || request.Config?.Addresses.Count > MaxAddresses || request.Config?.Addresses.Any(address => address.Length > MaxText) == true)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, $"an attachment has a container and at most {MaxAddresses} addresses, each of at most {MaxText} characters"));
+            throw RpcError.Invalid($"an attachment has a container and at most {MaxAddresses} addresses, each of at most {MaxText} characters");
         }
 
         var id = Identifiers.New();
@@ -33,14 +33,14 @@ internal sealed class ResourceAllocatorService(ClusterStore store) : ResourceAll
                 if (view.Nodes.Get(nodeId) is null)
                 {
                     // Its certificate is from before a restore.
-                    throw new RpcException(new Status(StatusCode.NotFound, $"node {nodeId} not found"));
+                    throw RpcError.NotFound($"node {nodeId} not found");
                 }
 
                 var network = view.Networks.Get(target) ?? view.Networks.FindByName(target)
-                    ?? throw new RpcException(new Status(StatusCode.NotFound, $"network {target} not found"));
+                    ?? throw RpcError.NotFound($"network {target} not found");
                 if (!network.Spec.Attachable)
                 {
-                    throw new RpcException(new Status(StatusCode.PermissionDenied, $"network {target} not manually attachable"));
+                    throw RpcError.Denied($"network {target} not manually attachable");
                 }
 
                 var task = new SwarmTask
@@ -68,7 +68,7 @@ internal sealed class ResourceAllocatorService(ClusterStore store) : ResourceAll
         var id = request.AttachmentId;
         if (id.Length == 0)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, "invalid argument"));
+            throw RpcError.Invalid("invalid argument");
         }
 
         await store.UpdateAsync(
@@ -76,12 +76,12 @@ internal sealed class ResourceAllocatorService(ClusterStore store) : ResourceAll
             {
                 if (transaction.View.Tasks.Get(id) is not { Spec.RuntimeCase: TaskSpec.RuntimeOneofCase.Attachment } task)
                 {
-                    throw new RpcException(new Status(StatusCode.NotFound, $"attachment {id} not found"));
+                    throw RpcError.NotFound($"attachment {id} not found");
                 }
 
                 if (task.NodeId != nodeId)
                 {
-                    throw new RpcException(new Status(StatusCode.PermissionDenied, $"attachment {id} doesn't belong to this node"));
+                    throw RpcError.Denied($"attachment {id} doesn't belong to this node");
                 }
 
                 transaction.Remove(task);

@@ -39,7 +39,7 @@ internal sealed partial class CallErrors(ILogger logger) : Interceptor
         }
         catch (StoreException failure)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, failure.Message));
+            throw RpcError.Unavailable(failure.Message);
         }
         catch (OperationCanceledException) when (!call.CancellationToken.IsCancellationRequested)
         {

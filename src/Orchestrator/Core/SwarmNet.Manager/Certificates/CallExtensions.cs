@@ -18,7 +18,7 @@ internal static class CallExtensions
 
     /// <summary>The id of the node that calls. Throws PermissionDenied without a certificate.</summary>
     public static string CallerNode(this ServerCallContext call) => call.Caller()?.NodeId
-        ?? throw new RpcException(new Status(StatusCode.PermissionDenied, "Permission denied: the call needs a node's certificate"));
+        ?? throw RpcError.Denied("Permission denied: the call needs a node's certificate");
 
     /// <summary>
     /// Writes a message of a stream that may end from our side. <see cref="IAsyncStreamWriter{T}.WriteAsync(T, CancellationToken)"/> alone resets the

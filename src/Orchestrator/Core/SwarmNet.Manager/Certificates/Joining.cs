@@ -32,7 +32,7 @@ internal static class Joining
         // Clients repeat a request that failed for any other reason than an invalid argument.
         if (FeatureGate.RefusalOfJoin(transaction.View, node.JoinFeatureLevel, node.Role) is { } tooOld)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, tooOld));
+            throw RpcError.Invalid(tooOld);
         }
 
         foreach (var feature in transaction.View.Features)

@@ -17,7 +17,7 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
     {
         if (RootCa.CheckRequest(request.Csr.Span) is { } refusal)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, refusal));
+            throw RpcError.Invalid(refusal);
         }
 
         var cluster = Cluster();
@@ -147,7 +147,7 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
     {
         if (view.Cluster?.RootCa is not { } root || !root.CaCert.Equals(signed.RootCa.CaCert) || !Equals(root.RootRotation, signed.RootCa.RootRotation))
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, "The swarm's root has just changed: ask again."));
+            throw RpcError.Unavailable("The swarm's root has just changed: ask again.");
         }
     }
 

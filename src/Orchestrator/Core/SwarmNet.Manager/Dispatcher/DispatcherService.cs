@@ -79,7 +79,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
             if (message is null && sent is null)
             {
                 _sessions.Remove(nodeId);
-                throw new RpcException(new Status(StatusCode.Unavailable, "This manager knows no manager's address yet."));
+                throw RpcError.Unavailable("This manager knows no manager's address yet.");
             }
 
             if (message is not null && (sent is null || SessionMessages.Differ(sent, message)))
@@ -97,18 +97,18 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     {
         if (_store.View.Nodes.Get(nodeId) is null)
         {
-            throw new RpcException(new Status(StatusCode.NotFound, "node not found"));
+            throw RpcError.NotFound("node not found");
         }
 
         if (request.Description?.CalculateSize() is > MaxDescriptionBytes and var size)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, $"the node's description has {size} bytes, at most {MaxDescriptionBytes} are stored: give it fewer or shorter labels"));
+            throw RpcError.Invalid($"the node's description has {size} bytes, at most {MaxDescriptionBytes} are stored: give it fewer or shorter labels");
         }
 
         await _liveness.RefuseIfTooOldAsync(nodeId, request.Description, call.CancellationToken);
         var session = _sessions.Find(nodeId, request.SessionId)
             ?? _sessions.Register(nodeId, Identifiers.New(), _liveness.Now, NodeLiveness.Grace(_liveness.Period))
-            ?? throw new RpcException(new Status(StatusCode.Unavailable, $"node {nodeId} exceeded rate limit count of registrations"));
+            ?? throw RpcError.Unavailable($"node {nodeId} exceeded rate limit count of registrations");
         try
         {
             await _liveness.MarkReadyAsync(nodeId, request.Description, call.CallerAddress().Address.ToString(), call.CancellationToken);
@@ -177,7 +177,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         var view = _store.View;
         if (request.Updates.Any(update => view.Tasks.Get(update.TaskId) is { } task && task.NodeId != nodeId))
         {
-            throw new RpcException(new Status(StatusCode.PermissionDenied, "cannot update a task not assigned this node"));
+            throw RpcError.Denied("cannot update a task not assigned this node");
         }
 
         // A task that the store forgot already is no mistake of the node's.

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.NewNodes;
@@ -151,7 +150,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
                 }
             },
             cancellationToken);
-        throw new RpcException(new Status(StatusCode.InvalidArgument, refusal));
+        throw RpcError.Invalid(refusal);
     }
 
     public Task MarkReadyAsync(string nodeId, NodeDescription? description, string address, CancellationToken cancellationToken) => store.UpdateAsync(

@@ -1,5 +1,3 @@
-using Grpc.Core;
-
 namespace SwarmNet.Manager.Dispatcher;
 
 /// <summary>
@@ -77,10 +75,10 @@ internal sealed class SessionTable
         {
             if (!_sessions.TryGetValue(nodeId, out var session) || session.IsExpected)
             {
-                throw new RpcException(new Status(StatusCode.NotFound, "node not registered"));
+                throw RpcError.NotFound("node not registered");
             }
 
-            return session.SessionId == sessionId ? session : throw new RpcException(new Status(StatusCode.InvalidArgument, "session invalid"));
+            return session.SessionId == sessionId ? session : throw RpcError.Invalid("session invalid");
         }
     }
 

@@ -9,5 +9,5 @@ internal sealed class HealthService : Protocol.Health.HealthBase
     /// <inheritdoc/>
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext call) => request.Service is "" or "Raft"
         ? Task.FromResult(new HealthCheckResponse { Status = HealthCheckResponse.Types.ServingStatus.Serving })
-        : throw new RpcException(new Status(StatusCode.NotFound, $"unknown service {request.Service}"));
+        : throw RpcError.NotFound($"unknown service {request.Service}");
 }

@@ -161,7 +161,7 @@ public sealed class LogBrokerService : LogBroker.LogBrokerBase
                 subscription ??= Find(message.SubscriptionId);
                 if (message.SubscriptionId != subscription.Id)
                 {
-                    throw new RpcException(new Status(StatusCode.InvalidArgument, "different subscription IDs in the same session"));
+                    throw RpcError.Invalid("different subscription IDs in the same session");
                 }
 
                 complete |= message.Close;
@@ -169,7 +169,7 @@ public sealed class LogBrokerService : LogBroker.LogBrokerBase
                 {
                     if (line.Context?.NodeId != nodeId)
                     {
-                        throw new RpcException(new Status(StatusCode.PermissionDenied, "the log message names another node than the one that sends it"));
+                        throw RpcError.Denied("the log message names another node than the one that sends it");
                     }
 
                     if (!await subscription.WriteAsync(line, ending.Token))
@@ -192,11 +192,11 @@ public sealed class LogBrokerService : LogBroker.LogBrokerBase
     {
         if (id.Length == 0)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, "missing subscription ID"));
+            throw RpcError.Invalid("missing subscription ID");
         }
 
         return _subscriptions.TryGetValue(id, out var subscription)
             ? subscription
-            : throw new RpcException(new Status(StatusCode.NotFound, $"no subscription {id}: its reader has left"));
+            : throw RpcError.NotFound($"no subscription {id}: its reader has left");
     }
 }

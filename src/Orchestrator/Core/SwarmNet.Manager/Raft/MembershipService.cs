@@ -23,9 +23,8 @@ internal sealed class MembershipService(ClusterStore store, Func<NodeCertificate
     {
         if (request.RaftId == 0)
         {
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition,
-                "Stock engines can join this swarm as workers only: its managers replicate in a format of their own. Join with the worker token."));
+            throw RpcError.Precondition(
+                "Stock engines can join this swarm as workers only: its managers replicate in a format of their own. Join with the worker token.");
         }
 
         var nodeId = call.CallerNode();
@@ -58,17 +57,16 @@ internal sealed class MembershipService(ClusterStore store, Func<NodeCertificate
     /// <summary>Refuses a node that should be no manager, and a second manager in a node's name.</summary>
     private static void Check(StoreView view, string nodeId, ulong raftId)
     {
-        var node = view.Nodes.Get(nodeId) ?? throw new RpcException(new Status(StatusCode.NotFound, $"node {nodeId} not found"));
+        var node = view.Nodes.Get(nodeId) ?? throw RpcError.NotFound($"node {nodeId} not found");
         if (node.Spec.DesiredRole != NodeRole.Manager)
         {
-            throw new RpcException(new Status(StatusCode.FailedPrecondition, $"node {nodeId} is not to be a manager: promote it first"));
+            throw RpcError.Precondition($"node {nodeId} is not to be a manager: promote it first");
         }
 
         if (node.ManagerStatus is { RaftId: not 0, Reachability: Reachability.Reachable } status && status.RaftId != raftId)
         {
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition,
-                $"node {nodeId} has a manager at {status.Addr} already: two hosts must not share one identity; on one of them run \"swarm leave --force\" and join again"));
+            throw RpcError.Precondition(
+                $"node {nodeId} has a manager at {status.Addr} already: two hosts must not share one identity; on one of them run \"swarm leave --force\" and join again");
         }
     }
 
@@ -77,7 +75,7 @@ internal sealed class MembershipService(ClusterStore store, Func<NodeCertificate
     {
         if (!IPEndPoint.TryParse(text, out var address) || address.Port == 0)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, $"invalid address \"{text}\": address and port are needed, such as 192.0.2.10:2377"));
+            throw RpcError.Invalid($"invalid address \"{text}\": address and port are needed, such as 192.0.2.10:2377");
         }
 
         return caller is not null && (address.Address.Equals(IPAddress.Any) || address.Address.Equals(IPAddress.IPv6Any))
@@ -102,9 +100,8 @@ internal sealed class MembershipService(ClusterStore store, Func<NodeCertificate
         catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException
             && !cancellationToken.IsCancellationRequested)
         {
-            throw new RpcException(new Status(
-                StatusCode.FailedPrecondition,
-                $"could not connect to prospective new cluster member using its advertised address: {address}: {failure.Message}"));
+            throw RpcError.Precondition(
+                $"could not connect to prospective new cluster member using its advertised address: {address}: {failure.Message}");
         }
     }
 }

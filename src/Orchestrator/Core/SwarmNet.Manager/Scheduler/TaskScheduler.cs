@@ -296,7 +296,6 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         foreach (var task in group.Tasks.Values.Where(task => task.Status.Err != reason))
         {
             batch.ChangeTask(task.Id, IsSchedulable, (waiting, _) => waiting.Status.Err = reason);
-
         }
     }
 }

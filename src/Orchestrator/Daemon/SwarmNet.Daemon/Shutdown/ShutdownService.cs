@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Features.Draining;
 using Tmds.Linux;
 
 namespace SwarmNet.Daemon.Shutdown;

@@ -75,7 +75,7 @@ internal sealed class ImageTransfer(TimeProvider time)
         }
         catch (ChannelClosedException e)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, e.InnerException!.Message));
+            throw RpcError.Unavailable(e.InnerException!.Message);
         }
     }
 }

@@ -68,7 +68,7 @@ internal sealed class PeerImages(ImageExchange images) : ISessionFeature
         throw new ImageException(ImageError.Unreachable, string.Join("; ", failures));
     }
 
-    private ImageBrokerLink Broker => _broker ?? throw new RpcException(new Status(StatusCode.Unavailable, "this node has no session with a manager"));
+    private ImageBrokerLink Broker => _broker ?? throw RpcError.Unavailable("this node has no session with a manager");
 
     // A session that ends disposes its connections.
     private static bool IsOfCall(Exception failure) => failure is RpcException or ObjectDisposedException;

@@ -84,7 +84,7 @@ public sealed class NodeTunnels : IDisposable
         {
             if (_isDisposed)
             {
-                throw new RpcException(new Status(StatusCode.Unavailable, "this manager is stopping"));
+                throw RpcError.Unavailable("this manager is stopping");
             }
 
             if (_tunnels.Count >= Max || _tunnels.Keys.Count(other => other.NodeId == key.NodeId) >= MaxPerNode)

@@ -32,17 +32,17 @@ internal sealed class TunnelBrokerService(ClusterStore store, CancellationToken 
         // A demoted node still has its certificate.
         if (view.Nodes.Get(context.CallerNode()) is not { Role: NodeRole.Manager, ManagerStatus.Addr: { Length: > 0 } address })
         {
-            throw new RpcException(new Status(StatusCode.PermissionDenied, "only managers reach other nodes"));
+            throw RpcError.Denied("only managers reach other nodes");
         }
 
         if (ReachPolicy.Refusal(view.Cluster?.Spec, request.Needs) is { } refusal)
         {
-            throw new RpcException(new Status(StatusCode.PermissionDenied, refusal));
+            throw RpcError.Denied(refusal);
         }
 
         if (Obstacle(view.Nodes.Get(request.NodeId)) is { } obstacle)
         {
-            throw new RpcException(new Status(StatusCode.FailedPrecondition, obstacle));
+            throw RpcError.Precondition(obstacle);
         }
 
         lock (_lock)

@@ -1,12 +1,14 @@
 using Google.Protobuf;
+using SwarmNet.Features.Files;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
+using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Simulation;
 using SwarmNet.Protocol;
 using static SwarmNet.Manager.Tests.Control.ControlFixture;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 
-namespace SwarmNet.Manager.Tests.Files;
+namespace SwarmNet.Features.Tests.Files;
 
 [TestFixture("secret")]
 [TestFixture("config")]

@@ -1,8 +1,6 @@
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
+using SwarmNet.Manager.Files;
 
-namespace SwarmNet.Manager.Files;
+namespace SwarmNet.Features.Files;
 
 /// <summary>Finishes moves to new versions of secrets and configs that a request left undone, and removes superseded versions that nothing uses.</summary>
 internal sealed class FileReconciler : IReconciler

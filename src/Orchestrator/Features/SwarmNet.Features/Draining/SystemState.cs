@@ -1,6 +1,6 @@
 using Tmds.DBus.Protocol;
 
-namespace SwarmNet.Daemon.Shutdown;
+namespace SwarmNet.Features.Draining;
 
 /// <summary>What <c>systemctl is-system-running</c> prints: the property <c>SystemState</c> of org.freedesktop.systemd1(5).</summary>
 internal static class SystemState
