@@ -84,7 +84,8 @@ public sealed class HostingTests
     [Test]
     public async Task The_DNS_server_prefers_the_nearest_zone_and_forwards_the_rest(CancellationToken cancellationToken)
     {
-        await using var upstream = DnsServer.Start(new IPEndPoint(IPAddress.Loopback, 0), new DnsZone("c") { "x A 192.0.2.7" });
+        await using var upstream = DnsServer.Start(
+            new IPEndPoint(IPAddress.Loopback, 0), new DnsZone("c") { "x A 192.0.2.7" }, stopping: cancellationToken);
         await File.WriteAllTextAsync($"{_folder}/zone", "www CNAME x.c.", cancellationToken);
         using IHost host = Build($"Dns:Listen=127.0.0.1:0 Dns:Forwarders={upstream.EndPoint} "
             + $"Dns:Zones:0:Origin=a Dns:Zones:0:File={_folder}/zone Dns:Zones:1:Origin=b.a Dns:Zones:1:File={_folder}/zone");

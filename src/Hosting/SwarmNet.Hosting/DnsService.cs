@@ -92,6 +92,9 @@ internal sealed class DnsService : BackgroundService, IHealthCheck
     private async Task CloseAsync()
     {
         await Server.DisposeAsync().ConfigureAwait(false);
-        await (_forwarder?.DisposeAsync() ?? default).ConfigureAwait(false);
+        if (_forwarder is not null)
+        {
+            await _forwarder.DisposeAsync().ConfigureAwait(false);
+        }
     }
 }

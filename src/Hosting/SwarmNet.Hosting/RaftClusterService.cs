@@ -59,7 +59,10 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         await base.StopAsync(cancellationToken).ConfigureAwait(false);
-        await (Cluster?.DisposeAsync() ?? default).ConfigureAwait(false);
+        if (Cluster is { } cluster)
+        {
+            await cluster.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     /// <summary>Stops a member whose host never did, as after another service failed to start.</summary>

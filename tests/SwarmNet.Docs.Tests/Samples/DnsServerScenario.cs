@@ -9,7 +9,8 @@ internal static class DnsServerScenario
     public static async Task RunAsync(string program, CancellationToken cancellationToken)
     {
         string address = RunningSample.LoopbackAddress(), file = Path.Combine(Path.GetDirectoryName(program)!, "example.zone");
-        await using var upstream = DnsServer.Start(new IPEndPoint(IPAddress.Loopback, 0), new DnsZone("test") { "cdn A 192.0.2.7" });
+        await using var upstream = DnsServer.Start(
+            new IPEndPoint(IPAddress.Loopback, 0), new DnsZone("test") { "cdn A 192.0.2.7" }, stopping: cancellationToken);
         await File.WriteAllTextAsync(file, "www A 192.0.2.1\nshop CNAME cdn.test.", cancellationToken);
         using RunningSample server = new(program, $"{address}:5353", "example", file, $"{upstream.EndPoint}");
         await server.UntilAsync("Listening", cancellationToken);
