@@ -10,7 +10,7 @@ public sealed class UpgradeFindingsTests
     {
         var swarm = new SimulatedSwarm(3) { Edit = (n, _, answer) => answer["EmptyFiles"] = n == 1 ? null : new JsonArray("config site") };
         var nodes = swarm.Store.Nodes;
-        (nodes[0].Description.FeatureLevel, nodes[0].Description.DaemonVersion) = (3, "0.2.0.7");
+        (nodes[0].Description.FeatureLevel, nodes[0].Description.DaemonVersion) = (FeatureLevel.Current, "0.2.0.7");
         (nodes[1].Description.Engine, nodes[2].Description.Engine) = (new() { EngineVersion = "0.1.0" }, new() { EngineVersion = "0.1.0" });
         nodes[1].ManagerStatus = new() { Addr = "192.0.2.2:2377" };
         nodes[2].Description.ScopesPorts = true;
