@@ -15,6 +15,7 @@ internal static class ErrorText
     {
         ApiException api => (api.Status, api.Message),
         ControlException control => (StatusOf(control.Code), $"rpc error: code = {control.Code} desc = {control.Message}"),
+        ContainerException when error.Message.StartsWith("invalid pool request", StringComparison.Ordinal) => (403, error.Message),
         ContainerException container => (container.Error switch { ContainerError.NotFound => 404, ContainerError.Conflict => 409, ContainerError.NotStarted => 500, ContainerError.Unavailable => 503, _ => 400 }, error.Message),
         ImageException { Error: ImageError.NotFound or ImageError.Unauthorized } => (404, error.Message),
         ImageException { Error: ImageError.Conflict } => (409, error.Message),

@@ -56,7 +56,7 @@ internal static class ContainerConfigWriter
             json.WriteNumber("StopTimeout", grace.Seconds);
         }
 
-        json.StringListIfAny("Shell", host.Shell);
+        json.StringListIfAny("Shell", host.Shell.Count > 0 ? host.Shell : image?.Shell ?? []);
         json.WriteEndObject();
     }
 

@@ -21,7 +21,8 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
     [
         new("GET", "/containers/json", ListAsync),
         new("POST", "/containers/prune", PruneAsync),
-        new("GET", "/containers/{id}/json", InspectAsync),
+        new("GET", "/containers/{id}/json", request => InspectAsync(request, request["id"])),
+        new("GET", "/containers/{id}/{alias}/json", request => InspectAsync(request, $"{request["id"]}/{request["alias"]}")),
         new("GET", "/containers/{id}/logs", LogsAsync),
         new("POST", "/containers/{id}/stop", StopAsync),
         new("POST", "/containers/{id}/kill", KillAsync),
@@ -100,9 +101,9 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
                 hasSize ? FindImage(container.ImageId)?.SizeBytes ?? 0 : 0, details));
     }
 
-    private Task InspectAsync(ApiRequest request)
+    private Task InspectAsync(ApiRequest request, string name)
     {
-        var container = Find(engine, request["id"]);
+        var container = Find(engine, name);
         var defaults = FindImage(container.ImageId)?.Config.Config;
         return request.WriteJsonAsync(200, json => ContainerJson.Write(json, container, defaults, _execs.IdsOf(container)));
     }

@@ -21,9 +21,10 @@ internal sealed class NetworkConnections(
             { Spec.Attachable: false } => throw new ApiException(403, $"Could not attach to network {key}: rpc error: code = PermissionDenied desc = network {key} not manually attachable"),
             var found => found?.Spec.Annotations.Name ?? key,
         };
-        if (container.IsRunning && container.Endpoints.Any(endpoint => endpoint.IsOf(network)))
+        if (container.IsRunning && container.Endpoints.FirstOrDefault(endpoint => endpoint.IsOf(network)) is { } present)
         {
-            throw new ApiException(403, $"endpoint with name {container.Name} already exists in network {network}");
+            var swarm = present.Lease is null ? "" : $": {container.Name} is already attached to network {network}";
+            throw new ApiException(403, $"endpoint with name {container.Name} already exists in network {network}{swarm}");
         }
 
         await containers!.ConnectAsync(container.Id, network, ContainerConfigJson.ReadEndpoint(body.Object("EndpointConfig", "EndpointSettings")), request.Aborted);

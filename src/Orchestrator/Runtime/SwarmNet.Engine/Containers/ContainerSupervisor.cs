@@ -150,7 +150,7 @@ internal sealed partial class ContainerSupervisor(
     private void WatchHealth(Container container)
     {
         var (config, image) = (container.File.Config, images.Find(container.File.ImageId)?.Config.Config);
-        var shell = config.Host.Shell.Count > 0 ? config.Host.Shell : null;
+        var shell = config.Host.Shell.Count > 0 ? config.Host.Shell : image?.Shell is [_, ..] own ? own : null;
         if (container.IsRunning && HealthSettings.Of(config.Spec.Healthcheck, image?.Healthcheck, shell) is { } settings)
         {
             container.Health = new HealthMonitor(
@@ -205,10 +205,17 @@ internal sealed partial class ContainerSupervisor(
         var path = Path.Combine(container.Folder, "resources.json");
         await File.WriteAllTextAsync(path, resources.ToJsonString(), cancellationToken);
         await TryRunAsync(container, ["update", "--resources", path], cancellationToken);
-        if (container.File.Config.Host.PidsLimit == 0)
+
+        // crun 1.8 cannot lift these limits.
+        var (host, cgroup) = (container.File.Config.Host, container.File.Cgroup);
+        if (host.PidsLimit == 0)
         {
-            // crun 1.8 cannot lift this limit.
-            Cgroups.Write(container.File.Cgroup, "pids", "pids.max", "max");
+            Cgroups.Write(cgroup, "pids", "pids.max", "max");
+        }
+
+        if (resources["cpu"]?["quota"] is null && host.CpuQuota < 0)
+        {
+            Cgroups.Write(cgroup, "cpu", Cgroups.IsVersion2 ? "cpu.max" : "cpu.cfs_quota_us", Cgroups.IsVersion2 ? "max" : "-1");
         }
     }
 

@@ -131,7 +131,10 @@ public sealed record HostOptions
             }
         }
 
-        return new EndpointRequest();
+        // It may be named by a short id, of ten digits or more.
+        var id = keys.Length > 1 ? keys[1] : "";
+        return Networks.FirstOrDefault(network => network.Key.Length >= 10 && id.StartsWith(network.Key, StringComparison.Ordinal)).Value
+            ?? new EndpointRequest();
     }
 }
 

@@ -243,10 +243,13 @@ internal sealed record OciBundle
             cpu["quota"] = Math.Max(1000, limits.NanoCpus * PeriodMicroseconds / 1_000_000_000);
             cpu["period"] = PeriodMicroseconds;
         }
-        else if (Host.CpuQuota != 0 || Host.CpuPeriod != 0)
+        else if (Host.CpuQuota > 0 || Host.CpuPeriod > 0)
         {
-            cpu["quota"] = Host.CpuQuota > 0 ? Host.CpuQuota : -1;
             cpu["period"] = Host.CpuPeriod > 0 ? Host.CpuPeriod : PeriodMicroseconds;
+            if (Host.CpuQuota > 0)
+            {
+                cpu["quota"] = Host.CpuQuota;
+            }
         }
 
         if (Host.CpuShares > 0)
