@@ -56,10 +56,13 @@ internal sealed class LeaderCalls(RaftClusterOptions options, RaftNode node, Add
         using CancellationTokenSource following = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<Task<byte[]>> sending = calls.To(leader).SendAsync(kind, body, following.Token, following.Token);
         Task call = sending.Unwrap();
+
+        // A leader that hands over still answers, and a removal or a transfer may itself be what ends its term.
+        int graceTicks = kind == CallKind.Propose ? 1 : options.ElectionTicks;
         while (!call.IsCompleted)
         {
             await call.WaitAsync(options.TickInterval, options.TimeProvider, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!call.IsCompleted && (node.Status.Term, node.Status.LeaderId) != (status.Term, status.LeaderId))
+            if (!call.IsCompleted && (node.Status.Term, node.Status.LeaderId) != (status.Term, status.LeaderId) && graceTicks-- <= 0)
             {
                 await following.CancelAsync().ConfigureAwait(false);
             }
