@@ -113,7 +113,7 @@ public sealed class NetworkOptionsTests
         await DockerAsync("network connect right both");
         await DockerAsync("network connect --ip 10.62.0.99 right neighbour");
         var links = await DockerAsync("exec both ip -o link");
-        Assert.That((await TryAsync("network connect left both")).Error, Does.Contain("already exists in network left"));
+        Assert.That((await TryAsync("network connect left both")).Error, Does.Contain("is already attached to network left"));
         Assert.That((await TryAsync("network connect nowhere both")).Error, Does.Contain("network nowhere not found"));
         Assert.That((await TryAsync("network connect clash both")).Error, Does.Contain("cannot be on both clash (10.63.0.0/24) and near (10.63.0.0/16)"));
         (await _lab.SwarmAsync("node1", "network", "rm", "clash")).Ok();

@@ -93,6 +93,33 @@ public sealed class LanNetworkTests
         }
     }
 
+    [Test]
+    public async Task A_gateway_priority_that_prefers_a_lan_is_refused()
+    {
+        using var host = NetworkNamespace.Create(_folder["host"]);
+        try
+        {
+            using var links = Rtnetlink.Open(host);
+            links.Execute(new RtnetlinkBatch().AddLink(new BridgeSpec { Name = "eth0", Up = true }));
+            var networks = new Dictionary<string, EndpointRequest> { ["pub"] = new() { GatewayPriority = 1 } };
+            var container = Container('a', "bridge");
+            container = container with { Config = container.Config with { Host = container.Config.Host with { Networks = networks } } };
+
+            Assert.That(
+                () => host.RunApartAsync(() =>
+                {
+                    _networks.CreateAsync(Lan("pub", "macvlan", "parent=eth0"), default).GetAwaiter().GetResult();
+                    return Join(container);
+                }),
+                Throws.TypeOf<ContainerException>().With.Message.Contains("cannot prefer the macvlan or ipvlan network pub"));
+        }
+        finally
+        {
+            await _networks.LeaveAsync(new string('a', 64), default);
+            NetworkNamespace.Delete(_folder["host"]);
+        }
+    }
+
     private static LocalNetwork Lan(string name, string driver, string option) => new()
     {
         Id = "",

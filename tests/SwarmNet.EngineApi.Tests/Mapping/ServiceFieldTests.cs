@@ -45,7 +45,8 @@ internal sealed class ServiceFieldTests
         ["task.container.mounts: type source target readonly"] = "ContainerOptionTests.What_is_mounted_below_a_read_only_bind_mount_is_as_the_service_says",
         ["task.container.mounts.bind_options: readonly_nonrecursive readonly_force_recursive"] =
             "ContainerOptionTests.What_is_mounted_below_a_read_only_bind_mount_is_as_the_service_says",
-        ["task.container.mounts.bind_options: propagation nonrecursive create_mountpoint"] = "ContainerOptionTests.A_bind_mount_is_made_as_the_service_says",
+        ["task.container.mounts.bind_options: propagation"] = "cases.",
+        ["task.container.mounts.bind_options: nonrecursive create_mountpoint"] = "ContainerOptionTests.A_bind_mount_is_made_as_the_service_says",
         ["task.container.mounts.volume_options: nocopy labels"] = "ContainerOptionTests.A_volume_has_its_labels_and_nothing_of_the_image_when_told_so",
         ["task.container.mounts.volume_options: subpath"] = "ContainerOptionTests.A_part_of_a_volume_is_mounted_and_nothing_outside_of_it",
         ["task.container.mounts.volume_options.driver_config: name options"] = "ContainerOptionTests.A_folder_of_the_node_can_be_a_volume",
@@ -162,6 +163,7 @@ internal sealed class ServiceFieldTests
     {
         var files = Directory.EnumerateFiles(TestsFolder(), "*.cs", SearchOption.AllDirectories)
             .Where(file => !file.Contains("/obj/", StringComparison.Ordinal) && !file.EndsWith(nameof(ServiceFieldTests) + ".cs", StringComparison.Ordinal))
+            .Append(Path.Combine(TestsFolder(), "SwarmNet.Cluster.Tests/Differential/cases.json"))
             .ToLookup(file => Path.GetFileNameWithoutExtension(file), File.ReadAllText);
         var shared = string.Concat(files["Specs"]);
         Assert.Multiple(() =>

@@ -16,6 +16,7 @@ internal sealed class ApiVersionTests
     [TestCase("/networks/net1", "\"EnableIPv4\":true", 48, true)]
     [TestCase("/networks/net1", "\"Status\":{\"IPAM\":{\"Subnets\":{\"10.0.1.0/24\"", 52, true)]
     [TestCase("/containers/web.1.x/json", "\"Gateway\"", 52, false)]
+    [TestCase("/containers/json", "\"Health\":{\"Status\":\"none\",\"FailingStreak\":0}", 52, true)]
     public async Task A_member_comes_or_goes_with_its_version(string path, string member, int minor, bool isAdded)
     {
         var containers = new FakeContainers(ContainerTests.Running);
@@ -62,6 +63,26 @@ internal sealed class ApiVersionTests
 
         Assert.That(response.Content.Headers.ContentType!.MediaType, Is.EqualTo(type));
         Assert.That((await response.Content.ReadAsStringAsync())[..start.Length], Is.EqualTo(start));
+    }
+
+    [TestCase("/v1.44", "\"Aliases\":[\"aaaaaaaaaaaa\"")]
+    [TestCase("/v1.45", "\"Aliases\":null")]
+    public async Task The_short_id_is_an_alias_for_older_clients(string prefix, string aliases)
+    {
+        var containers = new FakeContainers(ContainerTests.Running with { Endpoints = [new("back", "n1", ["10.0.1.5/24"])] });
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Containers = containers });
+
+        Assert.That((await engine.SendAsync("GET", $"{prefix}/containers/web.1.x/json")).Body, Does.Contain(aliases));
+    }
+
+    [Test]
+    public async Task A_container_has_no_mac_address_of_its_own_since_1_52()
+    {
+        await using var engine = await TestEngine.StartAsync();
+        var (status, body, _) = await engine.SendAsync("POST", "/v1.52/containers/create", """{"MacAddress":"02:00:00:00:00:01"}""");
+
+        Assert.That(status, Is.EqualTo(400));
+        Assert.That(body, Does.Contain("use endpoint-specific MAC address"));
     }
 
     [Test]

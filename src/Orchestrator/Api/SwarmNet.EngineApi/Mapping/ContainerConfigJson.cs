@@ -119,6 +119,7 @@ internal static partial class ContainerConfigJson
         return new EndpointRequest
         {
             Aliases = body.Strings("Aliases"),
+            GatewayPriority = body.Int64("GwPriority", "int"),
             IPv4Address = addresses?.String("IPv4Address") ?? "",
             IPv6Address = addresses?.String("IPv6Address") ?? "",
             MacAddress = ReadMac(body),

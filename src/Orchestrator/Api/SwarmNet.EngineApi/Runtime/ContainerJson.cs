@@ -39,6 +39,14 @@ internal static class ContainerJson
         json.Map("Labels", container.Labels);
         json.WriteString("State", StateWord(container));
         json.WriteString("Status", ContainerStatusText.Of(container, now));
+        if (details?.HasHealth == true)
+        {
+            json.WriteStartObject("Health");
+            json.WriteString("Status", container.Health.Length > 0 ? container.Health : "none");
+            json.WriteNumber("FailingStreak", container.HealthFailures);
+            json.WriteEndObject();
+        }
+
         json.WriteStartObject("HostConfig");
         json.WriteString("NetworkMode", container.Config.Host.NetworkMode);
         json.MapIfAny("Annotations", details?.HasAnnotations == true ? [.. container.Config.Host.Annotations] : []);
@@ -66,7 +74,9 @@ internal static class ContainerJson
         });
     }
 
-    public static void Write(Utf8JsonWriter json, ContainerRecord container, ImageConfig? image = null, IReadOnlyList<string>? execIds = null)
+    public static void Write(
+        Utf8JsonWriter json, ContainerRecord container, ImageConfig? image = null, IReadOnlyList<string>? execIds = null,
+        bool oldAliases = false)
     {
         json.WriteStartObject();
         json.WriteString("Id", container.Id);
@@ -106,7 +116,7 @@ internal static class ContainerJson
         json.WriteString("IPAddress", address);
         json.WriteNumber("IPPrefixLen", length);
         json.WriteString("MacAddress", first?.MacAddress ?? "");
-        WriteNetworks(json, container);
+        WriteNetworks(json, container, oldAliases);
         json.WriteEndObject();
         json.WriteEndObject();
     }
@@ -169,8 +179,8 @@ internal static class ContainerJson
         json.WriteEndObject();
     }
 
-    /// <summary>Writes the networks that it is on.</summary>
-    public static void WriteNetworks(Utf8JsonWriter json, ContainerRecord container)
+    /// <summary>Writes the networks that it is on. Before API 1.45, its short ID and host name are among the aliases.</summary>
+    public static void WriteNetworks(Utf8JsonWriter json, ContainerRecord container, bool oldAliases = false)
     {
         json.WriteStartObject("Networks");
         foreach (var endpoint in EndpointsOf(container))
@@ -193,9 +203,11 @@ internal static class ContainerJson
 
             json.StringListOrNull("Links", request.Links.Count > 0 ? request.Links.Select(link => $"{link.Container}:{link.Alias}") : null);
             var aliases = request.Aliases.Count > 0 ? request.Aliases : endpoint.Aliases;
-            json.StringListOrNull("Aliases", aliases.Count > 0 ? aliases : null);
+            var isNamed = endpoint.Network is not ("bridge" or "host" or "none");
+            var shown = oldAliases && isNamed ? [.. aliases.Union([container.Id[..12], container.Hostname])] : aliases;
+            json.StringListOrNull("Aliases", shown.Count > 0 ? shown : null);
             string[] names = [container.Name, .. aliases, container.Id[..12], container.Hostname];
-            json.StringListOrNull("DNSNames", endpoint.Network is "bridge" or "host" or "none" ? null : names.Distinct());
+            json.StringListOrNull("DNSNames", isNamed ? names.Distinct() : null);
             json.WriteString("NetworkID", endpoint.NetworkId);
             json.WriteString("EndpointID", container.IsRunning ? container.Id : "");
             json.WriteString("Gateway", endpoint.Gateway);
@@ -206,6 +218,7 @@ internal static class ContainerJson
             json.WriteNumber("GlobalIPv6PrefixLen", length6);
             json.WriteString("MacAddress", endpoint.MacAddress.Length > 0 ? endpoint.MacAddress : request.MacAddress);
             json.WriteNull("DriverOpts");
+            json.WriteNumber("GwPriority", request.GatewayPriority);
             json.WriteEndObject();
         }
 
@@ -271,4 +284,5 @@ internal static class ContainerJson
 /// <summary>What a list shows of a container beyond its own record.</summary>
 /// <param name="LinkNames">The names <c>/OTHER/ALIAS</c> that links give to containers, by their own names.</param>
 /// <param name="HasAnnotations">Whether the client's version of the API has annotations in lists.</param>
-internal sealed record ListDetails(ILookup<string, string> LinkNames, bool HasAnnotations);
+/// <param name="HasHealth">Whether it has their health.</param>
+internal sealed record ListDetails(ILookup<string, string> LinkNames, bool HasAnnotations, bool HasHealth);

@@ -92,7 +92,7 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
         var containers = (engine?.List() ?? []).Where(
             container => (all || container.IsRunning || container.State == ContainerState.Restarting) && isWanted(container));
         var now = time.GetUtcNow();
-        var details = new ListDetails(LinksOf(engine?.List() ?? []).ToLookup(l => l.Target, l => l.Name), request.Version >= new ApiVersion(1, 46));
+        var details = new ListDetails(LinksOf(engine?.List() ?? []).ToLookup(l => l.Target, l => l.Name), request.Has(46), request.Has(52));
         var hasSize = request.QueryFlag("size");
         return request.WriteListAsync(
             containers.Take(limit),
@@ -105,7 +105,8 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
     {
         var container = Find(engine, name);
         var defaults = FindImage(container.ImageId)?.Config.Config;
-        return request.WriteJsonAsync(200, json => ContainerJson.Write(json, container, defaults, _execs.IdsOf(container)));
+        return request.WriteJsonAsync(
+            200, json => ContainerJson.Write(json, container, defaults, _execs.IdsOf(container), oldAliases: !request.Has(45)));
     }
 
     private async Task LogsAsync(ApiRequest request)

@@ -24,6 +24,11 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
     private async Task CreateAsync(ApiRequest request)
     {
         var body = await request.ReadObjectAsync("ContainerConfigWrapper");
+        if (request.Names(52) && body.String("MacAddress").Length > 0)
+        {
+            throw new ApiException(400, "container-wide MAC address no longer supported; use endpoint-specific MAC address instead");
+        }
+
         var config = ContainerConfigJson.Read(request.Query("name").TrimStart('/'), body, image);
         OthersVolumes.Add(config.Spec, config.Host.VolumesFrom, name => Referenced(name, ""));
         foreach (var link in config.Host is { NetworkMode: "default" or "bridge" } ? config.Host.RequestOf("bridge").Links : [])
@@ -43,6 +48,12 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
             Host = config.Host with { NetworkMode = ById(config.Host.NetworkMode), PidMode = ById(config.Host.PidMode), IpcMode = ById(ipc) },
         };
 
+        if (!request.Has(48))
+        {
+            var networks = config.Host.Networks.ToDictionary(pair => pair.Key, pair => pair.Value with { GatewayPriority = 0 });
+            config = config with { Host = config.Host with { Networks = networks } };
+        }
+
         var made = image(config.Spec.Image).Config;
         var platform = request.Query("platform");
         if (platform.Length > 0 && Platform.Parse(platform).Mismatch(config.Spec.Image, made) is { } mismatch)
@@ -60,10 +71,16 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
         {
             json.WriteStartObject();
             json.WriteString("Id", container.Id);
-            json.StringList("Warnings", warnings);
+            json.StringList("Warnings", [.. warnings, .. request.Has(52) ? EmptyBindings(body) : []]);
             json.WriteEndObject();
         });
     }
+
+    private static string[] EmptyBindings(GoObject body) =>
+        body.Object("HostConfig", "HostConfig")?.Object("PortBindings", "PortMap") is { } bindings
+        && string.Join(", ", bindings.Names().Where(port => !bindings.HasItems(port))) is { Length: > 0 } ports
+            ? [$"These ports have an empty list of bindings, which a later version of the API will drop: {ports}. Give each a binding."]
+            : [];
 
     private ContainerRecord Referenced(string name, string context)
     {

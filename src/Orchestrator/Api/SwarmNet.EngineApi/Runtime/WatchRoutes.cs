@@ -35,7 +35,11 @@ internal sealed class WatchRoutes(IContainerEngine? engine, TimeProvider time, L
             // A container that does not run uses nothing.
             var now = Read(container) ?? (time.GetUtcNow(), new ContainerStats());
             var last = before;
-            await request.WriteMessageAsync(body, json => StatsJson.Write(json, container, now, last));
+            await request.WriteMessageAsync(body, json =>
+            {
+                StatsJson.Write(json, container, now, last);
+                json.StringIfAny("os_type", request.Has(52) ? "linux" : null);
+            });
             before = now;
             if (isStream)
             {

@@ -150,6 +150,9 @@ public sealed record EndpointRequest
     /// <summary>IPv6 address, where the network has such; empty for one that follows from the IPv4 address.</summary>
     public string IPv6Address { get => field ?? ""; init; }
 
+    /// <summary>The network with the highest one provides the default gateway.</summary>
+    public long GatewayPriority { get; init; }
+
     /// <summary>Ethernet address; empty for one that follows from the IPv4 address.</summary>
     public string MacAddress { get => field ?? ""; init; }
 

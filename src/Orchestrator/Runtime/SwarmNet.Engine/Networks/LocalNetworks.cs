@@ -147,6 +147,20 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         return found is not null;
     });
 
+    /// <summary>Bridges and overlays share one gateway, which is always preferred, so a priority can only disagree about a LAN.</summary>
+    private static void CheckGatewayPriority(ContainerRecord container, List<LocalNetwork> networks, IEnumerable<ContainerEndpoint> leased)
+    {
+        var gateways = networks.Where(n => !n.IsInternal).Select(n => (n.Name, n.Id, n.IsLan))
+            .Concat(leased.Where(end => !end.Lease!.IsInternal).Select(end => (Name: end.Network, Id: end.NetworkId, end.Lease!.IsLan)))
+            .Select(n => (n.Name, n.IsLan, container.Config.Host.RequestOf(n.Name, n.Id).GatewayPriority))
+            .OrderByDescending(n => n.GatewayPriority).ToList();
+        if (gateways is [{ IsLan: true } first, var second, ..] && first.GatewayPriority > second.GatewayPriority)
+        {
+            throw new ContainerException(
+                $"a gateway priority cannot prefer the macvlan or ipvlan network {first.Name}: make the other networks internal instead");
+        }
+    }
+
     /// <summary>Whoever gives leases knows nothing of this host's subnets, and only one of two equal routes would count.</summary>
     private static void RefuseOverlap(List<ContainerEndpoint> ends)
     {
@@ -265,6 +279,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     private void Arrange(LocalSandbox sandbox, ContainerRecord container, IReadOnlyList<ContainerEndpoint> leased)
     {
         var networks = NetworksOf(container.Config.Host, leased);
+        CheckGatewayPriority(container, networks, leased);
         sandbox.Container = container;
         foreach (var (id, segment) in _segments.Where(s => !networks.Exists(n => n.Id == s.Key)).ToList())
         {
