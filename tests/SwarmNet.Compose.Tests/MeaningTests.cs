@@ -53,7 +53,8 @@ public class MeaningTests
 
         Assert.That(stack.Services[0].TaskTemplate!.Resources!.SwapBytes, Is.EqualTo(swap));
         Assert.That(Load(stack.ToYaml()).ToStack().Services[0].TaskTemplate!.Resources!.SwapBytes, Is.EqualTo(swap));
-        Assert.That(stack.Warnings.Any(warning => warning.ToString().Contains("memswap_limit", StringComparison.Ordinal)), Is.EqualTo(swap is null));
+        Assert.That(stack.Warnings.Any(warning => warning.ToString().Contains("memswap_limit", StringComparison.Ordinal)),
+            Is.EqualTo(swap is null));
     }
 
     [Test]

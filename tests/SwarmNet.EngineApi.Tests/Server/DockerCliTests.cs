@@ -34,7 +34,8 @@ internal sealed class DockerCliTests
     }
 
     [Test]
-    public async Task Version_shows_the_negotiated_api() => Assert.That(await DockerAsync("version"), Does.Contain("1.52 (minimum version 1.24)"));
+    public async Task Version_shows_the_negotiated_api() =>
+        Assert.That(await DockerAsync("version"), Does.Contain("1.52 (minimum version 1.24)"));
 
     [Test]
     public async Task Nodes_are_listed() =>

@@ -231,7 +231,8 @@ internal sealed class ImageTests
         await ImportAsync(engine, "fromSrc=-&repo=made&tag=1");
         const string Other = """{"os":"windows","architecture":"mips"}""";
 
-        Assert.That((await engine.SendAsync(method, path + Other)).Body, Does.Contain("does not match the specified platform (windows/mips)"));
+        Assert.That(
+            (await engine.SendAsync(method, path + Other)).Body, Does.Contain("does not match the specified platform (windows/mips)"));
         Assert.That((await engine.SendAsync(method, path + """{"os":"linux"}""")).Status, Is.EqualTo(400));
         Assert.That((await engine.SendAsync(method, path + "linux")).Status, Is.EqualTo(400));
         Assert.That((await engine.SendAsync(method, older + path[older.Length..] + Other)).Status, Is.EqualTo(200));

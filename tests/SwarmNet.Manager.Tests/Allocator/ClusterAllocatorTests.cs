@@ -156,7 +156,8 @@ public sealed class ClusterAllocatorTests
 
         var options = new NetworkSegments().TryAllocate(_cluster.View, spec)!.Value.Ipam.Driver.Options;
 
-        Assert.That(options.Select(option => $"{option.Key}={option.Value}"), Is.EquivalentTo(["foo=bar", "com.docker.network.ipam.serial=true"]));
+        Assert.That(
+            options.Select(option => $"{option.Key}={option.Value}"), Is.EquivalentTo(["foo=bar", "com.docker.network.ipam.serial=true"]));
     }
 
     [Test]

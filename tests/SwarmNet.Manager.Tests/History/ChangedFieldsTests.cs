@@ -46,7 +46,8 @@ internal sealed class ChangedFieldsTests
     private static IMessage Filled(MessageDescriptor type)
     {
         var message = type.Parser.ParseFrom(ByteString.Empty);
-        var first = type.Fields.InDeclarationOrder().First(field => field.FieldType is FieldType.String or FieldType.Bool or FieldType.Int64);
+        var first = type.Fields.InDeclarationOrder()
+            .First(field => field.FieldType is FieldType.String or FieldType.Bool or FieldType.Int64);
         if (first.Accessor.GetValue(message) is IList list)
         {
             list.Add(Value(first));

@@ -1,6 +1,8 @@
 namespace SwarmNet.Cli.CommandLine;
 
-/// <summary>Declares flags by their type. <c>names</c> is <c>env</c> or <c>env,e</c>. As in pflag, the help text ends with the default.</summary>
+/// <summary>
+/// Declares flags by their type. <c>names</c> is <c>env</c> or <c>env,e</c>. As in pflag, the help text ends with the default.
+/// </summary>
 internal static class FlagDeclarations
 {
     public static void AddText(
@@ -10,10 +12,12 @@ internal static class FlagDeclarations
     public static void AddList(this FlagSet flags, string names, string usage, Action<string>? check = null, string type = "list") =>
         flags.Add(Of(names, FlagKind.List, type, usage, "", check));
 
-    public static void AddFilter(this FlagSet flags, string usage = "Filter output based on conditions provided", string names = "filter,f") =>
+    public static void AddFilter(
+        this FlagSet flags, string usage = "Filter output based on conditions provided", string names = "filter,f") =>
         flags.AddList(names, usage, Commands.Flags.FlagChecks.Filter, "filter");
 
-    public static void AddStrings(this FlagSet flags, string names, string usage) => flags.Add(Of(names, FlagKind.Strings, "strings", usage));
+    public static void AddStrings(this FlagSet flags, string names, string usage) =>
+        flags.Add(Of(names, FlagKind.Strings, "strings", usage));
 
     public static void AddDuration(this FlagSet flags, string names, string usage, string @default = "") =>
         flags.Add(Of(names, FlagKind.Duration, "duration", usage, @default));

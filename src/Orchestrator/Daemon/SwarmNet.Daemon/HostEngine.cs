@@ -51,7 +51,8 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
         await Edge.DisposeAsync();
     }
 
-    public static IReadOnlyList<SubnetPool> PoolsOf(DaemonOptions options) => options.AddressPools.Count > 0 ? options.AddressPools : SubnetPool.Defaults;
+    public static IReadOnlyList<SubnetPool> PoolsOf(DaemonOptions options) => options.AddressPools.Count > 0
+        ? options.AddressPools : SubnetPool.Defaults;
 
     protected static HostEdge NewEdge(DaemonOptions options, ILoggerFactory loggers) =>
         new(

@@ -2,7 +2,9 @@ using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
-/// <summary>Follows a service from poll to poll, with a <see cref="SlotTracker"/> for each slot, or for each node of a global one.</summary>
+/// <summary>
+/// Follows a service from poll to poll, with a <see cref="SlotTracker"/> for each slot, or for each node of a global one.
+/// </summary>
 internal sealed class ConvergenceTracker
 {
     public Json Service { get; private set; } = Json.Absent;

@@ -29,7 +29,8 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
     private bool Step()
     {
         var service = ServiceCommands.Get(context.Client, name);
-        _monitor = service.Number("Spec", "UpdateConfig", "Monitor") is not 0 and var monitor ? TimeSpan.FromTicks(monitor / 100) : _monitor;
+        _monitor = service.Number("Spec", "UpdateConfig", "Monitor") is not 0 and var monitor
+            ? TimeSpan.FromTicks(monitor / 100) : _monitor;
         if (IsUpdateOver(service.Text("UpdateStatus", "State"), service.Text("UpdateStatus", "Message")))
         {
             return true;
@@ -46,7 +47,8 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
             return true;
         }
 
-        var tasks = context.Client.Get(new Filters().Add("service", service.Text("ID")).Add("_up-to-date", "true").AppendTo("/tasks")).Items();
+        var tasks = context.Client.Get(new Filters().Add("service", service.Text("ID")).Add("_up-to-date", "true").AppendTo("/tasks"))
+            .Items();
         var wasConverged = _converged;
         _converged = _lines.Update(service, tasks, Convergence.NodesUp(context), _rollback);
         if (_converged && _lines.IsJob)

@@ -40,7 +40,8 @@ internal sealed class ContainerSpecUpdater(FlagSet flags, ListFlags lists, Conta
 
     private static string Name(string pair) => KeyValue.Cut(pair, out _);
 
-    private static bool IsHost(string meant, string line) => meant.Split([':', '='], 2).Select(part => part.Trim('[', ']')).ToArray() is var host
+    private static bool IsHost(string meant, string line) =>
+        meant.Split([':', '='], 2).Select(part => part.Trim('[', ']')).ToArray() is var host
         && line.Split(' ') is [var address, .. var names] && names.Contains(host[0]) && (host is [_] or [_, ""] || host[1] == address);
 
     private void UpdateLists()
@@ -49,9 +50,11 @@ internal sealed class ContainerSpecUpdater(FlagSet flags, ListFlags lists, Conta
         container.Sysctls = lists.Map("sysctl", container.Sysctls)?.OrNull();
         container.Env = lists.Edit(
             "env", container.Env, texts => ServiceFlagValues.Environment(flags.List("env-file"), texts),
-            (items, added, removed) => items.Concat(added).LastBy(Name).Where(item => !removed.Contains(item) && !removed.Contains(Name(item))));
+            (items, added, removed) =>
+                items.Concat(added).LastBy(Name).Where(item => !removed.Contains(item) && !removed.Contains(Name(item))));
         container.Mounts = lists.Edit("mount", container.Mounts, texts => texts.Select(MountParser.Parse), (items, added, removed) => items
-            .Concat(added).LastBy(mount => mount.Target!).Where(mount => !removed.Any(path => path.TrimEnd('/') == mount.Target!.TrimEnd('/')))
+            .Concat(added).LastBy(mount => mount.Target!)
+                .Where(mount => !removed.Any(path => path.TrimEnd('/') == mount.Target!.TrimEnd('/')))
             .OrderBy(mount => mount.Source ?? "", StringComparer.Ordinal).ThenBy(mount => mount.Target, StringComparer.Ordinal));
         container.Hosts = lists.Edit("host", container.Hosts, ServiceFlagValues.Hosts, (items, added, removed) =>
             items.Where(line => !removed.Any(meant => IsHost(meant, line))).Union(added).Order(StringComparer.Ordinal));

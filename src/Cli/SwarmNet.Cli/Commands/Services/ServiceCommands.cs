@@ -186,7 +186,8 @@ internal static class ServiceCommands
 
     private static string? Find(List<Json> services, string name)
     {
-        if ((services.Find(service => service.Text("ID") == name) ?? services.Find(service => service.Text("Spec", "Name") == name)) is { } exact)
+        if ((services.Find(service => service.Text("ID") == name)
+            ?? services.Find(service => service.Text("Spec", "Name") == name)) is { } exact)
         {
             return exact.Text("ID");
         }

@@ -87,5 +87,6 @@ internal static class ServiceFlagValues
         where T : struct => flags.Changed(name) ? get(name) : current;
 
     /// <summary>The last item of each key, in the place of the first.</summary>
-    public static IEnumerable<T> LastBy<T>(this IEnumerable<T> items, Func<T, string> key) => items.GroupBy(key).Select(same => same.Last());
+    public static IEnumerable<T> LastBy<T>(this IEnumerable<T> items, Func<T, string> key) =>
+        items.GroupBy(key).Select(same => same.Last());
 }

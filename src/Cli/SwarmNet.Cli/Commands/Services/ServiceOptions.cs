@@ -30,7 +30,9 @@ internal sealed class ServiceOptions(FlagSet flags, ServiceSpec? spec, bool isNe
         Text("hostname", "Container hostname", v => Container.Hostname = v);
         Text("isolation", "Service container isolation mode", v => Container.Isolation = v);
         Text("endpoint-mode", "Endpoint mode (vip or dnsrr)", v => (spec!.EndpointSpec ??= new()).Mode = v.ToLowerInvariant(), "vip");
-        Parsed("entrypoint", "command", "Overwrite the default ENTRYPOINT of the image", ShellWords.Split, v => Container.Command = v.ToListOrNull());
+        Parsed(
+            "entrypoint", "command", "Overwrite the default ENTRYPOINT of the image", ShellWords.Split,
+            v => Container.Command = v.ToListOrNull());
         Row(
             "init", FlagKind.Bool, "", "Use an init inside each service container to forward signals and reap processes",
             flags.IsSet, v => Container.Init = v);
@@ -45,7 +47,9 @@ internal sealed class ServiceOptions(FlagSet flags, ServiceSpec? spec, bool isNe
         Row(
             "memory-swappiness", FlagKind.Int, "int", "Tune memory swappiness (0-100), -1 to reset to default",
             flags.Int, v => Resources.MemorySwappiness = v == -1 ? null : v, "-1");
-        Row("limit-pids", FlagKind.Int, "int", "Limit maximum number of processes (default 0 = unlimited)", flags.Int, v => Limits.Pids = v);
+        Row(
+            "limit-pids", FlagKind.Int, "int", "Limit maximum number of processes (default 0 = unlimited)", flags.Int,
+            v => Limits.Pids = v);
         Parsed("reserve-cpu", "decimal", "Reserve CPUs", Quantity.NanoCpus, v => Reservations.NanoCPUs = v);
         Parsed("reserve-memory", "bytes", "Reserve Memory", Quantity.Bytes, v => Reservations.MemoryBytes = v);
 
@@ -70,13 +74,17 @@ internal sealed class ServiceOptions(FlagSet flags, ServiceSpec? spec, bool isNe
             ? ("Update", "an update", "updates", "update", "updated", ", \"rollback\"")
             : ("Rollback", "a rollback", "task rollbacks", "roll back", "rolled back", "");
         Duration($"{kind}-delay", $"Delay between {many}", v => config().Delay = v, "0s");
-        Text($"{kind}-failure-action", $"Action on {kind} failure (\"pause\", \"continue\"{more})", v => config().FailureAction = v, "pause");
+        Text(
+            $"{kind}-failure-action", $"Action on {kind} failure (\"pause\", \"continue\"{more})",
+            v => config().FailureAction = v, "pause");
         Row(
             $"{kind}-max-failure-ratio", FlagKind.Float, "float", $"Failure rate to tolerate during {one}",
             flags.Float, v => config().MaxFailureRatio = (float)v, "0");
         Duration($"{kind}-monitor", $"Duration after each task {kind} to monitor for failure", v => config().Monitor = v, "5s");
         Text($"{kind}-order", $"{title} order (\"start-first\", \"stop-first\")", v => config().Order = v, "stop-first");
-        Count($"{kind}-parallelism", $"Maximum number of tasks {done} simultaneously (0 to {verb} all at once)", v => config().Parallelism = v, "1");
+        Count(
+            $"{kind}-parallelism", $"Maximum number of tasks {done} simultaneously (0 to {verb} all at once)",
+            v => config().Parallelism = v, "1");
     }
 
     private void Text(string name, string usage, Action<string> set, string @default = "") =>

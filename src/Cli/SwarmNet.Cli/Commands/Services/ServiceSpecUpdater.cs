@@ -97,7 +97,8 @@ internal sealed class ServiceSpecUpdater(FlagSet flags, EngineClient client, Ser
         if (_lists.Changed("generic-resource"))
         {
             var reserved = (_task.Resources ??= new()).Reservations ??= new();
-            reserved.GenericResources = _lists.Edit("generic-resource", reserved.GenericResources, ServiceFlagValues.GenericResources, Merge);
+            reserved.GenericResources = _lists.Edit(
+                "generic-resource", reserved.GenericResources, ServiceFlagValues.GenericResources, Merge);
         }
 
         if (_lists.Changed("constraint", "placement-pref"))
@@ -115,7 +116,8 @@ internal sealed class ServiceSpecUpdater(FlagSet flags, EngineClient client, Ser
         }
     }
 
-    private static List<GenericResource> Merge(IList<GenericResource> items, IEnumerable<GenericResource> added, IReadOnlyList<string> removed)
+    private static List<GenericResource> Merge(
+        IList<GenericResource> items, IEnumerable<GenericResource> added, IReadOnlyList<string> removed)
     {
         var resources = items.Concat(added).LastBy(Kind).ToList();
         foreach (var kind in removed.Select(meant => KeyValue.Cut(meant, out _)))

@@ -43,7 +43,10 @@ internal sealed class ServiceJudge(string id, bool isChanged)
         return isFurther;
     }
 
-    /// <summary>How it stands. <paramref name="isAwaited"/>: another service waits for it to complete. For the rest see <see cref="SlotCheck.Judge"/>.</summary>
+    /// <summary>
+    /// How it stands. <paramref name="isAwaited"/>: another service waits for it to complete. For the rest see <see
+    /// cref="SlotCheck.Judge"/>.
+    /// </summary>
     public Verdict Judge(bool isAwaited, IReadOnlySet<string> known, DateTimeOffset movedAt, DateTimeOffset now)
     {
         if (!Service.Exists)
@@ -69,7 +72,8 @@ internal sealed class ServiceJudge(string id, bool isChanged)
         var isDone = slots.Count(slot => slot.Standing == Standing.Done) >= Wanted;
         var verdict = !isDone && slots.Where(slot => !IsBeforeItsTurn(slot)).MaxBy(slot => slot.Standing) is { Standing: not Standing.Done } open ? open
             : IsUpdating ? new(Standing.Moving, UpdateState == "updating" ? "updating" : "rolling back")
-            : !isDone ? new(now - movedAt >= SlotCheck.LongTimeout ? Standing.Failed : Standing.Stalled, "waiting for tasks of the new specification")
+            : !isDone ? new(
+                now - movedAt >= SlotCheck.LongTimeout ? Standing.Failed : Standing.Stalled, "waiting for tasks of the new specification")
             : Wanted > 0 ? new(Standing.Done, isComplete ? "complete" : "running")
             : new Verdict(Standing.Done, _tracker.IsGlobal ? "no node matches" : "no tasks wanted") { IsWarning = _tracker.IsGlobal };
         return verdict with { Text = $"{complete + (mustComplete ? 0 : _tracker.Slots.Values.Count(slot => slot.IsRunning))}/{Wanted} {verdict.Text}" };

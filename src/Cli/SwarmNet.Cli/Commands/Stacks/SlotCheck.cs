@@ -66,7 +66,8 @@ internal static class SlotCheck
         var ends = $"{(isRejected ? "rejected" : "ended")} {(slot.Ends == 1 ? "once" : $"{slot.Ends} times")}";
         return new(isHopeless ? Standing.Failed : Standing.Stalled, $"{ends}: {Reason(slot.Ended)}");
 
-        Standing After(TimeSpan timeout) => now - movedAt >= timeout && now - slot.StateSince >= timeout ? Standing.Failed : Standing.Stalled;
+        Standing After(TimeSpan timeout) => now - movedAt >= timeout && now - slot.StateSince >= timeout
+            ? Standing.Failed : Standing.Stalled;
     }
 
     /// <summary>Whether a task of this template that ends with 0 is left at that.</summary>

@@ -50,7 +50,7 @@ internal static class ServiceKeys
 
     private sealed record Kind<T>(Shape Shape, Func<Option, T> Read, Func<T, Node?> Write)
     {
-        public Row Of(string key, Func<ContainerSpec, T> get, Action<ContainerSpec, T> set) =>
-            new(key, Shape, (service, task) => set(task.ContainerSpec!, Read(service[key])), task => Write(get(task.ContainerSpec ?? new())));
+        public Row Of(string key, Func<ContainerSpec, T> get, Action<ContainerSpec, T> set) => new(
+            key, Shape, (service, task) => set(task.ContainerSpec!, Read(service[key])), task => Write(get(task.ContainerSpec ?? new())));
     }
 }

@@ -226,7 +226,10 @@ internal static partial class ComposeSchema
     };
 
     private static MapShape Resources(params (string Names, Shape Shape)[] options) =>
-        new(new ObjectShape(ShortForms.External) { { "name", Text }, { "external", Switch }, { "labels", s_pairs }, options }) { OfNames = true };
+        new(new ObjectShape(ShortForms.External) { { "name", Text }, { "external", Switch }, { "labels", s_pairs }, options })
+        {
+            OfNames = true,
+        };
 
     [GeneratedRegex(@"\A(no|always|unless-stopped|on-failure(:[0-9]{1,9})?|)\z")]
     private static partial Regex Restart();

@@ -23,7 +23,8 @@ internal sealed class ObjectShape(Func<Node, Scope, Node>? expand = null, string
         }
     }
 
-    public void Add(IEnumerable<(string Names, Shape Shape)> options) => options.ToList().ForEach(option => Add(option.Names, option.Shape));
+    public void Add(IEnumerable<(string Names, Shape Shape)> options) =>
+        options.ToList().ForEach(option => Add(option.Names, option.Shape));
 
     public bool Requires(string option) => _required.Contains(option);
 

@@ -58,7 +58,8 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
     }
 
     private static async Task FollowAsync(
-        ApiRequest request, Stream body, ApiFilters filters, System.Threading.Channels.ChannelReader<EngineEvent> future, CancellationToken end)
+        ApiRequest request, Stream body, ApiFilters filters, System.Threading.Channels.ChannelReader<EngineEvent> future,
+            CancellationToken end)
     {
         try
         {
@@ -75,7 +76,8 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
 
     /// <summary>The type that the client names with the highest quality. Wildcards choose nothing, as in Docker.</summary>
     private static string ContentType(ApiRequest request) => request.Http.Request.GetTypedHeaders().Accept
-        .Where(type => type.Quality != 0).OrderByDescending(type => type.Quality ?? 1).Select(type => type.MediaType.Value?.ToLowerInvariant())
+        .Where(type => type.Quality != 0).OrderByDescending(type => type.Quality ?? 1)
+            .Select(type => type.MediaType.Value?.ToLowerInvariant())
         .FirstOrDefault(type => request.Has(52) && type is "application/jsonl" or "application/x-ndjson" or JsonSequence)
         ?? (request.Names(52) ? "application/x-ndjson" : "application/json");
 

@@ -91,6 +91,7 @@ internal static class GoTime
         time.Nanos.TryFormat(digits, out var length, "D9", CultureInfo.InvariantCulture);
         ReadOnlySpan<char> fraction = trimmed ? digits[..length].TrimEnd('0') : digits[..length];
         return string.Create(
-            CultureInfo.InvariantCulture, $"{DateTimeOffset.FromUnixTimeSeconds(time.Seconds):s}{(fraction.IsEmpty ? "" : ".")}{fraction}Z");
+            CultureInfo.InvariantCulture,
+                $"{DateTimeOffset.FromUnixTimeSeconds(time.Seconds):s}{(fraction.IsEmpty ? "" : ".")}{fraction}Z");
     }
 }

@@ -83,7 +83,8 @@ internal sealed class JsonTable<T>(string goType = "") : IEnumerable
         Add(name, get, set, v => v is null, (json, key, v) => json.WriteBoolean(key, v!.Value), (body, key) => body.OptionalBool(key));
 
     public void Add(string name, Func<T, int> get, Action<T, int>? set = null) => Add(
-        name, get, set, v => v == 0, (json, key, v) => json.WriteNumber(key, v), (body, key) => int.CreateSaturating(body.Int64(key, "int")));
+        name, get, set, v => v == 0, (json, key, v) => json.WriteNumber(key, v),
+        (body, key) => int.CreateSaturating(body.Int64(key, "int")));
 
     public void Add(string name, Func<T, uint> get, Action<T, uint>? set = null) =>
         Add(name, get, set, v => v == 0, (json, key, v) => json.WriteNumber(key, v), (body, key) => body.UInt32(key));
@@ -212,7 +213,8 @@ internal sealed class JsonTable<T>(string goType = "") : IEnumerable
         AddReader(key, set, isZero, read);
     }
 
-    private void AddReader<TValue>(JsonEncodedText key, Action<T, TValue>? set, Func<TValue, bool> isZero, Func<GoObject, string, TValue>? read) =>
+    private void AddReader<TValue>(
+        JsonEncodedText key, Action<T, TValue>? set, Func<TValue, bool> isZero, Func<GoObject, string, TValue>? read) =>
         _readers.Add((body, target) =>
         {
             if (set is not null && read!(body, key.Value) is var value && !isZero(value))

@@ -5,7 +5,9 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Mapping;
 
-/// <summary>A network's <c>Status</c> since API 1.52: how many addresses of each subnet are in use, and how many are left to give out.</summary>
+/// <summary>
+/// A network's <c>Status</c> since API 1.52: how many addresses of each subnet are in use, and how many are left to give out.
+/// </summary>
 internal static class IpamStatus
 {
     /// <summary>Writes the member; <paramref name="used"/> are the endpoints' addresses, with or without a prefix length.</summary>

@@ -80,7 +80,8 @@ internal static class LocalNetworkJson
                 new() { Subnet = network.Subnet, Range = network.IPRange, Gateway = network.Gateway },
                 new() { Subnet = network.IPv6Subnet, Range = network.IPv6Range, Gateway = network.IPv6Gateway },
             ];
-            var used = containers.SelectMany(user => user.Endpoints).Where(end => end.NetworkId == network.Id).SelectMany(end => end.Addresses);
+            var used = containers.SelectMany(user => user.Endpoints).Where(end => end.NetworkId == network.Id)
+                .SelectMany(end => end.Addresses);
             IpamStatus.Write(json, network.IsConfigOnly ? [] : subnets, [.. used, .. network.AuxiliaryAddresses.Values]);
         }
 

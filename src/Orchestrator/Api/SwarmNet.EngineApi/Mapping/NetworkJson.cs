@@ -15,7 +15,8 @@ internal static class NetworkJson
     /// <param name="withIPv4">Add <c>EnableIPv4</c>, as since API 1.48.</param>
     /// <param name="used">The addresses for its <c>Status</c>; null for none.</param>
     public static void Write(
-        Utf8JsonWriter json, Network network, NetworkOnNode? local = null, bool verbose = false, bool withIPv4 = false, List<string>? used = null)
+        Utf8JsonWriter json, Network network, NetworkOnNode? local = null, bool verbose = false, bool withIPv4 = false,
+            List<string>? used = null)
     {
         var spec = network.Spec ?? new NetworkSpec();
         json.WriteStartObject();

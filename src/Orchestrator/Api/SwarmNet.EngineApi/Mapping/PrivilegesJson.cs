@@ -12,7 +12,8 @@ internal static class PrivilegesJson
         { "File!", c => c.File, (c, v) => WithoutSource(c).File = v },
         { "Registry!", c => c.Registry, (c, v) => WithoutSource(c).Registry = v },
         (_, c) => ConversionException.ThrowIf(
-            c.SourceCase == default, "invalid CredentialSpec: must either provide \"file\", \"registry\", or \"config\" for credential spec"),
+            c.SourceCase == default,
+                "invalid CredentialSpec: must either provide \"file\", \"registry\", or \"config\" for credential spec"),
     };
 
     private static readonly JsonTable<Privileges.Types.SELinuxContext> s_selinux = new("SELinuxContext")

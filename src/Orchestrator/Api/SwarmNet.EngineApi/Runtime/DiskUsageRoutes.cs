@@ -50,7 +50,8 @@ internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? con
             {
                 Write(json, "Volumes", "VolumeUsage", [.. (volumes?.List() ?? []).Select(volume =>
                 {
-                    var (size, count) = (SizeOf(volume.Path), users.Count(user => user.MountPoints.Any(mount => mount.Volume == volume.Name)));
+                    var (size, count) = (SizeOf(volume.Path),
+                        users.Count(user => user.MountPoints.Any(mount => mount.Volume == volume.Name)));
                     return new Usage(size, count > 0 || size < 0, json => VolumeRoutes.Write(json, volume, (size, count)));
                 })]);
             }

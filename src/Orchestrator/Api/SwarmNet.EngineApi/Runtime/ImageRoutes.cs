@@ -33,7 +33,8 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
         var shared = request.QueryFlag("shared-size") ? DiskUsageRoutes.SharedBytes(Store.List()) : null;
         return request.WriteListAsync(
             ImageFilter.Select(request, () => Store, time.GetUtcNow()),
-            (json, image) => ImageJson.WriteSummary(json, image, users?[image.Id].Count() ?? -1, shared?.Invoke(image) ?? -1, request.Version));
+            (json, image) =>
+                ImageJson.WriteSummary(json, image, users?[image.Id].Count() ?? -1, shared?.Invoke(image) ?? -1, request.Version));
     }
 
     private Task InspectAsync(ApiRequest request)

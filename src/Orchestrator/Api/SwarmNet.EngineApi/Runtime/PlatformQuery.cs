@@ -30,7 +30,8 @@ internal static class PlatformQuery
         try
         {
             var json = GoObject.Parse(Encoding.UTF8.GetBytes(text), "v1.Platform");
-            return (json.String("os"), json.String("architecture"), json.String("variant")) is ({ Length: > 0 } os, { Length: > 0 } cpu, var variant)
+            return (json.String("os"), json.String("architecture"), json.String("variant"))
+                is ({ Length: > 0 } os, { Length: > 0 } cpu, var variant)
                 ? new(os, cpu, variant.Length > 0 ? variant : null)
                 : throw new ApiException(400, "both OS and Architecture must be provided");
         }

@@ -89,7 +89,8 @@ internal static class ServiceValidator
     // Earlier releases stored any value, and such a service can still be updated.
     private static void CheckSwap(ResourceRequirements? resources, ResourceRequirements? stored)
     {
-        if (resources?.SwapBytes is { } swap && swap != stored?.SwapBytes && (swap < -1 || swap > long.MaxValue - resources.Limits?.MemoryBytes))
+        if (resources?.SwapBytes is { } swap && swap != stored?.SwapBytes
+            && (swap < -1 || swap > long.MaxValue - resources.Limits?.MemoryBytes))
         {
             throw Refuse.Invalid($"invalid swap value {swap}: Must be a size, or -1 for unlimited");
         }

@@ -81,7 +81,8 @@ internal sealed class LanNetworks(NodeNetworkOptions options, HostEdge edge)
         }
     }
 
-    public IEnumerable<LocalSegment> Of(SandboxState sandbox) => _lans.Values.Select(entry => entry.Lan).Where(lan => lan.Members.ContainsKey(sandbox.TaskId));
+    public IEnumerable<LocalSegment> Of(SandboxState sandbox) =>
+        _lans.Values.Select(entry => entry.Lan).Where(lan => lan.Members.ContainsKey(sandbox.TaskId));
 
     /// <summary>Lets go of the bridges and removes nothing.</summary>
     public void Release() => _lans.Values.ToList().ForEach(entry => entry.Lan.Dispose());

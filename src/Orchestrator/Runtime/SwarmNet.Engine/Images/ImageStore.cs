@@ -84,9 +84,11 @@ public sealed class ImageStore : IImageStore, IDisposable
         LoadAsync(archive, null, cancellationToken);
 
     /// <inheritdoc />
-    public async Task<IReadOnlyList<LoadedImage>> LoadAsync(Stream archive, Registry.Platform? platform, CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<LoadedImage>> LoadAsync(
+        Stream archive, Registry.Platform? platform, CancellationToken cancellationToken) =>
         await ReceiveAsync(
-            file => archive.CopyToAsync(file, cancellationToken), import => import.Load(platform, Report, cancellationToken), cancellationToken);
+            file => archive.CopyToAsync(file, cancellationToken),
+            import => import.Load(platform, Report, cancellationToken), cancellationToken);
 
     /// <inheritdoc />
     public SavedImages Save(IReadOnlyList<string> references)
