@@ -75,10 +75,10 @@ public sealed record EngineEvent(
         return this with { Attributes = attributes };
     }
 
-    internal void Write(Utf8JsonWriter json, bool withLegacyFields = true)
+    internal void Write(Utf8JsonWriter json)
     {
         json.WriteStartObject();
-        if (withLegacyFields && Type == "container")
+        if (Type == "container")
         {
             // Old clients look for these three.
             json.WriteString("status", Action);

@@ -93,7 +93,7 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
         line.Write(request.Http.Response.ContentType == JsonSequence ? "\u001e"u8 : []);
         using (var json = new Utf8JsonWriter(line, GoJsonWriter.Options))
         {
-            happened.Write(json, withLegacyFields: !request.Names(52));
+            happened.Write(json);
         }
 
         line.Write("\n"u8);

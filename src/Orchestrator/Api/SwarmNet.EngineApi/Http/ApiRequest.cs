@@ -99,13 +99,6 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
             write(json);
         }
 
-        if (Route is not null && Names(50) && RetiredFields.Remove(this, Route.Pattern, body.WrittenSpan) is { } rest)
-        {
-            body.Clear();
-            using var json = new Utf8JsonWriter(body, GoJsonWriter.Options);
-            rest.WriteTo(json);
-        }
-
         body.Write("\n"u8);
         http.Response.StatusCode = status;
         http.Response.ContentType = "application/json";

@@ -24,11 +24,6 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
     private async Task CreateAsync(ApiRequest request)
     {
         var body = await request.ReadObjectAsync("ContainerConfigWrapper");
-        if (request.Names(52) && body.String("MacAddress").Length > 0)
-        {
-            throw new ApiException(400, "container-wide MAC address no longer supported; use endpoint-specific MAC address instead");
-        }
-
         var config = ContainerConfigJson.Read(request.Query("name").TrimStart('/'), body, image);
         OthersVolumes.Add(config.Spec, config.Host.VolumesFrom, name => Referenced(name, ""));
         foreach (var link in config.Host is { NetworkMode: "default" or "bridge" } ? config.Host.RequestOf("bridge").Links : [])
