@@ -69,7 +69,8 @@ mount --bind $D/etcdocker /etc/docker
 mount --bind $D/run /run
 mount -t proc proc /proc
 touch /run/booted
-cd /; exec sleep 3600
+# The shell reaps orphans, as an init does: a zombie from a container would keep that container from ending.
+cd /; sleep 3600 & wait
 INIT
   ( cd /; exec setsid nsenter --net="/run/netns/$NAME" unshare --mount --uts --ipc --pid --fork --kill-child=KILL \
       bash "$D/init.sh" >"$D/init.log" 2>&1 </dev/null ) &

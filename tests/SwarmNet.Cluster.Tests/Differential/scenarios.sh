@@ -159,9 +159,9 @@ services_have_the_same_defaults() {
   quiet docker service rm web
 }
 
-a_sidecar_sees_the_vip() {
+a_task_takes_a_sidecar_and_a_restart() {
   docker swarm init --advertise-addr 127.0.0.1 >/dev/null 2>&1
-  quiet docker network create -d overlay mesh
+  quiet docker network create -d overlay --attachable mesh
   quiet docker service create -d --name site --no-resolve-image --network mesh --stop-grace-period 1s box httpd -f -p 80 -h /data/part
   await eval 'docker exec $(docker ps -q -f name=site) wget -qO- http://site/file'
   local task vip; task=$(docker ps -q -f name=site)
@@ -170,7 +170,15 @@ a_sidecar_sees_the_vip() {
   await docker exec "$task" wget -qO- http://127.0.0.1:99/file
   nsenter -n -t "$(show proxy '{{.State.Pid}}')" iptables -t nat -A OUTPUT -d "${vip%/*}" -p tcp --dport 81 -j REDIRECT --to-ports 99
   docker exec "$task" sh -c 'wget -qO- http://site/file http://site:81/file'
-  quiet docker rm -f proxy; quiet docker service rm site
+  quiet docker rm -f proxy
+  quiet docker restart "$task"
+  await docker exec "$task" wget -qO- http://site/file
+  docker service ps --format '{{.DesiredState}}' site
+  quiet docker run -d --name guest --network mesh box sleep 99
+  show guest '{{len .NetworkSettings.Networks}}'
+  quiet docker swarm leave -f
+  await shows guest '{{len .NetworkSettings.Networks}}' 0
+  quiet docker rm -f guest
 }
 
 a_full_disk_stops_nothing() {
@@ -198,4 +206,7 @@ the_remaining_fields_have_their_effects() {
   await shows shelled '{{.State.Health.Status}}' healthy
   show shelled '{{(index .State.Health.Log 0).Output}}'
   quiet docker rm -f typing shelled
+  local since; since=$(date +%s.%N)
+  for type in container volume; do quiet docker $type prune -f --filter label=none; done
+  actions "$since" '{{.Type}}' -f event=prune
 }

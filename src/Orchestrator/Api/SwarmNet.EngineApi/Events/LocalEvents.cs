@@ -1,3 +1,4 @@
+using System.Globalization;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
 
@@ -11,6 +12,9 @@ internal sealed class LocalEvents(EventLog log, TimeProvider time)
 
     public void Network(string action, LocalNetwork network) =>
         log.Add(EngineEvent.Local("network", action, network.Id, time.GetUtcNow()).With(("name", network.Name), ("type", network.Driver)));
+
+    public void Pruned(string type, long bytes) =>
+        log.Add(EngineEvent.Local(type, "prune", "", time.GetUtcNow()).With(("reclaimed", bytes.ToString(CultureInfo.InvariantCulture))));
 
     /// <summary>Reports the endpoints that one state of a running container has and another has not.</summary>
     public void Endpoints(string action, ContainerRecord with, ContainerRecord without)

@@ -203,6 +203,7 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
             bytes += size;
         }
 
+        events.Pruned("container", bytes);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();

@@ -1,13 +1,14 @@
 using System.Text.Json;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>The routes under <c>/volumes</c>: the local volumes of this node.</summary>
-internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? containers)
+internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? containers, LocalEvents events)
 {
     public IEnumerable<ApiRoute> All =>
     [
@@ -87,6 +88,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? contain
             .Where(volume => (isWhole || IsAnonymous(volume.Name)) && isPrunable(volume.Labels, null) && User(volume.Name) is null)
             .Select(volume => (volume.Name, Bytes: Math.Max(DiskUsageRoutes.SizeOf(volume.Path), 0)))
             .Where(volume => Store.TryRemove(volume.Name, () => User(volume.Name) is not null)).ToList();
+        events.Pruned("volume", removed.Sum(volume => volume.Bytes));
         return request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();

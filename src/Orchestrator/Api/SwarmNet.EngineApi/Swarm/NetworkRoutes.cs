@@ -423,6 +423,7 @@ internal sealed class NetworkRoutes(
             deleted.Add(network.Name);
         }
 
+        events.Pruned("network", 0);
         return deleted;
     }
 
