@@ -3,6 +3,7 @@ using Microsoft.Win32.SafeHandles;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Bench;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Commands.Why;
@@ -39,6 +40,7 @@ internal static class SwarmCli
             NetworkCommands.Group,
             WhyCommand.Command,
             DoctorCommand.Command,
+            BenchCommands.Group,
             SecretCommands.SecretGroup,
             SecretCommands.ConfigGroup,
             AccessCommands.Group,

@@ -181,6 +181,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. new WhyRoutes(options.Node, cluster, options.Time).All,
             .. ApiRoute.OfSwarm(networks.All, reads: RouteScope.NodeAndSwarm),
             .. new DoctorRoutes(options.Node, options.Engine, cluster, doctor).All,
+            .. new BenchRoutes(options.Node, cluster, askNode, options.Time).All,
             .. new NetworkDoctorRoutes(options.Node, options.Engine.Hostname).All,
             .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services).All),

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
+using SwarmNet.Features.Bench;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Manager;
 using SwarmNet.Manager.NewNodes;
@@ -41,6 +42,9 @@ public interface ISwarmNode
 
     /// <summary>This node's part in the doctor's surveys; null outside a swarm.</summary>
     NodeProbes? Probes => null;
+
+    /// <summary>This node's part in benchmarks; null outside a swarm.</summary>
+    BenchNode? Bench => null;
 
     /// <summary>Whether this node's overlay networks use the fast path; null outside a swarm.</summary>
     FastPathStatus? FastPath => null;

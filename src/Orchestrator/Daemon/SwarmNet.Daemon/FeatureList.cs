@@ -1,3 +1,4 @@
+using SwarmNet.Features.Bench;
 using SwarmNet.Features.DeadNodes;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Draining;
@@ -33,5 +34,6 @@ internal static class FeatureList
         new FilesFeature(),
         new ImageRelayFeature(),
         new RemoteAccessFeature(),
+        new BenchFeature(),
     ];
 }

@@ -8,6 +8,7 @@ using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
+using SwarmNet.Features.Bench;
 using SwarmNet.Features.Conditions;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Draining;
@@ -54,6 +55,8 @@ internal sealed class Membership : IAsyncDisposable
     public NodeNetwork Network => _network;
 
     public NodeProbes Probes { get; }
+
+    public required BenchNode Bench { get; init; }
 
     public NodeGossip Gossip => _gossip;
 
@@ -103,7 +106,8 @@ internal sealed class Membership : IAsyncDisposable
             var gossip =
                 Own(new NodeGossip(network, GossipAddress(listen.Address, advertise), advertise, loggers) { FallbackSeeds = otherHosts });
             var images = engine.Images is { } exchange ? new PeerImages(exchange) : null;
-            var executor = Own(NewExecutor(current, engine, network, loggers, images));
+            var bench = new BenchNode(network, TimeProvider.System);
+            var executor = Own(NewExecutor(current, engine, network, bench, loggers, images));
             executor.MissingAddress = file.MissingAddress() ?? "";
             var database = Own(OpenTasks(current.AtStart, loggers));
             var worker = Own(new Worker(executor, database, logger: loggers.CreateLogger<Worker>())
@@ -149,6 +153,7 @@ internal sealed class Membership : IAsyncDisposable
             });
             return new Membership(engine, file, security, network, gossip, executor, database, worker, session)
             {
+                Bench = bench,
                 Watches = [Own(disk.Start(TimeProvider.System)), Own(TaskFence.Start(worker, session.Contact, TimeProvider.System))],
             };
         }
@@ -172,7 +177,8 @@ internal sealed class Membership : IAsyncDisposable
     {
         // Nothing is sent from here any more.
         await using var network = NewNetwork(current.AtStart, engine, IPAddress.Loopback, loggers);
-        await using var executor = NewExecutor(current, engine, network, loggers);
+        using var bench = new BenchNode(network, TimeProvider.System);
+        await using var executor = NewExecutor(current, engine, network, bench, loggers);
         executor.IsGoing = true;
         await using var database = OpenTasks(current.AtStart, loggers);
         await using var worker = new Worker(executor, database, logger: loggers.CreateLogger<Worker>());
@@ -201,7 +207,9 @@ internal sealed class Membership : IAsyncDisposable
         engine.Edge,
         loggers.CreateLogger<NodeNetwork>());
 
-    private static ContainerExecutor NewExecutor(CurrentOptions current, HostEngine engine, NodeNetwork network, ILoggerFactory loggers, PeerImages? images = null) => new(
+    private static ContainerExecutor NewExecutor(
+        CurrentOptions current, HostEngine engine, NodeNetwork network, BenchNode bench, ILoggerFactory loggers,
+        PeerImages? images = null) => new(
         new ContainerExecutorOptions
         {
             RunFolder = current.AtStart.ExecRoot,
@@ -213,6 +221,7 @@ internal sealed class Membership : IAsyncDisposable
             DaemonVersion = EngineApi.ProductVersion.Current.Version,
             Plugins = engine.Plugins,
             ImageFallback = images is null ? null : images.TakeAsync,
+            OtherController = bench.ControllerFor,
             BeforeSignal = TaskDrain.BeforeSignalAsync,
             Logger = loggers.CreateLogger<ContainerExecutor>(),
         },
@@ -263,6 +272,7 @@ internal sealed class Membership : IAsyncDisposable
         await _database.DisposeAsync();
         await _executor.DisposeAsync();
         Probes.Dispose();
+        Bench.Dispose();
         await _gossip.DisposeAsync();
         await _network.DisposeAsync();
     }

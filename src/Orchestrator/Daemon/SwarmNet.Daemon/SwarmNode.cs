@@ -7,6 +7,7 @@ using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Bench;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Manager;
 using SwarmNet.Manager.NewNodes;
@@ -59,6 +60,8 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
     public SwarmManager? Manager => _place.Manager.Current;
 
     public NodeProbes? Probes => _place.Member?.Probes;
+
+    public BenchNode? Bench => _place.Member?.Bench;
 
     public Agent.Network.FastPathStatus? FastPath => _place.Member?.Network.FastPath;
 

@@ -40,12 +40,13 @@ internal static class RouteTable
             "GET /containers/{id}/changes", "GET /containers/{id}/top", "POST /containers/{id}/stop", "POST /containers/{id}/kill"),
         .. For(Operate | IntoTask | Quiet, "POST /containers/{id}/resize", "POST /containers/{id}/wait", "POST /exec/{id}/resize"),
         .. For(Operate | Quiet, "GET /exec/{id}/json", "GET /swarmnet/doctor"),
-        .. For(Operate, "POST /swarmnet/doctor", "POST /swarmnet/cluster/prune"),
+        .. For(Operate, "POST /swarmnet/doctor", "POST /swarmnet/bench", "POST /swarmnet/cluster/prune"),
         .. For(Operate | AtAnyNode | Quiet, "GET /swarmnet/network/doctor"),
         .. For(Operate | AtAnyNode, "POST /swarmnet/network/doctor"),
 
         .. For(Admin | Quiet, "GET /plugins", "GET /images/search", "GET /swarmnet/access", "GET /swarmnet/audit", "GET /swarmnet/node/{part*}"),
         .. For(Admin | Quiet, "POST /swarmnet/node/facts", "POST /swarmnet/node/probes/{part*}", "DELETE /swarmnet/node/probes/{token}"),
+        .. For(Admin | Quiet, "POST /swarmnet/node/bench/{part}", "DELETE /swarmnet/node/bench/server"),
 
         .. For(Everybody | Quiet, "GET /swarmnet/services/{id}/runs", "GET /swarmnet/rebalance", "GET /swarmnet/services/{id}/rebalance"),
         .. For(Deploy | Operate, "POST /swarmnet/services/{id}/rebalance"),

@@ -68,7 +68,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
 
     /// <inheritdoc />
     public ITaskController CreateController(SwarmTask task, IDependencies dependencies) =>
-        task.Spec?.RuntimeCase switch
+        Options.OtherController?.Invoke(task) ?? task.Spec?.RuntimeCase switch
         {
             TaskSpec.RuntimeOneofCase.Container => new ContainerController(this, task, dependencies),
             TaskSpec.RuntimeOneofCase.Attachment when Attachments is not null => new AttachmentController(Attachments, task),

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using SwarmNet.Agent.Tasks;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Executor;
@@ -26,6 +27,9 @@ public sealed record ContainerExecutorOptions
     /// Takes the place of <see cref="DrainDelay"/>. It returns what went wrong, or an empty text, and throws only when cancelled.
     /// </summary>
     public Func<StoppingTask, CancellationToken, Task<string>>? BeforeSignal { get; init; }
+
+    /// <summary>Gives the controller of a task that is not run as a container, and null for any other task.</summary>
+    public Func<SwarmTask, ITaskController?>? OtherController { get; init; }
 
     /// <summary>What this node reports as engine version.</summary>
     public string EngineVersion { get; init; } = "";

@@ -1,0 +1,91 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+using SwarmNet.Features.Bench.Load;
+using SwarmNet.Features.Bench.Reports;
+using SwarmNet.Features.RemoteAccess;
+
+namespace SwarmNet.Features.Bench;
+
+/// <summary>Has the two nodes of a pair take samples. A path that fails is a 409; any other error concerns a node.</summary>
+internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage stage, AskNode ask)
+{
+    private const string Route = "/swarmnet/node/bench";
+    private const string Resolver = "127.0.0.11";
+
+    private readonly string _key = RandomNumberGenerator.GetHexString(32);
+
+    public async Task<BenchHost> DescribeAsync(Node node, CancellationToken cancellationToken)
+    {
+        var name = NodeAnswer.Sentence(node.Description.Hostname);
+        try
+        {
+            var answer = NodeAnswer.Cleaned(await ask(node.Id, "GET", Route, null, cancellationToken));
+            return Read(answer, BenchJson.Default.BenchHost) with { Name = name };
+        }
+        catch (ApiException error) when (error.Status == 404)
+        {
+            throw new ApiException(501, $"node {name} runs a release without swarm bench: upgrade it");
+        }
+    }
+
+    public async Task<LoadSample> MeasureAsync(BenchPath path, string test, double seconds, CancellationToken cancellationToken)
+    {
+        if ((stage.ProblemOf(path.From) ?? stage.ProblemOf(path.To)) is { } problem)
+        {
+            throw new ApiException(409, problem);
+        }
+
+        var load = path == BenchPath.Dns
+            ? new LoadOrder(test, Resolver, 53, "", seconds, Name: stage.ServiceOf(path.From)?.Spec.Annotations.Name ?? "")
+            : await ServeAsync(path, test, seconds, cancellationToken);
+        var order = JsonSerializer.SerializeToNode(new MeasureOrder(TaskId(path.From), load), BenchJson.Default.MeasureOrder);
+        var sample = Read(await ask(pair.Client.Id, "POST", Route + "/sample", order, cancellationToken), BenchJson.Default.LoadSample);
+        double[] times = [sample.Seconds, sample.ClientCpuSeconds, sample.ServerCpuSeconds ?? 0, .. sample.Latency ?? []];
+        return sample is { Units: > 0, Lost: >= 0, Seconds: > 1e-6 } && sample.Test == test && times.Length <= 6
+            && times.All(value => value is >= 0 and < 1e9)
+                ? sample
+                : throw new ApiException(502, "a node answered with an impossible sample");
+    }
+
+    /// <summary>Closes the servers. A node that is out of reach closes its own.</summary>
+    public Task StopAsync(CancellationToken cancellationToken) => Task.WhenAll(
+        new[] { pair.Client.Id, pair.Server.Id }.Distinct().Select(id => ask(id, "DELETE", Route + "/server", null, cancellationToken)));
+
+    private static T Read<T>(JsonNode? answer, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return answer.Deserialize(type) ?? throw new JsonException("it is empty");
+        }
+        catch (JsonException error)
+        {
+            throw new ApiException(502, $"a node gave no usable answer: {NodeAnswer.Sentence(error.Message)}");
+        }
+    }
+
+    private static string WithoutLength(string? prefix) =>
+        prefix?.Split('/')[0] ?? throw new ApiException(409, "the server task has no address");
+
+    private string TaskId(string role) =>
+        role.Length == 0 ? "" : stage.TaskOf(role)?.Id ?? throw new ApiException(409, $"the {role} task is gone");
+
+    private async Task<LoadOrder> ServeAsync(BenchPath path, string test, double seconds, CancellationToken cancellationToken)
+    {
+        var streams = test == LoadTest.Streams ? plan.Settings.Streams : 1;
+        var port = path == BenchPath.Host ? plan.Port : path == BenchPath.Loopback ? 0 : BenchStage.TaskPort;
+        var order = new ServeOrder(TaskId(path.To), path == BenchPath.Loopback, port, _key, streams, seconds);
+        var body = JsonSerializer.SerializeToNode(order, BenchJson.Default.ServeOrder);
+        var node = path.IsLocal ? pair.Client : pair.Server;
+        var server = Read(await ask(node.Id, "POST", Route + "/server", body, cancellationToken), BenchJson.Default.ServeAnswer);
+        var load = new LoadOrder(test, server.Address, server.Port, _key, seconds, streams, server.UdpPort);
+        var endpoint = stage.ServiceOf(path.To)?.Endpoint;
+        return path.To.Length == 0 ? load
+            : path == BenchPath.Mesh ? load with { Port = Published(PortProtocol.Tcp), UdpPort = Published(PortProtocol.Udp) }
+            : path == BenchPath.Vip ? load with { Address = WithoutLength(endpoint?.VirtualIps.FirstOrDefault()?.Addr) }
+            : load with { Address = WithoutLength(stage.TaskOf(path.To)?.Networks.FirstOrDefault()?.Addresses.FirstOrDefault()) };
+
+        int Published(PortProtocol protocol) => (int)(endpoint?.Ports.FirstOrDefault(one => one.Protocol == protocol)?.PublishedPort ?? 0);
+    }
+}
