@@ -161,7 +161,8 @@ public class ContainerOptionTests
         using var bundle = JsonDocument.Parse(File.ReadAllText(Path.Combine(node.State, "containers", id, "config.json")));
         var mount = bundle.RootElement.GetProperty("mounts").EnumerateArray().Single(m => m.GetProperty("destination").GetString() == "/b");
 
-        Assert.That(mount.GetProperty("options").EnumerateArray().Select(o => o.GetString()).Take(2), Is.EqualTo(new[] { "bind", "private" }));
+        Assert.That(mount.GetProperty("options").EnumerateArray().Select(o => o.GetString()).Take(2),
+            Is.EqualTo(new[] { "bind", "private" }));
         Assert.That(Directory.Exists(folder["made/here"]), Is.True);
     }
 

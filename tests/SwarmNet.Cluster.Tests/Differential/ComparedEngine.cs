@@ -60,7 +60,8 @@ internal sealed partial class ComparedEngine(StockEngine host, string version) :
         AddBundle(seen, JsonNode.Parse(await RunAsync($"bundle {id}"))!);
         await AskAsync(HttpMethod.Delete, $"/containers/{id}?force=1&v=1");
         seen["events"] = await RunAsync($"events_of {id} {since}");
-        return seen.ToDictionary(one => one.Key, one => Ids().Replace(one.Value, "ID").Replace(host.Name, "HOST", StringComparison.Ordinal));
+        return seen.ToDictionary(
+            one => one.Key, one => Ids().Replace(one.Value, "ID").Replace(host.Name, "HOST", StringComparison.Ordinal));
     }
 
     public async ValueTask DisposeAsync()
@@ -74,7 +75,8 @@ internal sealed partial class ComparedEngine(StockEngine host, string version) :
     {
         foreach (var path in new[]
         {
-            "process.args", "process.cwd", "process.user", "process.rlimits", "process.oomScoreAdj", "process.noNewPrivileges", "process.terminal",
+            "process.args", "process.cwd", "process.user", "process.rlimits", "process.oomScoreAdj", "process.noNewPrivileges",
+                "process.terminal",
             "root.readonly", "annotations", "linux.sysctl", "linux.maskedPaths", "linux.readonlyPaths", "linux.rootfsPropagation",
             "linux.resources.memory", "linux.resources.cpu", "linux.resources.pids", "linux.seccomp.defaultAction",
         })
@@ -83,7 +85,8 @@ internal sealed partial class ComparedEngine(StockEngine host, string version) :
         }
 
         // The runtimes take these for absent.
-        foreach (var (key, _) in seen.Where(one => one.Key.StartsWith("oci.", StringComparison.Ordinal) && one.Value is "0" or "false" or "null" or "[]"))
+        foreach (var (key, _) in seen.Where(one => one.Key.StartsWith("oci.", StringComparison.Ordinal)
+            && one.Value is "0" or "false" or "null" or "[]"))
         {
             seen.Remove(key);
         }
@@ -97,7 +100,8 @@ internal sealed partial class ComparedEngine(StockEngine host, string version) :
     {
         if (node is JsonObject fields)
         {
-            fields.ToList().ForEach(field => Flatten(seen, $"{key}.{field.Key}", field.Value is JsonObject { Count: 0 } ? "{}" : field.Value));
+            fields.ToList()
+                .ForEach(field => Flatten(seen, $"{key}.{field.Key}", field.Value is JsonObject { Count: 0 } ? "{}" : field.Value));
         }
         else if (node is JsonArray { Count: > 0 } list && list[0] is JsonObject)
         {

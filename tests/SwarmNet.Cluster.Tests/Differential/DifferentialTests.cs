@@ -17,7 +17,8 @@ internal sealed class DifferentialTests
     private static readonly JsonNode s_cases = JsonNode.Parse(File.ReadAllText(ComparedEngine.PathOf("cases.json")))!;
 
     private static readonly string[][] s_differences =
-        [.. File.ReadLines(ComparedEngine.PathOf("differences.txt")).Where(line => line is not ("" or ['#', ..])).Select(line => line.Split(" :: "))];
+        [.. File.ReadLines(ComparedEngine.PathOf("differences.txt")).Where(line => line is not ("" or ['#', ..]))
+            .Select(line => line.Split(" :: "))];
 
     private ComparedEngine _docker = null!;
     private ComparedEngine _ours = null!;
@@ -66,7 +67,8 @@ internal sealed class DifferentialTests
             .Select(effect => $"{effect.Key} has not the effect {effect.Value}");
         var different = docker.Keys.Union(ours.Keys).Order(StringComparer.Ordinal)
             .Where(key => docker.GetValueOrDefault(key) != ours.GetValueOrDefault(key) && !IsListed($"{name} {key}"))
-            .Select(key => $"{key}: Docker {docker.GetValueOrDefault(key, "(absent)")}; SwarmNet {ours.GetValueOrDefault(key, "(absent)")}");
+            .Select(key =>
+                $"{key}: Docker {docker.GetValueOrDefault(key, "(absent)")}; SwarmNet {ours.GetValueOrDefault(key, "(absent)")}");
         var problems = string.Join('\n', missing.Concat(different));
         Assert.That(problems.Length, Is.Zero, problems);
     }
@@ -105,7 +107,8 @@ internal sealed class DifferentialTests
         foreach (var (field, value) in s_cases["unsupported"]!.AsObject())
         {
             var name = field.Split('.')[1];
-            var (status, answer) = await CreateAsync(_ours, new JsonObject { ["HostConfig"] = new JsonObject { [name] = value!.DeepClone() } });
+            var (status, answer) =
+                await CreateAsync(_ours, new JsonObject { ["HostConfig"] = new JsonObject { [name] = value!.DeepClone() } });
             Assert.That($"{status} {answer}", Does.StartWith("400 ").And.Contain(name).IgnoreCase);
         }
     }

@@ -100,7 +100,8 @@ internal sealed class StockEngine : IAsyncDisposable
         // What the script starts inherits its output: into a file, or reading it would wait for the engine's end.
         var log = Path.Combine(Path.GetTempPath(), $"{_name}.log");
         var (exitCode, _) = await RunAsync(
-            "env", [$"ENGINE_COMMAND={_command}", "bash", "-c", "exec bash \"$@\" >\"$0\" 2>&1", log, script, command, _folder, _name, .. arguments],
+            "env", [$"ENGINE_COMMAND={_command}", "bash", "-c", "exec bash \"$@\" >\"$0\" 2>&1", log, script, command, _folder, _name,
+                .. arguments],
             cancellationToken);
         var output = File.Exists(log) ? await File.ReadAllTextAsync(log, cancellationToken) : "";
         File.Delete(log);

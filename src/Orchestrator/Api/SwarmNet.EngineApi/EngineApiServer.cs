@@ -199,7 +199,8 @@ public sealed class EngineApiServer : IAsyncDisposable
         [
             .. images.All,
             .. new RegistryRoutes(options.Puller, images).All,
-            .. new ContainerRoutes(options.Containers, name => (options.Images ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,
+            .. new ContainerRoutes(options.Containers, name => (options.Images
+                ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,
             .. new DiskUsageRoutes(options.Images, options.Containers, options.Volumes, options.Time).All,
             .. new VolumeRoutes(options.Volumes, options.Containers, options.LocalEvents).All,
         ];

@@ -23,7 +23,8 @@ internal static class CreationFlags
     private static void Container(FlagSet flags)
     {
         ContainerFlags.Process(flags);
-        flags.Add("annotation", "", FlagKind.Map, "map", "Add an annotation to the container (passed through to the OCI runtime) (default map[])");
+        flags.Add("annotation", "", FlagKind.Map, "map",
+            "Add an annotation to the container (passed through to the OCI runtime) (default map[])");
         flags.AddList("attach,a", "Attach to STDIN, STDOUT or STDERR", FlagChecks.StandardStream);
         flags.AddText("cidfile", "Write the container ID to the file");
         flags.AddText("entrypoint", "Overwrite the default ENTRYPOINT of the image");

@@ -53,7 +53,8 @@ public sealed record EngineEvent(
     }
 
     /// <summary>A local volume's.</summary>
-    public static EngineEvent OfVolume(string action, string name, DateTimeOffset time) => Local("volume", action, name, time).With(("driver", "local"));
+    public static EngineEvent OfVolume(string action, string name, DateTimeOffset time) =>
+        Local("volume", action, name, time).With(("driver", "local"));
 
     internal static EngineEvent OfEndpoint(string action, ContainerRecord container, ContainerEndpoint end, DateTimeOffset time)
     {

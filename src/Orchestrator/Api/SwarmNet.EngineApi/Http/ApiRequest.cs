@@ -169,9 +169,11 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
 
     /// <summary>Docker has worded syntax errors so since API 1.42.</summary>
     private GoObject Parse(ReadOnlyMemory<byte> body, string type) =>
-        version < new ApiVersion(1, 42) || body.IsEmpty || GoJsonSyntax.Check(body.Span, "unexpected EOF") is not { } error ? GoObject.Parse(body, type)
+        version < new ApiVersion(1, 42) || body.IsEmpty || GoJsonSyntax.Check(body.Span, "unexpected EOF") is not { } error
+            ? GoObject.Parse(body, type)
             : throw new GoJsonException(
-                error.EndsWith("after top-level value", StringComparison.Ordinal) ? "unexpected content after JSON" : "invalid JSON: " + error);
+                error.EndsWith("after top-level value", StringComparison.Ordinal) ? "unexpected content after JSON"
+                    : "invalid JSON: " + error);
 
     private void CheckJsonContent()
     {

@@ -159,7 +159,8 @@ internal readonly struct GoObject
         var sides = new List<ushort>();
         foreach (var value in Elements(name, "[2]uint").Take(2))
         {
-            sides.Add(value.ValueKind == JsonValueKind.Number && value.TryGetUInt16(out var side) ? side : throw Mismatch(value, name, "uint16"));
+            sides.Add(value.ValueKind == JsonValueKind.Number && value.TryGetUInt16(out var side) ? side
+                : throw Mismatch(value, name, "uint16"));
         }
 
         return sides;

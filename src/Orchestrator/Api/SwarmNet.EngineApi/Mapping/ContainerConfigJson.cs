@@ -29,14 +29,16 @@ internal static partial class ContainerConfigJson
             Tty = body.Bool("Tty"),
             OpenStdin = body.Bool("OpenStdin"),
             StopSignal = body.String("StopSignal"),
-            StopGracePeriod = body.OptionalInt64("StopTimeout", "int") is { } seconds ? GoTime.Duration(Math.Clamp(seconds, -1, int.MaxValue) * 1_000_000_000) : null,
+            StopGracePeriod = body.OptionalInt64("StopTimeout", "int") is { } seconds
+                ? GoTime.Duration(Math.Clamp(seconds, -1, int.MaxValue) * 1_000_000_000) : null,
             Healthcheck = body.Object("Healthcheck", "HealthConfig") is { } health ? ContainerSpecJson.ReadHealth(health) : null,
         };
         if (spec.Image.Length == 0)
         {
             throw new ConversionException(
                 body.Names().Count == 0 ? "config cannot be empty in order to create a container"
-                : body.Words("Cmd").Count + body.Words("Entrypoint").Count == 0 ? "no command specified, and no image: the field Image is missing"
+                : body.Words("Cmd").Count + body.Words("Entrypoint").Count == 0
+                    ? "no command specified, and no image: the field Image is missing"
                 : "no image specified: the field Image is missing");
         }
 
@@ -157,8 +159,10 @@ internal static partial class ContainerConfigJson
     {
         var (spec, options) = (config.Spec, config.Host);
         var health = body.Object("Healthcheck", "HealthConfig") ?? GoObject.Empty;
-        var problem = spec.Env.FirstOrDefault(variable => variable is "" or ['=', ..]) is { } nameless ? $"invalid environment variable: {nameless}"
-            : s_healthTimes.FirstOrDefault(name => health.Int64(name) is not 0 and < 1_000_000) is { } time ? $"{time} in Healthcheck cannot be less than 1ms"
+        var problem = spec.Env.FirstOrDefault(variable => variable is "" or ['=', ..]) is { } nameless
+            ? $"invalid environment variable: {nameless}"
+            : s_healthTimes.FirstOrDefault(name => health.Int64(name) is not 0 and < 1_000_000) is { } time
+                ? $"{time} in Healthcheck cannot be less than 1ms"
             : health.Int64("Retries") < 0 ? "Retries in Healthcheck cannot be negative"
             : options.UTSMode == "host" && spec.Hostname.Length > 0 ? "conflicting options: hostname and the UTS mode"
             : options.NetworkMode is "container" or "container:" ? "Invalid network mode: invalid container format container:<name|id>"
@@ -166,7 +170,8 @@ internal static partial class ContainerConfigJson
             : spec.Hostname.Length > 0 ? "conflicting options: hostname and the network mode"
             : host.HasItems("Dns") ? "conflicting options: dns and the network mode"
             : spec.Hosts.Count > 0 ? "conflicting options: custom host-to-IP mapping and the network mode"
-            : options.Ports.Count > 0 || host.Bool("PublishAllPorts") ? "conflicting options: port publishing and the container type network mode"
+            : options.Ports.Count > 0 || host.Bool("PublishAllPorts")
+                ? "conflicting options: port publishing and the container type network mode"
             : null;
         if (problem is not null)
         {

@@ -42,7 +42,8 @@ internal static class ContainerLimitsJson
             : cpus > 0 && period > 0 ? "Conflicting options: Nano CPUs and CPU Period cannot both be set"
             : cpus > 0 && quota > 0 ? "Conflicting options: Nano CPUs and CPU Quota cannot both be set"
             : cpus is < 0 or > 8192_000_000_000 ? "range of CPUs is from 0.01 to 8192.00"
-            : period is not 0 and (< 1000 or > 1_000_000) ? "CPU cfs period can not be less than 1ms (i.e. 1000) or larger than 1s (i.e. 1000000)"
+            : period is not 0 and (< 1000 or > 1_000_000)
+                ? "CPU cfs period can not be less than 1ms (i.e. 1000) or larger than 1s (i.e. 1000000)"
             : quota is > 0 and < 1000 ? "CPU cfs quota can not be less than 1ms (i.e. 1000)"
             : shares < 0 ? "shares: invalid argument"
             : null;

@@ -27,7 +27,8 @@ internal static class ContainerMountsJson
         }
 
         // Clients also name what they bind among the volumes, which asks for no volume of its own.
-        var anonymous = (config.Object("Volumes", "Volumes")?.Names() ?? []).ExceptBy(mounts.Select(m => m.Target.TrimEnd('/')), t => t.TrimEnd('/'));
+        var anonymous =
+            (config.Object("Volumes", "Volumes")?.Names() ?? []).ExceptBy(mounts.Select(m => m.Target.TrimEnd('/')), t => t.TrimEnd('/'));
         return [.. anonymous.Select(target => new Mount { Type = MountType.Volume, Target = target }), .. mounts];
     }
 
@@ -53,9 +54,11 @@ internal static class ContainerMountsJson
     }
 
     private static bool IsLocal(string path) =>
-        !path.Contains('\0', StringComparison.Ordinal) && Path.GetFullPath(path + "/", "/volume").StartsWith("/volume/", StringComparison.Ordinal);
+        !path.Contains('\0', StringComparison.Ordinal)
+            && Path.GetFullPath(path + "/", "/volume").StartsWith("/volume/", StringComparison.Ordinal);
 
     private static string? TargetProblem(string path) => path.Length == 0 ? "field Target must not be empty"
-        : !path.StartsWith('/') || path.Contains('\0', StringComparison.Ordinal) ? $"invalid mount path: '{path}' mount path must be absolute"
+        : !path.StartsWith('/') || path.Contains('\0', StringComparison.Ordinal)
+            ? $"invalid mount path: '{path}' mount path must be absolute"
         : Path.GetFullPath(path) == "/" ? "invalid specification: destination can't be '/'" : null;
 }

@@ -95,7 +95,8 @@ internal static class HostConfigJson
     }
 
     private static string Mode(string mode, string kind, params string[] known) =>
-        mode.Length == 0 || known.Any(k => k.EndsWith(':') ? mode.Length > k.Length && mode.StartsWith(k, StringComparison.Ordinal) : mode == k)
+        mode.Length == 0
+            || known.Any(k => k.EndsWith(':') ? mode.Length > k.Length && mode.StartsWith(k, StringComparison.Ordinal) : mode == k)
             ? mode : throw new ConversionException($"invalid {kind} mode: {mode}");
 
     private static List<string>? Paths(GoObject body, string name) => !body.Has(name) ? null
@@ -179,7 +180,8 @@ internal static class HostConfigJson
     {
         if (body.Bool("OomKillDisable") || body.String("VolumeDriver") is not ("" or "local"))
         {
-            throw new ConversionException($"{(body.Bool("OomKillDisable") ? "OomKillDisable" : "VolumeDriver")} is not supported by this engine");
+            throw new ConversionException(
+                $"{(body.Bool("OomKillDisable") ? "OomKillDisable" : "VolumeDriver")} is not supported by this engine");
         }
 
         if (body.String("Isolation") is not ("" or "default"))

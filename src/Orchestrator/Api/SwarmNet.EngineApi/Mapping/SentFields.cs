@@ -86,7 +86,8 @@ internal static class SentFields
         JsonValueKind.Object => new JsonObject(value.EnumerateObject().Reverse().DistinctBy(field => field.Name).Reverse()
             .Where(field => field.Value.GetRawText() is not ("null" or "false" or "0" or "\"\""))
             .Select(field => KeyValuePair.Create(
-                field.Name, field.Name is "Labels" or "Options" ? JsonNode.Parse(field.Value.GetRawText()) : WithoutZeroValues(field.Value)))),
+                field.Name, field.Name is "Labels" or "Options" ? JsonNode.Parse(field.Value.GetRawText())
+                    : WithoutZeroValues(field.Value)))),
         _ => JsonValue.Create(value),
     };
 }

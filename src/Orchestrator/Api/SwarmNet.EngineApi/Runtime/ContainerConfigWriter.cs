@@ -41,7 +41,8 @@ internal static class ContainerConfigWriter
         ContainerSpecJson.WriteHealth(json, HealthOf(spec.Healthcheck, image?.Healthcheck));
         json.WriteString("Image", container.Image);
         var sent = host.Sent.TryGetValue("Volumes", out var raw) ? JsonElement.Parse(raw).EnumerateObject().Select(p => p.Name) : [];
-        WriteSet(json, "Volumes", sent.Union(image?.Volumes?.Keys ?? []).ToList() is { Count: > 0 } volumes ? volumes : null, isOptional: false);
+        WriteSet(json, "Volumes", sent.Union(image?.Volumes?.Keys ?? []).ToList() is { Count: > 0 } volumes ? volumes
+            : null, isOptional: false);
         json.WriteString("WorkingDir", spec.Dir.Length > 0 || image?.WorkingDir is { Length: > 0 } ? container.WorkingFolder : "");
         SentFields.Write(json, host, "OnBuild", "null");
         foreach (var name in (ReadOnlySpan<string>)["ArgsEscaped", "NetworkDisabled", "MacAddress"])

@@ -62,7 +62,8 @@ internal static class ContainerJson
     public static void WritePorts(Utf8JsonWriter json, ContainerRecord container)
     {
         var exposed = UnpublishedOf(container).Select(text => text.Split('/')).Select(parts =>
-            new PortBinding(ushort.TryParse(parts[0], CultureInfo.InvariantCulture, out var number) ? number : default, parts.ElementAtOrDefault(1) ?? "tcp", "", 0));
+            new PortBinding(ushort.TryParse(parts[0], CultureInfo.InvariantCulture, out var number) ? number
+                : default, parts.ElementAtOrDefault(1) ?? "tcp", "", 0));
         json.List("Ports", container.Ports.Concat(exposed), static (json, port) =>
         {
             json.WriteStartObject();
@@ -230,14 +231,16 @@ internal static class ContainerJson
     {
         var host = container.Config.Host;
         return host.NetworkMode == "none" ? [new ContainerEndpoint("none", "", [])]
-            : container.IsRunning || container.Config.Owner.Length > 0 ? container.Endpoints.Where(end => end is not { Lease: not null, Addresses.Count: 0 })
+            : container.IsRunning || container.Config.Owner.Length > 0
+                ? container.Endpoints.Where(end => end is not { Lease: not null, Addresses.Count: 0 })
             : host.NetworkMode.StartsWith("container:", StringComparison.Ordinal) ? []
             : host.Networks.Keys.Prepend(host.NetworkMode == "default" ? "bridge" : host.NetworkMode).Distinct()
                 .Select(name => new ContainerEndpoint(name, container.Endpoints.FirstOrDefault(e => e.Network == name)?.NetworkId ?? "", []));
     }
 
     private static void WriteMounts(Utf8JsonWriter json, ContainerRecord container) =>
-        json.List("Mounts", container.MountPoints.Where(mount => !container.Config.Host.Tmpfs.ContainsKey(mount.Destination)), (json, mount) =>
+        json.List("Mounts", container.MountPoints.Where(mount => !container.Config.Host.Tmpfs.ContainsKey(mount.Destination)),
+            (json, mount) =>
         {
             json.WriteStartObject();
             json.WriteString("Type", mount.Type);
@@ -255,12 +258,16 @@ internal static class ContainerJson
             json.WriteEndObject();
         });
 
-    /// <summary>The options of a bind as they were written. Docker says "z" for a volume without any, unless only <c>Volumes</c> names it.</summary>
+    /// <summary>
+    /// The options of a bind as they were written. Docker says "z" for a volume without any, unless only <c>Volumes</c> names it.
+    /// </summary>
     private static string ModeOf(ContainerRecord container, MountPoint mount)
     {
         var sent = container.Config.Host.Sent;
-        var bind = Sent("Binds").Select(text => text.ToString().Split(':')).FirstOrDefault(parts => parts.ElementAtOrDefault(1) == mount.Destination);
-        var isNamed = bind is not null || Sent("Mounts").Any(m => m.TryGetProperty("Target", out var target) && target.ValueEquals(mount.Destination));
+        var bind = Sent("Binds").Select(text => text.ToString().Split(':'))
+            .FirstOrDefault(parts => parts.ElementAtOrDefault(1) == mount.Destination);
+        var isNamed = bind is not null
+            || Sent("Mounts").Any(m => m.TryGetProperty("Target", out var target) && target.ValueEquals(mount.Destination));
         return bind?.ElementAtOrDefault(2) ?? (mount.Type == "volume" && isNamed ? "z" : "");
 
         IEnumerable<JsonElement> Sent(string name) => sent.GetValueOrDefault(name) is ['[', ..] raw

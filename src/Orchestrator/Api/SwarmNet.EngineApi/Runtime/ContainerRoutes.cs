@@ -46,7 +46,8 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
         }
 
         if (name.Split('/') is [var parent, var alias]
-            && LinksOf(all.Where(container => container.Name == parent)).FirstOrDefault(link => link.Name == $"/{parent}/{alias}") is { Target: { } target })
+            && LinksOf(all.Where(container => container.Name == parent))
+                .FirstOrDefault(link => link.Name == $"/{parent}/{alias}") is { Target: { } target })
         {
             return Find(engine, target.Replace('/', ' '));
         }

@@ -35,10 +35,12 @@ internal static class HostConfigWriter
         json.Map("Config", container.Config.LogDriver.Options);
         json.WriteEndObject();
         json.WriteString("NetworkMode", host.NetworkMode);
-        List("Links", host is { NetworkMode: "default" or "bridge" } ? host.RequestOf("bridge").Links.Select(link => $"/{link.Container}:/{container.Name}/{link.Alias}") : []);
+        List("Links", host is { NetworkMode: "default" or "bridge" }
+            ? host.RequestOf("bridge").Links.Select(link => $"/{link.Container}:/{container.Name}/{link.Alias}") : []);
         if (!SentFields.TryWrite(json, host, "PortBindings"))
         {
-            ContainerJson.WriteBindings(json, "PortBindings", container.Config.Owner.Length > 0 ? container.Ports : host.Ports.Where(IsAsked), "");
+            ContainerJson.WriteBindings(json, "PortBindings", container.Config.Owner.Length > 0 ? container.Ports
+                : host.Ports.Where(IsAsked), "");
         }
 
         json.WriteStartObject("RestartPolicy");
@@ -53,10 +55,12 @@ internal static class HostConfigWriter
         List("DnsSearch", spec.DnsConfig?.Search ?? []);
 
         // Kept as hosts(5) has them: the address first.
-        List("ExtraHosts", spec.Hosts.Select(entry => entry.Split(' ', 2)).Where(parts => parts.Length == 2).Select(parts => $"{parts[1]}:{parts[0]}"));
+        List("ExtraHosts", spec.Hosts.Select(entry => entry.Split(' ', 2)).Where(parts => parts.Length == 2)
+            .Select(parts => $"{parts[1]}:{parts[0]}"));
         List("GroupAdd", spec.Groups);
         json.WriteString("CgroupnsMode", host.CgroupnsMode.Length > 0 ? host.CgroupnsMode : HostOptions.DefaultCgroupnsMode);
-        json.List("ConsoleSize", host.ConsoleSize.Count == 2 ? host.ConsoleSize : [0, 0], static (json, side) => json.WriteNumberValue(side));
+        json.List("ConsoleSize", host.ConsoleSize.Count == 2 ? host.ConsoleSize
+            : [0, 0], static (json, side) => json.WriteNumberValue(side));
         json.MapIfAny("Annotations", host.Annotations);
         json.StringListOrNull("MaskedPaths", host.MaskedPaths ?? (host.Privileged ? null : HostOptions.DefaultMaskedPaths));
         json.StringListOrNull("ReadonlyPaths", host.ReadonlyPaths ?? (host.Privileged ? null : HostOptions.DefaultReadonlyPaths));
@@ -120,7 +124,8 @@ internal static class HostConfigWriter
 
         json.WriteEndObject();
 
-        bool IsAsked(PortBinding port) => port is not { HostIp: "", HostPort: 0 } || host.Sent.GetValueOrDefault("PublishAllPorts") != "true";
+        bool IsAsked(PortBinding port) => port is not { HostIp: "", HostPort: 0 }
+            || host.Sent.GetValueOrDefault("PublishAllPorts") != "true";
 
         void List(string name, IEnumerable<string> values)
         {

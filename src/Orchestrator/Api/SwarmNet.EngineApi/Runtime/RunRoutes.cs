@@ -90,10 +90,13 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
         }
     }
 
-    /// <summary>A mode <c>container:NAME</c> survives a rename of that container. One that is not there yet is looked for at the start.</summary>
+    /// <summary>
+    /// A mode <c>container:NAME</c> survives a rename of that container. One that is not there yet is looked for at the start.
+    /// </summary>
     private string ById(string mode) =>
         mode.Split(':', 2) is ["container", var key] && engine?.List() is { } all
-            && (all.FirstOrDefault(c => c.Name == key) ?? all.FirstOrDefault(c => c.Id.StartsWith(key, StringComparison.Ordinal))) is { } other
+            && (all.FirstOrDefault(c => c.Name == key)
+                ?? all.FirstOrDefault(c => c.Id.StartsWith(key, StringComparison.Ordinal))) is { } other
             ? "container:" + other.Id : mode;
 
     private async Task StartAsync(ApiRequest request)
@@ -146,14 +149,16 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
     {
         var body = await request.ReadObjectAsync("UpdateConfig");
         var container = ContainerRoutes.FindOwn(engine, request["id"], "update");
-        var policy = body.Object("RestartPolicy", "RestartPolicy")?.String("Name") is { Length: > 0 } ? HostConfigJson.ReadRestartPolicy(body) : null;
+        var policy = body.Object("RestartPolicy", "RestartPolicy")?.String("Name") is { Length: > 0 }
+            ? HostConfigJson.ReadRestartPolicy(body) : null;
         if (policy is { Name: not "no" } && container.Config.Host.AutoRemove)
         {
             throw new ApiException(409, "Restart policy cannot be updated because AutoRemove is enabled for the container");
         }
 
         // Clients before 1.40 always send a limit of processes, which means nothing.
-        var pids = request.Version >= new ApiVersion(1, 40) && body.OptionalInt64("PidsLimit") is { } most ? Math.Max(0, most) : (long?)null;
+        var pids = request.Version >= new ApiVersion(1, 40) && body.OptionalInt64("PidsLimit") is { } most ? Math.Max(0, most)
+            : (long?)null;
         await engine!.UpdateAsync(
             container.Id,
             ContainerLimitsJson.Read(body, container.Config).Resources,

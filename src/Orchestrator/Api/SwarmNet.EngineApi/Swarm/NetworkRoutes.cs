@@ -17,7 +17,8 @@ namespace SwarmNet.EngineApi.Swarm;
 
 /// <summary>The routes under <c>/networks</c>: the swarm's networks on a manager, those in use here on a worker, and this node's own everywhere.</summary>
 internal sealed class NetworkRoutes(
-    Func<ClusterAccess> cluster, ISwarmNode node, ILocalNetworks? local, IContainerEngine? containers, EngineTunnel? other, LocalEvents events)
+    Func<ClusterAccess> cluster, ISwarmNode node, ILocalNetworks? local, IContainerEngine? containers, EngineTunnel? other,
+        LocalEvents events)
 {
     private NetworkConnections Connections => new(() => Manager, node, local, containers, events);
 

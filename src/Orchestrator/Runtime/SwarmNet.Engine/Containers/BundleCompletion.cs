@@ -75,7 +75,9 @@ internal static class BundleCompletion
     private static int PidOf(Container other, string kind) => other.IsRunning ? other.Process!.Pid
         : throw new ContainerException($"failed to join {kind} namespace: container {other.Id} is not running", ContainerError.Conflict);
 
-    /// <summary>As in Docker, every user may listen on low ports and send pings, unless the container's own sysctls say otherwise.</summary>
+    /// <summary>
+    /// As in Docker, every user may listen on low ports and send pings, unless the container's own sysctls say otherwise.
+    /// </summary>
     private static void AddNetworkDefaults(JsonObject sysctls)
     {
         Add("ip_unprivileged_port_start", "0");

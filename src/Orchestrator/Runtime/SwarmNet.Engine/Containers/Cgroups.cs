@@ -58,7 +58,8 @@ internal static class Cgroups
         : Read($"{Root}/freezer{path}/freezer.state") == "FROZEN";
 
     /// <summary>Lets frozen processes go on, as the runtime's <c>resume</c> does.</summary>
-    public static void Thaw(string path) => Write(path, "freezer", IsVersion2 ? "cgroup.freeze" : "freezer.state", IsVersion2 ? "0" : "THAWED");
+    public static void Thaw(string path) =>
+        Write(path, "freezer", IsVersion2 ? "cgroup.freeze" : "freezer.state", IsVersion2 ? "0" : "THAWED");
 
     /// <summary>Writes a control file, unless the cgroup is gone.</summary>
     public static void Write(string path, string controller, string file, string value)

@@ -122,7 +122,9 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
         System.IO.File.Move(path + ".new", path, overwrite: true);
     }
 
-    /// <summary>Records a fact that holds whether or not the disk has room. What cannot be stored now is stored with the next change.</summary>
+    /// <summary>
+    /// Records a fact that holds whether or not the disk has room. What cannot be stored now is stored with the next change.
+    /// </summary>
     public void Note(Func<ContainerFile, ContainerFile> change)
     {
         lock (_saving)

@@ -144,7 +144,8 @@ internal sealed class ContainerExec : IAttachedProcess
     }
 
     /// <summary>0 until the runtime has written it. crun creates the file before that.</summary>
-    private static int PidIn(string file) => File.Exists(file) && int.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var pid) ? pid : 0;
+    private static int PidIn(string file) => File.Exists(file)
+        && int.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var pid) ? pid : 0;
 
     /// <summary>As Docker: 127 when there is no such program, else 126.</summary>
     private async Task FailAsync(bool hasTerminal, CancellationToken cancellationToken)

@@ -37,7 +37,8 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, Lazy<OciRun
             throw NotRunning(container);
         }
 
-        var process = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(container.Folder, "process.json"), cancellationToken))!.AsObject();
+        var process =
+            JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(container.Folder, "process.json"), cancellationToken))!.AsObject();
         Apply(request, process, container);
 
         // In the run folder, so that a full disk stops neither health checks nor whoever comes to make room.
@@ -52,7 +53,8 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, Lazy<OciRun
             file.Write(Encoding.UTF8.GetBytes(process.ToJsonString()));
         }
 
-        return await ContainerExec.StartAsync(runtime.Value, container, name + ".json", request.HasTerminal ? name : null, cancellationToken);
+        return await ContainerExec.StartAsync(runtime.Value, container, name + ".json", request.HasTerminal ? name
+            : null, cancellationToken);
     }
 
     public async Task<(int ExitCode, string Output)> RunAsync(Container container, ExecRequest request, CancellationToken cancellationToken)
@@ -70,7 +72,8 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, Lazy<OciRun
         // Killing the runtime halfway would leave the process to the container's first one, which may never reap it.
         using var starting = new CancellationTokenSource(s_probeStartTimeout);
         List<byte> output = [];
-        var exitCode = await FinishAsync(await StartAsync(container, new ExecRequest(command), starting.Token), ReadAsync, cancellationToken);
+        var exitCode =
+            await FinishAsync(await StartAsync(container, new ExecRequest(command), starting.Token), ReadAsync, cancellationToken);
         return (exitCode ?? -1, Encoding.UTF8.GetString([.. output]));
 
         async Task ReadAsync(Stream stream, CancellationToken token)
@@ -118,7 +121,8 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, Lazy<OciRun
 
         defaults.Add(request.HasTerminal ? "TERM=xterm" : "TERM");
         var inherited = process["env"]!.AsArray().Select(variable => (string)variable!);
-        process["env"] = OciBundle.Strings(ContainerEnvironment.Merge([.. inherited, .. defaults, .. file.Environment, .. request.Environment]));
+        process["env"] =
+            OciBundle.Strings(ContainerEnvironment.Merge([.. inherited, .. defaults, .. file.Environment, .. request.Environment]));
         process["args"] = OciBundle.Strings(request.Command);
         OciBundle.SetTerminal(process, request.HasTerminal, request.ConsoleSize);
         if (request.WorkingFolder.Length > 0)
@@ -133,5 +137,6 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, Lazy<OciRun
         }
     }
 
-    private static ContainerException NotRunning(Container container) => new($"Container {container.Id} is not running", ContainerError.Conflict);
+    private static ContainerException NotRunning(Container container) =>
+        new($"Container {container.Id} is not running", ContainerError.Conflict);
 }

@@ -142,7 +142,8 @@ internal sealed class ContainerMaker(
     }
 
     public bool HasStopSignal(Container container) =>
-        container.File.Config.Spec.StopSignal.Length > 0 || images.Find(container.File.ImageId)?.Config.Config?.StopSignal is { Length: > 0 };
+        container.File.Config.Spec.StopSignal.Length > 0
+            || images.Find(container.File.ImageId)?.Config.Config?.StopSignal is { Length: > 0 };
 
     public static int StopSignal(ContainerSpec spec, ImageConfig? config)
     {

@@ -45,7 +45,8 @@ public sealed record ContainerStats
         return new ContainerStats
         {
             CpuNanoseconds = isVersion2 ? Field("cpu.stat", "usage_usec") * 1000 : Number("cpuacct.usage"),
-            NanosecondsPerCpu = [.. Lines("cpuacct.usage_percpu").SelectMany(l => l.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Select(Parse)],
+            NanosecondsPerCpu =
+                [.. Lines("cpuacct.usage_percpu").SelectMany(l => l.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Select(Parse)],
             MachineNanoseconds = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..9].Sum(Parse) * NanosecondsPerTick,
             MemoryBytes = Number(isVersion2 ? "memory.current" : "memory.usage_in_bytes"),
             InactiveFileBytes = Field("memory.stat", isVersion2 ? "inactive_file" : "total_inactive_file"),

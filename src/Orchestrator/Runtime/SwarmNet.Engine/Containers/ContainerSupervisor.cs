@@ -65,7 +65,8 @@ internal sealed partial class ContainerSupervisor(
             Subpaths = file.Subpaths,
         };
         var program = options.Shim.Count > 0 ? options.Shim : ContainerShim.ThisProgram;
-        var process = ContainerProcess.Start(container, program, order, _events, log.Notify, reason => LogWithoutScope(container.Id, reason));
+        var process =
+            ContainerProcess.Start(container, program, order, _events, log.Notify, reason => LogWithoutScope(container.Id, reason));
         container.Process = process;
         container.Launched = AnnounceAsync(container, process);
         Supervise(container, process);
@@ -131,7 +132,8 @@ internal sealed partial class ContainerSupervisor(
             if (container.Log is null)
             {
                 var driver = ContainerLogLimits.Read(container.File.Config.LogDriver);
-                var attributes = new JsonObject(container.Record().LogAttributes.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value)));
+                var attributes =
+                    new JsonObject(container.Record().LogAttributes.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value)));
                 container.Log = new ContainerLog(container, ContainerLogLimits.Of(driver), time)
                 {
                     Attributes = attributes.Count > 0 ? attributes.ToJsonString() : "",
@@ -300,7 +302,8 @@ internal sealed partial class ContainerSupervisor(
         }
 
         var isOutOfMemory = File.Exists(Path.Combine(container.IoFolder, "oom"));
-        container.Note(file => file with { FinishedAt = time.GetUtcNow(), ExitCode = exitCode, Error = failure, IsOutOfMemory = isOutOfMemory });
+        container.Note(
+            file => file with { FinishedAt = time.GetUtcNow(), ExitCode = exitCode, Error = failure, IsOutOfMemory = isOutOfMemory });
         if (isOutOfMemory)
         {
             containers.Publish("oom", container);

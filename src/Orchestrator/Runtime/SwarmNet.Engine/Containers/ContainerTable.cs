@@ -24,7 +24,8 @@ internal sealed class ContainerTable
 
     /// <summary>The container with that id or name, or whose id starts so.</summary>
     public Container Resolve(string key) => _containers.GetValueOrDefault(key) ?? Named(key)
-        ?? All.FirstOrDefault(c => key.Length > 0 && c.Id.StartsWith(key, StringComparison.Ordinal)) ?? throw ContainerException.NoSuch(key);
+        ?? All.FirstOrDefault(c => key.Length > 0 && c.Id.StartsWith(key, StringComparison.Ordinal))
+            ?? throw ContainerException.NoSuch(key);
 
     /// <summary>Whether a network, PID or IPC mode is <c>container:NAME</c>.</summary>
     public static bool IsShared(string mode) => mode.StartsWith("container:", StringComparison.Ordinal);

@@ -19,7 +19,9 @@ public sealed record HostOptions
     /// <summary><c>private</c> on a host with cgroup version 2, else <c>host</c>.</summary>
     public static string DefaultCgroupnsMode => Cgroups.IsVersion2 ? "private" : "host";
 
-    /// <summary>Every capability, every device, no default seccomp filter and no AppArmor profile, and the kernel's settings can be written.</summary>
+    /// <summary>
+    /// Every capability, every device, no default seccomp filter and no AppArmor profile, and the kernel's settings can be written.
+    /// </summary>
     public bool Privileged { get; init; }
 
     /// <summary>Devices of the host.</summary>

@@ -20,7 +20,8 @@ public interface IContainerEngine
 
     /// <summary>Stops it with another signal than its own, if one is given. A negative grace period has no end.</summary>
     Task StopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>
-        signal is null ? StopAsync(id, grace, cancellationToken) : throw new ContainerException("this engine cannot change the stop signal");
+        signal is null ? StopAsync(id, grace, cancellationToken)
+            : throw new ContainerException("this engine cannot change the stop signal");
 
     /// <summary>Stops it if it runs, and starts it again. Automatic removal does not apply to that exit.</summary>
     async Task RestartAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken)

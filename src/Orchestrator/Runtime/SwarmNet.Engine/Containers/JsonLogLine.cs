@@ -14,7 +14,8 @@ internal static class JsonLogLine
 
     /// <summary>What follows the text in all lines of one stream and time. Earlier releases expect the time in third place.</summary>
     public static byte[] Suffix(string stream, DateTimeOffset time, string attributes = "") => Encoding.UTF8.GetBytes(
-        string.Create(CultureInfo.InvariantCulture, $"\",\"stream\":\"{stream}\",\"time\":\"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fffffff}00Z\"")
+        string.Create(
+            CultureInfo.InvariantCulture, $"\",\"stream\":\"{stream}\",\"time\":\"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fffffff}00Z\"")
         + (attributes.Length > 0 ? ",\"attrs\":" + attributes : "") + "}\n");
 
     /// <summary>Allocates nothing. What is no UTF-8 becomes U+FFFD, as with Docker.</summary>

@@ -63,8 +63,10 @@ internal sealed class MountPlan
         new("/dev/mqueue", "mqueue", "mqueue", "nosuid", "noexec", "nodev"),
         .. host.IpcMode == "none" ? (OciMount[])[]
             : host.IpcMode == "host" ? [new("/dev/shm", "bind", "/dev/shm", ["rbind", "rprivate", .. RestrictionsOf("/dev/shm")])]
-            : ContainerTable.IsShared(host.IpcMode) ? [new("/dev/shm", "bind", SharedMemoryOf(_container), ["rbind", "rprivate", .. TmpfsDefaults])]
-            : [new("/dev/shm", "tmpfs", "shm", "nosuid", "noexec", "nodev", "mode=1777", $"size={(host.ShmSize > 0 ? host.ShmSize : 64 << 20)}")],
+            : ContainerTable.IsShared(host.IpcMode)
+                ? [new("/dev/shm", "bind", SharedMemoryOf(_container), ["rbind", "rprivate", .. TmpfsDefaults])]
+            : [new("/dev/shm", "tmpfs", "shm", "nosuid", "noexec", "nodev", "mode=1777",
+                $"size={(host.ShmSize > 0 ? host.ShmSize : 64 << 20)}")],
     ];
 
     /// <summary>Plans the mounts and makes the volumes, empty ones with what the image has in their place.</summary>
@@ -217,7 +219,8 @@ internal sealed class MountPlan
 
         var part = Path.Join(volume.Path, options.Subpath);
         var flags = mount.Readonly ? ReadOnly(mount, part)
-            : LocalVolumeOptions.Parse(volume.Options) is { IsMounted: true } own ? [.. own.MountOptions.Split(',').Intersect(TmpfsDefaults)]
+            : LocalVolumeOptions.Parse(volume.Options) is { IsMounted: true } own
+                ? [.. own.MountOptions.Split(',').Intersect(TmpfsDefaults)]
             : RestrictionsOf(volume.Path);
         _mounts.Add(new OciMount(target, "bind", Part(volume, options.Subpath), ["rbind", "rprivate", .. flags]));
         _points.Add(new MountPoint("volume", target, volume.Path, name) { IsReadOnly = mount.Readonly, Propagation = "rprivate" });

@@ -16,7 +16,8 @@ internal static class MountPropagation
     /// <exception cref="ContainerException">The host's mount does not propagate as the bind needs.</exception>
     public static void Check(MountPoint bind)
     {
-        var needed = IsShared(bind.Propagation) && !MountOf(bind.Source).Propagation.Contains("shared:", StringComparison.Ordinal) ? "shared"
+        var needed = IsShared(bind.Propagation) && !MountOf(bind.Source).Propagation.Contains("shared:", StringComparison.Ordinal)
+            ? "shared"
             : IsSlave(bind.Propagation) && !CanReceive(bind.Source) ? "shared or slave" : null;
         if (needed is not null)
         {

@@ -93,7 +93,9 @@ internal sealed record OciBundle
         return process;
     }
 
-    /// <summary>For every user: at execve(2) the kernel takes them from all but root, except those that the program's file grants.</summary>
+    /// <summary>
+    /// For every user: at execve(2) the kernel takes them from all but root, except those that the program's file grants.
+    /// </summary>
     public static JsonObject CapabilitySets(IReadOnlyList<string> names) =>
         new() { ["bounding"] = Strings(names), ["effective"] = Strings(names), ["permitted"] = Strings(names) };
 

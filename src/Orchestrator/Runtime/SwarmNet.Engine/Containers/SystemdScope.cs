@@ -28,7 +28,8 @@ public static class SystemdScope
         $"/{string.Concat(parent.Trim('/').Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'))}.slice/swarmnet-{id}.scope";
 
     internal static bool IsSlice(string name) => name.EndsWith(".slice", StringComparison.Ordinal)
-        && name[..^".slice".Length].Split('-').All(part => part.Length > 0 && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.'));
+        && name[..^".slice".Length].Split('-')
+            .All(part => part.Length > 0 && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.'));
 
     /// <summary>A scope's path in a slice that somebody has named. <c>a-b.slice</c> lies in <c>a.slice</c>.</summary>
     internal static string PathIn(string slice, string id) =>

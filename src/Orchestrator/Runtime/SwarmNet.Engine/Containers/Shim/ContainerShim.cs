@@ -168,7 +168,9 @@ public static unsafe class ContainerShim
         }
     }
 
-    /// <summary>Programs look for <c>/.dockerenv</c> to learn that they run in a container, and read their mounts from <c>/etc/mtab</c>.</summary>
+    /// <summary>
+    /// Programs look for <c>/.dockerenv</c> to learn that they run in a container, and read their mounts from <c>/etc/mtab</c>.
+    /// </summary>
     private static void AddEngineFiles(string rootFolder)
     {
         var (marker, etc) = (rootFolder + "/.dockerenv", rootFolder + "/etc");

@@ -126,7 +126,8 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
     {
         // proc_pid_stat(5): pid (name) state ppid
         var stat = Cgroups.Read($"/proc/{pid}/stat");
-        if (stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var text, ..] && int.TryParse(text, CultureInfo.InvariantCulture, out var parent)
+        if (stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, _, var text, ..]
+            && int.TryParse(text, CultureInfo.InvariantCulture, out var parent)
             && parent != Environment.ProcessId)
         {
             _ = waitpid(parent, null, 0);
@@ -146,7 +147,8 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
     private bool WasOutOfMemory()
     {
         var file = Cgroups.IsVersion2 ? $"/sys/fs/cgroup{order.Cgroup}/memory.events" : $"/sys/fs/cgroup/memory{order.Cgroup}/memory.oom_control";
-        return Cgroups.Read(file).Split('\n').Any(static line => line.StartsWith("oom_kill ", StringComparison.Ordinal) && line != "oom_kill 0");
+        return Cgroups.Read(file).Split('\n')
+            .Any(static line => line.StartsWith("oom_kill ", StringComparison.Ordinal) && line != "oom_kill 0");
     }
 
     /// <summary>wait(2)'s status as shells count: the exit code, or 128 + signal.</summary>
