@@ -100,7 +100,7 @@ public sealed class FastPathGuardTests
         lab.Hosts[1].Demo.DetachEndpoint(AddressOf("c"));
         lab.Hosts[1].Demo.AttachEndpoint(lab.Net["c"], "eth0", AddressOf("c"));
         await ExchangeAsync(await lab.ConnectAsync("a", "c"));
-        Assert.That(lab.Hosts[1].Demo.FastPathCounts, Has.Property("Sent").GreaterThan(0).And.Property("Received").Zero);
+        Assert.That(lab.Hosts[1].Demo.FastPathCounts!.Value, Has.Property("Sent").GreaterThan(0).And.Property("Received").Zero);
     }
 
     /// <summary>The UDP payload of a VXLAN packet that holds a datagram from task a to port 9 of task c.</summary>

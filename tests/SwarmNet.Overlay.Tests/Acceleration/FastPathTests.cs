@@ -45,7 +45,8 @@ public sealed class FastPathTests
         // What still passes the VXLAN device is ARP, or larger than all before it.
         LinkStatistics after = TunnelOf(lab.Hosts[0]);
         Assert.That(after.SentPackets - before.SentPackets + after.ReceivedPackets - before.ReceivedPackets, Is.LessThan(8));
-        Assert.That(lab.Hosts[0].Demo.FastPathCounts, Has.Property("Sent").GreaterThan(20).And.Property("Received").GreaterThan(20));
+        FastPathCounts counts = lab.Hosts[0].Demo.FastPathCounts!.Value;
+        Assert.That(counts, Has.Property("Sent").GreaterThan(20).And.Property("Received").GreaterThan(20));
         Assert.That(Repairs.ChecksumErrors.Count(lab.Net["c"].TryReadProcNet("snmp"), null), Is.Zero);
         Assert.That(Repairs.ChecksumErrors.Count(lab.Net["a"].TryReadProcNet("snmp"), null), Is.Zero);
     }
@@ -168,7 +169,7 @@ public sealed class FastPathTests
         Assert.That(network.Repair(), Is.Not.Empty);
         Assert.That(network.Inspect(), Is.Empty);
         await ExchangeAsync(await lab.ConnectAsync("a", "c"));
-        Assert.That(network.FastPathCounts, Has.Property("Sent").GreaterThan(0).And.Property("Received").GreaterThan(0));
+        Assert.That(network.FastPathCounts!.Value, Has.Property("Sent").GreaterThan(0).And.Property("Received").GreaterThan(0));
     }
 
     [Test]
@@ -181,7 +182,7 @@ public sealed class FastPathTests
         Assert.That(host.FastPath!.Repair(), Is.Empty);
         Assert.That(host.FastPath.Uplink, Is.EqualTo("br9"));
         await ExchangeAsync(await lab.ConnectAsync("a", "c"));
-        Assert.That(host.Demo.FastPathCounts, Has.Property("Sent").GreaterThan(0).And.Property("Received").GreaterThan(0));
+        Assert.That(host.Demo.FastPathCounts!.Value, Has.Property("Sent").GreaterThan(0).And.Property("Received").GreaterThan(0));
 
         host.Delete();
         Assert.That(lab.Net.Exec("host1", "ip link") + lab.Net.Exec("host1", "tc qdisc"), Does.Not.Contain("swarm").And.Not.Contain("clsact"));

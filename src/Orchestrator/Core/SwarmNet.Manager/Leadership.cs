@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Raft;
@@ -8,6 +9,7 @@ using SwarmNet.Raft;
 namespace SwarmNet.Manager;
 
 /// <summary>Follows Raft's leadership: starts the leader's services when a term of this manager begins, and stops them when it ends.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "RunAsync disposes the services when their term ends, and before it returns.")]
 internal sealed partial class Leadership(
     SwarmManagerOptions options, ManagerIdentity identity, ClusterStore store, RaftNode raft, RaftPeers peers, LeaderLink link, ILogger logger)
 {
@@ -48,7 +50,7 @@ internal sealed partial class Leadership(
     public async Task RunAsync(CancellationToken stopping)
     {
         Refresh();
-        await foreach (var _ in _changes.Reader.ReadAllAsync())
+        await foreach (var _ in _changes.Reader.ReadAllAsync(CancellationToken.None))
         {
             var status = raft.Status;
             var leads = status.Role == RaftRole.Leader;
