@@ -52,7 +52,7 @@ built=$?
 [ -z "$installing" ] || wait "$installing" || give_up "The tests' tools could not be installed."
 [ $built = 0 ] || give_up "The build failed."
 if [ $long = 1 ]; then
-    for release in a74896d 6700f8a; do tests/tools/build-release.sh $release || give_up "The release $release could not be built."; done
+    for release in a74896d 6700f8a 3f2d159; do tests/tools/build-release.sh $release || give_up "The release $release could not be built."; done
 fi
 
 results=$(mktemp -d)

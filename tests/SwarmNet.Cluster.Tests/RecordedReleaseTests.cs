@@ -18,7 +18,10 @@ public sealed class RecordedReleaseTests
 
     /// <summary>Fields that describe the running system rather than what is stored.</summary>
     private static readonly string[] _volatile =
-        ["Version", "UpdatedAt", "State", "Status", "ManagerStatus", "Description", "NetworkSettings", "Containers", "Source"];
+    [
+        "Version", "UpdatedAt", "State", "Status", "ManagerStatus", "Description", "NetworkSettings", "Containers", "Source",
+        "FeatureLevel",
+    ];
 
     private static string Folder => Path.Combine(TestContext.CurrentContext.TestDirectory, "State");
 

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 
@@ -8,9 +9,10 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 [Category("Kernel")]
 [Category("Long")]
 [NonParallelizable]
-[TestFixture("6700f8a", true)]
-[TestFixture("a74896d", false)]
-public sealed class RollingUpgradeTests(string release, bool resolvesWithoutDaemon)
+[TestFixture("3f2d159", "0.2.0", true)]
+[TestFixture("6700f8a", "0.1.0+6700f8a", true)]
+[TestFixture("a74896d", "0.1.0+a74896d", false)]
+public sealed class RollingUpgradeTests(string release, string version, bool resolvesWithoutDaemon)
 {
     private static readonly string[] s_managers = ["node1", "node2", "node3"];
     private static readonly string[] s_hosts = [.. s_managers, "node4", "node5"];
@@ -99,7 +101,7 @@ public sealed class RollingUpgradeTests(string release, bool resolvesWithoutDaem
         var manager = s_managers.Contains(host) ? host : "node3";
         await LabHarness.UntilAsync(
             async () => (await _lab.SwarmAsync(manager, "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.SwarmNetVersion}}")).Lines
-                .Any(line => line.StartsWith($"{host} Ready ", StringComparison.Ordinal) && !line.Contains(release, StringComparison.Ordinal)),
+                .Any(line => line.StartsWith($"{host} Ready ", StringComparison.Ordinal) && line != $"{host} Ready {version}"),
             $"{host} is back with the new version");
         await SettleAsync(manager);
     }
@@ -184,7 +186,7 @@ public sealed class RollingUpgradeTests(string release, bool resolvesWithoutDaem
 
     private async Task AssertSkewIsShownAsync()
     {
-        Assert.That(await RunAsync("node3", "node", "ls"), Does.Contain("SWARMNET VERSION").And.Contain($"0.1.0+{release}"));
+        Assert.That(await RunAsync("node3", "node", "ls"), Does.Contain("SWARMNET VERSION").And.Match($@"{Regex.Escape(version)}(\s|$)"));
         Assert.That((await _lab.SwarmAsync("node3", "doctor")).Output, Does.Contain("the nodes run different versions"));
     }
 
