@@ -44,7 +44,7 @@ public class ErrorTests
     [TestCase("\ninclude: [compose.yaml]", "5:11: these refer to each other in a circle")]
     public void A_mistake_is_named_with_its_place(string text, string expected) => Assert.That(Error(Web + text), Does.StartWith("compose.yaml:" + expected));
 
-    [TestCase("env_file: e\n-- e\nA=1\n B=\"hunter2", "e:2:2: the \" that this value starts with is not closed")]
+    [TestCase("label_file: e\n-- e\nA=1\n B=\"hunter2", "e:2:2: the \" that this value starts with is not closed")]
     [TestCase("\n-- override.yaml\nservices: {web: {secrets: [s]}}", "override.yaml:1:28: services.web.secrets.0: undefined secret")]
     [TestCase("\ninclude: [lib/a]\n-- lib/a\nservices: {web: {}}", "lib/a:1:12: services.web: is defined differently at compose.yaml:2:3")]
     [TestCase("\n-- app.dab\n{\"Version\": \"0.2\"}", "app.dab:1:13: Version: expected 0.1")]

@@ -53,7 +53,8 @@ internal sealed record DockerConfig(string Folder)
     {
         try
         {
-            return Json.Parse(BoundedInput.Bytes(path));
+            var text = BoundedInput.Text(path);
+            return string.IsNullOrWhiteSpace(text) ? Json.Absent : Json.Parse(Encoding.UTF8.GetBytes(text));
         }
         catch (JsonException error)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.CommandLine;
 
@@ -35,11 +36,8 @@ internal static class BoundedInput
     }
 
     /// <summary>UTF-8, or what a byte order mark says.</summary>
-    public static string Text(Stream input, string name)
-    {
-        using var reader = new StreamReader(new MemoryStream(Bytes(input, name)));
-        return reader.ReadToEnd();
-    }
+    public static string Text(Stream input, string name) => TextFile.TryDecode(Bytes(input, name), out var text, out var line) ? text
+        : throw new CliException($"{name}:{line}: this line is not valid UTF-8: save the file as UTF-8");
 
     public static string Text(string file)
     {

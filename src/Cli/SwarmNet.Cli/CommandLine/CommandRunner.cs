@@ -188,6 +188,7 @@ internal sealed class CommandRunner
                 $"{_context.ProgramName}: '{path}' {complaint}\n\nUsage:  {UseLine(path, command)}\n\n{hint} '{path} --help' for more information");
         }
 
+        ClientDefaults.ApplyFormat(_context, path, flags);
         return command.Run(new Invocation(_context, command, path, flags, rest));
     }
 }

@@ -12,9 +12,10 @@ namespace SwarmNet.Cli.Commands;
 /// </summary>
 internal static class ContainerCreation
 {
+    /// <param name="context">Has the client's settings.</param>
     /// <param name="flags">Of <c>run</c> or <c>create</c>.</param>
     /// <param name="args">The image, and what is to run in it.</param>
-    public static JsonObject Body(FlagSet flags, IReadOnlyList<string> args)
+    public static JsonObject Body(CliContext context, FlagSet flags, IReadOnlyList<string> args)
     {
         if (args[0].Length == 0)
         {
@@ -36,6 +37,7 @@ internal static class ContainerCreation
         var (mode, endpoints) = ContainerNetwork.FromFlags(flags);
         var host = ContainerHostConfig.Build(flags, ports);
         host["NetworkMode"] = mode;
+        var environment = ServiceFlagValues.Environment(flags.List("env-file"), flags.List("env"));
         return new JsonObject
         {
             ["Image"] = args[0],
@@ -52,7 +54,7 @@ internal static class ContainerCreation
             .With("Cmd", args.Skip(1))
             .With("Domainname", flags.Text("domainname"))
             .With("Entrypoint", flags.Changed("entrypoint") ? [flags.Text("entrypoint")] : [])
-            .With("Env", ServiceFlagValues.Environment(flags.List("env-file"), flags.List("env")))
+            .With("Env", environment.Concat(ClientDefaults.ProxyVariables(context, environment)))
             .With("ExposedPorts", ports.Exposed)
             .With("Healthcheck", health is null ? null : JsonSerializer.SerializeToNode(health, EngineJson.Default.HealthcheckConfig))
             .With("Hostname", flags.Text("hostname"))

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Docker.DotNet.Models;
 using SwarmNet.Compose.Notation;
@@ -14,7 +15,7 @@ internal static class ContainerConverter
     {
         var image = service["image"].Text;
         var (add, drop) = Capabilities.Effective(service["cap_add"].Texts ?? [], service["cap_drop"].Texts ?? []);
-        var dns = new DNSConfig { Nameservers = service["dns"].Texts, Search = service["dns_search"].Texts, Options = service["dns_opt"].Texts };
+        var dns = new DNSConfig { Nameservers = NameServers(service, stack), Search = service["dns_search"].Texts, Options = service["dns_opt"].Texts };
 
         // A service has no empty entrypoint, but one of its own replaces the image's.
         var clearsEntrypoint = service["entrypoint"] is { Exists: true, Texts: null or [""] };
@@ -31,7 +32,7 @@ internal static class ContainerConverter
             Labels = Labels(service, stack),
             Command = service[clearsEntrypoint ? "command" : "entrypoint"].Texts is { } command and not [""] ? command : null,
             Args = clearsEntrypoint ? null : service["command"].Texts,
-            Env = service["environment"].Entries.Select(Variable).Order(StringComparer.Ordinal).OrNull(),
+            Env = service["environment"].Entries.Select(variable => Variable(variable, stack)).Order(StringComparer.Ordinal).OrNull(),
             Privileges = Privileges(service, stack),
             Mounts = MountConverter.Convert(service, stack).OrNull(),
             Healthcheck = Healthcheck(service["healthcheck"]),
@@ -65,9 +66,26 @@ internal static class ContainerConverter
         container.Labels.Remove(StackLabels.PreStop);
     }
 
-    private static string Variable(Option variable) =>
-        variable.Key.Contains('=', StringComparison.Ordinal) ? throw variable.Error("expected NAME: VALUE, with a name without =")
-        : variable.Node!.Text is { } value ? $"{variable.Key}={value}" : variable.Key;
+    private static List<string>? NameServers(Option service, StackConverter stack)
+    {
+        var servers = service["dns"].Items.Where(server => server.Text is not null).ToLookup(server => IPAddress.TryParse(server.Text, out _));
+        foreach (var server in servers[false])
+        {
+            stack.Ignore(server, $"{server.Node} is not an IP address");
+        }
+
+        return servers[true].Select(server => server.Text!).OrNull();
+    }
+
+    private static string Variable(Option variable, StackConverter stack)
+    {
+        if (variable.Key.Split('=', 2) is [var name, _])
+        {
+            stack.Sources.Warn(variable.At, $"the key of the variable {name} contains =, so its value starts there: write NAME: VALUE");
+        }
+
+        return variable.Node!.Text is { } value ? $"{variable.Key}={value}" : variable.Key;
+    }
 
     private static SortedDictionary<string, string> Labels(Option service, StackConverter stack)
     {
@@ -98,9 +116,15 @@ internal static class ContainerConverter
     private static string Device(Option device)
     {
         string?[] parts = [device["source"].Text, device["target"].Text, device["permissions"].Text];
+        if (parts is [[not '/', ..] name, _, null] && (parts[1] ?? name) == name && name.Split('=') is [var kind, [_, ..]]
+            && kind.Contains('/', StringComparison.Ordinal) && !name.Contains(',', StringComparison.Ordinal))
+        {
+            return name;
+        }
+
         return parts is [['/', ..], null or ['/', ..], null or ['r' or 'w' or 'm', ..]] && !parts.Any(part => part.AsSpan().ContainsAny(',', ':'))
             ? string.Join(':', parts.OfType<string>())
-            : throw device.Error("expected device files without ',' and ':' in their paths, like /dev/fuse");
+            : throw device.Error("expected device files without ',' and ':' in their paths, like /dev/fuse, or a CDI name");
     }
 
     private static HealthcheckConfig? Healthcheck(Option check)

@@ -10,13 +10,14 @@ internal static class EnvFile
     /// <param name="entry">The long form of <c>env_file</c>: <c>path</c>, <c>required</c>, <c>format</c>.</param>
     /// <param name="scope">Has the variables for interpolation, and for names without a value.</param>
     /// <param name="variables">Changed in place.</param>
-    public static void Read(Node entry, Scope scope, Dictionary<string, Node> variables)
+    /// <param name="isOfService">Whether <c>docker stack</c> reads the file too. It takes every value literally.</param>
+    public static void Read(Node entry, Scope scope, Dictionary<string, Node> variables, bool isOfService = false)
     {
         var path = (entry["path"] ?? entry).Text!;
         var isRaw = entry["format"]?.Text == "raw";
         var lines = scope.Sources.Text(path, entry.At, isRequired: entry["required"]?.Text != "false").Split(["\r\n", "\n"], StringSplitOptions.None);
         var file = scope.Sources.Display(path);
-        scope = scope.WithDefaults(name => variables.GetValueOrDefault(name)?.Text);
+        scope = scope.WithDefaults(name => variables.GetValueOrDefault(name)?.Text) with { IsConfidential = isOfService };
         for (var i = 0; i < lines.Length; i++)
         {
             var line = lines[i].TrimStart();
@@ -35,11 +36,38 @@ internal static class EnvFile
 
             var value = parts.Length == 1 ? scope.Variables(name)
                 : isRaw ? parts[1]
-                : Interpolation.Expand(parts[1].TrimStart() is ['"' or '\'', ..] quoted ? Unquote(quoted, lines, ref i, at) : parts[1].Split(" #")[0].Trim(), at, scope);
+                : isOfService ? Compared(name, parts[1], lines, ref i, at, scope)
+                : Value(parts[1], lines, ref i, at, scope);
             if (value is not null)
             {
                 variables[name] = scope.Sources.Spend(Node.Scalar(at, value));
             }
+        }
+    }
+
+    private static string Value(string written, string[] lines, ref int index, SourcePosition at, Scope scope) => Interpolation.Expand(
+        written.TrimStart() is ['"' or '\'', ..] quoted ? Unquote(quoted, lines, ref index, at) : written.Split(" #")[0].Trim(), at, scope);
+
+    /// <summary>Compose's value, with a warning if that of <c>docker stack</c> differs; the latter if Compose cannot read it.</summary>
+    private static string Compared(string name, string written, string[] lines, ref int index, SourcePosition at, Scope scope)
+    {
+        var first = index;
+        try
+        {
+            var value = Value(written, lines, ref index, at, scope);
+            if (value != written)
+            {
+                scope.Sources.Warn(at, $"{name} differs from what docker stack sets: quotes, $, # and spaces are read as Compose reads "
+                    + "them. To keep the value as it is written, give this env_file \"format: raw\"");
+            }
+
+            return value;
+        }
+        catch (ComposeException error) when (!error.Message.Contains(Interpolation.Required, StringComparison.Ordinal))
+        {
+            index = first;
+            scope.Sources.Warn(at, $"{name} is taken as it is written, as by docker stack: Compose cannot read its quotes or its ${{");
+            return written;
         }
     }
 

@@ -8,6 +8,9 @@ internal static class Interpolation
 {
     public const int MaxDepth = 32;
 
+    /// <summary>How the error of <c>${NAME:?}</c> begins.</summary>
+    public const string Required = "required variable";
+
     public static Node Apply(Node node, Scope scope) =>
         scope.Sources.Options.SkipInterpolation ? node
         : node.Text is null ? node.Select((_, child) => Apply(child, scope))
@@ -32,6 +35,7 @@ internal static class Interpolation
                 "" or "$" => "$",
                 ['{', .. var inner, _] => Substitute(inner, at, scope, depth),
                 var name when depth > 0 && scope.Variables(name.ToString()) is null => Keep(name, at, scope),
+                var name when scope.IsConfidential => scope.Variables(name.ToString()) ?? "",
                 var name => Substitute(name, at, scope, depth),
             };
             scope.Sources.Spend(value.Length, at);
@@ -71,7 +75,7 @@ internal static class Interpolation
             ['-', .. var fallback] => value ?? Expand(fallback, at, scope, depth + 1),
             ['+', .. var replacement] => value is null ? "" : Expand(replacement, at, scope, depth + 1),
             ['?', .. var reason] => value ?? throw new ComposeException(
-                at, $"required variable {name} is missing a value: {(reason.IsEmpty ? "set it, or write it into .env" : Expand(reason, at, scope, depth + 1))}"),
+                at, $"{Required} {name} is missing a value: {(reason.IsEmpty ? "set it, or write it into .env" : Expand(reason, at, scope, depth + 1))}"),
             _ => throw Malformed(expression, at),
         };
     }

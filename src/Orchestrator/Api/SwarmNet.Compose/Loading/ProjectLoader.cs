@@ -28,7 +28,19 @@ internal sealed class ProjectLoader(Sources sources)
             : files.SelectMany(file => sources.Documents(file.Text!, file.At)).Select(document => document["name"]).LastOrDefault(node => node?.Text is not null) is { } own
                 ? own.Part(Interpolation.Apply(own, outer).Text)
                 : null;
-        var scope = outer with { Variables = variable => variable == NameVariable ? name?.Text : outer.Variables(variable) };
+        string? ProjectName()
+        {
+            if (options.Environment(NameVariable) is { Length: > 0 } set && set != name?.Text)
+            {
+                sources.Warn(
+                    new(sources.Display(files[0].Text!), 1, 1),
+                    $"{NameVariable} stands for the stack's name \"{name?.Text}\", and docker stack uses \"{set}\": use another variable");
+            }
+
+            return name?.Text;
+        }
+
+        var scope = outer with { Variables = variable => variable == NameVariable ? ProjectName() : outer.Variables(variable) };
         var profiles = options.Profiles.Count > 0 ? options.Profiles : scope.Variables("COMPOSE_PROFILES")?.Split(',', StringSplitOptions.TrimEntries) ?? [];
         var model = Project(files, scope, profiles);
         var known = model["services"]?.Entries.Values.SelectMany(Profiles.Of).ToHashSet() ?? [];
@@ -77,6 +89,12 @@ internal sealed class ProjectLoader(Sources sources)
     {
         var documents = sources.Documents(file.Text!, file.At).ConvertAll(document => ComposeSchema.Project.Read(
             file.Text!.EndsWith(".dab", StringComparison.Ordinal) ? Bundle.ToCompose(document, scope) : Interpolation.Apply(document, scope), "", scope));
+        if (documents is [_, var second, ..])
+        {
+            sources.Warn(second.At, $"the YAML documents of {second.At.File} are merged and all are deployed, but docker stack reads "
+                + "only the first: remove the others, or move them to a file of their own");
+        }
+
         return documents.Count > 0 ? documents : throw new ComposeException(new(sources.Display(file.Text!), 1, 1), "expected a mapping with \"services\", found nothing");
     }
 
@@ -154,7 +172,7 @@ internal sealed class ProjectLoader(Sources sources)
             Dictionary<string, Node> variables = [];
             foreach (var file in service[files]?.Items ?? [])
             {
-                EnvFile.Read(file, scope, variables);
+                EnvFile.Read(file, scope, variables, isOfService: files == "env_file");
             }
 
             return variables.Count == 0 ? own : Node.Map(service.At, variables.Select(variable => (variable.Key, (Node?)variable.Value)).Concat(own?.Pairs() ?? []));

@@ -1,5 +1,5 @@
-using System.Text;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Loading;
 
@@ -13,7 +13,6 @@ internal sealed class Sources(ComposeOptions options)
     private const long Budget = 64 << 20;
     private const int FileWeight = 4096;
     private const int WarningWeight = 4096;
-    private static readonly UTF8Encoding s_utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private readonly Dictionary<string, byte[]?> _files = new(StringComparer.Ordinal);
     private readonly HashSet<string> _said = new(StringComparer.Ordinal);
@@ -66,21 +65,9 @@ internal sealed class Sources(ComposeOptions options)
     }
 
     /// <summary>The same as text: UTF-8, or what a byte order mark says.</summary>
-    public string Text(string path, SourcePosition namedAt, bool isRequired = true)
-    {
-        try
-        {
-            using var reader = new StreamReader(new MemoryStream(Bytes(path, namedAt, isRequired)), s_utf8);
-            var text = reader.ReadToEnd();
-
-            // The YAML parser takes a NUL for the end, and would lose the rest.
-            return text.Contains('\0', StringComparison.Ordinal) ? throw new DecoderFallbackException() : text;
-        }
-        catch (DecoderFallbackException)
-        {
-            throw new ComposeException(new SourcePosition(Display(path), 0, 0), "expected text in UTF-8");
-        }
-    }
+    public string Text(string path, SourcePosition namedAt, bool isRequired = true) =>
+        TextFile.TryDecode(Bytes(path, namedAt, isRequired), out var text, out var line) ? text
+        : throw new ComposeException(new SourcePosition(Display(path), line, 1), "this line is not valid UTF-8: save the file as UTF-8");
 
     public List<Node> Documents(string path, SourcePosition namedAt) => new YamlReader(Display(path), Text(path, namedAt), Spend).Read();
 

@@ -12,7 +12,11 @@ internal static partial class ComposeSchema
 {
     private static readonly Shape s_texts = new ListShape(Text);
     private static readonly Shape s_pairs = new MapShape(TextOrNothing) { OrList = true };
-    private static readonly Shape s_hosts = new ListShape(Parsed("NAME=ADDRESS", isPlain: false, ShortForms.Host)) { ShortForm = ShortForms.Hosts };
+    private static readonly Shape s_hosts = new ListShape(Parsed("NAME=ADDRESS", isPlain: false, ShortForms.Host))
+    {
+        ShortForm = ShortForms.Hosts,
+        Dropped = text => text.Split(['=', ':'], 2) is [{ Length: > 0 }, { Length: > 0 }] ? null : "is not NAME:ADDRESS",
+    };
 
     private static readonly Shape s_command = new ListShape(Text)
     {
@@ -95,8 +99,8 @@ internal static partial class ComposeSchema
     {
         { "target!", Whole("a port from 1 to 65535", 1, ushort.MaxValue) },
         { "published", Parsed("a port up to 65535, or a range like 8000-8010", isPlain: true, text => text.Length == 0 || PortRange.Parse(text) is not null ? text : null) },
-        { "protocol", OneOf("tcp", "udp", "sctp") },
-        { "mode", OneOf("ingress", "host") },
+        { "protocol", OneOfOrFirst("protocol", "tcp", "udp", "sctp") },
+        { "mode", OneOfOrFirst("port mode", "ingress", "host") },
         { "name host_ip app_protocol", Text },
     };
 

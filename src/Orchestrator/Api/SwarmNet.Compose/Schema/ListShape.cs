@@ -18,6 +18,9 @@ internal sealed class ListShape(Shape item) : Shape
     /// <summary>Of a long form. By default all of it.</summary>
     public Func<Node, string?>? Identity { get; init; }
 
+    /// <summary>Why an item's text is dropped, as Docker drops it; null keeps it. An empty one is dropped without a warning.</summary>
+    public Func<string, string?>? Dropped { get; init; }
+
     /// <summary>A command: a later file replaces it.</summary>
     public bool IsReplaced { get; init; }
 
@@ -28,6 +31,16 @@ internal sealed class ListShape(Shape item) : Shape
         return Node.List(node.At, items.SelectMany((one, i) =>
         {
             var below = Below(path, i.ToString(CultureInfo.InvariantCulture));
+            if (one.Text is { } text && !scope.IsUnresolved(one) && Dropped?.Invoke(text) is { } reason)
+            {
+                if (text.Length > 0)
+                {
+                    scope.Sources.Warn(one.At, $"{below} is ignored: {one} {reason}");
+                }
+
+                return [];
+            }
+
             return (spread?.Read(one, below, scope) is { Kind: NodeKind.List } several ? several.Items : [one]).Select(each => item.Read(each, below, scope));
         }));
     }

@@ -26,7 +26,7 @@ internal sealed class MapShape(Shape value) : Shape
                 return node;
             }
 
-            node = Node.Map(node.At, node.Items.Select(item => item.Text?.Split('=', 2) switch
+            node = Node.Map(node.At, node.Items.Where(item => item.Text is not ("" or "=")).Select(item => item.Text?.Split('=', 2) switch
             {
                 [var key] => (key, (Node?)Node.Null(item.At)),
                 [var key, var text] => (key, Node.Scalar(item.At, text)),

@@ -48,6 +48,7 @@ internal sealed class ObjectShape(Func<Node, Scope, Node>? expand = null, string
             null => IsExtension(key) ? value : throw Error(value.KeyAt, path, $"unknown option \"{key}\"{Advice(key, value)}"),
             ListShape { IsReplaced: true } when value.Kind == NodeKind.Null => value with { Tag = MergeTag.Reset },
             _ when value is { Kind: NodeKind.Null, Tag: MergeTag.None } => null,
+            { IsEmptyNone: true } when value is { Text: "", Tag: MergeTag.None } => null,
             var shape => shape.Read(value, Below(path, key), scope),
         });
         return _required.Find(name => read[name] is null or { Tag: MergeTag.Reset }) is { } missing ? throw new FormatException($"\"{missing}\" is missing") : read;

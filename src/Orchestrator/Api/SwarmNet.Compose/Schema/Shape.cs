@@ -6,6 +6,9 @@ namespace SwarmNet.Compose.Schema;
 /// <summary>What may stand at one place of a Compose file, what its long form is, and how two of it merge.</summary>
 internal abstract class Shape
 {
+    /// <summary>Whether an empty text, which an unset variable leaves, counts as no value.</summary>
+    public bool IsEmptyNone { get; init; }
+
     /// <summary>Checks a value and gives its long form.</summary>
     /// <param name="node">Interpolated.</param>
     /// <param name="path">Keys from the top, with dots between them.</param>

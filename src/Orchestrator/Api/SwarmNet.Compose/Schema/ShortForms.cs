@@ -40,7 +40,7 @@ internal static class ShortForms
     /// <summary><c>[SOURCE:]TARGET[:OPTIONS]</c>; in both forms the source of a bind mount becomes absolute.</summary>
     public static Node Mount(Node node, Scope scope)
     {
-        node = node.Text is null ? node : Mount(node, node.Text);
+        node = node.Text is null ? node : Mount(node, node.Text, scope);
         return "bind".Equals(node["type"]?.Text, StringComparison.OrdinalIgnoreCase) && node["source"] is { Text: not (null or ['{', '{', ..]) } path && !scope.IsUnresolved(path)
             ? node.With(("source", path.Part(scope.Resolve(path.Text, path.At))))
             : node;
@@ -50,6 +50,9 @@ internal static class ShortForms
     public static Node Device(Node node, Scope _) => node.Text?.Split(':', 3) switch
     {
         null => node,
+
+        // A CDI name, which may contain colons.
+        [[not '/', ..] first, ..] when first.Contains('=', StringComparison.Ordinal) => Node.Map(node.At, ("source", node)),
         [var source, ['r' or 'w' or 'm', ..] rights] => Node.Map(node.At, ("source", node.Part(source)), ("permissions", node.Part(rights))),
         var parts => Node.Map(
             node.At, ("source", node.Part(parts[0])), ("target", node.Part(parts.ElementAtOrDefault(1))), ("permissions", node.Part(parts.ElementAtOrDefault(2)))),
@@ -80,7 +83,7 @@ internal static class ShortForms
         node.At,
         ValueShape.TextOf(node).Split(['=', ':'], 2) is ["seccomp", not ("unconfined" or "builtin" or ['{', ..]) and var file] ? $"seccomp={scope.Resolve(file, node.At)}" : node.Text!);
 
-    private static Node Mount(Node node, string text)
+    private static Node Mount(Node node, string text, Scope scope)
     {
         // A variable may have left the options empty.
         if (!VolumeSpec.TryParse(text.Split(':') is [_, _, ""] ? text[..^1] : text, out var spec))
@@ -100,7 +103,14 @@ internal static class ShortForms
                 VolumeOption.Consistency => ("consistency", node.Part(option)),
                 VolumeOption.Relabel => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("selinux", node.Part(option)))),
                 VolumeOption.Propagation => ("bind", (before["bind"] ?? Node.Map(node.At)).With(("propagation", node.Part(option)))),
-                _ => throw new FormatException($"unknown option \"{option}\" in {node}: expected ro, rw, nocopy, z, Z, or a propagation like rslave"),
+                _ => Unknown(option),
             }));
+
+        (string, Node?) Unknown(string option)
+        {
+            scope.Sources.Warn(
+                node.At, $"the option \"{option}\" in {node} is ignored: expected ro, rw, nocopy, z, Z, or a propagation like rslave");
+            return ("", null);
+        }
     }
 }

@@ -18,7 +18,9 @@ internal sealed class ValueShape(Func<Node, Scope, Node> normalize) : Shape
     public static readonly Shape Variable = new ValueShape((node, scope) => Node.Scalar(node.At, TextOf(node)) with { Resolved = scope.Variables(node.Text!) });
     public static readonly Shape Integer = Whole("a whole number", long.MinValue, long.MaxValue);
     public static readonly Shape Count = Whole("a whole number, 0 or more", 0, long.MaxValue);
-    public static readonly Shape Size = Parsed("a size like 512m or 2g", isPlain: false, text => Quantity.Bytes(text).ToString(s_invariant));
+    public static readonly Shape Size =
+        Optional(Parsed("a size like 512m or 2g", isPlain: false, text => Quantity.Bytes(text).ToString(s_invariant)));
+
     public static readonly Shape SwapSize = Parsed("a size like 512m, or -1", isPlain: false, text => Quantity.Swap(text).ToString(s_invariant));
 
     public static readonly Shape Switch = Parsed("true or false", isPlain: true, text => text.ToLowerInvariant() switch
@@ -31,8 +33,8 @@ internal sealed class ValueShape(Func<Node, Scope, Node> normalize) : Shape
     public static readonly Shape Duration = Parsed("a duration with its unit, like 30s or 1m30s", isPlain: false, text =>
         GoDuration.Parse(text) is >= 0 and var nanoseconds ? GoDuration.Format(nanoseconds) : null);
 
-    public static readonly Shape Cpus = Parsed("a number of processors like 0.5", isPlain: false, text =>
-        Quantity.NanoCpus(text) is >= 0 and var nano ? (nano / 1e9m).ToString(s_invariant) : null);
+    public static readonly Shape Cpus = Optional(Parsed("a number of processors like 0.5", isPlain: false, text =>
+        Quantity.NanoCpus(text) is >= 0 and var nano ? (nano / 1e9m).ToString(s_invariant) : null));
 
     public static readonly Shape Ratio = Parsed("a number from 0 to 1", isPlain: true, text =>
         float.Parse(text, NumberStyles.Float, s_invariant) is >= 0 and <= 1 and var ratio ? Math.Abs(ratio).ToString(s_invariant) : null);
@@ -57,7 +59,25 @@ internal sealed class ValueShape(Func<Node, Scope, Node> normalize) : Shape
     public static Shape OneOf(params string[] words) => new ValueShape((node, _) => Node.Scalar(
         node.At,
         Array.Find(words, word => word == node.Text) ?? Array.Find(words, word => word.Equals(node.Text, StringComparison.OrdinalIgnoreCase))
-        ?? throw Expected(words.Length == 1 ? words[0] : $"{string.Join(", ", words[..^1])} or {words[^1]}", node, Spelling.Suggest(node.Text ?? "", words))));
+        ?? throw Expected(words.Length == 1 ? words[0] : $"{string.Join(", ", words[..^1])} or {words[^1]}", node, Spelling.Suggest(node.Text ?? "", words))))
+    {
+        IsEmptyNone = true,
+    };
+
+    /// <summary>One of these words. Docker takes any other for the first, and so does this, with a warning.</summary>
+    public static Shape OneOfOrFirst(string what, params string[] words) => new ValueShape((node, scope) =>
+    {
+        var word = Array.Find(words, word => word.Equals(TextOf(node), StringComparison.OrdinalIgnoreCase));
+        if (word is null)
+        {
+            scope.Sources.Warn(node.At, $"the {what} {node} is unknown and counts as {words[0]}: write {string.Join(" or ", words)}");
+        }
+
+        return Node.Scalar(node.At, word ?? words[0]);
+    })
+    {
+        IsEmptyNone = true,
+    };
 
     /// <summary>A scalar in the one spelling that <paramref name="canonical"/> gives; that is null, or throws, for a wrong one.</summary>
     public static Shape Parsed(string expected, bool isPlain, Func<string, string?> canonical) => new ValueShape((node, _) =>
@@ -85,6 +105,10 @@ internal sealed class ValueShape(Func<Node, Scope, Node> normalize) : Shape
     };
 
     protected override Node Normalize(Node node, string path, Scope scope) => normalize(node, scope);
+
+    private static ValueShape Optional(Shape shape) => new(((ValueShape)shape).Apply) { IsEmptyNone = true };
+
+    private Node Apply(Node node, Scope scope) => normalize(node, scope);
 
     private static long? ParseOctal(string digits) =>
         digits.Length is > 0 and <= 21 && !digits.AsSpan().ContainsAnyExceptInRange('0', '7') ? Convert.ToInt64(digits, 8) : null;

@@ -15,12 +15,27 @@ internal sealed class YamlReader(string file, string text, Action<long, SourcePo
     public const int MaxKeyLength = 1000;
     private const string Core = "tag:yaml.org,2002:";
 
-    private readonly Parser _parser = new(new StringReader(text));
     private readonly Dictionary<string, Node> _anchors = new(StringComparer.Ordinal);
+    private Parser _parser = new(new StringReader(text));
     private SourcePosition _at = new(file, 1, 1);
+    private bool _hasSyntaxError;
 
     /// <summary>The documents that are not empty.</summary>
     public List<Node> Read()
+    {
+        try
+        {
+            return Documents();
+        }
+        catch (ComposeException) when (_hasSyntaxError)
+        {
+            _parser = new(new StringReader(new LenientYaml(file, text, spend).Rewrite()));
+            _anchors.Clear();
+            return Documents();
+        }
+    }
+
+    private List<Node> Documents()
     {
         List<Node> documents = [];
         for (var next = Next(); next is not StreamEnd; next = Next())
@@ -45,11 +60,13 @@ internal sealed class YamlReader(string file, string text, Action<long, SourcePo
         }
         catch (YamlException error)
         {
+            _hasSyntaxError = true;
             throw new ComposeException(Position(error.Start), $"this is not YAML: {error.Message}");
         }
         catch (Exception error) when (error is InvalidOperationException or ArgumentException or OverflowException or FormatException)
         {
             // The parser says some mistakes in this way.
+            _hasSyntaxError = true;
             throw new ComposeException(_at, "what follows here is not YAML: look for a bracket or a quote that is not closed");
         }
     }
@@ -75,7 +92,7 @@ internal sealed class YamlReader(string file, string text, Action<long, SourcePo
             {
                 "!reset" => Node.Null(at) with { Tag = MergeTag.Reset },
                 "!override" => node with { Tag = MergeTag.Override },
-                "!" or "!!str" or "!!int" or "!!float" or "!!bool" or "!!null" or "!!seq" or "!!map" or "!!merge" => node,
+                "!" or "!!str" or "!!int" or "!!float" or "!!bool" or "!!null" or "!!seq" or "!!map" or "!!merge" or "!!timestamp" => node,
                 var tag => throw new ComposeException(at, $"unknown tag {tag}: expected !reset or !override; a text that starts with ! needs quotes"),
             };
         }
