@@ -40,6 +40,17 @@ internal sealed class PlanTests
         Assert.That(Changes((await PlanAsync($"'Services':[{Service("x", "," + after)}]"))[0]), Is.EqualTo(expected));
     }
 
+    [TestCase("198.51.100.9", true)]
+    [TestCase("127.0.0.1", false)]
+    [TestCase("0.0.0.0/1,128.0.0.0/1", false)]
+    public async Task A_port_on_an_address_that_no_node_has_is_a_warning(string address, bool isWarned)
+    {
+        var rest = $",'Labels':{{'swarmnet.host-ip':'{address}'}},'EndpointSpec':{{'Ports':[{{'TargetPort':80,'PublishedPort':8123}}]}}";
+        var step = (await PlanAsync($"'Services':[{Service("x", rest: rest)}]")).Single();
+        Assert.That(Head(step), Is.EqualTo("create"));
+        Assert.That(step.ToJsonString(), isWarned ? Does.Contain("port 8123 is published only on 198.51.100.9") : Does.Not.Contain("only on"));
+    }
+
     [Test]
     public async Task Changes_say_whether_they_restart_tasks()
     {

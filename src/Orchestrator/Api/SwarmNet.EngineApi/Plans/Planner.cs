@@ -4,6 +4,7 @@ using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Planning;
+using SwarmNet.Features.PortScopes;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
 using SwarmNet.Protocol;
@@ -167,6 +168,11 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
         else
         {
             await UpdateAsync(step, existing, spec);
+        }
+
+        if (draft.View.Services.FindByName(step.Name) is { } planned)
+        {
+            step.Warnings.AddRange(PortScopesFeature.WithoutAddress(draft.View, planned).Select(note => $"{note.Subject} is {note.Text}"));
         }
 
         await draft.SettleAsync(request.Aborted);

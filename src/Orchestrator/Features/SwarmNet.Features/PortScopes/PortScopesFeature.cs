@@ -1,16 +1,43 @@
+using System.Net;
+using SwarmNet.Features.Diagnostics.Why;
+
 namespace SwarmNet.Features.PortScopes;
 
 /// <summary>
 /// Published ports on chosen addresses and for chosen clients. Labels say it, which every client keeps; they are written into the ports, so that a change replaces tasks as any
 /// change of ports does, and is rolled back as that is.
 /// </summary>
-internal sealed class PortScopesFeature : ManagerFeature
+internal sealed class PortScopesFeature : ExplainingFeature
 {
     public const string HostIpLabel = "swarmnet.host-ip";
     public const string AllowFromLabel = "swarmnet.allow-from";
 
     /// <summary>Of a service, over its different scopes: each task announces them, in a record that is to fit a datagram.</summary>
     public const int MaxPrefixes = 32;
+
+    /// <summary>
+    /// Ports that are published only on addresses that no node is known to have. Managers know one address of each node, so these are notes.
+    /// </summary>
+    public static IEnumerable<Reason> WithoutAddress(StoreView view, Service service)
+    {
+        var known = view.Nodes.All.Select(node => IPAddress.TryParse(node.Status?.Addr, out var address) ? address : null)
+            .OfType<IPAddress>().ToList();
+        return from port in service.Spec.Endpoint?.Ports ?? []
+               where port.HostIps.Count > 0 && !port.HostIps.Any(IsKnown)
+               group port by string.Join(", ", port.HostIps) into ports
+               select new Reason(
+                   "port " + string.Join(", ", ports.Select(port => port.PublishedPort > 0 ? port.PublishedPort : port.TargetPort).Distinct()),
+                   $"published only on {ports.Key}, which no node advertises: it answers nowhere unless a node has this as a further address",
+                   $"check the address with 'ip address' on the nodes, and correct the port or the label {HostIpLabel}")
+               {
+                   IsNote = true,
+               };
+
+        bool IsKnown(string text) => !IPNetwork.TryParse(text, out var prefix) || prefix.PrefixLength == 0
+            || IPAddress.IsLoopback(prefix.BaseAddress) || known.Exists(prefix.Contains);
+    }
+
+    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => WithoutAddress(view, service);
 
     public override void Prepare(ServiceSpec spec)
     {
