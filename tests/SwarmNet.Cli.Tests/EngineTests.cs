@@ -18,8 +18,26 @@ internal sealed class EngineTests
         Assert.That(host, Is.EqualTo(new EngineHost(scheme, address, port)));
     }
 
+    [TestCase("ssh://host", "-o ConnectTimeout=30 -T -- host ", "' sh system dial-stdio")]
+    [TestCase("ssh://me@[::1]:2222/run/a.sock", "-l me -p 2222 -o ConnectTimeout=30 -T -- ::1 ", " --host=unix:///run/a.sock system dial-stdio")]
+    public void An_ssh_host_becomes_arguments_of_ssh(string host, string start, string end) =>
+        Assert.That(string.Join(' ', SshStream.Arguments(new Uri(host))), Does.StartWith(start).And.EndWith(end));
+
+    [Test]
+    public void Dial_stdio_carries_a_request_and_its_answer()
+    {
+        using var engine = new CannedEngine().On("GET /info", "answered");
+        var cli = new Cli
+        {
+            Input = "GET /v1.41/info HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray(),
+            Environment = new Dictionary<string, string> { ["DOCKER_HOST"] = engine.Host },
+        };
+        Assert.That(cli.Run(engine, "system", "dial-stdio").Out, Does.StartWith("HTTP/1.1 200").And.Contain("answered"));
+    }
+
     [TestCase("frob")]
-    [TestCase("ssh://host")]
+    [TestCase("ssh://me:secret@host")]
+    [TestCase("ssh://host/a;b")]
     [TestCase("tcp://host:0")]
     [TestCase("tcp://host:99999")]
     public void Other_hosts_are_refused_with_a_sentence(string text)

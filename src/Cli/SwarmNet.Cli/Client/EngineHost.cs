@@ -6,9 +6,9 @@ using System.Net.Sockets;
 
 namespace SwarmNet.Cli.Client;
 
-/// <summary>Where an engine listens: <c>unix:///path</c> or <c>tcp://host:port</c>.</summary>
-/// <param name="Scheme"><c>unix</c> or <c>tcp</c>.</param>
-/// <param name="Address">The socket's path, or the host name or address.</param>
+/// <summary>Where an engine listens: <c>unix:///path</c>, <c>tcp://host:port</c> or <c>ssh://user@host</c>.</summary>
+/// <param name="Scheme"><c>unix</c>, <c>tcp</c> or <c>ssh</c>.</param>
+/// <param name="Address">The socket's path, the host name or address, or what follows <c>ssh://</c>.</param>
 /// <param name="Port">TCP port; 0 for a unix socket.</param>
 internal sealed record EngineHost(string Scheme, string Address, int Port)
 {
@@ -25,10 +25,10 @@ internal sealed record EngineHost(string Scheme, string Address, int Port)
     public string? Token { get; init; }
 
     /// <summary>What is sent stays on this host, or can be read by the engine alone.</summary>
-    public bool IsConfidential => Scheme == "unix" || Tls is { Verify: true } || Address == "localhost" || (IPAddress.TryParse(Address, out var address) && IPAddress.IsLoopback(address));
+    public bool IsConfidential => Scheme != "tcp" || Tls is { Verify: true } || Address == "localhost" || (IPAddress.TryParse(Address, out var address) && IPAddress.IsLoopback(address));
 
     /// <summary>Scheme and authority of the URLs that are sent. TLS lies below HTTP here: the scheme is http in any case.</summary>
-    public string Origin => Scheme == "unix" ? "http://api.moby.localhost"
+    public string Origin => Scheme != "tcp" ? "http://api.moby.localhost"
         : string.Create(CultureInfo.InvariantCulture, $"http://{(Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]" : Address)}:{Port}");
 
     /// <summary>Reads a host as Docker's <c>-H</c> takes it.</summary>
@@ -62,17 +62,28 @@ internal sealed record EngineHost(string Scheme, string Address, int Port)
                 return true;
             case "tcp" or "http":
                 return TryParseTcp(rest, tls, out host, out error);
+            case "ssh" when Uri.TryCreate(text, UriKind.Absolute, out var address) && SshStream.IsValid(address):
+                host = new EngineHost("ssh", rest, 0);
+                return true;
+            case "ssh":
+                error = "invalid ssh host: write ssh://[USER@]HOST[:PORT][/SOCKET], without a password";
+                return false;
             default:
-                error = $"unsupported host `{text}`: only unix:// and tcp:// hosts can be reached";
+                error = $"unsupported host `{text}`: only unix://, tcp:// and ssh:// hosts can be reached";
                 return false;
         }
     }
 
-    public override string ToString() => Scheme == "unix" ? $"unix://{Address}" : $"tcp://{Address}:{Port}";
+    public override string ToString() => Scheme != "tcp" ? $"{Scheme}://{Address}" : $"tcp://{Address}:{Port}";
 
-    /// <summary>Connects: a <see cref="NetworkStream"/>, or an <see cref="SslStream"/> above one.</summary>
+    /// <summary>Connects: a <see cref="NetworkStream"/>, an <see cref="SslStream"/> above one, or an <see cref="SshStream"/>.</summary>
     public Stream Connect()
     {
+        if (Scheme == "ssh")
+        {
+            return new SshStream(new Uri(ToString()));
+        }
+
         var socket = Scheme == "unix" ? DaemonSocket.Connect(Address, DaemonSocket.RestartTimeout)
             : new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try

@@ -13,11 +13,18 @@ internal sealed class HijackedConnection(HttpClient http, HttpResponseMessage re
     public Stream Stream { get; } = response.Content.ReadAsStream();
 
     /// <summary>Tells the engine that no more input comes; its output can still be read.</summary>
-    public void CloseWrite()
+    public void CloseWrite() => CloseWrite(transport);
+
+    /// <summary>The same for a stream of <see cref="EngineHost.Connect"/>.</summary>
+    public static void CloseWrite(Stream transport)
     {
         if (transport is SslStream tls)
         {
             tls.ShutdownAsync().GetAwaiter().GetResult();
+        }
+        else if (transport is SshStream ssh)
+        {
+            ssh.CloseWrite();
         }
         else
         {

@@ -24,7 +24,7 @@ internal static class SystemCommands
     {
         Use = "system",
         Short = "Manage the node's engine",
-        Commands = [DiskUsage.Command, Events, Info],
+        Commands = [DiskUsage.Command, DialStdioCommand.Command, Events, Info],
     };
 
     public static Command Info => new()

@@ -1,0 +1,88 @@
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace SwarmNet.Cli.Client;
+
+/// <summary>A connection to another host's engine through <c>ssh</c> and that host's <c>system dial-stdio</c>.</summary>
+internal sealed class SshStream : Stream
+{
+    // A Docker host has only "docker", and ours may have only "swarm".
+    private const string RemoteProgram = """sh -c 'exec "$(command -v swarm || echo docker)" "$@"' sh""";
+
+    private readonly Process _ssh;
+    private readonly Stream _input;
+    private readonly Stream _output;
+
+    /// <summary>Starts <c>ssh</c>, which prints its own errors. Throws <see cref="IOException"/> when it is not installed.</summary>
+    public SshStream(Uri host)
+    {
+        try
+        {
+            _ssh = Process.Start(new ProcessStartInfo("ssh", Arguments(host)) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        }
+        catch (Win32Exception error)
+        {
+            throw new IOException("ssh cannot be started: install the Debian package openssh-client", error);
+        }
+
+        (_input, _output) = (_ssh.StandardInput.BaseStream, _ssh.StandardOutput.BaseStream);
+    }
+
+    public override bool CanRead => true;
+
+    public override bool CanWrite => true;
+
+    public override bool CanSeek => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    /// <summary>Whether it is <c>ssh://[USER@]HOST[:PORT][/SOCKET]</c>, with a path that needs no quotes in the remote shell.</summary>
+    public static bool IsValid(Uri host) => host is { Host: [not '-', ..], Query: "", Fragment: "" }
+        && !host.UserInfo.Contains(':', StringComparison.Ordinal)
+        && host.AbsolutePath.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '_' or '-');
+
+    public static string[] Arguments(Uri host)
+    {
+        string[] user = host.UserInfo.Length > 0 ? ["-l", Uri.UnescapeDataString(host.UserInfo)] : [];
+        string[] port = host.IsDefaultPort ? [] : ["-p", $"{host.Port}"];
+        var socket = host.AbsolutePath.Trim('/').Length > 0 ? $" --host=unix://{host.AbsolutePath}" : "";
+        return [.. user, .. port, "-o", "ConnectTimeout=30", "-T", "--", host.IdnHost, $"{RemoteProgram}{socket} system dial-stdio"];
+    }
+
+    /// <summary>Ends the input of the remote side, whose output can still be read.</summary>
+    public void CloseWrite() => _input.Dispose();
+
+    public override int Read(byte[] buffer, int offset, int count) => _output.Read(buffer, offset, count);
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        _output.ReadAsync(buffer, cancellationToken);
+
+    public override void Write(byte[] buffer, int offset, int count) => _input.Write(buffer, offset, count);
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        _input.WriteAsync(buffer, cancellationToken);
+
+    public override void Flush()
+    {
+        // Pipes have no buffer in this process.
+    }
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+        {
+            // With both pipes closed, ssh ends by itself.
+            _input.Dispose();
+            _output.Dispose();
+            _ssh.Dispose();
+        }
+
+        base.Dispose(disposing);
+    }
+}
