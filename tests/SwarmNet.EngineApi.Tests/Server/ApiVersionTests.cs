@@ -83,4 +83,12 @@ internal sealed class ApiVersionTests
         Assert.That((await engine.SendAsync("GET", "/version?x=" + new string('a', 60_000))).Status, Is.EqualTo(200));
         Assert.That((await engine.SendAsync("POST", "/swarm/join", """{"ListenAddr":"0.0.0.0:2377","RemoteAddrs":[""]}""")).Status, Is.EqualTo(400));
     }
+
+    [Test]
+    public async Task The_server_version_is_dockers_and_ours_is_a_component()
+    {
+        await using var engine = await TestEngine.StartAsync();
+        var (_, body, _) = await engine.SendAsync("GET", "/version");
+        Assert.That(body, Does.Contain("],\"Version\":\"29.0.0\"").And.Match("\"Name\":\"SwarmNet\",\"Version\":\"[0-9]"));
+    }
 }

@@ -80,4 +80,7 @@ public sealed record EngineApiOptions
 
     /// <summary>The newest version of the API that is answered in all its parts.</summary>
     internal ApiVersion MaxVersion => ApiVersion.TryParseSegment("v" + OtherEngine?.ApiVersion, out var version) && version < ApiVersion.Max ? version : ApiVersion.Max;
+
+    /// <summary>The Docker version that has <see cref="MaxVersion"/>. Tools compare it with the oldest version that they support.</summary>
+    internal string DockerVersion => OtherEngine is { } other && MaxVersion < ApiVersion.Max ? other.Version : "29.0.0";
 }

@@ -41,10 +41,10 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
 
     private Task VersionAsync(ApiRequest request) => request.WriteJsonAsync(200, json =>
     {
-        var version = options.Engine.Version;
+        var version = options.DockerVersion;
         json.WriteStartObject();
         json.WriteStartObject("Platform");
-        json.WriteString("Name", "SwarmNet");
+        json.WriteString("Name", $"SwarmNet {options.Engine.Version}");
         json.WriteEndObject();
         json.WriteStartArray("Components");
         json.WriteStartObject();
@@ -60,6 +60,10 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
         json.WriteString("Os", "linux");
         json.WriteString("Runtime", $".NET {Environment.Version}");
         json.WriteEndObject();
+        json.WriteEndObject();
+        json.WriteStartObject();
+        json.WriteString("Name", "SwarmNet");
+        json.WriteString("Version", options.Engine.Version);
         json.WriteEndObject();
         if (options.OtherEngine is { } other)
         {
