@@ -52,7 +52,8 @@ public sealed partial class ManualTests
             { "data-root": "/srv/swarmnet", "labels": ["storage=ssd"], "log-opts": { "max-size": "10m" } }
             ```
 
-            Names are Docker's where Docker has the setting, and unknown names are refused. A flag of `swarm daemon` overrides the
+            Names are Docker's. Its other settings are warnings if they mean nothing here (`storage-driver`), and are refused if they
+            would change what containers may do (`userns-remap`, `ipv6`). A flag of `swarm daemon` overrides the
             file. `systemctl reload swarm` applies the reloadable settings. The others need `systemctl restart swarm`, which stops
             no container.
 

@@ -1,4 +1,6 @@
 using System.Net;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Overlay.Balancing;
 
 namespace SwarmNet.Daemon.Tests;
@@ -27,6 +29,11 @@ public sealed class ConfigurationTests
               "labels": ["storage=ssd", "bare"], "live-restore": true, "log-driver": "local", "log-opts": {"max-size": "1m", "max-file": "2"},
               "metrics-addr": "127.0.0.1:9323", "metrics-port-bytes": true, "metrics-otlp-endpoint": "http://collector:4318",
               "node-generic-resources": ["GPU=UUID1", "SSD=2"], "swarm-default-advertise-addr": "eth1",
+              "bip": "172.26.0.1/16", "mtu": 1450, "log-level": "warn", "init": true,
+              "dns": ["192.0.2.53"], "dns-opts": ["ndots:2"], "dns-search": ["lan"], "host-gateway-ips": ["192.0.2.1"], "pidfile": "/run/pid",
+              "default-network-opts": {"overlay": {"com.docker.network.driver.mtu": "1400"}}, "cdi-spec-dirs": ["/cdi"],
+              "runtimes": {"gpu": {"path": "gpu-runtime", "args": []}}, "default-runtime": "gpu", "seccomp-profile": "unconfined",
+              "proxies": {"http-proxy": "http://proxy:1", "https-proxy": "proxy:2", "no-proxy": ".lan"},
               "tls": false, "tlscacert": "/a", "tlscert": "/b", "tlskey": "/c", "tlsverify": false
             }
             """);
@@ -40,6 +47,8 @@ public sealed class ConfigurationTests
             Assert.That((options.AccessAddr, options.AccessNames.Single()), Is.EqualTo((IPEndPoint.Parse("0.0.0.0:2376"), "swarm.example")));
             Assert.That(options.Hosts[1].IsTcp, Is.False);
             Assert.That(options.ImageGc, Is.EqualTo((90, 70)));
+            Assert.That((options.Mtu, options.OverlayMtu, options.Runtimes["gpu"]), Is.EqualTo((1450, 1400, "gpu-runtime")));
+            Assert.That(options.Proxies, Is.EqualTo(("http://proxy:1", "proxy:2", ".lan")));
             Assert.That(options.Registries.InsecureRegistries, Is.EqualTo(new[] { "registry:5000", "10.0.0.0/8" }));
             Assert.That(options.Registries.Mirrors, Is.EqualTo(new[] { new Uri("https://mirror.example") }));
             Assert.That(options.Labels, Is.EquivalentTo(new Dictionary<string, string> { ["storage"] = "ssd", ["bare"] = "" }));
@@ -60,6 +69,40 @@ public sealed class ConfigurationTests
     public void What_a_docker_engine_decides_itself_cannot_be_set_beside_it(string setting, string named) => Assert.That(
         () => Load($"{{\"engine\": \"docker\", {setting}}}"), Throws.TypeOf<FormatException>().With.Message.Contain(named).And.Message.Contain("/etc/docker/daemon.json"));
 
+    [TestCase("")]
+    [TestCase("\uFEFF{}")]
+    [TestCase("""{"dns": null, "icc": true, "ipv6": false, "userns-remap": "", "storage-opts": [], "host-gateway-ip": "192.0.2.1"}""")]
+    public void Empty_files_and_harmless_values_are_accepted(string json) => Assert.That(Load(json).Warnings, Is.Empty);
+
+    [Test]
+    public void Each_setting_without_an_effect_is_one_warning() => Assert.That(
+        Load("""{"storage-driver": "zfs", "exec-opts": ["a=b", "c=d"], "features": {"buildkit": true}}""").Warnings.Select(text => text.Split(' ')[0]),
+        Is.EqualTo(new[] { "storage-driver", "exec-opts", "features" }));
+
+    [Test]
+    public void The_log_level_is_reloaded()
+    {
+        var options = Load("""{"log-level": "error"}""");
+        var current = new CurrentOptions(new(_file, new Dictionary<DaemonSetting, IReadOnlyList<string>>()), options);
+        Assert.That(current.MinLogLevel, Is.EqualTo(LogLevel.Error));
+        File.WriteAllText(_file, """{"log-level": "debug"}""");
+        current.Reload(NullLogger.Instance);
+        Assert.That(current.MinLogLevel, Is.EqualTo(LogLevel.Debug));
+    }
+
+    [Test]
+    public void A_pidfile_lasts_as_long_as_the_daemon_and_is_not_taken_from_another_process()
+    {
+        using (new PidFile(_file))
+        {
+            Assert.That(File.ReadAllText(_file), Is.EqualTo($"{Environment.ProcessId}"));
+        }
+
+        Assert.That(File.Exists(_file), Is.False);
+        File.WriteAllText(_file, "1\n");
+        Assert.That(() => new PidFile(_file), Throws.TypeOf<IOException>().With.Message.Contain("still runs"));
+    }
+
     [Test]
     public void A_flag_counts_more_than_the_file()
     {
@@ -72,7 +115,13 @@ public sealed class ConfigurationTests
         Assert.That(new DaemonConfiguration(_file, new Dictionary<DaemonSetting, IReadOnlyList<string>>()) { File = DaemonConfiguration.DefaultFile }.Load().Socket, Is.EqualTo("/run/swarmnet/swarm.sock"));
 
     [TestCase("""{"lables": ["a=1"]}""", "there is no setting \"lables\"*Did you mean \"labels\"?")]
-    [TestCase("""{"storage-driver": "overlay2"}""", "there is no setting \"storage-driver\"")]
+    [TestCase("""{"userns-remap": "default", "mtu": 1, "dns": ["1"]}""", "\"userns-remap\" in *not supported*\"mtu\" in *\"dns\" in ")]
+    [TestCase("""{"frob": 1, "init": 1, "default-runtime": "gpu"}""", "no setting \"frob\"*\"init\" in *\"gpu\" does not exist")]
+    [TestCase("""{"icc": false, "iptables": false, "ipv6": true}""", "\"icc\" in *\"iptables\" in *\"ipv6\" in ")]
+    [TestCase("""{"runtimes": {"a": {"path": "/a", "runtimeArgs": ["-x"]}}}""", "runtimeArgs of a is not supported")]
+    [TestCase("""{"default-network-opts": {"overlay": {"encrypted": ""}}}""", "set encrypted on each network")]
+    [TestCase("""{"bip": "172.26.0.1"}""", "it takes an IPv4 address with a prefix length")]
+    [TestCase("""{"seccomp-profile": "/nonexistent"}""", "/nonexistent cannot be read")]
     [TestCase("""{"debug": "yes"}""", "\"debug\" in * takes true or false")]
     [TestCase("""{"hosts": "tcp://127.0.0.1:1"}""", "\"hosts\" in * takes a list")]
     [TestCase("""{"hostname": "a", "hostname": "b"}""", "names a setting twice")]

@@ -32,6 +32,12 @@ public sealed record EngineInfo
     /// <summary>The OCI runtime's path.</summary>
     public string RuntimePath { get; init; } = "";
 
+    /// <summary>Paths of additional OCI runtimes, by name.</summary>
+    public IReadOnlyDictionary<string, string> Runtimes { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The runtime of containers that name none; null for <see cref="RuntimeName"/>.</summary>
+    public string? DefaultRuntime { get; init; }
+
     /// <summary>What confines every container, as Docker names it.</summary>
     public IReadOnlyList<string> SecurityOptions { get; init; } = [];
 

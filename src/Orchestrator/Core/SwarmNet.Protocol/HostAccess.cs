@@ -61,7 +61,8 @@ public sealed record HostAccess(bool IsPrivileged, IReadOnlyList<HostDevice> Dev
     {
         try
         {
-            return text.StartsWith('/') && !text.AsSpan().ContainsAny(',', '\0') ? HostDevice.Parse(text) : throw new FormatException("not an absolute path without commas");
+            return HostDevice.IsCdiName(text) || (text.StartsWith('/') && !text.AsSpan().ContainsAny(',', '\0'))
+                ? HostDevice.Parse(text) : throw new FormatException("not an absolute path without commas");
         }
         catch (FormatException e)
         {

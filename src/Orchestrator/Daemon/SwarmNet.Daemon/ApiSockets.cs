@@ -31,7 +31,11 @@ internal sealed class ApiSockets : IDisposable
     }
 
     /// <summary>By path; valid until this is disposed.</summary>
-    public IReadOnlyDictionary<string, SafeHandle> Handles => _sockets.ToDictionary(s => s.Path, SafeHandle (s) => s.Descriptor);
+    public IReadOnlyDictionary<string, SafeHandle> Handles =>
+        _sockets.ToDictionary(s => s.Path, SafeHandle (s) => s.Descriptor).Concat(Activated).ToDictionary();
+
+    /// <summary>Those that systemd has bound and keeps, by path.</summary>
+    public IReadOnlyDictionary<string, SafeHandle> Activated { get; private set; } = new Dictionary<string, SafeHandle>();
 
     // As long as swarm.sock, whose length the options check.
     private string ControlPath => Path.Combine(_options.ExecRoot, "swarm.keep");
@@ -39,7 +43,8 @@ internal sealed class ApiSockets : IDisposable
     private string TunnelPath => EngineApiServer.TunnelSocketBeside(_options.Socket);
 
     private IEnumerable<string> Paths =>
-        _options.Hosts.Where(host => !host.IsTcp).Select(host => host.EndPoint.ToString()!).Union([_options.Socket, TunnelPath]);
+        _options.Hosts.Where(host => !host.IsTcp).Select(host => host.EndPoint.ToString()!).Union([_options.Socket, TunnelPath])
+            .Except(Activated.Keys);
 
     /// <summary>Listens on every configured path, and removes the keeper's sockets that are no longer configured.</summary>
     /// <param name="options">The daemon's.</param>
@@ -49,6 +54,7 @@ internal sealed class ApiSockets : IDisposable
         var sockets = new ApiSockets(options);
         try
         {
+            sockets.Activated = SocketActivation.Take(options.ActivatedSockets);
             sockets.Listen(group ?? getegid());
             return sockets;
         }

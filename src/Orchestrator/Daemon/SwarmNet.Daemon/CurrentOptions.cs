@@ -14,7 +14,7 @@ internal sealed partial class CurrentOptions(DaemonConfiguration configuration, 
 
     public RegistryOptions Registries => _options.Registries;
 
-    public LogLevel MinLogLevel => _options.IsDebug ? LogLevel.Debug : LogLevel.Information;
+    public LogLevel MinLogLevel => _options.IsDebug ? LogLevel.Debug : _options.LogLevel;
 
     /// <summary>Reads the configuration again. When it is wrong, all stays as it is.</summary>
     public void Reload(ILogger logger)
@@ -22,7 +22,7 @@ internal sealed partial class CurrentOptions(DaemonConfiguration configuration, 
         try
         {
             var read = configuration.Load();
-            _options = AtStart with { IsDebug = read.IsDebug, Labels = read.Labels, Registries = read.Registries };
+            _options = AtStart with { IsDebug = read.IsDebug, LogLevel = read.LogLevel, Labels = read.Labels, Registries = read.Registries };
             LogReloaded(logger, configuration.File, string.Join(", ", DaemonSetting.All.Where(setting => setting.IsReloadable).Select(setting => setting.Key)));
         }
         catch (FormatException e)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Microsoft.Extensions.Logging;
 using SwarmNet.DockerEngine;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Overlay;
@@ -93,6 +94,55 @@ public sealed record DaemonOptions
     /// <summary>Address or interface that <c>init</c> and <c>join</c> advertise when none is given; empty = the only one there is.</summary>
     public string AdvertiseAddr { get; init; } = "";
 
+    /// <summary>The least severe level that is logged, unless <see cref="IsDebug"/> is set.</summary>
+    public LogLevel LogLevel { get; init; } = LogLevel.Information;
+
+    /// <summary>DNS settings of containers that do not set their own; null for the host's.</summary>
+    public ContainerSpec.Types.DNSConfig? Dns { get; init; }
+
+    /// <summary>The MTU of the default bridge; null for that of the host's uplink.</summary>
+    public int? Mtu { get; init; }
+
+    /// <summary>The subnet of the default bridge; null for a free one.</summary>
+    public IPv4Prefix? BridgeSubnet { get; init; }
+
+    /// <summary>Driver options of networks that do not set them, by driver.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> NetworkDefaults { get; init; } =
+        new Dictionary<string, IReadOnlyDictionary<string, string>>();
+
+    /// <summary>The MTU between the nodes, for overlay networks that set none; null for that of the link.</summary>
+    public int? OverlayMtu { get; init; }
+
+    /// <summary>What <c>host-gateway</c> stands for; empty for the host's address on the default bridge.</summary>
+    public IReadOnlyList<IPAddress> HostGatewayAddresses { get; init; } = [];
+
+    /// <summary>Whether containers get an init process by default.</summary>
+    public bool Init { get; init; }
+
+    /// <summary>The seccomp setting of containers that have none; null for the built-in profile.</summary>
+    public Privileges.Types.SeccompOpts? Seccomp { get; init; }
+
+    /// <summary>Programs of additional OCI runtimes, by name.</summary>
+    public IReadOnlyDictionary<string, string> Runtimes { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The runtime of containers that name none; null for crun, else runc.</summary>
+    public string? DefaultRuntime { get; init; }
+
+    /// <summary>Folders of CDI specifications; empty for the standard ones.</summary>
+    public IReadOnlyList<string> CdiFolders { get; init; } = [];
+
+    /// <summary>Proxies for registries; null leaves it to the environment.</summary>
+    public (string? Http, string? Https, string? Exceptions) Proxies { get; init; }
+
+    /// <summary>Where the daemon writes its process ID; null for nowhere.</summary>
+    public string? PidFile { get; init; }
+
+    /// <summary>The descriptors of <c>fd://</c> addresses; null stands for all that systemd passes.</summary>
+    public IReadOnlyList<int?> ActivatedSockets { get; init; } = [];
+
+    /// <summary>Sentences about settings that are accepted but do not have Docker's effect.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>The socket that all commands use.</summary>
     public string Socket => Path.Combine(ExecRoot, "swarm.sock");
 
@@ -103,45 +153,65 @@ public sealed record DaemonOptions
 
     internal string NetworkMemory => Path.Combine(ExecRoot, "networks");
 
-    /// <summary>What can only be judged of all settings together. Throws <see cref="FormatException"/> with a sentence.</summary>
-    internal void Check()
+    /// <summary>What can only be judged of all settings together, a sentence for each problem.</summary>
+    internal List<string> Problems()
     {
+        List<string> problems = [];
         const int MaxSocketPathBytes = 107; // sun_path of linux/un.h, less its NUL
         if (Encoding.UTF8.GetByteCount(Socket) > MaxSocketPathBytes)
         {
-            throw new FormatException($"the socket's path {Socket} is too long: choose an exec-root of at most {MaxSocketPathBytes - "/swarm.sock".Length} bytes");
+            problems.Add($"the socket's path {Socket} is too long: choose an exec-root of at most {MaxSocketPathBytes - "/swarm.sock".Length} bytes");
         }
 
-        _ = LogDriverOptions.Parse(LogDriver);
+        Try(() => LogDriverOptions.Parse(LogDriver));
+        if (DefaultRuntime is { } runtime && !Runtimes.ContainsKey(runtime))
+        {
+            problems.Add($"the default-runtime \"{runtime}\" does not exist: add it to \"runtimes\"");
+        }
+
         if (Engine == EngineKind.Docker)
         {
-            CheckDocker();
+            CheckDocker(problems);
         }
         else if (DockerNetworkSetup is not null)
         {
-            throw new FormatException("docker-network-setup is for tasks that a Docker engine runs: set engine to \"docker\", or leave it out");
+            problems.Add("docker-network-setup is for tasks that a Docker engine runs: set engine to \"docker\", or leave it out");
         }
 
         if (AccessNames.Count > 0 && AccessAddr is null)
         {
-            throw new FormatException("access-names are for the certificate at access-addr: set that too, such as :2376");
+            problems.Add("access-names are for the certificate at access-addr: set that too, such as :2376");
         }
 
         var open = Hosts.FirstOrDefault(host => host.EndPoint is IPEndPoint tcp && !IPAddress.IsLoopback(tcp.Address));
         if (open is not null && !Tls.IsVerified && !AllowsUnauthenticatedTcp)
         {
-            throw new FormatException(
+            problems.Add(
                 $"{open} would let anybody who reaches it control this host: use tlsverify with certificates, or an address of loopback; allow-unauthenticated-tcp opens it all the same");
         }
 
         if (Hosts.Any(host => host.IsTcp))
         {
-            Tls.Check();
+            Try(Tls.Check);
+        }
+
+        return problems;
+
+        void Try(Action check)
+        {
+            try
+            {
+                check();
+            }
+            catch (FormatException e)
+            {
+                problems.Add(e.Message);
+            }
         }
     }
 
     /// <summary>What the Docker engine decides itself would be ignored here.</summary>
-    private void CheckDocker()
+    private void CheckDocker(List<string> problems)
     {
         var plain = new DaemonOptions();
         foreach (var (name, isSet) in new[]
@@ -149,12 +219,18 @@ public sealed record DaemonOptions
             ("log-driver and log-opts", !LogDriver.Equals(plain.LogDriver)),
             ("default-ulimits", Ulimits.Count > 0),
             ("insecure-registries and registry-mirrors", Registries.InsecureRegistries.Count + Registries.Mirrors.Count > 0),
+            ("init", Init),
+            ("seccomp-profile", Seccomp is not null),
+            ("runtimes and default-runtime", Runtimes.Count > 0),
+            ("cdi-spec-dirs", CdiFolders.Count > 0),
+            ("host-gateway-ip", HostGatewayAddresses.Count > 0),
+            ("proxies", Proxies != default),
             ("cgroup-parent", CgroupParent != plain.CgroupParent),
         })
         {
             if (isSet)
             {
-                throw new FormatException($"with engine \"docker\" it is that engine which decides on {name}: set it in /etc/docker/daemon.json");
+                problems.Add($"with engine \"docker\" it is that engine which decides on {name}: set it in /etc/docker/daemon.json");
             }
         }
     }

@@ -28,11 +28,22 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
     {
         Own(StateFolder.Open(Options.DataRoot));
         Directory.CreateDirectory(Options.ExecRoot);
+        if (Options.PidFile is { } pidFile)
+        {
+            Own(new PidFile(pidFile));
+        }
+
+        foreach (var warning in Options.Warnings)
+        {
+            LogSetting(warning);
+        }
 
         // Before any container starts: it may mount them. Clients wait in the backlog until the API is served.
         var group = SocketGroup.Find(Options.Group, File.Exists("/etc/group") ? File.ReadLines("/etc/group") : []);
         var sockets = Own(ApiSockets.Open(Options, group));
         var hasDockerSocket = LinkDockerSocket();
+        var activated = sockets.Activated.Keys.Except([Options.Socket]).Select(path => ApiAddress.Parse("unix://" + path));
+        var hosts = Options.Hosts.UnionBy(activated, host => host.Text).ToList();
 
         var engine = Own(await HostEngine.OpenAsync(current, loggers, cancellationToken));
         MountedSockets.Refresh(sockets.Handles.Keys, engine.Containers.List(), logger);
@@ -59,7 +70,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             engine.Serve(new EngineApiOptions
             {
                 SocketPath = Options.Socket,
-                Listeners = [.. Options.Hosts.Select(host => new ApiListener(host.EndPoint, host.IsTcp ? tls : null))],
+                Listeners = [.. hosts.Select(host => new ApiListener(host.EndPoint, host.IsTcp ? tls : null))],
                 AccessAddr = Options.AccessAddr,
                 AccessNames = Options.AccessNames,
                 BoundSockets = sockets.Handles,
@@ -73,7 +84,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             cancellationToken));
         await KeepAsync(sockets);
         string[] link = hasDockerSocket ? [DockerSocket.DefaultPath] : [];
-        LogReady(string.Join(", ", [Options.Socket, .. Options.Hosts.Select(host => host.Text), .. link]));
+        LogReady(string.Join(", ", [Options.Socket, .. hosts.Select(host => host.Text), .. link]));
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)
@@ -141,11 +152,14 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             StateFolder = Options.DataRoot,
             RuntimeName = runtimeName,
             RuntimePath = runtimePath,
+            Runtimes = Options.Runtimes,
+            DefaultRuntime = Options.DefaultRuntime,
             Labels = () => [.. current.Labels.Select(label => $"{label.Key}={label.Value}")],
             IsDebug = () => current.MinLogLevel <= LogLevel.Debug,
             GenericResources = Options.GenericResources,
             LogDrivers = [Options.LogDriver.Name, .. LogDriverOptions.Drivers.Where(name => name != Options.LogDriver.Name)],
-            SecurityOptions = HostConfinement.Current.SecurityOptions,
+            SecurityOptions = [.. HostConfinement.Current.SecurityOptions.Select(option => Options.Seccomp is not { } seccomp ? option
+                : option.Replace("=builtin", seccomp.Profile.IsEmpty ? "=unconfined" : "=custom", StringComparison.Ordinal))],
         };
     }
 
@@ -171,6 +185,9 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
 
     [LoggerMessage(5001, LogLevel.Information, "Stopping; containers go on running")]
     private partial void LogStopping();
+
+    [LoggerMessage(5090, LogLevel.Warning, "{Warning}")]
+    private partial void LogSetting(string warning);
 
     [LoggerMessage(5073, LogLevel.Warning, "Connections to the API will fail during the next restart instead of waiting: {Reason}")]
     private partial void LogNotKept(string reason);

@@ -56,13 +56,27 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
 
     protected static HostEdge NewEdge(DaemonOptions options, ILoggerFactory loggers) =>
         new(
-            new HostEdgeOptions { AddressPools = PoolsOf(options), Resolver = new() { Folder = Path.Combine(options.ExecRoot, "resolver"), CgroupParent = options.CgroupParent } },
+            new HostEdgeOptions
+            {
+                AddressPools = PoolsOf(options),
+                Resolver = new() { Folder = Path.Combine(options.ExecRoot, "resolver"), CgroupParent = options.CgroupParent },
+                Mtu = options.Mtu,
+                GatewaySubnet = options.BridgeSubnet,
+                Dns = options.Dns,
+            },
             loggers.CreateLogger<HostEdge>());
 
     protected static string NamespacesOf(DaemonOptions options) => Path.Combine(options.ExecRoot, "containers");
 
     protected static ContainerNetworks NewNetworks(DaemonOptions options, string stateFolder, HostEdge edge, ILoggerFactory loggers) => new(new LocalNetworks(
-        new LocalNetworksOptions { StateFolder = Path.Combine(options.DataRoot, stateFolder), NamespaceFolder = NamespacesOf(options), AddressPools = PoolsOf(options) },
+        new LocalNetworksOptions
+        {
+            StateFolder = Path.Combine(options.DataRoot, stateFolder),
+            NamespaceFolder = NamespacesOf(options),
+            AddressPools = PoolsOf(options),
+            DefaultOptions = options.NetworkDefaults,
+            BridgeSubnet = options.BridgeSubnet,
+        },
         edge,
         TimeProvider.System,
         loggers.CreateLogger<LocalNetworks>()));

@@ -201,6 +201,7 @@ internal sealed class Membership : IAsyncDisposable
                 .Select(end => IPAddress.Parse(end.Addresses[0].Split('/')[0])),
             AddressPools = HostEngine.PoolsOf(options),
             Balancer = options.Balancer,
+            UnderlayMtu = options.OverlayMtu,
             CountsPortBytes = options.CountsPortBytes,
             UsesFastPath = options.UsesFastPath,
         },
@@ -214,6 +215,7 @@ internal sealed class Membership : IAsyncDisposable
         {
             RunFolder = current.AtStart.ExecRoot,
             Hostname = current.AtStart.Hostname,
+            Dns = current.AtStart.Dns,
             GenericResources = current.AtStart.GenericResources,
             Labels = () => current.Labels,
             Routes = new RouteReport(RouteReport.ReadHost, TimeProvider.System).Current,

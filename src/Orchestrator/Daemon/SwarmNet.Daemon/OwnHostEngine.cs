@@ -51,7 +51,13 @@ internal sealed class OwnHostEngine : HostEngine
                 Hostname = options.Hostname,
                 LogDriver = options.LogDriver,
                 Ulimits = options.Ulimits,
+                Init = options.Init,
+                Seccomp = options.Seccomp,
+                Runtimes = options.Runtimes,
+                DefaultRuntime = options.DefaultRuntime ?? "",
+                HostGatewayAddresses = options.HostGatewayAddresses,
             };
+            engine = options.CdiFolders.Count > 0 ? engine with { CdiFolders = options.CdiFolders } : engine;
             Format1Migration.Run(engine, images, loggers.CreateLogger(typeof(Format1Migration)));
             var containers = new ContainerEngine(engine, images, puller, networks, logger: loggers.CreateLogger<ContainerEngine>());
             var collector = new ImageCollector(images, containers.List, "com.docker.swarm.service.id",

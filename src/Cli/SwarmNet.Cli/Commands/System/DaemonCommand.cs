@@ -16,7 +16,7 @@ internal static class DaemonCommand
         Long = "Run this host's daemon: the API that all commands talk to, this host's containers, and its swarm membership. Needs root,\n"
             + "and crun or runc. Containers keep running when it stops, and the next start adopts them.\n\n"
             + "The configuration file takes the same settings, under Docker's names. A repeated flag is a list there\n"
-            + "(--label and \"labels\"). Flags override the file. SIGHUP reloads debug, labels and registries.",
+            + "(--label and \"labels\"). Flags override the file. SIGHUP reloads the log level, labels and registries.",
         Example = "{0} daemon &\n{0} init --advertise-addr eth0",
         Flags = flags =>
         {
@@ -26,6 +26,11 @@ internal static class DaemonCommand
             foreach (var setting in DaemonSetting.All)
             {
                 flags.Add(setting.Flag, setting.Shorthand, KindOf(setting), setting.TypeName, setting.Usage);
+            }
+
+            foreach (var setting in UnsupportedSettings.All)
+            {
+                flags.Add(new Flag(setting.Flag, setting.Shorthand, KindOf(setting), setting.TypeName, setting.Usage) { Hidden = true });
             }
 
             foreach (var (name, alias) in s_aliases)
@@ -38,7 +43,7 @@ internal static class DaemonCommand
 
     public static DaemonConfiguration ConfigurationOf(FlagSet flags)
     {
-        var given = DaemonSetting.All.Where(setting => flags.Changed(setting.Flag)).ToDictionary(
+        var given = DaemonSetting.All.Concat(UnsupportedSettings.All).Where(setting => flags.Changed(setting.Flag)).ToDictionary(
             setting => setting,
             setting => setting.Kind switch
             {
@@ -65,7 +70,11 @@ internal static class DaemonCommand
         {
             if (flags.IsSet("validate"))
             {
-                configuration.Load();
+                foreach (var warning in configuration.Load().Warnings)
+                {
+                    invocation.Error.WriteLine($"WARNING: {warning}");
+                }
+
                 invocation.Out.WriteLine("configuration OK");
                 return 0;
             }

@@ -12,8 +12,7 @@ internal static class ContainerLimitsJson
 
     private static readonly string[] s_unsupportedLists =
     [
-        "BlkioDeviceReadBps", "BlkioDeviceReadIOps", "BlkioDeviceWriteBps", "BlkioDeviceWriteIOps", "BlkioWeightDevice", "DeviceRequests",
-        "StorageOpt",
+        "BlkioDeviceReadBps", "BlkioDeviceReadIOps", "BlkioDeviceWriteBps", "BlkioDeviceWriteIOps", "BlkioWeightDevice", "StorageOpt",
     ];
 
     private static readonly string[] s_unsupportedNumbers =

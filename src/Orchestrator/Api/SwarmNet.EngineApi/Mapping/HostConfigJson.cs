@@ -63,6 +63,11 @@ internal static class HostConfigJson
         };
     }
 
+    private static IEnumerable<HostDevice> CdiDevices(GoObject body) => body.Objects("DeviceRequests", "DeviceRequest")
+        .SelectMany(request => request.String("Driver") == "cdi" && request.Strings("DeviceIDs") is [_, ..] names && names.All(HostDevice.IsCdiName)
+            ? names.Select(HostDevice.Parse)
+            : throw new ConversionException("DeviceRequests is not supported except for CDI names, as in --device nvidia.com/gpu=all"));
+
     private static HostOptions ReadHost(GoObject body, HostOptions host)
     {
         host = host with
@@ -71,7 +76,8 @@ internal static class HostConfigJson
             Devices = [.. body.Objects("Devices", "DeviceMapping").Select(d => new HostDevice(
                 d.String("PathOnHost"),
                 d.String("PathInContainer") is { Length: > 0 } inside ? inside : d.String("PathOnHost"),
-                d.String("CgroupPermissions") is { Length: > 0 } access ? access : "rwm"))],
+                d.String("CgroupPermissions") is { Length: > 0 } access ? access : "rwm")), .. CdiDevices(body)],
+            Runtime = body.String("Runtime"),
             DeviceCgroupRules = body.Strings("DeviceCgroupRules"),
             Tmpfs = body.Map("Tmpfs"),
             VolumesFrom = body.Strings("VolumesFrom"),
@@ -189,9 +195,9 @@ internal static class HostConfigJson
             throw new ConversionException($"invalid isolation '{body.String("Isolation")}': on Linux there is \"default\" alone");
         }
 
-        if (body.String("UsernsMode") is not ("" or "host") || body.String("Runtime") is not ("" or "runc" or "crun"))
+        if (body.String("UsernsMode") is not ("" or "host"))
         {
-            throw new ConversionException("UsernsMode and Runtime cannot be chosen: this engine has one runtime, and no user namespaces");
+            throw new ConversionException("UsernsMode cannot be chosen: this engine has no user namespaces");
         }
     }
 }

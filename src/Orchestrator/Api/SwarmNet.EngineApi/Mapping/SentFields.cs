@@ -33,6 +33,11 @@ internal static class SentFields
         Keep(host, host.String, "ContainerIDFile", "VolumeDriver", "Cgroup", "UsernsMode", "Isolation", "Runtime");
         Keep(host, name => host.Int64(name), "CpuCount", "CpuPercent");
         Keep(host, host.Bool, "PublishAllPorts");
+        if (host.HasItems("DeviceRequests"))
+        {
+            sent["DeviceRequests"] = host.Raw("DeviceRequests")!;
+        }
+
         Keep(config, config.Bool, "AttachStdin", "AttachStdout", "AttachStderr", "ArgsEscaped", "NetworkDisabled");
         Keep(config, config.Strings, "OnBuild");
         Keep(config, config.String, "MacAddress");

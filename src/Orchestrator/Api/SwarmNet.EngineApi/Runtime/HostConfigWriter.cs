@@ -85,7 +85,7 @@ internal static class HostConfigWriter
         json.WriteString("CpusetMems", host.CpusetMems);
         if (!SentFields.TryWrite(json, host, "Devices"))
         {
-            json.List("Devices", host.Devices, static (json, device) =>
+            json.List("Devices", host.Devices.Where(device => !Protocol.HostDevice.IsCdiName(device.PathOnHost)), static (json, device) =>
             {
                 json.WriteStartObject();
                 json.WriteString("PathOnHost", device.PathOnHost);

@@ -68,7 +68,7 @@ internal static class InfoJson
         json.WriteString("Name", engine.Hostname);
         json.StringList("Labels", engine.Labels());
         json.WriteBoolean("ExperimentalBuild", false);
-        json.WriteString("ServerVersion", engine.Version);
+        json.WriteString("ServerVersion", options.DockerVersion);
         WriteRuntimes(json, engine);
         WriteSwarm(json, options.Node, cluster);
         json.WriteBoolean("LiveRestoreEnabled", true);
@@ -213,15 +213,16 @@ internal static class InfoJson
     private static void WriteRuntimes(Utf8JsonWriter json, EngineInfo engine)
     {
         json.WriteStartObject("Runtimes");
-        if (engine.RuntimeName.Length > 0)
+        var runtimes = engine.Runtimes.UnionBy([new(engine.RuntimeName, engine.RuntimePath)], runtime => runtime.Key);
+        foreach (var (name, path) in runtimes.Where(runtime => runtime.Key.Length > 0))
         {
-            json.WriteStartObject(engine.RuntimeName);
-            json.WriteString("path", engine.RuntimePath);
+            json.WriteStartObject(name);
+            json.WriteString("path", path);
             json.WriteEndObject();
         }
 
         json.WriteEndObject();
-        json.WriteString("DefaultRuntime", engine.RuntimeName);
+        json.WriteString("DefaultRuntime", engine.DefaultRuntime ?? engine.RuntimeName);
     }
 
     private static void WriteCommit(Utf8JsonWriter json, string name)

@@ -16,7 +16,7 @@ internal sealed class PortScopesFeature : ExplainingFeature
     public const int MaxPrefixes = 32;
 
     /// <summary>
-    /// Ports that are published only on addresses that no node is known to have. Managers know one address of each node, so these are notes.
+    /// Ports that are published only on addresses that no node is known to have. Managers know only one address of each node.
     /// </summary>
     public static IEnumerable<Reason> WithoutAddress(StoreView view, Service service)
     {
@@ -27,7 +27,7 @@ internal sealed class PortScopesFeature : ExplainingFeature
                group port by string.Join(", ", port.HostIps) into ports
                select new Reason(
                    "port " + string.Join(", ", ports.Select(port => port.PublishedPort > 0 ? port.PublishedPort : port.TargetPort).Distinct()),
-                   $"published only on {ports.Key}, which no node advertises: it answers nowhere unless a node has this as a further address",
+                   $"published only on {ports.Key}, which no node advertises: it answers only if a node has that address too",
                    $"check the address with 'ip address' on the nodes, and correct the port or the label {HostIpLabel}")
                {
                    IsNote = true,

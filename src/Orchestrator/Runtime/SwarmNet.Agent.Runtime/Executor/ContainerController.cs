@@ -12,7 +12,7 @@ namespace SwarmNet.Agent.Executor;
 internal sealed class ContainerController(ContainerExecutor executor, SwarmTask task, IDependencies dependencies) : ITaskController
 {
     private readonly IOwnedContainers _engine = executor.Engine;
-    private readonly INodeNetwork _network = HostNetwork.IsOf(task) ? new HostNetwork() : executor.Network;
+    private readonly INodeNetwork _network = HostNetwork.IsOf(task) ? new HostNetwork(executor.Options.Dns) : executor.Network;
     private readonly CancellationTokenSource _disposed = new();
     private volatile SwarmTask _task = task;
     private volatile string? _id = executor.Engine.OwnedBy(task.Id)?.Id;

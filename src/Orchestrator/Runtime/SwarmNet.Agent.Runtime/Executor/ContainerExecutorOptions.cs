@@ -48,4 +48,7 @@ public sealed record ContainerExecutorOptions
 
     /// <summary>Labels of this engine, which may change.</summary>
     public Func<IReadOnlyDictionary<string, string>> Labels { get; init; } = () => new Dictionary<string, string>();
+
+    /// <summary>DNS settings of tasks on the host's network that do not set their own; null for the host's.</summary>
+    public ContainerSpec.Types.DNSConfig? Dns { get; init; }
 }

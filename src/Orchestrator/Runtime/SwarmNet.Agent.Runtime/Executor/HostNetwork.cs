@@ -8,7 +8,7 @@ namespace SwarmNet.Agent.Executor;
 /// <summary>
 /// The network of tasks that are on the host's (<c>--network host</c>): no namespace, no addresses, no names of services; resolver and hosts file are the host's.
 /// </summary>
-internal sealed class HostNetwork : INodeNetwork
+internal sealed class HostNetwork(ContainerSpec.Types.DNSConfig? dns = null) : INodeNetwork
 {
     /// <summary>Whether the task is attached to the swarm's object for the network <c>host</c> of every node.</summary>
     public static bool IsOf(SwarmTask task) => task.Networks.Any(attachment => attachment.Network?.Spec?.DriverConfig?.Name == "host");
@@ -16,7 +16,7 @@ internal sealed class HostNetwork : INodeNetwork
     /// <inheritdoc />
     public Task<TaskSandbox> CreateSandboxAsync(SwarmTask task, string containerId, CancellationToken cancellationToken)
     {
-        var resolver = ContainerResolver.ReadHost("/etc/resolv.conf").With(task.Spec.Container.DnsConfig).ToText();
+        var resolver = ContainerResolver.ReadHost("/etc/resolv.conf").With(task.Spec.Container.DnsConfig.Or(dns)).ToText();
         return Task.FromResult(new TaskSandbox("", [], resolver, null) { HostAddress = IPAddress.Loopback });
     }
 

@@ -259,7 +259,7 @@ internal sealed class TaskSandboxes(
 
         var gateway = sandbox.GatewayAddress;
         var published = gateway is null ? null : ports.PublishHostPorts(task, sandbox.Name, gateway);
-        var resolvConf = ContainerResolver.ReadHost(options.ResolvConfPath).With(task.Spec?.Container?.DnsConfig);
+        var resolvConf = ContainerResolver.ReadHost(options.ResolvConfPath).With((task.Spec?.Container?.DnsConfig).Or(edge.Dns));
         var hooks = hasNetworks ? balancers.HooksFor(task) : null;
         if (endpoints.Count > 0)
         {
@@ -272,7 +272,7 @@ internal sealed class TaskSandboxes(
             var isInternal = gateway is null && onLans.TrueForAll(a => a.Network.Spec.Internal);
             sandbox.Resolver = new SandboxResolver(edge.Resolver, ns, hooks);
             sandbox.Resolver.ShowSwarm(ViewsOf(sandbox));
-            sandbox.Resolver.Open([], isInternal ? null : options.ResolvConfPath, task.Spec?.Container?.DnsConfig);
+            sandbox.Resolver.Open([], isInternal ? null : options.ResolvConfPath, (task.Spec?.Container?.DnsConfig).Or(edge.Dns));
         }
 
         var members = lans.Of(sandbox).Select(lan => lan.Members[task.Id]).ToList();

@@ -50,13 +50,12 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         var (clock, log) = (time ?? TimeProvider.System, (ILogger?)logger ?? NullLogger.Instance);
         Volumes = new VolumeStore(Path.Combine(options.StateFolder, "volumes"), clock, log);
 
-        // A missing runtime is looked for again at each use.
-        var runtime = new Lazy<OciRuntime>(() => OciRuntime.Find(options), LazyThreadSafetyMode.PublicationOnly);
+        var runtime = new OciRuntimes(options);
         var volumes = new ContainerVolumes(Volumes, _containers, log);
         _maker = new(options, images, Volumes, _containers, runtime, clock);
         _execs = new(options, runtime);
         _supervisor = new(options, _containers, images, volumes, runtime, _execs, clock, log);
-        _networking = new(_containers, networks ?? new PlainNetworks(options.RunFolder));
+        _networking = new(_containers, _maker, networks ?? new PlainNetworks(options.RunFolder));
         _removal = new(_containers, volumes, _networking, _supervisor, clock, log);
         _lifecycle = new(options, _maker, _containers, volumes, _networking, _supervisor, _removal, clock, log, _stopping.Token);
         _files = new(_containers, images, _maker, volumes, _supervisor);
@@ -142,7 +141,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
 
     /// <inheritdoc />
     public Task ConnectAsync(string id, Sandbox sandbox, CancellationToken cancellationToken) =>
-        Task.Run(() => ContainerMaker.Connect(_containers.Get(id), sandbox), cancellationToken);
+        Task.Run(() => _maker.Connect(_containers.Get(id), sandbox), cancellationToken);
 
     /// <inheritdoc />
     public void Rename(string id, string name)

@@ -1,3 +1,4 @@
+using System.Net;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Containers;
@@ -34,4 +35,22 @@ public sealed record ContainerEngineOptions
 
     /// <summary>Limits of containers that do not set their own.</summary>
     public IReadOnlyList<ContainerSpec.Types.Ulimit> Ulimits { get; init; } = [];
+
+    /// <summary>Paths of additional OCI runtimes, by the name that containers ask for. A bare file name is looked for on PATH.</summary>
+    public IReadOnlyDictionary<string, string> Runtimes { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The key in <see cref="Runtimes"/> for new containers that name none; empty for <see cref="RuntimePath"/>.</summary>
+    public string DefaultRuntime { get; init; } = "";
+
+    /// <summary>Whether containers that do not say otherwise get an init process.</summary>
+    public bool Init { get; init; }
+
+    /// <summary>The seccomp setting of unprivileged containers that have none; null for the built-in profile.</summary>
+    public Privileges.Types.SeccompOpts? Seccomp { get; init; }
+
+    /// <summary>What <c>host-gateway</c> stands for in extra hosts; empty for the host's address on the gateway.</summary>
+    public IReadOnlyList<IPAddress> HostGatewayAddresses { get; init; } = [];
+
+    /// <summary>Folders of Container Device Interface (CDI) specifications. A later folder overrides an earlier one.</summary>
+    public IReadOnlyList<string> CdiFolders { get; init; } = ["/etc/cdi", "/var/run/cdi"];
 }

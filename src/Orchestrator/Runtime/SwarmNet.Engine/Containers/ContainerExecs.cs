@@ -6,7 +6,7 @@ using SwarmNet.Linux;
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>Runs further processes in containers, health checks among them, and lists a container's processes.</summary>
-internal sealed class ContainerExecs(ContainerEngineOptions options, Lazy<OciRuntime> runtime)
+internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes runtimes)
 {
     private const int ProbeOutputBytes = 4096;
 
@@ -53,8 +53,8 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, Lazy<OciRun
             file.Write(Encoding.UTF8.GetBytes(process.ToJsonString()));
         }
 
-        return await ContainerExec.StartAsync(runtime.Value, container, name + ".json", request.HasTerminal ? name
-            : null, cancellationToken);
+        return await ContainerExec.StartAsync(
+            runtimes.Of(container), container, name + ".json", request.HasTerminal ? name : null, cancellationToken);
     }
 
     public async Task<(int ExitCode, string Output)> RunAsync(Container container, ExecRequest request, CancellationToken cancellationToken)

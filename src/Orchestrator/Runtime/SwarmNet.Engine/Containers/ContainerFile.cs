@@ -22,6 +22,9 @@ internal sealed record ContainerFile
 
     public IReadOnlyList<string> ExposedPorts { get => field ?? []; init; }
 
+    /// <summary>The OCI runtime that it keeps for life; null for the built-in choice.</summary>
+    public string? RuntimePath { get; init; }
+
     public string Hostname { get; init; } = "";
 
     public string WorkingFolder { get; init; } = "";

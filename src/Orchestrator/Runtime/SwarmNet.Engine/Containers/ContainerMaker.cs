@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using SwarmNet.Engine.Containers.Cdi;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Volumes;
@@ -15,7 +16,7 @@ internal sealed class ContainerMaker(
     ImageStore images,
     VolumeStore volumes,
     ContainerTable containers,
-    Lazy<OciRuntime> runtime,
+    OciRuntimes runtimes,
     TimeProvider time)
 {
     public string Folder { get; } = Path.Combine(options.StateFolder, "containers");
@@ -25,7 +26,8 @@ internal sealed class ContainerMaker(
     public Container Make(ContainerConfig config, ImageRecord image, Action<Container> undo)
     {
         var spec = config.Spec;
-        _ = runtime.Value;
+        var runtimePath = runtimes.PathOf(config.Host.Runtime);
+        _ = runtimes.At(runtimePath);
         HostConfinement.Check(spec.Privileges);
         config = config with { LogDriver = ContainerLogLimits.WithDefaults(config.LogDriver, options.LogDriver) };
         _ = ContainerLogLimits.Read(config.LogDriver);
@@ -45,6 +47,7 @@ internal sealed class ContainerMaker(
             Command = CommandLine(spec, defaults),
             Environment = ContainerEnvironment.Asked(spec, defaults),
             ExposedPorts = [.. config.Host.ExposedPorts.Union(defaults?.ExposedPorts?.Keys ?? [])],
+            RuntimePath = runtimePath,
             Hostname = hostname,
             WorkingFolder = spec.Dir.Length > 0 ? spec.Dir : defaults?.WorkingDir is { Length: > 0 } folder ? folder : "/",
             User = user,
@@ -79,7 +82,7 @@ internal sealed class ContainerMaker(
     private LayerView ViewOf(ImageRecord? image) => new([.. image?.MountedLayers.Select(images.Layers.PathOf) ?? []]);
 
     /// <summary>What depends on the network: namespace, hosts, name servers. Stored at once with the options that it follows from, where those are new.</summary>
-    public static void Connect(Container container, Sandbox sandbox, HostOptions? host = null)
+    public void Connect(Container container, Sandbox sandbox, HostOptions? host = null)
     {
         container.Change(file => file with
         {
@@ -91,7 +94,7 @@ internal sealed class ContainerMaker(
             IsChangingNetworks = false,
         });
         var (name, domain) = (container.File.Hostname, container.File.Config.Host.Domainname);
-        var hosts = sandbox.HostsFile(container.File.Config.Spec, domain.Length > 0 ? $"{name}.{domain} {name.Split('.')[0]}" : name);
+        var hosts = sandbox.HostsFile(WithHostGateway(container.File.Config.Spec), domain.Length > 0 ? $"{name}.{domain} {name.Split('.')[0]}" : name);
 
         // In place: a container that runs has the files mounted, not their names.
         File.WriteAllText(Path.Combine(container.Folder, "resolv.conf"), sandbox.ResolvConf);
@@ -178,6 +181,30 @@ internal sealed class ContainerMaker(
             : SystemdScope.IsBooted ? SystemdScope.PathIn(parent, id) + "/container" : "/" + string.Join('/', [.. parts, id]);
     }
 
+    private ContainerSpec WithHostGateway(ContainerSpec spec) => options.HostGatewayAddresses.Count == 0 ? spec : new()
+    {
+        Hosts =
+        {
+            spec.Hosts.SelectMany(line => line.Split(' ', 2) is ["host-gateway", var names]
+                ? options.HostGatewayAddresses.Select(address => $"{address} {names}")
+                : [line]),
+        },
+    };
+
+    /// <summary>The mode "default" is the daemon's setting for a task, and the built-in profile for a standalone container.</summary>
+    private ContainerConfig WithSeccomp(ContainerConfig config)
+    {
+        var own = config.Spec.Privileges?.Seccomp;
+        if (options.Seccomp is null || config.Host.Privileged || (own is not null && (own.Mode != 0 || config.Owner.Length == 0)))
+        {
+            return config;
+        }
+
+        var spec = config.Spec.Clone();
+        (spec.Privileges ??= new()).Seccomp = options.Seccomp;
+        return config with { Spec = spec };
+    }
+
     private string FreeName()
     {
         string name;
@@ -192,13 +219,13 @@ internal sealed class ContainerMaker(
     private void MakeBundle(Container container, LayerView view, ImageConfig? defaults)
     {
         var (config, file) = (container.File.Config, container.File);
-        var features = runtime.Value.Features();
+        var features = runtimes.Of(container).Features();
         var plan = MountPlan.Make(container, defaults, view, volumes, features, options.StateFolder);
         container.Change(file => file with { Subpaths = plan.Subpaths, MountPoints = plan.Points });
         var mounts = plan.Mounts;
         var user = ContainerUser.Resolve(view, file.User, config.Spec.Groups);
         var command = file.Command;
-        if (config.Spec.Init == true && config.Host.PidMode.Length == 0)
+        if ((config.Spec.Init ?? options.Init) && config.Host.PidMode.Length == 0)
         {
             var init = OciRuntime.FindOnPath("docker-init") ?? OciRuntime.FindOnPath("tini-static") ?? OciRuntime.FindOnPath("tini")
                 ?? throw new ContainerException("--init needs docker-init or tini on this node: install the Debian package tini");
@@ -206,28 +233,32 @@ internal sealed class ContainerMaker(
             command = ["/sbin/docker-init", "--", .. command];
         }
 
+        var named = config.Host.Devices.Where(device => HostDevice.IsCdiName(device.PathOnHost)).ToList();
+        var cdi = CdiEdits.Find(named.Select(device => device.PathOnHost), options.CdiFolders);
+        var devices = cdi.Devices(user).Concat(config.Host.Devices.Except(named).SelectMany(OciDevice.Find));
         var bundle = new OciBundle
         {
-            Config = config,
+            Config = WithSeccomp(config),
             RootPath = container.RootFolder,
             Hostname = file.Hostname,
             CgroupPath = file.Cgroup,
             Command = command,
-            Environment = ContainerEnvironment.Of(file, user.Home),
+            Environment = cdi.Environment(ContainerEnvironment.Of(file, user.Home)),
 
             // The runtime makes it where it is missing, but not at the end of a link.
             WorkingFolder = view.Resolve(file.WorkingFolder),
-            User = user,
-            Mounts = mounts,
+            User = user with { Groups = [.. user.Groups.Union(cdi.Groups)] },
+            Mounts = cdi.Mounts(mounts),
             RootPropagation = plan.RootPropagation,
             HasMemoryCgroup = Cgroups.HasMemory,
             HasSwapLimit = Cgroups.HasSwapLimit,
             IsCgroup2 = Cgroups.IsVersion2,
             Confinement = HostConfinement.Current,
-            Devices = [.. config.Host.Devices.SelectMany(OciDevice.Find).UnionBy(config.Host.Privileged ? OciDevice.All() : [], device => device.Path)],
+            Devices = [.. devices.UnionBy(config.Host.Privileged ? OciDevice.All() : [], device => device.Path)],
             DefaultUlimits = options.Ulimits,
         };
         var document = bundle.ToJson();
+        cdi.AddHooks(document);
         features.Check(document);
         File.WriteAllText(Path.Combine(container.Folder, "process.json"), bundle.Process([]).ToJsonString());
         File.WriteAllText(Path.Combine(container.Folder, "config.json"), document.ToJsonString());

@@ -3,7 +3,7 @@ using SwarmNet.Engine.Networks;
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>Connects standalone containers to their networks and links. A container with an owner gets its network from that owner.</summary>
-internal sealed class ContainerNetworking(ContainerTable containers, IContainerNetworks networks)
+internal sealed class ContainerNetworking(ContainerTable containers, ContainerMaker maker, IContainerNetworks networks)
 {
     public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) => ChangeNetworksAsync(
         id,
@@ -41,7 +41,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, IContainerN
         if (container.Owner.Length == 0)
         {
             ContainerMaker.SetLinked(container, [.. LinkedVariables(container)]);
-            ContainerMaker.Connect(container, await SandboxOfAsync(container, cancellationToken));
+            maker.Connect(container, await SandboxOfAsync(container, cancellationToken));
         }
     }
 
@@ -55,7 +55,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, IContainerN
         {
             // Nobody was told that the change is made: it is undone.
             LocalSandbox.RemoveInterfaces(file.NetworkNamespace, but: [file.GatewayInterface, .. file.Endpoints.Select(end => end.Interface)]);
-            ContainerMaker.Connect(container, await networks.JoinAsync(container.Record(), cancellationToken));
+            maker.Connect(container, await networks.JoinAsync(container.Record(), cancellationToken));
         }
         else if (!ContainerTable.IsShared(container.File.Config.Host.NetworkMode))
         {
@@ -96,11 +96,11 @@ internal sealed class ContainerNetworking(ContainerTable containers, IContainerN
         try
         {
             var sandbox = await networks.ChangeAsync(before with { Config = before.Config with { Host = host } }, cancellationToken);
-            ContainerMaker.Connect(container, sandbox, host);
+            maker.Connect(container, sandbox, host);
         }
         catch
         {
-            ContainerMaker.Connect(container, await networks.ChangeAsync(before, CancellationToken.None));
+            maker.Connect(container, await networks.ChangeAsync(before, CancellationToken.None));
             throw;
         }
     }

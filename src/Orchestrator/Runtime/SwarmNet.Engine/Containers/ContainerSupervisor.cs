@@ -15,7 +15,7 @@ internal sealed partial class ContainerSupervisor(
     ContainerTable containers,
     ImageStore images,
     ContainerVolumes volumes,
-    Lazy<OciRuntime> runtime,
+    OciRuntimes runtimes,
     ContainerExecs execs,
     TimeProvider time,
     ILogger logger) : IDisposable
@@ -57,8 +57,8 @@ internal sealed partial class ContainerSupervisor(
             Cgroup = file.Cgroup,
             Layers = images.Layers.Folder,
             Lower = file.Lower,
-            Runtime = runtime.Value.Path,
-            RuntimeRoot = runtime.Value.Root,
+            Runtime = runtimes.Of(container).Path,
+            RuntimeRoot = runtimes.Of(container).Root,
             NetworkNamespace = file.NetworkNamespace,
             HasTerminal = file.Config.Spec.Tty,
             HasInput = file.Config.Spec.OpenStdin,
@@ -226,7 +226,7 @@ internal sealed partial class ContainerSupervisor(
     {
         if (Directory.Exists(Path.Combine(OciRuntime.RootFolder(options), container.Id)))
         {
-            await runtime.Value.RunAsync(["delete", "--force", container.Id], CancellationToken.None);
+            await runtimes.Of(container).RunAsync(["delete", "--force", container.Id], CancellationToken.None);
         }
     }
 
@@ -316,7 +316,7 @@ internal sealed partial class ContainerSupervisor(
     private async Task<bool> TryRunAsync(Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
         var process = container.Process;
-        var (exitCode, output) = await runtime.Value.RunAsync([.. command, container.Id], cancellationToken);
+        var (exitCode, output) = await runtimes.Of(container).RunAsync([.. command, container.Id], cancellationToken);
         if (exitCode != 0 && process is { HasExited: false })
         {
             throw new ContainerException($"OCI runtime {command[0]} failed: {output.Trim()}", ContainerError.NotStarted);

@@ -24,7 +24,10 @@ public sealed record HostOptions
     /// </summary>
     public bool Privileged { get; init; }
 
-    /// <summary>Devices of the host.</summary>
+    /// <summary>The name of its OCI runtime; empty for the engine's default.</summary>
+    public string Runtime { get => field ?? ""; init; }
+
+    /// <summary>Devices of the host, by path or by CDI name.</summary>
     public IReadOnlyList<HostDevice> Devices { get; init; } = [];
 
     /// <summary>Devices that it may use besides, though it has no files of them: <c>c 189:* rmw</c>, as in cgroup version 1's <c>devices.allow</c>.</summary>

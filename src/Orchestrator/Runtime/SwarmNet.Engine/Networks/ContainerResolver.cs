@@ -38,6 +38,15 @@ internal static class ContainerResolver
             own.Options.Count > 0 ? [.. own.Options] : host.Options);
     }
 
+    /// <summary>A container's settings, with the daemon's for the parts that it leaves empty.</summary>
+    public static ContainerSpec.Types.DNSConfig? Or(this ContainerSpec.Types.DNSConfig? own, ContainerSpec.Types.DNSConfig? defaults) =>
+        own is null || defaults is null ? own ?? defaults : new()
+        {
+            Nameservers = { (own.Nameservers.Count > 0 ? own : defaults).Nameservers },
+            Search = { (own.Search.Count > 0 ? own : defaults).Search },
+            Options = { (own.Options.Count > 0 ? own : defaults).Options },
+        };
+
     /// <summary>The file for a container that asks the servers itself.</summary>
     public static string ToText(this ResolvConf conf) => string.Concat(
     [

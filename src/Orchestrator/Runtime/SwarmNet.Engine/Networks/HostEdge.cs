@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Firewall;
@@ -63,6 +64,9 @@ public sealed partial class HostEdge : IAsyncDisposable
 
     internal HostResolver Resolver { get; }
 
+    /// <inheritdoc cref="HostEdgeOptions.Dns"/>
+    internal Protocol.ContainerSpec.Types.DNSConfig? Dns => _options.Dns;
+
     /// <summary>Subnets that the way out must not have: those of networks that only containers see.</summary>
     internal Func<IReadOnlyList<IPv4Prefix>> TakenSubnets { get; set; } = static () => [];
 
@@ -83,11 +87,16 @@ public sealed partial class HostEdge : IAsyncDisposable
                     _gateway = HostGateway.Open(new HostGatewayOptions
                     {
                         Name = _options.GatewayBridge,
+                        Subnet = _options.GatewaySubnet is not null && HasAttachedContainers() ? null : _options.GatewaySubnet,
                         Mtu = _options.Mtu ?? UplinkMtu(),
                         Pools = _options.AddressPools,
                         Taken = [.. TakenSubnets(), .. HostPeers.Read()],
                     });
                     _firewall.Enable();
+                    if (_options.GatewaySubnet is { } wanted && wanted != _gateway.Subnet)
+                    {
+                        LogSubnetKept(_gateway.Subnet, wanted);
+                    }
                 }
 
                 return _gateway;
@@ -301,6 +310,9 @@ public sealed partial class HostEdge : IAsyncDisposable
         return uplink?.Link is { } index && links.GetLinks().FirstOrDefault(link => link.Index == index) is { Mtu: <= ushort.MaxValue and var mtu } ? mtu : Ethernet;
     }
 
+    private static bool HasAttachedContainers() =>
+        NetworkInterface.GetAllNetworkInterfaces().Any(link => link.Name.StartsWith(HostGateway.PortPrefix, StringComparison.Ordinal));
+
     private bool IsOurLink(string name) => name.StartsWith(HostGateway.PortPrefix, StringComparison.Ordinal)
         || name == _options.GatewayBridge || name == _options.IngressInterface;
 
@@ -391,6 +403,9 @@ public sealed partial class HostEdge : IAsyncDisposable
 
         return [.. ports.Values];
     }
+
+    [LoggerMessage(3090, LogLevel.Warning, "The default bridge keeps {Subnet} while containers use it. For {Wanted}, stop them and restart")]
+    private partial void LogSubnetKept(IPv4Prefix subnet, IPv4Prefix wanted);
 
     [LoggerMessage(3003, LogLevel.Error, "Some published ports do not answer on this node: {Reason}")]
     private partial void LogPortConflict(string reason);

@@ -1,5 +1,7 @@
 using SwarmNet.Engine.Names;
+using SwarmNet.Overlay;
 using SwarmNet.Overlay.Gateway;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Networks;
 
@@ -20,4 +22,10 @@ public sealed record HostEdgeOptions
 
     /// <summary>MTU in bytes; null = that of the link with the host's default route, or 1500 without one.</summary>
     public int? Mtu { get; init; }
+
+    /// <summary>The gateway's subnet; null for a free one. A gateway that has containers keeps the subnet that it has.</summary>
+    public IPv4Prefix? GatewaySubnet { get; init; }
+
+    /// <summary>Name servers, search domains and resolver options of containers that do not set their own; null for the host's.</summary>
+    public ContainerSpec.Types.DNSConfig? Dns { get; init; }
 }

@@ -68,6 +68,10 @@ internal sealed class LocalNetworkStore
             {
                 network = network.Configured(_networks.Values);
             }
+            else if (_options.DefaultOptions.TryGetValue(network.Driver, out var defaults))
+            {
+                network = network with { Options = network.Options.UnionBy(defaults, option => option.Key).ToDictionary() };
+            }
 
             if (network.IsLan)
             {
@@ -79,6 +83,11 @@ internal sealed class LocalNetworkStore
             }
 
             var taken = OfPeople().ToList();
+            if (_options.BridgeSubnet is { } bridge)
+            {
+                taken.Add(("bridge", bridge));
+            }
+
             var subnet = network.Subnet.Length > 0 ? ParseSubnet(network.Subnet)
                 : SubnetPicker.Pick(_options.AddressPools, null, taken.Select(t => t.Subnet).Concat(HostPeers.Read()))
                 ?? throw new ContainerException("all predefined address pools have been fully subnetted", ContainerError.Conflict);

@@ -1,3 +1,4 @@
+using SwarmNet.Overlay;
 using SwarmNet.Overlay.Gateway;
 
 namespace SwarmNet.Engine.Networks;
@@ -16,4 +17,11 @@ public sealed record LocalNetworksOptions
 
     /// <summary>The host's resolver configuration, of which containers get search list, options and upstream servers.</summary>
     public string ResolvConfPath { get; init; } = "/etc/resolv.conf";
+
+    /// <summary>Driver options of new networks that do not set them, by driver.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> DefaultOptions { get; init; } =
+        new Dictionary<string, IReadOnlyDictionary<string, string>>();
+
+    /// <summary>The subnet that is set for the default bridge, which no other network may overlap; null when none is set.</summary>
+    public IPv4Prefix? BridgeSubnet { get; init; }
 }

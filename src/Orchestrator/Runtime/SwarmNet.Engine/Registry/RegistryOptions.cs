@@ -36,6 +36,14 @@ public sealed record RegistryOptions
             ? this with { Mirrors = [.. Mirrors, address] }
             : throw new FormatException($"\"{mirror}\" is no mirror: give an address such as https://mirror.example");
 
+    /// <summary>With proxies that replace those of <c>HTTP_PROXY</c>, <c>HTTPS_PROXY</c> and <c>NO_PROXY</c>; null keeps a variable.</summary>
+    public RegistryOptions WithProxies(string? http, string? https, string? exceptions) => this with
+    {
+        Proxy = new EnvironmentProxy(name =>
+            name switch { "HTTP_PROXY" => http, "HTTPS_PROXY" => https, "NO_PROXY" => exceptions, _ => null }
+            ?? Environment.GetEnvironmentVariable(name)),
+    };
+
     /// <summary>Whether nobody has to vouch for a registry. Names are not resolved for that: who forges an answer would have the credentials.</summary>
     internal bool IsInsecure(string host)
     {

@@ -27,7 +27,7 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         {
             var (outputPipe, errorPipe) = (PipeEnds.Create(), PipeEnds.Create());
             var inputPipe = order.HasInput ? PipeEnds.Create() : new PipeEnds(FileDescriptor.Open("/dev/null", O_RDONLY), new FileDescriptor(-1));
-            started = RunRuntime(Start(), inputPipe.Read, outputPipe.Write, errorPipe.Write);
+            started = Start([], inputPipe.Read, outputPipe.Write, errorPipe.Write);
             inputPipe.Read.Dispose();
             outputPipe.Write.Dispose();
             errorPipe.Write.Dispose();
@@ -37,7 +37,7 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         else
         {
             // The runtime's own words, if there are any, go to the shim's log.
-            started = RunRuntime(Start("--console-socket", $"/proc/{Environment.ProcessId}/cwd/console"), null, null, null);
+            started = Start(["--console-socket", $"/proc/{Environment.ProcessId}/cwd/console"], null, null, null);
             output = started == 0 ? Accept(console) : new FileDescriptor(-1);
             (error, input) = (new FileDescriptor(-1), output);
         }
@@ -69,8 +69,16 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         return exitCode;
     }
 
-    private IReadOnlyList<string> Start(params string[] more) =>
-        ["--log", Path.Combine(io, "runtime.log"), "--log-format", "json", "run", "--detach", "--bundle", order.Folder, "--pid-file", Path.Combine(io, "pid"), .. more, order.Id];
+    private int Start(string[] more, FileDescriptor? input, FileDescriptor? output, FileDescriptor? error)
+    {
+        // Wrappers such as nvidia-container-runtime change the bundle only for "create".
+        var isOneStep = Path.GetFileName(order.Runtime) is "crun" or "runc";
+        string[] log = ["--log", Path.Combine(io, "runtime.log"), "--log-format", "json"];
+        string[] verb = isOneStep ? ["run", "--detach"] : ["create"];
+        var code = RunRuntime(
+            [.. log, .. verb, "--bundle", order.Folder, "--pid-file", Path.Combine(io, "pid"), .. more, order.Id], input, output, error);
+        return isOneStep || code != 0 ? code : RunRuntime([.. log, "start", order.Id], null, null, null);
+    }
 
     private int RunRuntime(IReadOnlyList<string> arguments, FileDescriptor? input, FileDescriptor? output, FileDescriptor? error)
     {

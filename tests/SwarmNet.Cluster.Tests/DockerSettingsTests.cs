@@ -1,0 +1,102 @@
+namespace SwarmNet.Cluster.Tests;
+
+/// <summary>The effects of settings that people bring from Docker's <c>daemon.json</c>.</summary>
+[Category("Kernel")]
+[Category("Peers")]
+[Category("Long")]
+public sealed class DockerSettingsTests
+{
+    // Like nvidia-container-runtime, it changes the bundle only for "create".
+    private const string Runtime = """
+        #!/bin/sh
+        case " $* " in *" create "*) for argument; do
+            [ "$last" != --bundle ] || sed -i 's/"env":\[/&"RUNTIME=gpu",/' "$argument/config.json"
+            last=$argument
+        done ;; esac
+        exec crun --cgroup-manager=cgroupfs "$@"
+        """;
+
+    private const string Probe = """
+        cat /etc/resolv.conf /etc/hosts /sys/class/net/eth*/mtu /gpu.txt; env; ip route; echo "init $(cat /proc/1/comm)"
+        head -c 1 /dev/gpu0 | wc -c | sed 's/^/read /'; mkdir /made 2>&1; echo end; exec sleep 1000
+        """;
+
+    [Test]
+    public async Task They_reach_containers_and_tasks()
+    {
+        await using var lab = await LabHarness.UpAsync(1, "dockerjson", engine: "own");
+        var etc = Path.Combine(lab.Folder, "node1", "etc");
+        (await lab.LabAsync(30, "stop", "node1")).Ok();
+        await WriteAsync(etc);
+        await lab.StartAsync("node1");
+        await lab.InitAsync(1, ["--allow-privileged"]);
+        await SwarmAsync("network", "create", "local");
+        await SwarmAsync("network", "create", "-d", "overlay", "over");
+
+        string[] options = ["--device", "example.com/gpu=0", "busybox", "sh", "-c", Probe];
+        await SwarmAsync(["run", "-d", "--name", "plain", "--add-host", "gate:host-gateway", .. options]);
+        await SwarmAsync(["run", "-d", "--name", "own", "--network", "local", "--init=false", "--dns-search", "own", "--runtime", "crun", .. options]);
+        await lab.ServeAsync("node1", "task", "1/1", ["--network", "over", "--host", "gate:host-gateway", .. options]);
+        var (plain, own, task) = (await LogAsync("logs", "plain"), await LogAsync("logs", "own"), await LogAsync("service", "logs", "--raw", "task"));
+        string[] everywhere = ["search lan", "192.0.2.7\tgate", "RUNTIME=gpu", "GPU=0", "driver", "read 1", "1400"];
+        Assert.Multiple(() =>
+        {
+            Assert.That(plain, Is.SupersetOf(everywhere).And.Some.StartWith("default via 172.26.0.1 ").And.Some.Contain("ndots:3"));
+
+            // As in Docker, "service create" always says whether it wants an init.
+            Assert.That(plain, Does.Contain("init docker-init"));
+            Assert.That(task, Is.SupersetOf(everywhere).And.Contain("1250").And.Some.EndWith("Operation not permitted"));
+            Assert.That(own, Is.SupersetOf(new[] { "search own", "1350", "init sh" }).And.None.EqualTo("RUNTIME=gpu"));
+            Assert.That(File.Exists(Path.Combine(etc, "hooked")));
+        });
+        var onHost = await SwarmAsync("run", "--rm", "--network", "host", "busybox", "cat", "/etc/resolv.conf");
+        Assert.That(onHost.Lines, Does.Contain("nameserver 127.0.0.53"));
+        Assert.That((await SwarmAsync("exec", "plain", "env")).Lines, Does.Contain("GPU=0"));
+        Assert.That((await SwarmAsync("run", "--rm", "-t", "busybox", "tty")).Text, Does.StartWith("/dev/pts/"));
+        Assert.That((await lab.SwarmAsync("node1", "run", "--rm", "--init=false", "busybox", "/missing")).ExitCode, Is.EqualTo(127));
+        Assert.That((await lab.SwarmAsync("node1", "run", "--device", "example.com/gpu=1", "busybox")).Error, Does.Contain("unresolvable"));
+
+        // Nobody listens at the proxy's address. Without the proxy, the error would be that the name does not exist.
+        Assert.That((await lab.OnAsync("node1", "swarm", "pull", "registry.invalid/app")).Error, Does.Contain("Connection refused"));
+
+        async Task<CommandResult> SwarmAsync(params string[] arguments) => (await lab.SwarmAsync("node1", arguments)).Ok();
+
+        async Task<string[]> LogAsync(params string[] arguments)
+        {
+            string[] lines = [];
+            await LabHarness.UntilAsync(async () => (lines = [.. (await SwarmAsync(arguments)).Lines]).Contains("end"), "the probe has ended");
+            return lines;
+        }
+    }
+
+    private static async Task WriteAsync(string etc)
+    {
+        await File.WriteAllTextAsync($"{etc}/gpu-runtime", Runtime);
+        File.SetUnixFileMode($"{etc}/gpu-runtime", UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        await File.WriteAllTextAsync($"{etc}/gpu.txt", "driver\n");
+        await File.WriteAllTextAsync(
+            $"{etc}/seccomp.json",
+            """{"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [{"names": ["mkdir", "mkdirat"], "action": "SCMP_ACT_ERRNO"}]}""");
+        await File.WriteAllTextAsync($"{etc}/gpu.yaml", $$"""
+            cdiVersion: 0.6.0
+            kind: example.com/gpu
+            containerEdits:
+              mounts: [{hostPath: {{etc}}/gpu.txt, containerPath: /gpu.txt, options: [ro, bind]}]
+              hooks: [{hookName: createRuntime, path: /bin/touch, args: [touch, {{etc}}/hooked]}]
+            devices:
+            - name: "0"
+              containerEdits: {env: [GPU=0], deviceNodes: [{path: /dev/gpu0, hostPath: /dev/zero}]}
+            """);
+        await File.WriteAllTextAsync($"{etc}/daemon.json", $$"""
+            {
+              "dns": ["127.0.0.53"], "dns-search": ["lan"], "dns-opts": ["ndots:3"], "mtu": 1400, "bip": "172.26.0.1/16", "init": true,
+              "host-gateway-ip": "192.0.2.7", "seccomp-profile": "{{etc}}/seccomp.json", "cdi-spec-dirs": ["{{etc}}"],
+              "runtimes": {"gpu": {"path": "{{etc}}/gpu-runtime"} }, "default-runtime": "gpu",
+              "proxies": {"http-proxy": "http://127.0.0.1:9", "https-proxy": "http://127.0.0.1:9"},
+              "default-network-opts": {
+                "bridge": {"com.docker.network.driver.mtu": "1350"}, "overlay": {"com.docker.network.driver.mtu": "1300"}
+              }
+            }
+            """);
+    }
+}
