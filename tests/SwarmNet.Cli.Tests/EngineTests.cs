@@ -19,7 +19,8 @@ internal sealed class EngineTests
     }
 
     [TestCase("ssh://host", "-o ConnectTimeout=30 -T -- host ", "' sh system dial-stdio")]
-    [TestCase("ssh://me@[::1]:2222/run/a.sock", "-l me -p 2222 -o ConnectTimeout=30 -T -- ::1 ", " --host=unix:///run/a.sock system dial-stdio")]
+    [TestCase("ssh://me@[::1]:2222/run/a.sock", "-l me -p 2222 -o ConnectTimeout=30 -T -- ::1 ",
+        " --host=unix:///run/a.sock system dial-stdio")]
     public void An_ssh_host_becomes_arguments_of_ssh(string host, string start, string end) =>
         Assert.That(string.Join(' ', SshStream.Arguments(new Uri(host))), Does.StartWith(start).And.EndWith(end));
 

@@ -35,9 +35,11 @@ public sealed class DockerSettingsTests
 
         string[] options = ["--device", "example.com/gpu=0", "busybox", "sh", "-c", Probe];
         await SwarmAsync(["run", "-d", "--name", "plain", "--add-host", "gate:host-gateway", .. options]);
-        await SwarmAsync(["run", "-d", "--name", "own", "--network", "local", "--init=false", "--dns-search", "own", "--runtime", "crun", .. options]);
+        await SwarmAsync(
+            ["run", "-d", "--name", "own", "--network", "local", "--init=false", "--dns-search", "own", "--runtime", "crun", .. options]);
         await lab.ServeAsync("node1", "task", "1/1", ["--network", "over", "--host", "gate:host-gateway", .. options]);
-        var (plain, own, task) = (await LogAsync("logs", "plain"), await LogAsync("logs", "own"), await LogAsync("service", "logs", "--raw", "task"));
+        var (plain, own, task) =
+            (await LogAsync("logs", "plain"), await LogAsync("logs", "own"), await LogAsync("service", "logs", "--raw", "task"));
         string[] everywhere = ["search lan", "192.0.2.7\tgate", "RUNTIME=gpu", "GPU=0", "driver", "read 1", "1400"];
         Assert.Multiple(() =>
         {
@@ -64,7 +66,8 @@ public sealed class DockerSettingsTests
         async Task<string[]> LogAsync(params string[] arguments)
         {
             string[] lines = [];
-            await LabHarness.UntilAsync(async () => (lines = [.. (await SwarmAsync(arguments)).Lines]).Contains("end"), "the probe has ended");
+            await LabHarness.UntilAsync(async () => (lines = [.. (await SwarmAsync(arguments)).Lines]).Contains("end"),
+                "the probe has ended");
             return lines;
         }
     }

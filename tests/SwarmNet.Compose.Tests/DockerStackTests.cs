@@ -54,7 +54,8 @@ public class DockerStackTests
     public void A_project_name_that_the_stack_name_replaces_is_a_warning_where_it_is_used()
     {
         var options = Empty with { Environment = name => name == "COMPOSE_PROJECT_NAME" ? "old" : null };
-        Assert.That(Load(Web + "user: $COMPOSE_PROJECT_NAME", options).Warnings.Single().Message, Does.Contain("\"shop\"").And.Contain("\"old\""));
+        Assert.That(Load(Web + "user: $COMPOSE_PROJECT_NAME", options).Warnings.Single().Message,
+            Does.Contain("\"shop\"").And.Contain("\"old\""));
         Assert.That(Load(Web, options).Warnings, Is.Empty);
     }
 

@@ -48,7 +48,8 @@ internal sealed class PlanTests
         var rest = $",'Labels':{{'swarmnet.host-ip':'{address}'}},'EndpointSpec':{{'Ports':[{{'TargetPort':80,'PublishedPort':8123}}]}}";
         var step = (await PlanAsync($"'Services':[{Service("x", rest: rest)}]")).Single();
         Assert.That(Head(step), Is.EqualTo("create"));
-        Assert.That(step.ToJsonString(), isWarned ? Does.Contain("port 8123 is published only on 198.51.100.9") : Does.Not.Contain("only on"));
+        Assert.That(step.ToJsonString(), isWarned
+            ? Does.Contain("port 8123 is published only on 198.51.100.9") : Does.Not.Contain("only on"));
     }
 
     [Test]

@@ -25,7 +25,8 @@ internal sealed record EngineHost(string Scheme, string Address, int Port)
     public string? Token { get; init; }
 
     /// <summary>What is sent stays on this host, or can be read by the engine alone.</summary>
-    public bool IsConfidential => Scheme != "tcp" || Tls is { Verify: true } || Address == "localhost" || (IPAddress.TryParse(Address, out var address) && IPAddress.IsLoopback(address));
+    public bool IsConfidential => Scheme != "tcp" || Tls is { Verify: true } || Address == "localhost"
+        || (IPAddress.TryParse(Address, out var address) && IPAddress.IsLoopback(address));
 
     /// <summary>Scheme and authority of the URLs that are sent. TLS lies below HTTP here: the scheme is http in any case.</summary>
     public string Origin => Scheme != "tcp" ? "http://api.moby.localhost"

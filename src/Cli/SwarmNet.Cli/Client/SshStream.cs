@@ -18,7 +18,8 @@ internal sealed class SshStream : Stream
     {
         try
         {
-            _ssh = Process.Start(new ProcessStartInfo("ssh", Arguments(host)) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+            _ssh = Process.Start(
+                new ProcessStartInfo("ssh", Arguments(host)) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
         }
         catch (Win32Exception error)
         {

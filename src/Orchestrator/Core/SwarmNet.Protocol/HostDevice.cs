@@ -6,7 +6,9 @@ namespace SwarmNet.Protocol;
 /// <param name="CgroupPermissions">Of <c>r</c> (read), <c>w</c> (write) and <c>m</c> (make).</param>
 public sealed record HostDevice(string PathOnHost, string PathInContainer, string CgroupPermissions = "rwm")
 {
-    /// <summary>Reads the value of <c>--device</c>: <c>/dev/host[:/dev/container][:rwm]</c>, or a CDI name, which then is both paths.</summary>
+    /// <summary>
+    /// Reads the value of <c>--device</c>: <c>/dev/host[:/dev/container][:rwm]</c>, or a CDI name, which then is both paths.
+    /// </summary>
     /// <exception cref="FormatException">It is none; Docker's texts.</exception>
     public static HostDevice Parse(string text)
     {

@@ -22,7 +22,8 @@ internal sealed partial class CurrentOptions(DaemonConfiguration configuration, 
         try
         {
             var read = configuration.Load();
-            _options = AtStart with { IsDebug = read.IsDebug, LogLevel = read.LogLevel, Labels = read.Labels, Registries = read.Registries };
+            _options =
+                AtStart with { IsDebug = read.IsDebug, LogLevel = read.LogLevel, Labels = read.Labels, Registries = read.Registries };
             LogReloaded(logger, configuration.File, string.Join(", ", DaemonSetting.All.Where(setting => setting.IsReloadable).Select(setting => setting.Key)));
         }
         catch (FormatException e)

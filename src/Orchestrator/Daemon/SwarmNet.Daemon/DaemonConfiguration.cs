@@ -14,7 +14,8 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
     public DaemonOptions Load()
     {
         var certificates = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(File))!, "certs.d");
-        var options = new DaemonOptions { Registries = new() { CertificateFolders = [certificates, .. new RegistryOptions().CertificateFolders] } };
+        var registries = new RegistryOptions { CertificateFolders = [certificates, .. new RegistryOptions().CertificateFolders] };
+        var options = new DaemonOptions { Registries = registries };
         List<string> problems = [];
         var inFile = File == DefaultFile && !System.IO.File.Exists(File) ? [] : new DaemonFile(File, problems).Read();
         foreach (var (setting, values) in inFile.Where(setting => !Flags.ContainsKey(setting.Key)).Concat(Flags))
@@ -33,8 +34,9 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
         }
 
         problems.AddRange(options.Problems());
+        var (http, https, exceptions) = options.Proxies;
         return problems.Count > 0 ? throw new FormatException(string.Join('\n', problems.Distinct()))
             : options.Proxies is (null, null, null) ? options
-            : options with { Registries = options.Registries.WithProxies(options.Proxies.Http, options.Proxies.Https, options.Proxies.Exceptions) };
+            : options with { Registries = options.Registries.WithProxies(http, https, exceptions) };
     }
 }

@@ -96,7 +96,8 @@ internal sealed class DaemonFile(string path, List<string> problems)
         (SettingKind.List, JsonValueKind.Array) => [.. value.EnumerateArray().Select(item => Item(setting.Key, item))],
         (SettingKind.List, JsonValueKind.Object) => [.. value.EnumerateObject().SelectMany(entry => Entry(setting.Key, entry))],
         (SettingKind.Switch, _) => throw new FormatException($"\"{setting.Key}\" in {path} takes true or false"),
-        (SettingKind.Text, _) => throw new FormatException($"\"{setting.Key}\" in {path} takes {(setting.TypeName == "int" ? "a number" : "a text")}"),
+        (SettingKind.Text, _) =>
+            throw new FormatException($"\"{setting.Key}\" in {path} takes {(setting.TypeName == "int" ? "a number" : "a text")}"),
         _ => throw new FormatException($"\"{setting.Key}\" in {path} takes a list"),
     };
 
@@ -110,24 +111,29 @@ internal sealed class DaemonFile(string path, List<string> problems)
 
     private string RuntimePath(JsonProperty runtime)
     {
-        var others = runtime.Value.EnumerateObject().Where(field => field.Name != "path" && !IsEmpty(field.Value)).Select(field => field.Name);
+        var others =
+            runtime.Value.EnumerateObject().Where(field => field.Name != "path" && !IsEmpty(field.Value)).Select(field => field.Name);
         return others.FirstOrDefault() is { } other
             ? throw new FormatException($"\"runtimes\" in {path}: {other} of {runtime.Name} is not supported: "
                 + "give only a path, which may be that of a script that adds arguments")
             : runtime.Value.TryGetProperty("path", out var program) ? Item("runtimes", program) : "";
     }
 
-    /// <summary>Objects in lists are Docker's pools (<c>base</c>, <c>size</c>) and limits (<c>Name</c>, <c>Soft</c>, <c>Hard</c>).</summary>
+    /// <summary>
+    /// Objects in lists are Docker's pools (<c>base</c>, <c>size</c>) and limits (<c>Name</c>, <c>Soft</c>, <c>Hard</c>).
+    /// </summary>
     private string Item(string key, JsonElement item) => item.ValueKind switch
     {
         JsonValueKind.String => item.GetString()!,
         JsonValueKind.Number => item.GetRawText(),
         JsonValueKind.Object when Field(item, "soft") is { } soft && Field(item, "hard") is { } hard => $"{soft}:{hard}",
-        JsonValueKind.Object => string.Join(',', item.EnumerateObject().Select(field => $"{field.Name.ToLowerInvariant()}={Item(key, field.Value)}")),
+        JsonValueKind.Object =>
+            string.Join(',', item.EnumerateObject().Select(field => $"{field.Name.ToLowerInvariant()}={Item(key, field.Value)}")),
         _ => throw new FormatException($"\"{key}\" in {path} holds {item.GetRawText()}, which is no text"),
     };
 
     /// <summary>Go reads field names in any case.</summary>
     private static string? Field(JsonElement item, string name) => item.EnumerateObject()
-        .Where(field => field.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Select(field => field.Value.GetRawText()).LastOrDefault();
+        .Where(field => field.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Select(field => field.Value.GetRawText())
+            .LastOrDefault();
 }

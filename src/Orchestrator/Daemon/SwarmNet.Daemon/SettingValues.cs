@@ -9,7 +9,9 @@ using SeccompOpts = SwarmNet.Protocol.Privileges.Types.SeccompOpts;
 
 namespace SwarmNet.Daemon;
 
-/// <summary>Reads the values of settings that Docker's daemon has too. Methods throw <see cref="FormatException"/> with a sentence.</summary>
+/// <summary>
+/// Reads the values of settings that Docker's daemon has too. Methods throw <see cref="FormatException"/> with a sentence.
+/// </summary>
 internal static class SettingValues
 {
     private const string MtuOption = "com.docker.network.driver.mtu";
@@ -29,7 +31,8 @@ internal static class SettingValues
         return options with { Dns = dns };
     }
 
-    public static int? Mtu(string text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var mtu) && mtu is 0 or >= 68
+    public static int? Mtu(string text) =>
+        ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var mtu) && mtu is 0 or >= 68
         ? mtu > 0 ? mtu : null
         : throw new FormatException($"it takes an MTU from 68 to 65535, not \"{text}\"");
 

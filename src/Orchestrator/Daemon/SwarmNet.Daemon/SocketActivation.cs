@@ -32,7 +32,8 @@ internal static class SocketActivation
             if (wanted.Contains(null) || wanted.Contains(number))
             {
                 using var socket = new Socket(new SafeSocketHandle(number, ownsHandle: false));
-                var path = socket is { SocketType: SocketType.Stream, LocalEndPoint: UnixDomainSocketEndPoint unix } && $"{unix}" is ['/', ..]
+                var path =
+                    socket is { SocketType: SocketType.Stream, LocalEndPoint: UnixDomainSocketEndPoint unix } && $"{unix}" is ['/', ..]
                     ? $"{unix}"
                     : throw new FormatException($"fd://{number} is not a unix stream socket with a path: use tcp:// for TCP");
                 sockets[path] = new SafeSocketHandle(number, ownsHandle: false);

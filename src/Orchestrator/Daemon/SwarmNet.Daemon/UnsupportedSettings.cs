@@ -15,7 +15,8 @@ public static class UnsupportedSettings
         .. Ignored("the cgroup driver follows the host", (List, "exec-opts")),
         .. Ignored("there are no optional features to enable", (List, "features"), (Switch, "experimental")),
         .. Ignored("this daemon has no builder of its own", (Text, "builder")),
-        .. Ignored("containerd is not used", (Text, "containerd containerd-namespace containerd-plugin-namespace"), (Switch, "cri-containerd")),
+        .. Ignored("containerd is not used", (Text, "containerd containerd-namespace containerd-plugin-namespace"),
+            (Switch, "cri-containerd")),
         .. Ignored("there is no proxy process for each port", (Switch, "userland-proxy"), (Text, "userland-proxy-path")),
         .. Ignored("the daemon chooses its firewall rules itself", (Text, "firewall-backend"), (Switch, "ip6tables ip-forward-no-drop")),
         .. Ignored(

@@ -109,7 +109,8 @@ internal static class ContainerRun
         try
         {
             var pull = invocation.Flags.Text("pull");
-            return pull is "always" or "missing" or "never" or "" ? ContainerCreation.Body(invocation.Context, invocation.Flags, invocation.Args)
+            return pull is "always" or "missing" or "never" or ""
+                ? ContainerCreation.Body(invocation.Context, invocation.Flags, invocation.Args)
                 : throw new FormatException($"""invalid pull option: '{pull}': must be one of "always", "missing" or "never" """.TrimEnd());
         }
         catch (Exception error) when (error is FormatException or CliException)

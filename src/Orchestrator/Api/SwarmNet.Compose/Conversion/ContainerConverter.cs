@@ -68,7 +68,8 @@ internal static class ContainerConverter
 
     private static List<string>? NameServers(Option service, StackConverter stack)
     {
-        var servers = service["dns"].Items.Where(server => server.Text is not null).ToLookup(server => IPAddress.TryParse(server.Text, out _));
+        var servers =
+            service["dns"].Items.Where(server => server.Text is not null).ToLookup(server => IPAddress.TryParse(server.Text, out _));
         foreach (var server in servers[false])
         {
             stack.Ignore(server, $"{server.Node} is not an IP address");

@@ -59,7 +59,8 @@ internal sealed class ValueShape(Func<Node, Scope, Node> normalize) : Shape
     public static Shape OneOf(params string[] words) => new ValueShape((node, _) => Node.Scalar(
         node.At,
         Array.Find(words, word => word == node.Text) ?? Array.Find(words, word => word.Equals(node.Text, StringComparison.OrdinalIgnoreCase))
-        ?? throw Expected(words.Length == 1 ? words[0] : $"{string.Join(", ", words[..^1])} or {words[^1]}", node, Spelling.Suggest(node.Text ?? "", words))))
+        ?? throw Expected(words.Length == 1
+            ? words[0] : $"{string.Join(", ", words[..^1])} or {words[^1]}", node, Spelling.Suggest(node.Text ?? "", words))))
     {
         IsEmptyNone = true,
     };

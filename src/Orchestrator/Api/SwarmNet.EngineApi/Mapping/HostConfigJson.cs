@@ -64,7 +64,8 @@ internal static class HostConfigJson
     }
 
     private static IEnumerable<HostDevice> CdiDevices(GoObject body) => body.Objects("DeviceRequests", "DeviceRequest")
-        .SelectMany(request => request.String("Driver") == "cdi" && request.Strings("DeviceIDs") is [_, ..] names && names.All(HostDevice.IsCdiName)
+        .SelectMany(request => request.String("Driver") == "cdi" && request.Strings("DeviceIDs") is [_, ..] names
+            && names.All(HostDevice.IsCdiName)
             ? names.Select(HostDevice.Parse)
             : throw new ConversionException("DeviceRequests is not supported except for CDI names, as in --device nvidia.com/gpu=all"));
 

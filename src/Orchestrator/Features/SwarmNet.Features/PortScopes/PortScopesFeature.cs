@@ -26,7 +26,8 @@ internal sealed class PortScopesFeature : ExplainingFeature
                where port.HostIps.Count > 0 && !port.HostIps.Any(IsKnown)
                group port by string.Join(", ", port.HostIps) into ports
                select new Reason(
-                   "port " + string.Join(", ", ports.Select(port => port.PublishedPort > 0 ? port.PublishedPort : port.TargetPort).Distinct()),
+                   "port " + string.Join(", ",
+                       ports.Select(port => port.PublishedPort > 0 ? port.PublishedPort : port.TargetPort).Distinct()),
                    $"published only on {ports.Key}, which no node advertises: it answers only if a node has that address too",
                    $"check the address with 'ip address' on the nodes, and correct the port or the label {HostIpLabel}")
                {

@@ -94,7 +94,8 @@ internal sealed class ContainerMaker(
             IsChangingNetworks = false,
         });
         var (name, domain) = (container.File.Hostname, container.File.Config.Host.Domainname);
-        var hosts = sandbox.HostsFile(WithHostGateway(container.File.Config.Spec), domain.Length > 0 ? $"{name}.{domain} {name.Split('.')[0]}" : name);
+        var hosts = sandbox.HostsFile(WithHostGateway(container.File.Config.Spec), domain.Length > 0
+            ? $"{name}.{domain} {name.Split('.')[0]}" : name);
 
         // In place: a container that runs has the files mounted, not their names.
         File.WriteAllText(Path.Combine(container.Folder, "resolv.conf"), sandbox.ResolvConf);

@@ -15,7 +15,8 @@ internal sealed class OciRuntimes(ContainerEngineOptions options)
         if (!options.Runtimes.TryGetValue(name, out var path))
         {
             return name is "" or "runc" or "crun" ? null
-                : throw new ContainerException($"unknown or invalid runtime name: {name}: list this Runtime under \"runtimes\" in daemon.json");
+                : throw new ContainerException(
+                    $"unknown or invalid runtime name: {name}: list this Runtime under \"runtimes\" in daemon.json");
         }
 
         return (Path.IsPathRooted(path) ? path : OciRuntime.FindOnPath(path)) is { } found && File.Exists(found) ? found

@@ -404,7 +404,8 @@ public sealed partial class HostEdge : IAsyncDisposable
         return [.. ports.Values];
     }
 
-    [LoggerMessage(3090, LogLevel.Warning, "The default bridge keeps {Subnet} while containers use it. For {Wanted}, stop them and restart")]
+    [LoggerMessage(3090, LogLevel.Warning,
+        "The default bridge keeps {Subnet} while containers use it. For {Wanted}, stop them and restart")]
     private partial void LogSubnetKept(IPv4Prefix subnet, IPv4Prefix wanted);
 
     [LoggerMessage(3003, LogLevel.Error, "Some published ports do not answer on this node: {Reason}")]

@@ -268,7 +268,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         return NetworkNamespace.Create(PathOf(containerId));
     }
 
-    private ResolvConf ResolverOf(ContainerRecord container) => ContainerResolver.ReadHost(_options.ResolvConfPath).With(container.Config.Spec.DnsConfig.Or(_edge.Dns));
+    private ResolvConf ResolverOf(ContainerRecord container) =>
+        ContainerResolver.ReadHost(_options.ResolvConfPath).With(container.Config.Spec.DnsConfig.Or(_edge.Dns));
 
     /// <summary>This host's networks that a container is to be on: that of its mode, and others that it names.</summary>
     private List<LocalNetwork> NetworksOf(HostOptions host, IReadOnlyList<ContainerEndpoint> leased) => [.. host.NetworkKeys().Where(key => !leased.Any(end => end.IsOf(key)))
@@ -318,7 +319,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         {
             // The host's name servers are asked from the host: they may be on its loopback interface, where no container comes.
             var isInternal = networks.TrueForAll(n => n.IsInternal) && leased.All(end => end.Lease!.IsInternal);
-            sandbox.Resolver.Open(ViewsOf(sandbox, networks), isInternal ? null : _options.ResolvConfPath, container.Config.Spec.DnsConfig.Or(_edge.Dns));
+            sandbox.Resolver.Open(ViewsOf(sandbox, networks), isInternal
+                ? null : _options.ResolvConfPath, container.Config.Spec.DnsConfig.Or(_edge.Dns));
         }
 
         List<ContainerEndpoint> endpoints =

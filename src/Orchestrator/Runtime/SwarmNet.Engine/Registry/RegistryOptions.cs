@@ -36,7 +36,9 @@ public sealed record RegistryOptions
             ? this with { Mirrors = [.. Mirrors, address] }
             : throw new FormatException($"\"{mirror}\" is no mirror: give an address such as https://mirror.example");
 
-    /// <summary>With proxies that replace those of <c>HTTP_PROXY</c>, <c>HTTPS_PROXY</c> and <c>NO_PROXY</c>; null keeps a variable.</summary>
+    /// <summary>
+    /// With proxies that replace those of <c>HTTP_PROXY</c>, <c>HTTPS_PROXY</c> and <c>NO_PROXY</c>; null keeps a variable.
+    /// </summary>
     public RegistryOptions WithProxies(string? http, string? https, string? exceptions) => this with
     {
         Proxy = new EnvironmentProxy(name =>

@@ -5,10 +5,14 @@ using YamlDotNet.RepresentationModel;
 
 namespace SwarmNet.Engine.Containers.Cdi;
 
-/// <summary>What devices of the Container Device Interface (CDI) add to a container: the <c>containerEdits</c> of their specifications.</summary>
+/// <summary>
+/// What devices of the Container Device Interface (CDI) add to a container: the <c>containerEdits</c> of their specifications.
+/// </summary>
 internal sealed class CdiEdits
 {
     private const int MaxFileBytes = 4 << 20;
+
+    private static readonly string[] s_hookLists = ["args", "env"];
 
     private readonly List<YamlNode> _edits = [];
 
@@ -61,7 +65,8 @@ internal sealed class CdiEdits
     public IReadOnlyList<string> Environment(IReadOnlyList<string> own)
     {
         var added = _edits.SelectMany(edit => Texts(edit, "env")).Reverse().DistinctBy(ContainerEnvironment.Name).Reverse().ToList();
-        return [.. own.Where(variable => !added.Exists(other => ContainerEnvironment.Name(other) == ContainerEnvironment.Name(variable))), .. added];
+        return [.. own.Where(variable => !added.Exists(other => ContainerEnvironment.Name(other) == ContainerEnvironment.Name(variable))),
+            .. added];
     }
 
     /// <summary>The container's own mounts, then the devices', which replace those at the same place.</summary>
@@ -85,7 +90,7 @@ internal sealed class CdiEdits
             }
 
             var entry = new JsonObject { ["path"] = Required(hook, "path") };
-            foreach (var key in new[] { "args", "env" }.Where(key => Items(hook, key).Any()))
+            foreach (var key in s_hookLists.Where(key => Items(hook, key).Any()))
             {
                 entry[key] = new JsonArray([.. Texts(hook, key).Select(text => (JsonNode)text)]);
             }
@@ -114,7 +119,8 @@ internal sealed class CdiEdits
                 stream.Load(reader);
                 specs.AddRange(stream.Documents.Select(document => document.RootNode));
             }
-            catch (Exception e) when (e is YamlException or IOException or UnauthorizedAccessException or InvalidOperationException or ArgumentException)
+            catch (Exception e) when (e is YamlException or IOException or UnauthorizedAccessException or InvalidOperationException
+                or ArgumentException)
             {
                 unreadable.Add($"; {file} cannot be read: {e.Message}");
             }
@@ -128,16 +134,20 @@ internal sealed class CdiEdits
 
     private static IEnumerable<YamlNode> Items(YamlNode node, string key) => Child(node, key) as YamlSequenceNode ?? [];
 
-    private static string? Text(YamlNode node, string key) => Child(node, key) is YamlScalarNode { Value: { Length: > 0 } text } ? text : null;
+    private static string? Text(YamlNode node, string key) =>
+        Child(node, key) is YamlScalarNode { Value: { Length: > 0 } text } ? text : null;
 
-    private static IEnumerable<string> Texts(YamlNode node, string key) => Items(node, key).OfType<YamlScalarNode>().Select(item => item.Value ?? "");
+    private static IEnumerable<string> Texts(YamlNode node, string key) =>
+        Items(node, key).OfType<YamlScalarNode>().Select(item => item.Value ?? "");
 
-    private static string Required(YamlNode node, string key) => Text(node, key) ?? throw Invalid($"{key} is missing in line {node.Start.Line}");
+    private static string Required(YamlNode node, string key) =>
+        Text(node, key) ?? throw Invalid($"{key} is missing in line {node.Start.Line}");
 
     private static long? Number(YamlNode? node) => node switch
     {
         null => null,
-        YamlScalarNode { Value: ['0', _, ..] and { Length: <= 11 } octal } when octal.All(c => c is >= '0' and <= '7') => Convert.ToInt64(octal, 8),
+        YamlScalarNode { Value: ['0', _, ..] and { Length: <= 11 } octal } when octal.All(c => c is >= '0' and <= '7') =>
+            Convert.ToInt64(octal, 8),
         YamlScalarNode scalar when uint.TryParse(scalar.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var number) => number,
         _ => throw Invalid($"a number is expected in line {node.Start.Line}"),
     };
