@@ -250,11 +250,8 @@ smoke() {
             cat "$TMPDIR/log"
         fi
     }
-    code() { build "$1" && dotnet "$1/bin/Release/net10.0/$(basename "$1").dll" --filter '*' --job dry --inProcess --artifacts "$TMPDIR/artifacts"; }
-    for project in perf/SwarmNet.*.Benchmarks; do try "$(basename "$project")" code "$project"; done
-    for project in SwarmNet.{Dns,Gossip}.Benchmarks; do
-        try "$project allocations" dotnet "perf/$project/bin/Release/net10.0/$project.dll" --allocations perf/allocations.txt
-    done
+    code() { build "$1" && dotnet "$1/bin/Release/net10.0/$(basename "$1").dll" --allocations perf/allocations.txt; }
+    for project in perf/SwarmNet.*.Benchmarks; do try "$(basename "$project") allocations" code "$project"; done
     has gossip serf ip && try gossip gossip
     try gossip-sim gossip_sim
     has growth ip unshare && try growth growth
