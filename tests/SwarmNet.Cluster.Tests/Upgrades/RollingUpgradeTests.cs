@@ -1,6 +1,6 @@
-using System.Text.RegularExpressions;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace SwarmNet.Cluster.Tests.Upgrades;
 
