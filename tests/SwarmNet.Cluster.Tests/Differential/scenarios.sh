@@ -1,4 +1,5 @@
 #!/bin/bash
+# shellcheck disable=SC2016 # quoted commands are expanded by the shell that runs them
 # Functions that run on the host of each compared engine. cases.json has the output that is expected of the scenarios.
 here=$(dirname "${BASH_SOURCE[0]}")
 quiet() { "$@" >/dev/null; }

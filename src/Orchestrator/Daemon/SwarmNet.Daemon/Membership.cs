@@ -229,9 +229,9 @@ internal sealed class Membership : IAsyncDisposable
         },
         engine.Containers,
         network)
-    {
-        Attachments = new NetworkAttachments(engine.ContainerNetworks.Local, network),
-    };
+        {
+            Attachments = new NetworkAttachments(engine.ContainerNetworks.Local, network),
+        };
 
     private static TaskDatabase OpenTasks(DaemonOptions options, ILoggerFactory loggers) =>
         TaskDatabase.Open(Path.Combine(options.DataRoot, "worker"), loggers.CreateLogger<TaskDatabase>());

@@ -44,7 +44,8 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
         var version = options.DockerVersion;
         json.WriteStartObject();
         json.WriteStartObject("Platform");
-        json.WriteString("Name", $"SwarmNet {options.Engine.Version}");
+        json.WriteString("Name", "SwarmNet"); // programs recognize it by this
+        json.WriteString("Version", options.Engine.Version);
         json.WriteEndObject();
         json.WriteStartArray("Components");
         json.WriteStartObject();

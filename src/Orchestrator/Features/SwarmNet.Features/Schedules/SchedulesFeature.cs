@@ -82,7 +82,8 @@ internal sealed class SchedulesFeature : ExplainingFeature
             var isOver = begun is not null && begun > run.DueAt;
             var remedy = run.State == State.Missed ? $"`swarm service run {name}` runs it now" : $"see `swarm service runs {name}`, and --schedule-overlap";
             yield return new(name,
-                $"{Wording.Count((long)run.More + 1, "run")} {Wording.Of(run.State)}, from {Wording.Span(now - run.DueAt.ToDateTimeOffset())} ago: {run.Message}", isOver ? "" : remedy) { IsNote = isOver };
+                $"{Wording.Count((long)run.More + 1, "run")} {Wording.Of(run.State)}, from {Wording.Span(now - run.DueAt.ToDateTimeOffset())} ago: {run.Message}", isOver ? "" : remedy)
+            { IsNote = isOver };
         }
 
         if (runs.Past.LastOrDefault(run => run.StartedAt is not null) is { State: State.Failed } failed && runs.Running is null)

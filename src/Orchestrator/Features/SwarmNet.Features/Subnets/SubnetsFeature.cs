@@ -61,7 +61,8 @@ internal sealed class SubnetsFeature : ExplainingFeature
             var routes = hit.Where(found => found.Collision!.Value.Subnet == subnet).Select(found => $"{found.Collision!.Value.Other} of {Wording.Name(found.Node)}");
             var remedy = SubnetsOf(network.Spec.Ipam).Contains(subnet) ? Recreate : $"{Recreate}, or without one; where the pools have none left that is clear, first `swarm update --default-addr-pool-add CIDR`";
             yield return new(name,
-                $"its subnet {subnet} overlaps the route {Wording.List(routes)}, and tasks on it cannot reach what is there", remedy) { IsNote = true };
+                $"its subnet {subnet} overlaps the route {Wording.List(routes)}, and tasks on it cannot reach what is there", remedy)
+            { IsNote = true };
         }
 
         if (Collision(subnets, Reserved(view)) is var (older, range))

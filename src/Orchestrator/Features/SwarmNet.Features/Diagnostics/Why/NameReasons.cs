@@ -90,7 +90,8 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
             : _networks.Count > 0 ? Wording.Update(name, $"--network-add {NameOf(_networks[0])}")
             : "`swarm network create -d overlay NAME`, then `swarm service update --network-add NAME` for both";
         return new(name,
-            $"shares no network with {_client}", match is null && !Same(name, _name) ? $"{remedy}, and ask for {name}" : remedy) { Lines = [On(_client, _networks), On(name, its)] };
+            $"shares no network with {_client}", match is null && !Same(name, _name) ? $"{remedy}, and ask for {name}" : remedy)
+        { Lines = [On(_client, _networks), On(name, its)] };
 
         static string On(string who, List<Network> networks) => $"{who} is on {(networks.Count > 0 ? Wording.List(networks.Select(NameOf), 10) : "no network with service discovery")}";
     }
@@ -105,7 +106,8 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
             ? new Reason(asked,
                 $"no service has this name, and the query is not forwarded: {_client} is on internal networks only", isOutside ? "add a network that is not --internal" : remedy)
             : new Reason(asked,
-                $"no service has this name, so the query is forwarded to {servers}", isOutside ? "" : remedy) { IsNote = isOutside };
+                $"no service has this name, so the query is forwarded to {servers}", isOutside ? "" : remedy)
+            { IsNote = isOutside };
         var attachable = _networks.Where(network => network.Spec.Attachable).Select(NameOf).ToList();
         return Page(
             "is not the name of a service",

@@ -138,7 +138,8 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
 
         Reason Step(string what, string remedy) =>
             new(Subject(tasks),
-                $"{Wording.Of(task.Status.State)} for {Wording.Span(age)}: {node} {what}", age < s_slow ? "" : remedy) { IsNote = age < s_slow };
+                $"{Wording.Of(task.Status.State)} for {Wording.Span(age)}: {node} {what}", age < s_slow ? "" : remedy)
+            { IsNote = age < s_slow };
     }
 
     private bool IsHeard(SwarmTask task) => view.Nodes.Get(task.NodeId)?.Status?.State == NodeState.Ready;
