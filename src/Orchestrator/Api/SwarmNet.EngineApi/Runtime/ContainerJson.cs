@@ -230,7 +230,9 @@ internal static class ContainerJson
     private static IEnumerable<ContainerEndpoint> EndpointsOf(ContainerRecord container)
     {
         var host = container.Config.Host;
-        return host.NetworkMode == "none" ? [new ContainerEndpoint("none", "", [])]
+
+        // In a Docker Engine, a task has the mode "none" and endpoints of ours.
+        return host.NetworkMode == "none" && container.Endpoints.Count == 0 ? [new ContainerEndpoint("none", "", [])]
             : container.IsRunning || container.Config.Owner.Length > 0
                 ? container.Endpoints.Where(end => end is not { Lease: not null, Addresses.Count: 0 })
             : host.NetworkMode.StartsWith("container:", StringComparison.Ordinal) ? []
