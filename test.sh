@@ -27,7 +27,7 @@ filter=${SWARMNET_TEST_FILTER:-}
 build=()
 if [ $long = 1 ]; then
     filter="TestCategory=Long${filter:+&($filter)}"
-    export SWARMNET_LONG=1
+    export SWARMNET_LONG=1 SWARMNET_SEED=${SWARMNET_SEED:-random}
     mapfile -t slow < <(grep -rl --include='*.cs' 'Category("Long")' tests/*.Tests | cut -d/ -f2 | sort -u)
     [ $# != 0 ] || set -- "${slow[@]}"
 fi

@@ -28,7 +28,7 @@ public class EndpointKeyTests
     [Test]
     public void Of_an_endpoints_generations_the_newest_counts_in_any_order()
     {
-        var random = TestContext.CurrentContext.Random;
+        var random = new Random(TestSeed.Next());
         string[] newest = [EndpointKey.Of(0x200, "net", "a"), EndpointKey.Of(0x9, "net", "b"), "a stock engine's key", new string('f', 64)];
         string[] all = [.. newest, EndpointKey.Of(0x1ff, "net", "a"), EndpointKey.Of(1, "net", "a"), EndpointKey.Of(0x8, "net", "b")];
         for (var i = 0; i < 50; i++)

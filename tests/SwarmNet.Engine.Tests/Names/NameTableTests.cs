@@ -11,7 +11,7 @@ public sealed class NameTableTests
     [Test]
     public void It_finds_what_a_list_does()
     {
-        var (random, table, list) = (TestContext.CurrentContext.Random, new NameTable(), new List<byte[]>());
+        var (random, table, list) = (new Random(TestSeed.Next()), new NameTable(), new List<byte[]>());
         for (var i = 0; i < 10_000; i++)
         {
             var entry = list.Count > random.Next(100) ? list[random.Next(list.Count)] : Entry($"n{random.Next(80)} n{random.Next(80)}", $"10.0.0.{random.Next(9)}").ToByteArray();

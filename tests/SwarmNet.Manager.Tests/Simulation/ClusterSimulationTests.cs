@@ -11,9 +11,14 @@ public sealed class ClusterSimulationTests
     private const int Rounds = 60;
 
     [Test]
-    public async Task A_swarm_under_random_faults_stays_safe_and_ends_in_the_wanted_state([Range(0, 7)] int run)
+    public Task A_swarm_under_random_faults_stays_safe_and_ends_in_the_wanted_state([Range(0, 7)] int run) => RunAsync(TestSeed.Next());
+
+    /// <summary>With this seed, a node reboots while one of its tasks is assigned, not yet begun, and already to be removed.</summary>
+    [Test]
+    public Task A_task_that_is_removed_while_its_node_reboots_goes_away() => RunAsync(547348765);
+
+    private static async Task RunAsync(int seed)
     {
-        var seed = TestSeed.Next();
         await using var cluster = new SimCluster(seed);
         cluster.AfterStep = () => Invariants.Check(cluster);
         for (var i = 0; i < 4; i++)

@@ -44,12 +44,6 @@ internal sealed class SimNode(SimCluster cluster, string id)
         cluster.UpdateNode(Id, node => node.Status.State = NodeState.Ready);
         if (rebooted)
         {
-            if (_isIdle && _fails is null)
-            {
-                return;
-            }
-
-            _isIdle = true;
             foreach (var task in cluster.View.TasksOfNode(Id).Where(task => task.Status.State is > TaskState.Assigned and <= TaskState.Running))
             {
                 Report(task, TaskState.Failed, "lost in a reboot");

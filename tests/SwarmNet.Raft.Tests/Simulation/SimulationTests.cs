@@ -7,7 +7,7 @@ public class SimulationTests
 {
     private const string SecondsVariable = "SWARMNET_SIM_SECONDS";
 
-    /// <summary>Fresh seeds for as long as SWARMNET_SIM_SECONDS says (default 60).</summary>
+    /// <summary>Consecutive seeds for as long as SWARMNET_SIM_SECONDS says (default 60).</summary>
     [Test, Category("Slow")]
     public void Safe_under_faults_and_live_after_them()
     {
