@@ -1,6 +1,6 @@
 namespace SwarmNet.Raft.Tests;
 
-/// <summary>The simulator finds each known bug that is put in on purpose. The table is docs/raft-mutants.md.</summary>
+/// <summary>The simulator finds each known bug that is put in on purpose. The package's README has the method.</summary>
 [Category("Slow")]
 public class MutationTests
 {
