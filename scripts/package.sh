@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Makes the Debian package of the native file that scripts/publish.sh made: artifacts/swarmnet_VERSION_ARCHITECTURE.deb, and prints its path.
+# Beside it goes swarmnet-docker_VERSION_all.deb, which is optional and adds the docker command.
 #   scripts/package.sh [--arm64] [VERSION]   of the file for arm64; a version of its own, instead of the program's
 set -eu
 cd "$(dirname "$0")/.."
@@ -56,4 +57,26 @@ Description: Docker's swarm mode without the Docker engine
 END
 file=artifacts/swarmnet_${version}_$architecture.deb
 dpkg-deb --root-owner-group -Z"${DPKG_DEB_COMPRESSOR_TYPE:-xz}" --build "$tree" "$file" >/dev/null
+
+# The program looks at the name that it was started under, so the second package is a link.
+rm -r "${tree:?}"/*
+mkdir -p "$tree/usr/bin" "$tree/DEBIAN"
+ln -s swarm "$tree/usr/bin/docker"
+(exec -a docker $swarm completion bash) | install -D -m 644 /dev/stdin "$tree/usr/share/bash-completion/completions/docker"
+install -D -m 644 LICENSE "$tree/usr/share/doc/swarmnet-docker/copyright"
+install packaging/debian-docker/* "$tree/DEBIAN/"
+cat >"$tree/DEBIAN/control" <<END
+Package: swarmnet-docker
+Version: $version
+Architecture: all
+Maintainer: SwarmNet contributors <maintainers@swarmnet.invalid>
+Depends: swarmnet (>= $version)
+Conflicts: docker.io, docker-cli, docker-ce, docker-ce-cli, moby-cli, moby-engine, podman-docker
+Suggests: buildah, docker-buildx, docker-compose, openssh-client
+Section: admin
+Priority: optional
+Description: docker command for SwarmNet hosts
+ Lets scripts and tools that expect a Docker host use SwarmNet, through the docker command and /var/run/docker.sock.
+END
+dpkg-deb --root-owner-group --build "$tree" "artifacts/swarmnet-docker_${version}_all.deb" >/dev/null
 echo "$file"

@@ -25,6 +25,9 @@ internal sealed class Cli
     /// <summary>The commands; null: all.</summary>
     public Command? Root { get; init; }
 
+    /// <summary>Runs as the program does when it is started under the name <c>docker</c>.</summary>
+    public bool IsDocker { get; init; }
+
     public Result Run(CannedEngine? engine, params string[] args)
     {
         var output = new MemoryStream();
@@ -34,18 +37,20 @@ internal sealed class Cli
         using var context = new CliContext
         {
             ProgramName = _program,
+            IsDocker = IsDocker,
             Out = outputWriter,
             Error = errorWriter,
             OpenInput = () => new MemoryStream(Input),
             OpenOutput = toError => new Unclosed(toError ? error : output),
-            Environment = name => Environment is not null ? Environment.GetValueOrDefault(name) : name == "SWARM_HOST" ? engine?.Host ?? "unix:///nonexistent/swarm.sock" : null,
+            Environment = name => Environment is not null ? Environment.GetValueOrDefault(name) : name == (IsDocker ? "DOCKER_HOST" : "SWARM_HOST") ? engine?.Host ?? "unix:///nonexistent/swarm.sock" : null,
             Time = _time,
             OutputIsTerminal = _terminal,
             Width = _terminal ? 200 : 80,
             CatchInterrupt = _ => new MemoryStream(),
         };
         // The program's main thread is free to block; so is a test's.
-        var exitCode = new CommandRunner(context, Root ?? SwarmCli.Root).RunAsync(args, CancellationToken.None).GetAwaiter().GetResult();
+        var root = Root ?? (IsDocker ? DockerCli.Root : SwarmCli.Root);
+        var exitCode = new CommandRunner(context, root).RunAsync(args, CancellationToken.None).GetAwaiter().GetResult();
         context.Flush();
         return new Result(exitCode, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()));
     }

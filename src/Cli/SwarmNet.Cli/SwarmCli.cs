@@ -64,6 +64,7 @@ internal static class SwarmCli
             ClusterPrune.Command,
             RegistryCommands.Login,
             RegistryCommands.Logout,
+            ContextCommands.Group,
             SystemCommands.Group,
             SystemCommands.Info,
             SystemCommands.Version,
@@ -84,8 +85,13 @@ internal static class SwarmCli
         using var output = new StreamWriter(new StandardOutput(1), new UTF8Encoding(false), 16 * 1024) { NewLine = "\n" };
         using var error = new StreamWriter(new StandardOutput(2), new UTF8Encoding(false)) { AutoFlush = true, NewLine = "\n" };
         var outputIsTerminal = !Console.IsOutputRedirected;
+        var startedAs = StartedAs();
+        var isDocker = Path.GetFileName(startedAs) == DockerCli.Name;
         using var context = new CliContext
         {
+            ProgramName = isDocker ? DockerCli.Name : "swarm",
+            IsDocker = isDocker,
+            StartedAs = startedAs,
             Out = output,
             Error = error,
             // Of a terminal the console's own stream edits and shows lines by itself, whatever the terminal is set to.
@@ -96,7 +102,15 @@ internal static class SwarmCli
             InputIsTerminal = !Console.IsInputRedirected,
             Width = TerminalSize.OfInput().ws_col is > 0 and var columns ? columns : 80,
         };
-        return await new CommandRunner(context, Root).RunAsync(args, CancellationToken.None);
+        return await new CommandRunner(context, isDocker ? DockerCli.Root : Root).RunAsync(args, CancellationToken.None);
+    }
+
+    /// <summary>The real argv[0]. Where the program is not native, the runtime reports the assembly's path in its place.</summary>
+    private static string StartedAs()
+    {
+        const string CommandLine = "/proc/self/cmdline";
+        var name = File.Exists(CommandLine) ? File.ReadAllText(CommandLine).Split('\0')[0] : Environment.GetCommandLineArgs()[0];
+        return name.Length > 0 ? name : "swarm";
     }
 
     private static void GlobalFlags(FlagSet flags)

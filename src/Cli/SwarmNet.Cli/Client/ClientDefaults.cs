@@ -55,7 +55,7 @@ internal static class ClientDefaults
     };
 
     /// <summary>As with Docker, a file that cannot be read stops no command that can do without it.</summary>
-    private static Json Settings(CliContext context)
+    public static Json Settings(CliContext context)
     {
         try
         {

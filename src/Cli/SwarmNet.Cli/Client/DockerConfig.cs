@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -31,25 +30,30 @@ internal sealed record DockerConfig(string Folder)
         DurableFile.Replace(target, Encoding.UTF8.GetBytes(settings.ToJsonString(s_indented)), DurableFile.Secret);
     }
 
-    /// <summary>The engine of a context, made by <c>docker context create</c>.</summary>
-    public EngineHost HostOf(string context)
+    public ContextStore Contexts => new(Folder);
+
+    /// <summary>Chooses the context of later commands; empty for the default one.</summary>
+    public void SetCurrentContext(string name)
     {
-        // Folders are named after the context's digest: any name will do.
-        var id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(context)));
-        var path = Path.Combine(Folder, "contexts", "meta", id, "meta.json");
-        if (!File.Exists(path))
+        const string Key = "currentContext";
+        var old = Read();
+        if (old.Text(Key) == name)
         {
-            throw EngineChoice.Unresolved($"context \"{context}\": context not found: open {path}: no such file or directory");
+            return;
         }
 
-        var endpoint = Read(path).At("Endpoints", "docker");
-        var skipVerify = endpoint.IsTrue("SkipTLSVerify");
-        var certificates = Path.Combine(Folder, "contexts", "tls", id, "docker");
-        var tls = Directory.Exists(certificates) || skipVerify ? EngineTls.InFolder(certificates, !skipVerify) : null;
-        return EngineHost.TryParse(endpoint.Text("Host"), tls, out var host, out var error) ? host : throw EngineChoice.Unresolved($"context \"{context}\": {error}");
+        var settings = old.Exists ? old.ToNode() : [];
+        settings[Key] = name;
+        if (name.Length == 0)
+        {
+            settings.Remove(Key);
+        }
+
+        Write(settings);
     }
 
-    private static Json Read(string path)
+    /// <summary>A JSON file of the folder; absent when it is empty.</summary>
+    public static Json Read(string path)
     {
         try
         {

@@ -5,17 +5,22 @@ namespace SwarmNet.Cli.Client;
 
 /// <summary>
 /// Which engine commands speak to, found as Docker's CLI finds it: <c>--host</c>, <c>--context</c>, <c>SWARM_HOST</c>, <c>DOCKER_HOST</c>,
-/// <c>DOCKER_CONTEXT</c>, the context in use. The context "default" is this host's swarm daemon.
+/// <c>DOCKER_CONTEXT</c>, the context in use. The context "default" is this host's swarm daemon. Under the name <c>docker</c>, <c>SWARM_HOST</c>
+/// has no effect.
 /// </summary>
 internal sealed class EngineChoice
 {
     public const string DefaultContext = "default";
 
+    private const string DockerSocket = "/var/run/docker.sock";
+
     private readonly FlagSet _flags;
     private readonly Func<string, string?> _environment;
+    private readonly bool _isDocker;
 
-    public EngineChoice(FlagSet globalFlags, Func<string, string?> environment)
+    public EngineChoice(FlagSet globalFlags, Func<string, string?> environment, bool isDocker = false)
     {
+        _isDocker = isDocker;
         _flags = globalFlags;
         _environment = environment;
         Config = new DockerConfig(_flags.Text("config").OrNull() ?? Variable("DOCKER_CONFIG") ?? Path.Combine(Variable("HOME") ?? "/", ".docker"));
@@ -31,7 +36,11 @@ internal sealed class EngineChoice
     public string Context =>
         _flags.Text("context").OrNull() ?? (HostText is not null ? DefaultContext : Variable("DOCKER_CONTEXT") ?? Config.Read().Text("currentContext").OrNull() ?? DefaultContext);
 
-    private string? HostText => _flags.Changed("host") ? _flags.Text("host") : Variable("SWARM_HOST") ?? Variable("DOCKER_HOST");
+    /// <summary>The name of the environment variable that chooses a host, if one does.</summary>
+    public string? HostVariable =>
+        !_isDocker && Variable("SWARM_HOST") is not null ? "SWARM_HOST" : Variable("DOCKER_HOST") is not null ? "DOCKER_HOST" : null;
+
+    private string? HostText => _flags.Changed("host") ? _flags.Text("host") : HostVariable is { } name ? Variable(name) : null;
 
     public static void AddFlags(FlagSet flags)
     {
@@ -61,24 +70,33 @@ internal sealed class EngineChoice
         (var host, _) => throw new CliException($"SWARM_TOKEN is not sent to {host} without verified TLS: use --tlsverify, and --tlscacert with the output of 'swarm ca'"),
     };
 
-    private EngineHost FindHost()
+    /// <summary>The engine of the context "default".</summary>
+    public EngineHost DefaultHost()
     {
-        if (Context is var context && context != DefaultContext)
+        // For swarm, "--context default" means this host's daemon, whatever the environment says.
+        var text = _flags.Changed("context") && !_isDocker ? null : HostText;
+        if (_isDocker)
         {
-            return Config.HostOf(context);
+            text = text switch
+            {
+                null or "" => File.Exists(DockerSocket) ? DockerSocket : null,
+                [not '/', ..] when !text.Contains("://", StringComparison.Ordinal) => $"tcp://{text}",
+                _ => text,
+            };
         }
 
-        // "--context default" means this host's daemon, whatever the environment says.
-        var text = _flags.Changed("context") ? null : HostText;
         return EngineHost.TryParse(text ?? EngineHost.Default.ToString(), Tls(), out var host, out var error) ? host : throw new CliException(error);
     }
+
+    private EngineHost FindHost() => Context is var context && context != DefaultContext ? Config.Contexts.HostOf(context) : DefaultHost();
 
     /// <summary>As the flags and <c>DOCKER_TLS_VERIFY</c> want it; null for plain text.</summary>
     private EngineTls? Tls()
     {
         // "--tlsverify=false" is TLS still, as with Docker.
         var verify = _flags.Changed("tlsverify") ? _flags.IsSet("tlsverify") : Variable("DOCKER_TLS_VERIFY") is not null;
-        if (!verify && !_flags.Changed("tlsverify") && !_flags.IsSet("tls"))
+        var tls = _flags.Changed("tls") ? _flags.IsSet("tls") : _isDocker && Variable("DOCKER_TLS") is not null;
+        if (!verify && !_flags.Changed("tlsverify") && !tls)
         {
             return null;
         }

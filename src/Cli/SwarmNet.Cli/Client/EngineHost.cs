@@ -75,7 +75,7 @@ internal sealed record EngineHost(string Scheme, string Address, int Port)
         }
     }
 
-    public override string ToString() => Scheme != "tcp" ? $"{Scheme}://{Address}" : $"tcp://{Address}:{Port}";
+    public override string ToString() => Scheme != "tcp" ? $"{Scheme}://{Address}" : "tcp" + Origin["http".Length..];
 
     /// <summary>Connects: a <see cref="NetworkStream"/>, an <see cref="SslStream"/> above one, or an <see cref="SshStream"/>.</summary>
     public Stream Connect()

@@ -11,6 +11,12 @@ internal sealed class CliContext : IDisposable
 
     public string ProgramName { get; init; } = "swarm";
 
+    /// <summary>Whether the program was started under the name <c>docker</c>, where it has Docker's defaults and version.</summary>
+    public bool IsDocker { get; init; }
+
+    /// <summary>The name or path by which a plugin can start this program again.</summary>
+    public string StartedAs { get; init; } = "swarm";
+
     /// <summary>Standard output as text, with control characters escaped.</summary>
     public required TextWriter Out { get; init => field = new PrintableWriter(value); }
 
@@ -60,11 +66,11 @@ internal sealed class CliContext : IDisposable
 
     public int? ApplyGlobalFlags(FlagSet flags)
     {
-        EngineChoice = new EngineChoice(flags, Environment);
-        IsDebug = flags.IsSet("debug");
+        EngineChoice = new EngineChoice(flags, Environment, IsDocker);
+        IsDebug = flags.IsSet("debug") || (flags.Changed("log-level") && flags.Text("log-level") is "debug" or "trace");
         if (flags.IsSet("version"))
         {
-            Out.WriteLine($"{ProgramName} version {BuildInfo.Version}, build {BuildInfo.Commit}");
+            Out.WriteLine($"{(IsDocker ? "Docker" : ProgramName)} version {ClientInfo.Version(this)}, build {BuildInfo.Commit}");
             return 0;
         }
 

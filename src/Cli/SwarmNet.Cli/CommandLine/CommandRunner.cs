@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Plugins;
 using SwarmNet.Compose;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
@@ -108,12 +109,25 @@ internal sealed class CommandRunner
 
         if (rest.Count == 0 || flags.HelpAsked)
         {
-            HelpWriter.Write(_context.Out, program, _root, flags, _context.Width, program);
+            HelpWriter.Write(_context.Out, program, _context.IsDocker ? WithPlugins() : _root, flags, _context.Width, program);
             return 0;
+        }
+
+        if (PluginCall.For(_context, _root, args[..^rest.Count], [.. rest]) is { } plugin)
+        {
+            _context.Flush();
+            plugin.Exec();
         }
 
         return await DispatchAsync(_root, program, rest, cancellationToken);
     }
+
+    /// <summary>For help, where Docker marks plugins with a star.</summary>
+    private Command WithPlugins() => _root.With(
+    [
+        .. CliPlugin.All(_context, _root).Where(plugin => plugin.Error is null)
+            .Select(plugin => new Command { Use = plugin.Name + "*", Short = plugin.Metadata.Text("ShortDescription") }),
+    ]);
 
     private async Task<int> DispatchAsync(Command parent, string path, List<string> args, CancellationToken cancellationToken)
     {
@@ -127,8 +141,9 @@ internal sealed class CommandRunner
         {
             var known = parent.Commands.Where(child => !child.Hidden).SelectMany(child => child.Aliases.Prepend(child.Name));
             var usage = parent == _root ? "" : $"\n\nUsage:  {path}";
+            var hint = (_context.IsDocker && parent == _root ? DockerCli.Hint(args[0]) : null) ?? Suggestion.For(args[0], known);
             throw new CliException(
-                $"{_context.ProgramName}: unknown command: {path} {args[0]}{Suggestion.For(args[0], known)}{usage}\n\nRun '{path} --help' for more information");
+                $"{_context.ProgramName}: unknown command: {path} {args[0]}{hint}{usage}\n\nRun '{path} --help' for more information");
         }
 
         if (command is null)

@@ -128,8 +128,9 @@ internal static class HelpWriter
     {
         var visible = command.Commands.Where(child => !child.Hidden).ToList();
         var pad = Math.Max(11, visible.Max(child => child.Name.Length) + 1);
+        var plain = command.Name == DockerCli.Name ? "" : "Swarm";
         foreach (var (title, members) in isRoot
-            ? [("Swarm", visible.Where(child => child.Commands.Length == 0)), ("Management", visible.Where(child => child.Commands.Length > 0))]
+            ? [(plain, visible.Where(child => child.Commands.Length == 0)), ("Management", visible.Where(child => child.Commands.Length > 0))]
             : new[] { ("", visible.AsEnumerable()) })
         {
             text.Append('\n').Append(title.Length > 0 ? $"{title} Commands:\n" : "Commands:\n");

@@ -34,6 +34,10 @@ internal static class ImageUpkeep
         Run = PruneImages,
     };
 
+    /// <summary>One line of what a prune has removed.</summary>
+    public static string DescribeRemoved(Json part) =>
+        part.Text("Untagged") is { Length: > 0 } name ? $"untagged: {name}" : $"deleted: {part.Text("Deleted")}";
+
     private static int ShowHistory(Invocation invocation)
     {
         var flags = invocation.Flags;
@@ -66,6 +70,6 @@ internal static class ImageUpkeep
         filters.Add("dangling", isWhole ? "false" : "true");
         return Pruning.Run(
             invocation, "image", isWhole ? "all images without at least one container associated to them" : "all dangling images", filters,
-            static part => part.Text("Untagged") is { Length: > 0 } name ? $"untagged: {name}" : $"deleted: {part.Text("Deleted")}");
+            DescribeRemoved);
     }
 }

@@ -19,6 +19,25 @@ internal static class Pruning
             throw new CliException($"{kind} prune has been cancelled");
         }
 
+        var reclaimed = Remove(invocation, kind, filters, describe);
+
+        // This engine does not count what volumes had.
+        if (kind is "container" or "image")
+        {
+            invocation.Out.WriteLine($"Total reclaimed space: {Humanize.Size(reclaimed)}");
+        }
+
+        return 0;
+    }
+
+    /// <summary>Prunes without asking, lists what was removed, and returns the bytes reclaimed.</summary>
+    public static long Remove(Invocation invocation, string kind, Filters filters, Func<Json, string>? describe = null)
+    {
+        if (invocation.Context.IsDocker)
+        {
+            AddConfigured(invocation.Context, filters);
+        }
+
         var answer = invocation.Context.Client.Post(filters.AppendTo($"/{kind}s/prune"));
         var kinds = $"{char.ToUpperInvariant(kind[0])}{kind[1..]}s";
         var removed = answer.Items($"{kinds}Deleted");
@@ -27,12 +46,20 @@ internal static class Pruning
             invocation.Out.Write($"Deleted {kinds}:\n{string.Join('\n', removed.Select(describe ?? (static item => item.Text())))}\n\n");
         }
 
-        // This engine does not count what volumes had.
-        if (kind is "container" or "image")
-        {
-            invocation.Out.WriteLine($"Total reclaimed space: {Humanize.Size(answer.Number("SpaceReclaimed"))}");
-        }
+        return answer.Number("SpaceReclaimed");
+    }
 
-        return 0;
+    /// <summary>Adds <c>pruneFilters</c> of <c>config.json</c>, except a label filter whose opposite is on the command line.</summary>
+    private static void AddConfigured(CliContext context, Filters filters)
+    {
+        foreach (var filter in context.EngineChoice.Config.Read().Items("pruneFilters"))
+        {
+            var key = KeyValue.Cut(filter.Text(), out var value);
+            var opposite = key switch { "label" => "label!", "label!" => "label", _ => "" };
+            if (value is not null && !filters.Get(opposite).Contains(value))
+            {
+                filters.Add(key, value);
+            }
+        }
     }
 }

@@ -7,9 +7,6 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>The text of <c>info</c>.</summary>
 internal static class InfoText
 {
-    public static void WriteClient(TextWriter output, string context) =>
-        output.Write($"Client:\n Version:    {BuildInfo.Version}\n Context:    {context}\n Debug Mode: false\n");
-
     public static void WriteServer(TextWriter output, Json info)
     {
         void Line(string text) => output.Write(text + "\n");

@@ -24,7 +24,7 @@ internal static class SystemCommands
     {
         Use = "system",
         Short = "Manage the node's engine",
-        Commands = [DiskUsage.Command, DialStdioCommand.Command, Events, Info],
+        Commands = [DiskUsage.Command, DialStdioCommand.Command, Events, Info, SystemPrune.Command],
     };
 
     public static Command Info => new()
@@ -73,7 +73,7 @@ internal static class SystemCommands
         }
         catch (EngineUnreachableException error) when (format.Length == 0)
         {
-            InfoText.WriteClient(invocation.Out, invocation.Context.EngineChoice.Context);
+            ClientInfo.Write(invocation.Context);
             invocation.Out.WriteLine("\nServer:");
             invocation.Context.Flush();
             throw new CliException(error.Message);
@@ -81,11 +81,20 @@ internal static class SystemCommands
 
         if (format.Length > 0)
         {
+            // Listing the plugins starts each of them, so it is done only for a format that can show them.
+            if (invocation.Context.IsDocker && (format.Contains("json", StringComparison.Ordinal)
+                || format.Contains(nameof(ClientInfo), StringComparison.Ordinal)))
+            {
+                var all = info.ToNode();
+                all[nameof(ClientInfo)] = ClientInfo.WithPlugins(invocation.Context);
+                info = Json.Parse(all.ToJsonString());
+            }
+
             InspectFormat.WriteOne(invocation, format, info.Element);
             return 0;
         }
 
-        InfoText.WriteClient(invocation.Out, invocation.Context.EngineChoice.Context);
+        ClientInfo.Write(invocation.Context);
         invocation.Out.WriteLine("\nServer:");
         InfoText.WriteServer(invocation.Out, info);
         invocation.Context.Flush();
@@ -118,23 +127,14 @@ internal static class SystemCommands
         {
             var all = new JsonObject
             {
-                ["Client"] = new JsonObject
-                {
-                    [nameof(Version)] = BuildInfo.Version,
-                    ["ApiVersion"] = api,
-                    ["DefaultAPIVersion"] = EngineClient.NewestApiVersion,
-                    ["GitCommit"] = BuildInfo.Commit,
-                    ["Os"] = "linux",
-                    ["Arch"] = BuildInfo.Architecture,
-                    ["Context"] = invocation.Context.EngineChoice.Context,
-                },
+                ["Client"] = ClientInfo.ToJson(invocation.Context, api),
                 ["Server"] = server.Exists ? server.ToNode() : null,
             };
             InspectFormat.WriteOne(invocation, format, Json.Parse(all.ToJsonString()).Element);
         }
         else
         {
-            VersionText.Write(invocation.Out, api, server);
+            VersionText.Write(invocation.Context, api, server);
         }
 
         return unreachable is null ? 0 : throw new CliException(unreachable.Message);
@@ -218,7 +218,8 @@ internal static class SystemCommands
 
                 try
                 {
-                    return client.GetBytes(string.Format(CultureInfo.InvariantCulture, path, Query.Escape(name)));
+                    var size = kind == "container" && invocation.Flags.IsSet("size") ? "?size=1" : "";
+                    return client.GetBytes(string.Format(CultureInfo.InvariantCulture, path, Query.Escape(name)) + size);
                 }
                 catch (EngineException error) when (type.Length == 0 && error.Status is 404 or 503 or 501 or 406)
                 {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
@@ -8,14 +9,20 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>The text of <c>version</c>.</summary>
 internal static class VersionText
 {
-    public static void Write(TextWriter output, string api, Json server)
+    public static void Write(CliContext context, string api, Json server)
     {
-        output.Write("Client:\n");
-        Field(output, " Version", 19, BuildInfo.Version);
+        var output = context.Out;
+        output.Write(ClientInfo.Heading(context) + "\n");
+        Field(output, " Version", 19, ClientInfo.Version(context));
         Field(output, " API version", 19, api == EngineClient.NewestApiVersion ? api : $"{api} (downgraded from {EngineClient.NewestApiVersion})");
         Field(output, " .NET version", 19, Environment.Version.ToString());
         Field(output, " Git commit", 19, BuildInfo.Commit);
         Field(output, " OS/Arch", 19, $"linux/{BuildInfo.Architecture}");
+        if (context.IsDocker)
+        {
+            Field(output, " Context", 19, context.EngineChoice.Context);
+        }
+
         if (!server.Exists)
         {
             return;
