@@ -53,7 +53,7 @@ public sealed partial class ManualTests
             ```
 
             Names are Docker's. Its other settings are warnings if they mean nothing here (`storage-driver`), and are refused if they
-            would change what containers may do (`userns-remap`, `ipv6`). A flag of `swarm daemon` overrides the
+            would change what containers may do (`userns-remap`, `icc`). A flag of `swarm daemon` overrides the
             file. `systemctl reload swarm` applies the reloadable settings. The others need `systemctl restart swarm`, which stops
             no container.
 

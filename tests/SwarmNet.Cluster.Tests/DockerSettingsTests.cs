@@ -72,6 +72,45 @@ public sealed class DockerSettingsTests
         }
     }
 
+    [Test]
+    public async Task The_default_bridge_has_IPv6_and_names_follow_a_rename()
+    {
+        await using var lab = await LabHarness.UpAsync(1, "bridge6", engine: "own");
+        (await lab.LabAsync(30, "stop", "node1")).Ok();
+        await File.WriteAllTextAsync(
+            Path.Combine(lab.Folder, "node1", "etc", "daemon.json"), """{"ipv6": true, "fixed-cidr-v6": "fd00:6::/64"}""");
+        await lab.StartAsync("node1");
+        await lab.InitAsync(1, []);
+        await SwarmAsync("run", "-d", "--name", "web", "-h", "web", "-p", "8080:80", "busybox", "httpd", "-f", "-h", "/etc");
+        await SwarmAsync("run", "-d", "--name", "user", "--link", "web:site", "busybox", "sleep", "1000");
+        const string Format = "{{with .NetworkSettings.Networks.bridge}}{{.GlobalIPv6Address}} {{.IPv6Gateway}}{{end}}";
+        Assert.That((await SwarmAsync("inspect", "-f", Format, "web")).Lines, Is.EqualTo(["fd00:6::2 fd00:6::1"]));
+        await LabHarness.UntilAsync(
+            async () => (await lab.SwarmAsync("node1", "exec", "user", "wget", "-qO-", "http://[fd00:6::1]:8080/hosts")).Lines
+                .Contains("fd00:6::2\tweb"),
+            "the published port answers with the server's hosts file");
+        var without = await SwarmAsync("run", "--rm", "--sysctl", "net.ipv6.conf.all.disable_ipv6=1", "busybox", "cat", "/etc/hosts");
+        Assert.That(without.Text, Does.Not.Contain("::"));
+
+        await SwarmAsync("network", "create", "local");
+        await SwarmAsync("network", "create", "-d", "overlay", "--attachable", "over");
+        foreach (var network in new[] { "local", "over" })
+        {
+            await SwarmAsync("network", "connect", network, "web");
+            await SwarmAsync("network", "connect", network, "user");
+        }
+
+        await SwarmAsync("rename", "web", "shop");
+        foreach (var name in new[] { "shop.local", "shop.over", "site" })
+        {
+            await SwarmAsync("exec", "user", "ping", "-c1", name);
+        }
+
+        await SwarmAsync("exec", "user", "ping", "-6", "-c1", "site");
+
+        async Task<CommandResult> SwarmAsync(params string[] arguments) => (await lab.SwarmAsync("node1", arguments)).Ok();
+    }
+
     private static async Task WriteAsync(string etc)
     {
         await File.WriteAllTextAsync($"{etc}/gpu-runtime", Runtime);

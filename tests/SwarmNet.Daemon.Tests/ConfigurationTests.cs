@@ -29,7 +29,7 @@ public sealed class ConfigurationTests
               "labels": ["storage=ssd", "bare"], "live-restore": true, "log-driver": "local", "log-opts": {"max-size": "1m", "max-file": "2"},
               "metrics-addr": "127.0.0.1:9323", "metrics-port-bytes": true, "metrics-otlp-endpoint": "http://collector:4318",
               "node-generic-resources": ["GPU=UUID1", "SSD=2"], "swarm-default-advertise-addr": "eth1",
-              "bip": "172.26.0.1/16", "mtu": 1450, "log-level": "warn", "init": true,
+              "bip": "172.26.0.1/16", "mtu": 1450, "log-level": "warn", "init": true, "ipv6": true, "fixed-cidr-v6": "fd00:1::/64",
               "dns": ["192.0.2.53"], "dns-opts": ["ndots:2"], "dns-search": ["lan"], "host-gateway-ips": ["192.0.2.1"], "pidfile": "/run/pid",
               "default-network-opts": {"overlay": {"com.docker.network.driver.mtu": "1400"}}, "cdi-spec-dirs": ["/cdi"],
               "runtimes": {"gpu": {"path": "gpu-runtime", "args": []}}, "default-runtime": "gpu", "seccomp-profile": "unconfined",
@@ -117,7 +117,11 @@ public sealed class ConfigurationTests
     [TestCase("""{"lables": ["a=1"]}""", "there is no setting \"lables\"*Did you mean \"labels\"?")]
     [TestCase("""{"userns-remap": "default", "mtu": 1, "dns": ["1"]}""", "\"userns-remap\" in *not supported*\"mtu\" in *\"dns\" in ")]
     [TestCase("""{"frob": 1, "init": 1, "default-runtime": "gpu"}""", "no setting \"frob\"*\"init\" in *\"gpu\" does not exist")]
-    [TestCase("""{"icc": false, "iptables": false, "ipv6": true}""", "\"icc\" in *\"iptables\" in *\"ipv6\" in ")]
+    [TestCase("""{"icc": false, "iptables": false, "ip-masq": false}""", "\"icc\" in *\"iptables\" in *\"ip-masq\" in ")]
+    [TestCase("""{"fixed-cidr-v6": "fe80::/64"}""", "it takes a global or unique local IPv6 subnet")]
+    [TestCase("""{"fixed-cidr-v6": "10.0.0.0/8"}""", "it takes a global or unique local IPv6 subnet")]
+    [TestCase("""{"ipv6": true, "mtu": 1000}""", "ipv6 needs an mtu of at least 1280")]
+    [TestCase("""{"ipv6": true, "fixed-cidr-v6": "fd00::/112", "bip": "10.0.0.1/8"}""", "has fewer addresses than bip")]
     [TestCase("""{"runtimes": {"a": {"path": "/a", "runtimeArgs": ["-x"]}}}""", "runtimeArgs of a is not supported")]
     [TestCase("""{"default-network-opts": {"overlay": {"encrypted": ""}}}""", "set encrypted on each network")]
     [TestCase("""{"bip": "172.26.0.1"}""", "it takes an IPv4 address with a prefix length")]

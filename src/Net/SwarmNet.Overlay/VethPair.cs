@@ -50,6 +50,9 @@ internal sealed record VethPair
 
     public int PrefixLength6 { get; init; }
 
+    /// <summary>The port routes IPv6; its owner adds the addresses.</summary>
+    public bool PortHasIPv6 { get; init; }
+
     public int Mtu { get; init; } = 1500;
 
     /// <summary>Only tell what is different.</summary>
@@ -132,8 +135,8 @@ internal sealed record VethPair
 
         if (!IsInspection && (!isPair || repairs is null))
         {
-            // Before the links are up. Ports have no IPv6 address of their own.
-            LimitIPv6(PortNamespace, PortName, isUsed: false);
+            // Before the links are up.
+            LimitIPv6(PortNamespace, PortName, PortHasIPv6);
 
             // One that is up has been through this, and may have got IPv6 for published ports since.
             if (!end!.IsUp || Address6 is not null)

@@ -8,6 +8,7 @@ namespace SwarmNet.Overlay.Gateway;
 internal static class GatewayRules
 {
     public static readonly NfTable Table = new(NfFamily.Ip, HostGateway.TableName);
+    public static readonly NfTable Table6 = new(NfFamily.Ip6, HostGateway.TableName);
 
     private const string Attached = HostGateway.PortPrefix + "*";
     private const string Open = HostGateway.OpenPrefix + "*";
@@ -32,6 +33,39 @@ internal static class GatewayRules
         batch.AddRule(Table, "postrouting").Not.OutInterface(Attached).SourceIn(addresses).Masquerade();
         // By a published port back to one that is attached: it must not see an address that it has itself.
         batch.AddRule(Table, "postrouting").OutInterface(Attached).ConntrackStatus(ConntrackStatus.DestinationNat).SourceIn(addresses).Masquerade();
+        return batch;
+    }
+
+    /// <summary>The same for IPv6, which only open namespaces have.</summary>
+    public static NfTablesBatch Define6(IPNetwork subnet, IReadOnlyList<GatewayPort> ports)
+    {
+        var batch = new NfTablesBatch();
+        batch.ReplaceTable(Table6)
+            .AddChain(Table6, "ports")
+            .AddBaseChain(Table6, "prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
+            .AddBaseChain(Table6, "output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat)
+            .AddBaseChain(Table6, "forward", NfChainType.Filter, NfHook.Forward, NfPriority.Filter)
+            .AddBaseChain(Table6, "postrouting", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat);
+
+        // Packets from ::1 and from link-local addresses cannot be forwarded. They stay with the mesh's proxy.
+        var linkLocal = IPNetwork.Parse("fe80::/10");
+        batch.AddRule(Table6, "prerouting").Not.SourceIn(linkLocal).DestinationIsLocal().Jump("ports");
+        batch.AddRule(Table6, "output").Not.SourceIn(linkLocal).Not.Destination(IPAddress.IPv6Loopback).DestinationIsLocal().Jump("ports");
+        foreach (GatewayPort port in ports)
+        {
+            batch.AddRule(Table6, "ports").Protocol((byte)port.Protocol).DestinationPort(port.Port)
+                .DestinationNatTo(port.Target, port.TargetPort);
+        }
+
+        // The subnet may be routed to this host, and still only published ports are open.
+        batch.AddRule(Table6, "forward").InInterface(Open).Accept();
+        batch.AddRule(Table6, "forward").OutInterface(Open).ConntrackState(NfCtState.Established | NfCtState.Related).Accept();
+        batch.AddRule(Table6, "forward").OutInterface(Open).ConntrackStatus(ConntrackStatus.DestinationNat).Accept();
+        batch.AddRule(Table6, "forward").OutInterface(Open).Drop();
+
+        batch.AddRule(Table6, "postrouting").Not.OutInterface(Open).SourceIn(subnet).Masquerade();
+        batch.AddRule(Table6, "postrouting").OutInterface(Open).ConntrackStatus(ConntrackStatus.DestinationNat).SourceIn(subnet)
+            .Masquerade();
         return batch;
     }
 }

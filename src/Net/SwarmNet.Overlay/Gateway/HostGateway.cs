@@ -2,6 +2,7 @@ using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Gateway;
@@ -18,7 +19,7 @@ namespace SwarmNet.Overlay.Gateway;
 /// </remarks>
 public sealed partial class HostGateway : IDisposable
 {
-    /// <summary>Name of the nf_tables table (family ip). Only this table is ever touched.</summary>
+    /// <summary>Name of the nf_tables tables (families ip and ip6). Only these are ever touched.</summary>
     public const string TableName = "swarmnet_gateway";
 
     /// <summary>The host's interfaces to attached namespaces have names that begin with this.</summary>
@@ -33,6 +34,7 @@ public sealed partial class HostGateway : IDisposable
     private readonly NfTablesSocket _netfilter;
     private readonly GatewayLink _link;
     private readonly ManagedNfTable _table;
+    private readonly GatewayIPv6? _ipv6;
     private uint _lastAddress; // freed addresses rest: the next one is searched behind it
 
     private HostGateway(HostGatewayOptions options, Rtnetlink links, NfTablesSocket netfilter)
@@ -44,6 +46,14 @@ public sealed partial class HostGateway : IDisposable
         _table = new ManagedNfTable(netfilter, GatewayRules.Table, () => GatewayRules.Define(Subnet));
         _link.Repair();
         _table.Write();
+        if (options.IPv6Subnet is { } subnet)
+        {
+            _ipv6 = new GatewayIPv6(options.Namespace, subnet, Subnet, links, netfilter);
+        }
+        else
+        {
+            DeleteTable6();
+        }
     }
 
     /// <summary>Addresses of the gateway and of what is attached.</summary>
@@ -86,16 +96,27 @@ public sealed partial class HostGateway : IDisposable
     /// <param name="isOpen">It and other open ones reach each other by their addresses.</param>
     /// <param name="mac">Its MAC address; null for one that follows from its address.</param>
     /// <returns>The interface's address.</returns>
-    public IPAddress Attach(NetworkNamespace target, string interfaceName, bool isOpen = false, MacAddress? mac = null)
+    public IPAddress Attach(NetworkNamespace target, string interfaceName, bool isOpen = false, MacAddress? mac = null) =>
+        Attach(target, interfaceName, isOpen, mac, ipv6: null);
+
+    /// <summary>Attaches an open namespace with an IPv6 address and default route too. The host then forwards IPv6.</summary>
+    /// <returns>The interface's IPv4 address; see <see cref="IPv6Of"/> for the other.</returns>
+    /// <exception cref="InvalidOperationException">The gateway has no <see cref="HostGatewayOptions.IPv6Subnet"/>.</exception>
+    public IPAddress AttachDualStack(NetworkNamespace target, string interfaceName, MacAddress? mac = null) =>
+        Attach(target, interfaceName, isOpen: true, mac, _ipv6 ?? throw new InvalidOperationException("The gateway has no IPv6 subnet."));
+
+    /// <summary>The IPv6 address that goes with an address of <see cref="Subnet"/>; null if the gateway has no IPv6.</summary>
+    public IPAddress? IPv6Of(IPAddress address) => _ipv6?.AddressOf(address);
+
+    /// <summary>
+    /// Forwards these ports of the host's IPv6 addresses, and no others. Only single ports on all addresses count, whose one backend
+    /// was attached by <see cref="AttachDualStack"/>.
+    /// </summary>
+    public void SetIPv6Ports(IEnumerable<PublishedPort> ports)
     {
         lock (_lock)
         {
-            using Rtnetlink targetSide = Rtnetlink.Open(target);
-            IReadOnlyList<LinkEntry> links = _links.GetLinks();
-            IPAddress address = FindAddress(links, targetSide.FindLink(interfaceName)) ?? Allocate(links);
-            (PairOf(target, interfaceName, address, isOpen) with { Mac = mac ?? address.ToMac() }).Ensure(_links, targetSide);
-            AddHostRoute(address, isOpen);
-            return address;
+            _ipv6?.SetPorts(ports);
         }
     }
 
@@ -105,6 +126,7 @@ public sealed partial class HostGateway : IDisposable
         lock (_lock)
         {
             _links.Execute(Remove(new RtnetlinkBatch(), address));
+            _ipv6?.Detach(address);
         }
     }
 
@@ -124,7 +146,7 @@ public sealed partial class HostGateway : IDisposable
     {
         lock (_lock)
         {
-            return [.. _link.Repair(inspectOnly), .. _table.Repair(inspectOnly)];
+            return [.. _link.Repair(inspectOnly), .. _table.Repair(inspectOnly), .. _ipv6?.Repair(inspectOnly) ?? []];
         }
     }
 
@@ -141,7 +163,9 @@ public sealed partial class HostGateway : IDisposable
         {
             var repairs = new List<Repair>();
             using Rtnetlink targetSide = Rtnetlink.Open(target);
-            (PairOf(target, interfaceName, address, isOpen) with { IsInspection = inspectOnly }).Ensure(_links, targetSide, repairs);
+            bool hasIPv6 = _ipv6?.RouteOf(address) is not null;
+            VethPair pair = PairOf(target, interfaceName, address, isOpen) with { IsInspection = inspectOnly, PortHasIPv6 = hasIPv6 };
+            pair.Ensure(_links, targetSide, repairs);
             string port = PortOf(address, isOpen);
             if (_links.FindLink(port) is not { } link || !_links.GetRoutes().Any(route => route.Link == link.Index && route.Destination.Equals(new IPNetwork(address, 32))))
             {
@@ -151,6 +175,7 @@ public sealed partial class HostGateway : IDisposable
             if (!inspectOnly && repairs.Count > 0)
             {
                 AddHostRoute(address, isOpen);
+                (hasIPv6 ? _ipv6 : null)?.Attach(pair, targetSide);
             }
 
             return repairs;
@@ -167,7 +192,18 @@ public sealed partial class HostGateway : IDisposable
             var routed = _links.GetRoutes().Select(route => (route.Link, route.Destination)).ToHashSet();
             foreach (LinkEntry port in _links.GetLinks().Where(link => link.IsUp))
             {
-                if (AddressOf(port)?.ToIPAddress() is { } address && !routed.Contains((port.Index, new IPNetwork(address, 32))))
+                if (AddressOf(port)?.ToIPAddress() is not { } address)
+                {
+                    continue;
+                }
+
+                if (_ipv6?.RouteOf(address) is { } route && !routed.Contains((port.Index, route)))
+                {
+                    _ipv6.RouteTo(address, port.Name);
+                    repairs.Add(new Repair($"route {route} dev {port.Name}", "was missing"));
+                }
+
+                if (!routed.Contains((port.Index, new IPNetwork(address, 32))))
                 {
                     AddHostRoute(address, isOpen: port.Name == PortOf(address, isOpen: true));
                     repairs.Add(new Repair($"route {address}/32 dev {port.Name}", "was missing"));
@@ -191,6 +227,7 @@ public sealed partial class HostGateway : IDisposable
 
             _links.Execute(batch.DeleteLink(_options.Name, ignoreMissing: true));
             _table.Delete();
+            DeleteTable6();
             Dispose();
         }
     }
@@ -218,6 +255,28 @@ public sealed partial class HostGateway : IDisposable
         LinkEntry? port = target is null ? null : links.FirstOrDefault(link => link.Index == target!.Link && link.Link == target.Index);
         return port is null ? null : AddressOf(port)?.ToIPAddress();
     }
+
+    private IPAddress Attach(NetworkNamespace target, string interfaceName, bool isOpen, MacAddress? mac, GatewayIPv6? ipv6)
+    {
+        lock (_lock)
+        {
+            using Rtnetlink targetSide = Rtnetlink.Open(target);
+            IReadOnlyList<LinkEntry> links = _links.GetLinks();
+            IPAddress address = FindAddress(links, targetSide.FindLink(interfaceName)) ?? Allocate(links);
+            VethPair pair = PairOf(target, interfaceName, address, isOpen) with
+            {
+                Mac = mac ?? address.ToMac(),
+                PortHasIPv6 = ipv6 is not null,
+            };
+            _ipv6?.Detach(address); // an earlier holder of the address may have gone with its namespace
+            pair.Ensure(_links, targetSide);
+            AddHostRoute(address, isOpen);
+            ipv6?.Attach(pair, targetSide);
+            return address;
+        }
+    }
+
+    private void DeleteTable6() => new ManagedNfTable(_netfilter, GatewayRules.Table6, static () => new NfTablesBatch()).Delete();
 
     private IPAddress Allocate(IReadOnlyList<LinkEntry> links)
     {

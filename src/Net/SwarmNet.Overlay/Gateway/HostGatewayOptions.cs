@@ -1,3 +1,4 @@
+using System.Net;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Overlay.Gateway;
@@ -16,6 +17,9 @@ public sealed record HostGatewayOptions
     /// no address or route of the host overlaps.
     /// </summary>
     public IPv4Prefix? Subnet { get; init; }
+
+    /// <summary>IPv6 addresses for open namespaces that ask for one; null = none. It must not be smaller than the IPv4 subnet.</summary>
+    public IPNetwork? IPv6Subnet { get; init; }
 
     /// <summary>Where a subnet is looked for.</summary>
     public IReadOnlyList<SubnetPool> Pools { get; init; } = SubnetPool.Defaults;

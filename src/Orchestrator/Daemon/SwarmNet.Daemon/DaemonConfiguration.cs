@@ -34,6 +34,11 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
         }
 
         problems.AddRange(options.Problems());
+        if (options is { BridgeHasIPv6: false, BridgeIPv6Subnet: not null })
+        {
+            options = options with { Warnings = [.. options.Warnings, "fixed-cidr-v6 has no effect without ipv6"] };
+        }
+
         var (http, https, exceptions) = options.Proxies;
         return problems.Count > 0 ? throw new FormatException(string.Join('\n', problems.Distinct()))
             : options.Proxies is (null, null, null) ? options

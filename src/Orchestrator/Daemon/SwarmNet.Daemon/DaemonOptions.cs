@@ -106,6 +106,12 @@ public sealed record DaemonOptions
     /// <summary>The subnet of the default bridge; null for a free one.</summary>
     public IPv4Prefix? BridgeSubnet { get; init; }
 
+    /// <summary>Whether containers on the default bridge have IPv6 too.</summary>
+    public bool BridgeHasIPv6 { get; init; }
+
+    /// <summary>Their IPv6 subnet; null for a unique local one that follows from the host's name.</summary>
+    public IPNetwork? BridgeIPv6Subnet { get; init; }
+
     /// <summary>Driver options of networks that do not set them, by driver.</summary>
     public IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> NetworkDefaults { get; init; } =
         new Dictionary<string, IReadOnlyDictionary<string, string>>();
@@ -169,6 +175,16 @@ public sealed record DaemonOptions
             problems.Add($"the default-runtime \"{runtime}\" does not exist: add it to \"runtimes\"");
         }
 
+        if (BridgeHasIPv6 && Mtu < 1280)
+        {
+            problems.Add($"ipv6 needs an mtu of at least 1280, not {Mtu}");
+        }
+
+        if (BridgeHasIPv6 && 128 - BridgeIPv6Subnet?.PrefixLength < 32 - BridgeSubnet?.Length)
+        {
+            problems.Add($"fixed-cidr-v6 {BridgeIPv6Subnet} has fewer addresses than bip: choose a larger subnet");
+        }
+
         if (Engine == EngineKind.Docker)
         {
             CheckDocker(problems);
@@ -220,6 +236,7 @@ public sealed record DaemonOptions
             ("default-ulimits", Ulimits.Count > 0),
             ("insecure-registries and registry-mirrors", Registries.InsecureRegistries.Count + Registries.Mirrors.Count > 0),
             ("init", Init),
+            ("ipv6", BridgeHasIPv6),
             ("seccomp-profile", Seccomp is not null),
             ("runtimes and default-runtime", Runtimes.Count > 0),
             ("cdi-spec-dirs", CdiFolders.Count > 0),

@@ -53,6 +53,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Text("engine", "string", "Container engine: own (built in), docker, or auto for docker if it is running (default own)",
             (o, v) => o with { Engine = Engine(v) }),
         Text("exec-root", "string", "Directory for swarm.sock and network namespaces (default \"/run/swarmnet\")", (o, v) => o with { ExecRoot = Folder(v) }),
+        Text("fixed-cidr-v6", "string", "IPv6 subnet of the default bridge, with --ipv6 (default: a unique local /64)",
+            (o, v) => o with { BridgeIPv6Subnet = SettingValues.IPv6Subnet(v) }),
         Text("group", "string", "Group that may use the sockets (default \"swarmnet\" where there is one)", (o, v) => o with { Group = v }) with { Shorthand = "G" },
         List("host-gateway-ips", "list", "Addresses that host-gateway stands for in extra hosts (default: that of the default bridge)",
             (o, v) => o with { HostGatewayAddresses = [.. o.HostGatewayAddresses, SettingValues.Address(v)] })
@@ -70,6 +72,7 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Switch("init", "Run an init process in containers that do not say otherwise", (o, on) => o with { Init = on }),
         List("insecure-registries", "list", "Registries without TLS or with an untrusted certificate: HOST[:PORT] or 10.0.0.0/8", (o, v) => o with { Registries = o.Registries.WithInsecure(v) })
             with { Flag = "insecure-registry", IsReloadable = true },
+        Switch("ipv6", "Give containers on the default bridge IPv6 too", (o, on) => o with { BridgeHasIPv6 = on }),
         List("labels", "list", "Labels of this engine, for constraints on engine.labels.NAME", (o, v) => o with { Labels = With(o.Labels, v) }) with { Flag = "label", IsReloadable = true },
         Switch("live-restore", "Keep containers running while the daemon is stopped; cannot be disabled (default true)",
             (o, on) => on ? o : throw new FormatException("containers always go on while the daemon is stopped: only true is possible")),

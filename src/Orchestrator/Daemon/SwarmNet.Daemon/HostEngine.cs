@@ -1,3 +1,6 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Engine.Containers;
@@ -62,6 +65,7 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
                 Resolver = new() { Folder = Path.Combine(options.ExecRoot, "resolver"), CgroupParent = options.CgroupParent },
                 Mtu = options.Mtu,
                 GatewaySubnet = options.BridgeSubnet,
+                GatewayIPv6Subnet = options.BridgeHasIPv6 ? options.BridgeIPv6Subnet ?? UniqueLocalSubnet() : null,
                 Dns = options.Dns,
             },
             loggers.CreateLogger<HostEdge>());
@@ -86,4 +90,8 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
         .. new[] { ("Log", logs), ("Network", networks), ("Volume", volumes) }.SelectMany(
             kind => kind.Item2.Select(name => new PluginDescription { Type = kind.Item1, Name = name })),
     ];
+
+    /// <summary>The same at every start (RFC 4193 §3.2).</summary>
+    private static IPNetwork UniqueLocalSubnet() =>
+        new(new IPAddress([0xFD, .. SHA256.HashData(Encoding.UTF8.GetBytes(Environment.MachineName))[..5], .. new byte[10]]), 64);
 }

@@ -71,6 +71,14 @@ internal static class SettingValues
         return options with { BridgeSubnet = subnet, Warnings = [.. options.Warnings, .. warning] };
     }
 
+    /// <summary>Not link-local: the host routes between containers, and such addresses are never routed.</summary>
+    public static IPNetwork? IPv6Subnet(string text) => text.Length == 0 ? null
+        : IPNetwork.TryParse(text, out var subnet) && subnet is { PrefixLength: >= 8 and <= 112, BaseAddress: var first }
+            && first is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv6LinkLocal: false, IsIPv6Multicast: false }
+            && first.GetAddressBytes()[0] != 0 ? subnet
+        : throw new FormatException(
+            $"it takes a global or unique local IPv6 subnet with a prefix length from 8 to 112, such as fd00:1::/64, not \"{text}\"");
+
     public static DaemonOptions NetworkDefault(DaemonOptions options, string text) => text.Split('=', 3) switch
     {
         ["overlay", MtuOption, var mtu] => options with { OverlayMtu = Mtu(mtu) },

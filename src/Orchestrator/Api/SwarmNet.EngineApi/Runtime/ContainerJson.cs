@@ -214,7 +214,7 @@ internal static class ContainerJson
             json.WriteString("Gateway", endpoint.Gateway);
             json.WriteString("IPAddress", address);
             json.WriteNumber("IPPrefixLen", length);
-            json.WriteString("IPv6Gateway", "");
+            json.WriteString("IPv6Gateway", endpoint.IPv6Gateway);
             json.WriteString("GlobalIPv6Address", address6);
             json.WriteNumber("GlobalIPv6PrefixLen", length6);
             json.WriteString("MacAddress", endpoint.MacAddress.Length > 0 ? endpoint.MacAddress : request.MacAddress);

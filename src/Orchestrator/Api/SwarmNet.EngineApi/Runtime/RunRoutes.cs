@@ -131,7 +131,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
         await request.WriteEmptyAsync(204);
     }
 
-    private Task RenameAsync(ApiRequest request)
+    private async Task RenameAsync(ApiRequest request)
     {
         var container = ContainerRoutes.FindOwn(engine, request["id"], "rename");
         var name = request.Query("name").TrimStart('/');
@@ -141,8 +141,8 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
         }
 
         ContainerConfigJson.CheckName(name);
-        engine!.Rename(container.Id, name);
-        return request.WriteEmptyAsync(204);
+        await engine!.RenameAsync(container.Id, name);
+        await request.WriteEmptyAsync(204);
     }
 
     private async Task UpdateAsync(ApiRequest request)

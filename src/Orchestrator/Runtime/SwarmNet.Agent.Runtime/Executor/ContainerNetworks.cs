@@ -56,6 +56,11 @@ public sealed class ContainerNetworks(LocalNetworks local) : IContainerNetworks
 
         await swarm.ReleaseAsync(container.Id, ends);
         List<ContainerEndpoint> connected = [.. ends.Take(kept)];
+        foreach (var end in connected)
+        {
+            await swarm.RenameAsync(end, container.Name);
+        }
+
         foreach (var end in ends.Skip(kept))
         {
             connected.Add(await swarm.ConnectAsync(end));

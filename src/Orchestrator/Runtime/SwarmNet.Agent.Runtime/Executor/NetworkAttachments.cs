@@ -84,6 +84,8 @@ public sealed class NetworkAttachments(LocalNetworks local, NodeNetwork network)
         }
     }
 
+    internal Task RenameAsync(ContainerEndpoint end, string name) => network.RenameAsync(end.Lease!.Id, name);
+
     internal Task BalanceByPacketsAsync(string containerId, CancellationToken cancellationToken) =>
         network.BalanceByPacketsAsync(containerId, cancellationToken);
 

@@ -237,6 +237,19 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     internal Task<TaskSandbox> ConnectAsync(SwarmTask task, LentSandbox lent, CancellationToken cancellationToken) =>
         AddAsync(task.Id, () => _sandboxes.Connect(task, lent), cancellationToken);
 
+    /// <summary>Announces an attachment under its container's name, if that has changed.</summary>
+    internal async Task RenameAsync(string taskId, string name)
+    {
+        using (await _gate.EnterAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            if (_sandboxes.TryGet(taskId, out var sandbox) && sandbox.Endpoints.Any(endpoint => endpoint.Service!.Name != name))
+            {
+                _sandboxes.ChangeService(taskId, endpoint => endpoint.Service = endpoint.Service! with { Name = name });
+                _overlays.RefreshStale();
+            }
+        }
+    }
+
     /// <summary>As <see cref="RemoveSandboxAsync"/> for an attachment. Of one that was not adopted the interface must be gone.</summary>
     internal async Task DisconnectAsync(string taskId, CancellationToken cancellationToken)
     {

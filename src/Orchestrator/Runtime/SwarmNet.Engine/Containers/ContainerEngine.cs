@@ -144,7 +144,10 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         Task.Run(() => _maker.Connect(_containers.Get(id), sandbox), cancellationToken);
 
     /// <inheritdoc />
-    public void Rename(string id, string name)
+    public void Rename(string id, string name) => RenameAsync(id, name).GetAwaiter().GetResult();
+
+    /// <inheritdoc />
+    public async Task RenameAsync(string id, string name)
     {
         var container = _containers.Get(id);
         var old = container.File.Config.Name;
@@ -155,6 +158,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
 
         _containers.Rename(container, name);
         _containers.Publish("rename", container, "oldName", "/" + old);
+        await _networking.FollowRenameAsync(container, old, name);
     }
 
     /// <inheritdoc />

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using SwarmNet.Engine.Images;
 using SwarmNet.Protocol;
@@ -42,7 +43,8 @@ internal static class ContainerEnvironment
     /// <summary>/etc/hosts: the standard names (on the host's network the host's), the configuration's, the container's own.</summary>
     public static string Hosts(ContainerSpec spec, string hostname, Sandbox sandbox)
     {
-        var hosts = new StringBuilder(sandbox.NamespacePath.Length == 0 ? HostsOfHost() : StandardHosts);
+        var hosts = new StringBuilder(sandbox.NamespacePath.Length == 0 ? HostsOfHost()
+            : AllowsIPv6(spec) ? StandardHosts : "127.0.0.1\tlocalhost\n");
         foreach (var line in spec.Hosts.Select(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Where(p => p.Length >= 2))
         {
             var address = line[0] != "host-gateway" ? line[0] : sandbox.HostAddress?.ToString()
@@ -50,13 +52,16 @@ internal static class ContainerEnvironment
             hosts.Append(address).Append('\t').AppendJoin(' ', line[1..]).Append('\n');
         }
 
-        foreach (var address in sandbox.Addresses)
+        foreach (var address in sandbox.Addresses.Where(address => address.AddressFamily == AddressFamily.InterNetwork || AllowsIPv6(spec)))
         {
             hosts.Append(address).Append('\t').Append(hostname).Append('\n');
         }
 
         return hosts.ToString();
     }
+
+    /// <summary>False for a container that turns IPv6 off with a sysctl.</summary>
+    public static bool AllowsIPv6(ContainerSpec spec) => spec.Sysctls.GetValueOrDefault("net.ipv6.conf.all.disable_ipv6", "0") == "0";
 
     /// <summary>The part before the first <c>=</c>.</summary>
     public static string Name(string variable) => variable.Split('=', 2)[0];

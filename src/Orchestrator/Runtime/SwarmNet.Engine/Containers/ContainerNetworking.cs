@@ -35,6 +35,31 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
             : throw new ContainerException($"Could not find link: {alias}", ContainerError.NotFound),
         cancellationToken);
 
+    /// <summary>Has DNS answer to a container's new name. Links on the default bridge follow it, as in Docker.</summary>
+    public async Task FollowRenameAsync(Container renamed, string old, string name)
+    {
+        foreach (var container in containers.All.Where(c => c.Owner.Length == 0 && (c == renamed || IsLinked(c))).ToList())
+        {
+            using var held = await container.HoldAsync(CancellationToken.None);
+            if (IsLinked(container) && !container.Removal.Task.IsCompleted)
+            {
+                var host = container.File.Config.Host;
+                var request = host.Networks["bridge"];
+                request = request with { Links = [.. request.Links.Select(link => link.Container == old ? new(name, link.Alias) : link)] };
+                host = host with { Networks = new Dictionary<string, EndpointRequest>(host.Networks) { ["bridge"] = request } };
+                container.Change(file => file with { Config = file.Config with { Host = host } });
+            }
+
+            if (container.IsRunning && !ContainerTable.IsShared(container.File.Config.Host.NetworkMode))
+            {
+                await networks.ChangeAsync(container.Record(), CancellationToken.None);
+            }
+        }
+
+        bool IsLinked(Container container) =>
+            container.File.Config.Host.Networks.GetValueOrDefault("bridge")?.Links.Any(link => link.Container == old) == true;
+    }
+
     /// <summary>Prepares the network of a container that is about to start.</summary>
     public async Task JoinAsync(Container container, CancellationToken cancellationToken)
     {

@@ -39,6 +39,13 @@ public interface IContainerEngine
     /// <summary>Gives it another name.</summary>
     void Rename(string id, string name);
 
+    /// <summary>As <see cref="Rename"/>, without blocking while the container's networks learn the name.</summary>
+    Task RenameAsync(string id, string name)
+    {
+        Rename(id, name);
+        return Task.CompletedTask;
+    }
+
     /// <summary>Changes limits and restart policy; what is null stays.</summary>
     Task UpdateAsync(string id, ResourceRequirements? resources, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken);
 

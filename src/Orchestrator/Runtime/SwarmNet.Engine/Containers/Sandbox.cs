@@ -39,6 +39,9 @@ public sealed record ContainerEndpoint(string Network, string NetworkId, IReadOn
     /// <summary>The host's address there; empty where there is none.</summary>
     public string Gateway { get; init; } = "";
 
+    /// <summary>The same for IPv6.</summary>
+    public string IPv6Gateway { get => field ?? ""; init; }
+
     /// <summary>Further names that it has there.</summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
 

@@ -34,8 +34,8 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     /// <summary>What the host must forward. The mesh's own table limits the ingress link to published ports.</summary>
     public static IReadOnlyList<ForwardRule> RulesOf(HostEdgeOptions options) =>
     [
-        new(HostGateway.PortPrefix + "*", IsFrom: true),
-        new(HostGateway.PortPrefix + "*", IsFrom: false) { IsTracked = true },
+        new(HostGateway.PortPrefix + "*", IsFrom: true) { HasIPv6 = options.GatewayIPv6Subnet is not null },
+        new(HostGateway.PortPrefix + "*", IsFrom: false) { IsTracked = true, HasIPv6 = options.GatewayIPv6Subnet is not null },
         new(options.IngressInterface, IsFrom: true) { HasIPv6 = true },
         new(options.IngressInterface, IsFrom: false) { HasIPv6 = true },
     ];

@@ -67,6 +67,9 @@ public sealed partial class HostEdge : IAsyncDisposable
     /// <inheritdoc cref="HostEdgeOptions.Dns"/>
     internal Protocol.ContainerSpec.Types.DNSConfig? Dns => _options.Dns;
 
+    /// <inheritdoc cref="HostEdgeOptions.GatewayIPv6Subnet"/>
+    internal System.Net.IPNetwork? IPv6Subnet => _options.GatewayIPv6Subnet;
+
     /// <summary>Subnets that the way out must not have: those of networks that only containers see.</summary>
     internal Func<IReadOnlyList<IPv4Prefix>> TakenSubnets { get; set; } = static () => [];
 
@@ -88,6 +91,7 @@ public sealed partial class HostEdge : IAsyncDisposable
                     {
                         Name = _options.GatewayBridge,
                         Subnet = _options.GatewaySubnet is not null && HasAttachedContainers() ? null : _options.GatewaySubnet,
+                        IPv6Subnet = IPv6Subnet,
                         Mtu = _options.Mtu ?? UplinkMtu(),
                         Pools = _options.AddressPools,
                         Taken = [.. TakenSubnets(), .. HostPeers.Read()],
@@ -384,6 +388,7 @@ public sealed partial class HostEdge : IAsyncDisposable
             }
 
             _notAnswered = taken;
+            _gateway?.SetIPv6Ports(ports.Where(port => !taken.Any(other => other.Protocol == port.Protocol && other.Port == port.Port)));
         }
         catch (Exception e) when (e is NetlinkException or LinuxException)
         {

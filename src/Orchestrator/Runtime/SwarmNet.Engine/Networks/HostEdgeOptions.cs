@@ -1,3 +1,4 @@
+using System.Net;
 using SwarmNet.Engine.Names;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Gateway;
@@ -25,6 +26,9 @@ public sealed record HostEdgeOptions
 
     /// <summary>The gateway's subnet; null for a free one. A gateway that has containers keeps the subnet that it has.</summary>
     public IPv4Prefix? GatewaySubnet { get; init; }
+
+    /// <summary>The IPv6 subnet of the default bridge; null for IPv4 only.</summary>
+    public IPNetwork? GatewayIPv6Subnet { get; init; }
 
     /// <summary>Name servers, search domains and resolver options of containers that do not set their own; null for the host's.</summary>
     public ContainerSpec.Types.DNSConfig? Dns { get; init; }

@@ -14,13 +14,14 @@ namespace SwarmNet.Engine.Networks;
 internal sealed class LocalNetworkStore
 {
     private readonly LocalNetworksOptions _options;
+    private readonly IPNetwork? _bridge6;
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
     private readonly Dictionary<string, LocalNetwork> _networks = new(StringComparer.Ordinal);
 
-    public LocalNetworkStore(LocalNetworksOptions options, TimeProvider time, ILogger logger)
+    public LocalNetworkStore(LocalNetworksOptions options, IPNetwork? bridge6, TimeProvider time, ILogger logger)
     {
-        (_options, _time) = (options, time);
+        (_options, _bridge6, _time) = (options, bridge6, time);
         Directory.CreateDirectory(options.StateFolder);
         foreach (var file in Directory.GetFiles(options.StateFolder, "*.json"))
         {
@@ -35,6 +36,12 @@ internal sealed class LocalNetworkStore
             // The same on every start.
             var id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{options.StateFolder}/{name}")));
             _networks[id] = new LocalNetwork { Id = id, Name = name, Driver = driver, Created = Directory.GetCreationTimeUtc(options.StateFolder) };
+            if (name == "bridge" && bridge6 is { } subnet)
+            {
+                var gateway = subnet.BaseAddress.GetAddressBytes();
+                gateway[^1] |= 1;
+                _networks[id] = _networks[id] with { IPv6Subnet = $"{subnet}", IPv6Gateway = $"{new IPAddress(gateway)}" };
+            }
         }
     }
 
@@ -96,7 +103,16 @@ internal sealed class LocalNetworkStore
                 throw new ContainerException($"invalid pool request: Pool overlaps with other one on this address space: network {other} has {subnet} or a part of it", ContainerError.Conflict);
             }
 
-            return Keep(Within(subnet, network));
+            network = Within(subnet, network);
+            if (IPNetwork.TryParse(network.IPv6Subnet, out var own) && _bridge6 is { } bridge6
+                && (own.Contains(bridge6.BaseAddress) || bridge6.Contains(own.BaseAddress)))
+            {
+                throw new ContainerException(
+                    $"invalid pool request: Pool overlaps with other one on this address space: network bridge has {bridge6}",
+                    ContainerError.Conflict);
+            }
+
+            return Keep(network);
         }
     }
 

@@ -31,7 +31,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     /// <summary>Reads the networks that people made. Of the host nothing is touched before it is needed.</summary>
     public LocalNetworks(LocalNetworksOptions options, HostEdge edge, TimeProvider time, ILogger<LocalNetworks> logger)
     {
-        (_options, _edge, _time, _store) = (options, edge, time, new LocalNetworkStore(options, time, logger));
+        (_options, _edge, _time, _store) = (options, edge, time, new LocalNetworkStore(options, edge.IPv6Subnet, time, logger));
         edge.TakenSubnets = _store.Subnets;
         edge.HasOwnContainers = () => Directory.EnumerateFiles(options.NamespaceFolder).Any();
         Directory.CreateDirectory(options.NamespaceFolder);
@@ -342,7 +342,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         if (sandbox.GatewayAddress is { } address && (!isNeeded || sandbox.IsOpen != bridge is not null))
         {
             _edge.Gateway.Detach(address);
-            sandbox.GatewayAddress = null;
+            (sandbox.GatewayAddress, sandbox.GatewayAddress6) = (null, null);
             sandbox.Interfaces.Remove("");
         }
 
@@ -352,10 +352,18 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         }
 
         var gateway = _edge.Gateway;
-        var before = bridge is null ? container.GatewayInterface : container.Endpoints.FirstOrDefault(e => e.NetworkId == bridge.Id)?.Interface;
+        var earlier = container.Endpoints.FirstOrDefault(e => e.NetworkId == bridge?.Id);
+        var name = sandbox.NameInterface("", bridge is null ? container.GatewayInterface : earlier?.Interface);
         sandbox.IsOpen = bridge is not null;
         var mac = bridge is not null && MacAddress.TryParse(RequestOf(container, bridge).MacAddress, out var wanted) ? wanted : (MacAddress?)null;
-        sandbox.GatewayAddress = gateway.Attach(sandbox.Namespace, sandbox.NameInterface("", before), sandbox.IsOpen, mac);
+
+        // A container that is adopted has IPv6 only if it got it from the same subnet.
+        var hasIPv6 = bridge is { IPv6Subnet.Length: > 0 } && ContainerEnvironment.AllowsIPv6(container.Config.Spec)
+            && (!container.IsRunning || earlier is null
+                || (earlier.Addresses is [_, var had] && IPNetwork.Parse(had) == _edge.IPv6Subnet));
+        sandbox.GatewayAddress = hasIPv6
+            ? gateway.AttachDualStack(sandbox.Namespace, name, mac) : gateway.Attach(sandbox.Namespace, name, sandbox.IsOpen, mac);
+        sandbox.GatewayAddress6 = hasIPv6 ? gateway.IPv6Of(sandbox.GatewayAddress) : null;
         if (bridge is { Subnet.Length: 0 })
         {
             _store.Learn(bridge, gateway.Subnet);
@@ -370,9 +378,11 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         if (network.IsPredefined)
         {
             var gateway = _edge.Gateway;
-            return new ContainerEndpoint(network.Name, network.Id, [$"{sandbox.GatewayAddress}/{gateway.Subnet.Length}"])
+            string[] ipv6 = sandbox.GatewayAddress6 is { } address ? [$"{address}/{_edge.IPv6Subnet?.PrefixLength}"] : [];
+            return new ContainerEndpoint(network.Name, network.Id, [$"{sandbox.GatewayAddress}/{gateway.Subnet.Length}", .. ipv6])
             {
                 Gateway = $"{gateway.Gateway}",
+                IPv6Gateway = ipv6.Length > 0 ? network.IPv6Gateway : "",
                 MacAddress = mac.Length > 0 ? mac : $"{OverlayNetwork.MacOf(sandbox.GatewayAddress!)}",
                 Interface = sandbox.Interfaces[""],
             };
@@ -479,7 +489,12 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     private List<NetworkView> ViewsOf(LocalSandbox sandbox, List<LocalNetwork> networks) =>
     [
         .. networks.Select(network => !network.IsPredefined ? _segments[network.Id].ViewOf(sandbox.ContainerId)
-            : new() { Id = network.Id, IsHidden = true, Member = NameEntry.Of([sandbox.Container.Name, sandbox.ContainerId[..12]], [sandbox.GatewayAddress]) }),
+            : new()
+            {
+                Id = network.Id,
+                IsHidden = true,
+                Member = NameEntry.Of([sandbox.Container.Name, sandbox.ContainerId[..12]], [sandbox.GatewayAddress, sandbox.GatewayAddress6]),
+            }),
         .. networks.SelectMany(network => RequestOf(sandbox.Container, network).Links, (network, link) => new NetworkView
         {
             Id = network.Id,

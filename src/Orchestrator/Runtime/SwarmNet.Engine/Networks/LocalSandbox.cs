@@ -19,6 +19,9 @@ internal sealed class LocalSandbox(ContainerRecord container, NetworkNamespace n
     /// <summary>Its interface's address on the host's gateway; null where it has no way out.</summary>
     public IPAddress? GatewayAddress { get; set; }
 
+    /// <summary>That interface's IPv6 address, which only the default bridge may give.</summary>
+    public IPAddress? GatewayAddress6 { get; set; }
+
     /// <summary>Whether that is of the default bridge, where containers meet.</summary>
     public bool IsOpen { get; set; }
 
