@@ -86,6 +86,27 @@ public sealed class ForwardingTests
         Assert.That(await response.Content.ReadAsStringAsync(cancellationToken), Is.EqualTo("the body"));
     }
 
+    [Test]
+    public async Task A_server_whose_host_is_silent_was_not_reached()
+    {
+        using var silent = new HttpMessageInvoker(new SocketsHttpHandler
+        {
+            ConnectTimeout = TimeSpan.FromMilliseconds(1),
+            ConnectCallback = async (_, token) => await new TaskCompletionSource<Stream>().Task.WaitAsync(token),
+        });
+        var http = new DefaultHttpContext { Request = { Method = "GET" } };
+        Assert.That(await HttpForwarding.TryForwardAsync(silent, http, "/", default), Is.False);
+    }
+
+    [Test]
+    public async Task A_connection_that_was_given_up_counts_as_lost()
+    {
+        var dropped = new HttpMessageInvoker(new SocketsHttpHandler());
+        dropped.Dispose();
+        var http = new DefaultHttpContext { Request = { Method = "GET" } };
+        await Assert.ThatAsync(() => HttpForwarding.TryForwardAsync(dropped, http, "/", default), Throws.TypeOf<HttpRequestException>());
+    }
+
     private static HttpRequestMessage Request(HttpMethod method, string target) =>
         new(method, new Uri("http://test" + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }))
         {

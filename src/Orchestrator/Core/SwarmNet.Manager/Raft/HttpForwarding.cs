@@ -46,6 +46,15 @@ internal static class HttpForwarding
         {
             return false;
         }
+        catch (OperationCanceledException failure) when (failure.InnerException is TimeoutException)
+        {
+            // This is how the handler reports its ConnectTimeout.
+            return false;
+        }
+        catch (Exception failure) when (IsGivenUp(failure, http))
+        {
+            throw new HttpRequestException("The connection was given up.", failure);
+        }
 
         using (response)
         {
@@ -53,7 +62,8 @@ internal static class HttpForwarding
             {
                 await AnswerAsync(http, response);
             }
-            catch (Exception failure) when (failure is HttpRequestException or IOException && http.Response.HasStarted)
+            catch (Exception failure)
+                when (http.Response.HasStarted && (failure is HttpRequestException or IOException || IsGivenUp(failure, http)))
             {
                 http.Abort();
             }
@@ -61,6 +71,10 @@ internal static class HttpForwarding
 
         return true;
     }
+
+    /// <summary>Whether the handler was disposed under a request whose client still waits.</summary>
+    private static bool IsGivenUp(Exception failure, HttpContext http) =>
+        failure is OperationCanceledException or ObjectDisposedException && !http.RequestAborted.IsCancellationRequested;
 
     /// <summary>
     /// A decoded path as it is written into a request (RFC 3986 §2.1). <c>PathString</c>'s own way leaves a <c>%73</c> in it alone, which the next server
