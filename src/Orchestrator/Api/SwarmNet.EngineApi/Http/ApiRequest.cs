@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using SwarmNet.EngineApi.Access;
@@ -201,7 +202,7 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
     {
         var body = new ArrayBufferWriter<byte>();
         int read;
-        while ((read = await http.Request.Body.ReadAsync(body.GetMemory(4096), Aborted)) > 0)
+        while ((read = await ReadPartAsync(body.GetMemory(4096))) > 0)
         {
             body.Advance(read);
             if (body.WrittenCount > MaxJsonBytes)
@@ -211,5 +212,18 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
         }
 
         return body.WrittenMemory;
+    }
+
+    // Kestrel fails the read before it cancels Aborted.
+    private async ValueTask<int> ReadPartAsync(Memory<byte> buffer)
+    {
+        try
+        {
+            return await http.Request.Body.ReadAsync(buffer, Aborted);
+        }
+        catch (Exception e) when (e is (IOException and not BadHttpRequestException) or ConnectionAbortedException)
+        {
+            throw new ApiException(400, $"the request body broke off: {e.Message}");
+        }
     }
 }

@@ -70,7 +70,7 @@ internal sealed partial class ApiRouter(
             CheckVersion(version);
             await route.Handler(request);
         }
-        catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
+        catch (Exception error) when (error is OperationCanceledException or IOException && http.RequestAborted.IsCancellationRequested)
         {
             http.Abort();
         }
