@@ -1,125 +1,100 @@
+using SwarmNet.Engine.Containers.Shim;
+using SwarmNet.Engine.Names;
+
 namespace SwarmNet.Cluster.Tests.Robustness;
 
-/// <summary>Each fault strikes, lasts a while and is healed. Its result is a line for the report.</summary>
-internal sealed class Faults(LabHarness lab, Workload workload, Random random)
+internal enum Fault
 {
-    public Dictionary<string, Func<Task<string>>> ByName => new()
+    KillDaemon,
+    KillResolver,
+    KillShim,
+    PauseDaemon,
+    PauseManagers,
+    PowerOff,
+    LeaderPowerOff,
+    Blackout,
+    Partition,
+    OneWayPartition,
+    ManagerPortBlocked,
+    GossipPortBlocked,
+    VxlanPortBlocked,
+    FullDisk,
+
+    /// <summary>The disk of the host of <c>db</c> is full, and then <c>db</c> is updated.</summary>
+    FullVolumeDisk,
+    ClockStep,
+}
+
+/// <summary>How each fault strikes and is healed.</summary>
+internal sealed class Faults(Workload workload)
+{
+    private static readonly int[] s_clockSteps = [-3000, -600, -30, 30, 600, 3000];
+
+    private LabHarness Lab => workload.Lab;
+
+    /// <summary>Returns what heals it.</summary>
+    public async Task<Func<Task>> StrikeAsync(Round round)
     {
-        ["kill"] = () => StrikeAsync(lab.KillAsync, lab.StartAsync),
-        ["pause"] = () => StrikeAsync(host => lab.SignalAsync(host, "STOP"), host => lab.SignalAsync(host, "CONT")),
-        ["partition"] = () => StrikeAsync(lab.CutAsync, lab.MendAsync),
-        ["one-way"] = () => StrikeAsync(host => DropAsync(host, ""), lab.MendAsync),
-        ["one-port"] = () => StrikeAsync(
-            host => DropAsync(host, $"meta l4proto {{ tcp, udp }} th dport {Pick<int>([2377, 4789, 7946])}"), lab.MendAsync),
-        ["power-off"] = () => StrikeAsync(PowerOffAsync, lab.StartAsync),
-        ["leader-power-off"] = LoseLeaderAsync,
-        ["blackout"] = BlackOutAsync,
-        ["pause-all"] = PauseAllAsync,
-        ["full-disk"] = FillDiskAsync,
-    };
-
-    private static string Other(string host) => Workload.Hosts.First(other => other != host);
-
-    private T Pick<T>(T[] choices) => choices[random.Next(choices.Length)];
-
-    private async Task<string> StrikeAsync(Func<string, Task> strike, Func<string, Task> heal)
-    {
-        var (victim, seconds) = (Pick(Workload.Hosts), random.Next(1, 18));
-        var change = Pick<string[]>([[], ["service", "update", "-d", "--force", "web"], ["service", "update", "-d", "--force", "db"]]);
-        if (change.Length > 0)
+        var victim = round.Victim;
+        switch (round.Fault)
         {
-            (await lab.SwarmAsync(victim, change)).Ok();
+            case Fault.KillDaemon:
+                await Lab.KillAsync(victim.Name);
+                return victim.StartDaemonAsync;
+            case Fault.KillResolver or Fault.KillShim:
+                await KillAsync(round, round.Fault == Fault.KillShim ? ContainerShim.IsAsked : ResolverProcess.IsAsked);
+                return () => Task.CompletedTask;
+            case Fault.PauseDaemon or Fault.PauseManagers:
+                var paused = round.Fault == Fault.PauseDaemon ? [victim] : workload.Managers;
+                await Task.WhenAll(paused.Select(host => Lab.SignalAsync(host.Name, "STOP")));
+                return () => Task.WhenAll(paused.Select(host => Lab.SignalAsync(host.Name, "CONT")));
+            case Fault.PowerOff or Fault.LeaderPowerOff or Fault.Blackout:
+                var dark = round.Fault == Fault.Blackout ? workload.Hosts : [victim];
+                await Task.WhenAll(dark.Select(host => host.PowerOffAsync()));
+                return () => Task.WhenAll(dark.Select(host => host.PowerOnAsync()));
+            case Fault.FullDisk or Fault.FullVolumeDisk:
+                await victim.FillDiskAsync();
+                return () => Task.Run(victim.FreeDisk);
+            case Fault.ClockStep:
+                await StepClockAsync(victim, s_clockSteps[round.Dice % s_clockSteps.Length]);
+                return () => StepClockAsync(victim, 0);
+            default:
+                await DropAsync(round);
+                return async () => (await Lab.OnAsync("outside", "nft", "delete table bridge fault")).Ok();
         }
-
-        await Task.Delay(random.Next(1500));
-        var since = Workload.Now;
-        await strike(victim);
-        await Task.Delay(TimeSpan.FromSeconds(seconds));
-        var failed = workload.FailedSeconds(since, victim);
-        await heal(victim);
-        return $"{victim} for {seconds} s during [{string.Join(' ', change)}]: requests at other hosts failed for {failed:F1} s";
     }
 
-    private async Task<string> LoseLeaderAsync()
+    private async Task KillAsync(Round round, Func<IReadOnlyList<string>, bool> matches) => await LabHarness.UntilAsync(
+        async () => round.Victim.Processes(matches) is [_, ..] found
+            && (await Lab.OnAsync(round.Victim.Name, "kill", "-KILL", found[round.Dice % found.Count])).ExitCode == 0,
+        $"{round.Victim.Name} has a process to kill");
+
+    private async Task StepClockAsync(FaultyHost host, int seconds)
     {
-        var leader = await lab.LeaderAsync(Workload.Hosts);
-        var other = Array.IndexOf(Workload.Hosts, Other(leader));
-        var lost = await WebTasksAsync(other, leader);
-        var since = Workload.Now;
-        await PowerOffAsync(leader);
+        host.StepClock(seconds);
         await LabHarness.UntilAsync(
-            async () => (await workload.Writer.ReadAsync(other, $"/nodes/{leader}")).Contains("\"down\"", StringComparison.Ordinal),
-            "it is down");
-        var down = Workload.Now - since;
-        await LabHarness.UntilAsync(async () => await WebTasksAsync(other, null) == Workload.WebTasks, "its tasks run elsewhere");
-        var replaced = Workload.Now - since;
-        var why = await lab.SwarmAsync(Other(leader), "why");
-        Assert.That(why.ExitCode, Is.EqualTo(1));
-        Assert.That(why.Output, Does.Contain(leader));
-        await Task.Delay(TimeSpan.FromSeconds(5));
-        var failed = workload.FailedSeconds(since, leader);
-        await lab.StartAsync(leader);
-        return $"{leader} was down after {down:F1} s, its {lost} tasks ran elsewhere after {replaced:F1} s, "
-            + $"requests failed for {failed:F1} s";
+            async () => (DateTimeOffset?)(await workload.ReadAsync(host, "/info"))?["SystemTime"] is { } time
+                && Math.Abs((time - DateTimeOffset.UtcNow).TotalSeconds - seconds) < 10,
+            $"the clock of {host.Name} is {seconds} s off");
     }
 
-    private async Task<string> BlackOutAsync()
+    /// <summary>Drops packets between hosts in the switch, since the fast path bypasses a host's own filters.</summary>
+    private async Task DropAsync(Round round)
     {
-        foreach (var step in new[] { PowerOffAsync, lab.StartAsync })
+        var (from, to) = ($"iifname {round.Victim.Name}", $"oifname {round.Victim.Name}");
+        string[] matches = round.Fault switch
         {
-            foreach (var host in Workload.Hosts)
-            {
-                await step(host);
-            }
-        }
+            Fault.Partition => [from, to],
+            Fault.OneWayPartition => [$"{(round.Dice % 2 == 0 ? from : to)} ether type != arp"],
+            Fault.ManagerPortBlocked => [Port(2377)],
+            Fault.GossipPortBlocked => [Port(7946)],
+            _ => [Port(4789)],
+        };
+        (await Lab.OnAsync(
+            "outside", "nft",
+            "add table bridge fault; add chain bridge fault wires { type filter hook forward priority 0; }; "
+            + string.Concat(matches.Select(match => $"add rule bridge fault wires {match} drop; ")))).Ok();
 
-        return "all hosts";
-    }
-
-    private async Task<string> PauseAllAsync()
-    {
-        var before = await OutagesAsync();
-        await Task.WhenAll(Workload.Hosts.Select(host => lab.SignalAsync(host, "STOP")));
-        await Task.Delay(TimeSpan.FromSeconds(20));
-        await Task.WhenAll(Workload.Hosts.Select(host => lab.SignalAsync(host, "CONT")));
-        await Task.Delay(TimeSpan.FromSeconds(3));
-        Assert.That(await OutagesAsync(), Is.EqualTo(before), "no node was declared down");
-        return "all daemons for 20 s";
-    }
-
-    private async Task<string> FillDiskAsync()
-    {
-        var (filler, manager) = (Path.Combine(workload.SmallDisk, "filler"), Other(Workload.DbHost));
-        await CommandResult.RunAsync("sh", ["-c", $"cat /dev/zero >{filler}"]);
-        await LabHarness.UntilAsync(
-            async () => (await lab.SwarmAsync(manager, "service", "update", "-d", "--force", "db")).ExitCode == 0, "an update");
-        await LabHarness.UntilAsync(
-            async () => (await lab.SwarmAsync(manager, "why", Workload.DbHost)).Output.Contains("is full", StringComparison.Ordinal),
-            "why tells of the full disk",
-            everyMs: 1000);
-        await Task.Delay(TimeSpan.FromSeconds(random.Next(1, 8)));
-        File.Delete(filler);
-        return $"{Workload.DbHost} during an update of db";
-    }
-
-    private async Task PowerOffAsync(string host) => (await lab.LabAsync(60, "stop", "--power-off", host)).Ok();
-
-    /// <summary>Drops what comes in and matches. <see cref="LabHarness.MendAsync"/> undoes it.</summary>
-    private async Task DropAsync(string host, string match) => (await lab.OnAsync(
-        host, "nft",
-        "add table inet fault; add chain inet fault in { type filter hook prerouting priority -500; policy accept; }; "
-        + $"add rule inet fault in iifname eth0 {match} drop")).Ok();
-
-    private async Task<int> WebTasksAsync(int manager, string? host)
-    {
-        var filter = $$"""{"service":["web"],"desired-state":["running"]{{(host is null ? "" : $",\"node\":[\"{host}\"]")}} }""";
-        var tasks = await workload.Writer.ReadAsync(manager, $"/tasks?filters={Uri.EscapeDataString(filter)}");
-        return tasks.AsSpan().Count("\"State\":\"running\"");
-    }
-
-    private async Task<int> OutagesAsync()
-    {
-        var logs = await Task.WhenAll(Workload.Hosts.Select(host => File.ReadAllTextAsync(Path.Combine(lab.Folder, host, "daemon.log"))));
-        return logs.Sum(log => log.AsSpan().Count(" is down: "));
+        string Port(int port) => $"{to} meta l4proto {{ tcp, udp }} th dport {port}";
     }
 }

@@ -1,113 +1,193 @@
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 
 namespace SwarmNet.Cluster.Tests.Robustness;
 
-/// <summary>What must hold once a fault is healed.</summary>
-internal sealed class Invariants(LabHarness lab, Workload workload)
+/// <summary>What must hold during a fault, after its healing, and at the end.</summary>
+internal sealed class Invariants(Workload workload)
 {
-    public async Task CheckAsync()
+    /// <summary>For how long a swarm may be broken before <c>why</c> says so: a new leader gives nodes 30 s to report.</summary>
+    private const int SilenceSeconds = 45;
+
+    /// <summary>The leader checks the overlay of one node every 30 s.</summary>
+    private const int OverlayCheckSeconds = 240;
+
+    private static readonly string[] s_services = ["web", "client", "db"];
+    private static readonly string[] s_crashes = ["unhandled exception", "   at ", "ObjectDisposedException", "NullReferenceException"];
+
+    private FaultyHost Manager => workload.Managers[0];
+
+    public static bool IsRunning(JsonNode task) => $"{task["Status"]!["State"]}" == "running";
+
+    public Task WhyNamesVictimAsync(Round round) => LabHarness.UntilAsync(
+        async () => (await TroublesAsync(round.Witness))?.Exists(trouble => trouble.StartsWith(
+            $"node {round.Victim.Name}: ", StringComparison.Ordinal)) == true,
+        $"why names {round.Victim.Name}",
+        round.Fault is Fault.GossipPortBlocked or Fault.VxlanPortBlocked ? OverlayCheckSeconds : LabHarness.PatienceSeconds,
+        everyMs: 1000);
+
+    /// <summary>Waits until the swarm is whole, and fails if <c>why</c> is silent meanwhile.</summary>
+    public async Task WholeAsync()
     {
-        var deadline = Environment.TickCount64 + (LabHarness.PatienceSeconds * 1000L);
-        while (await ViolationAsync() is { } violation)
+        var (broken, silent) = (Stopwatch.StartNew(), Stopwatch.StartNew());
+        while (await DefectAsync() is { } defect)
         {
-            if (Environment.TickCount64 > deadline)
+            AssertNeverViolated();
+            if (await TroublesAsync(Manager) is [_, ..])
             {
-                var tasks = await lab.SwarmAsync("node1", "service", "ps", "--no-trunc", "web", "db");
-                Assert.Fail($"not whole in time: {violation}\n{tasks.Output}{(await lab.SwarmAsync("node1", "why")).Output}");
+                silent.Restart();
             }
 
+            Assert.That(silent.Elapsed.TotalSeconds, Is.LessThan(SilenceSeconds), $"why does not say that {defect}");
+            Assert.That(broken.Elapsed.TotalSeconds, Is.LessThan(LabHarness.PatienceSeconds), $"not whole in time: {defect}");
             await Task.Delay(1000);
         }
 
-        Assert.That(workload.Writer.Violations, Is.Empty);
-        foreach (var host in Workload.Hosts)
+        AssertNeverViolated();
+        foreach (var host in workload.Hosts)
         {
-            var log = await File.ReadAllLinesAsync(Path.Combine(lab.Folder, host, "daemon.log"));
-            Assert.That(log.Where(line => line.Contains("unhandled exception", StringComparison.OrdinalIgnoreCase)), Is.Empty, host);
+            var log = await File.ReadAllLinesAsync(host.Log);
+            var crashes = log.Where(line => s_crashes.Any(sign => line.Contains(sign, StringComparison.OrdinalIgnoreCase)));
+            Assert.That(crashes, Is.Empty, host.Log);
         }
     }
 
-    private static string Id(JsonNode task) => $"{task["Status"]!["ContainerStatus"]!["ContainerID"]}";
+    /// <summary>Every host leaves the swarm, and then has no task, shim, resolver, link, rule or mount of it.</summary>
+    public async Task NothingIsLeftAsync()
+    {
+        foreach (var host in workload.Hosts.Reverse())
+        {
+            (await workload.Lab.SwarmAsync(host.Name, "leave", "--force")).Ok();
+        }
 
-    private static IEnumerable<string> Addresses(JsonNode task, string? network = null) => task["NetworksAttachments"]!.AsArray()
+        await LabHarness.UntilAsync(() => Task.FromResult(workload.LiveTasks().Count == 0), "all tasks have ended");
+        foreach (var host in workload.Hosts)
+        {
+            await LabHarness.UntilAsync(
+                async () => await workload.ListAsync(host, "/containers/json?all=1") is []
+                    && host.Processes(arguments => arguments is not ([] or ["daemon" or "lab" or "socket-keeper", ..])).Count == 0,
+                $"{host.Name} has no container, shim or resolver");
+            await workload.Lab.AssertNoNetworkLeftAsync(host.Name);
+            var mounts = await File.ReadAllLinesAsync($"{host.Proc}/1/mounts");
+            Assert.That(mounts.Where(mount => mount.Split(' ') is [_, var point, "overlay" or "nsfs", ..]
+                && point.StartsWith(Path.Combine(workload.Lab.Folder, host.Name), StringComparison.Ordinal)), Is.Empty);
+        }
+    }
+
+    private static string Container(JsonNode task) => $"{task["Status"]!["ContainerStatus"]!["ContainerID"]}"[..12];
+
+    private static IEnumerable<string> Addresses(JsonNode task, string? network = null) => (task["NetworksAttachments"]?.AsArray() ?? [])
         .Where(attachment => network is null || $"{attachment!["Network"]!["Spec"]!["Name"]}" == network)
         .SelectMany(attachment => attachment!["Addresses"]!.AsArray()).Select(address => $"{address}".Split('/')[0]);
 
     private static string? Differ(string what, IEnumerable<string> found, IEnumerable<string> expected) =>
-        found.ToHashSet().SetEquals(expected) ? null
-        : $"{what}: {string.Join(' ', found.Distinct())} instead of {string.Join(' ', expected)}";
+        found.ToHashSet() is var set && set.SetEquals(expected) ? null
+        : $"{what} have [{string.Join(' ', set.Except(expected))}] too many and lack [{string.Join(' ', expected.Except(set))}]";
 
-    /// <summary>The first of the conditions that a swarm reaches in time, and has not reached yet; null when it is whole.</summary>
-    private async Task<string?> ViolationAsync()
+    /// <summary>The answers to enough requests for every task to have had its turn, up to the first failure.</summary>
+    private static async Task<List<string>> AnswersAsync(Func<Task<string>> request, List<string> expected)
     {
-        var nodes = await ListAsync(0, "/nodes");
-        var ready = nodes.Count(node => $"{node["Status"]!["State"]} {node["ManagerStatus"]?["Reachability"]}" == "ready reachable");
-        if (ready < Workload.Hosts.Length)
+        List<string> answers = [];
+        while (!answers.Contains(Requests.Failed) && answers.Count < (expected.Except(answers).Any() ? 8 : 1) * LabHarness.Turns)
         {
-            return "a node is not ready and reachable";
+            answers.Add(await request());
         }
 
-        var tasks = await ListAsync(0, "/tasks");
-        var running = tasks.FindAll(task => $"{task["Status"]!["State"]}" == "running");
-        var web = running.FindAll(task => task["Spec"]!["ContainerSpec"]!["Mounts"] is null);
-        if ((web.Count, running.Count) != (Workload.WebTasks, Workload.WebTasks + 1)
-            || running.Exists(task => $"{task["DesiredState"]}" != "running")
-            || (await workload.Writer.ReadAsync(0, "/services")).Contains("\"updating\"", StringComparison.Ordinal))
+        return answers;
+    }
+
+    private void AssertNeverViolated()
+    {
+        Assert.That(workload.Writer.Violations, Is.Empty);
+        Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "overlaps")), Is.Empty, "second writers of the volume");
+    }
+
+    /// <summary>What <c>why</c> lists, without the outages of the past. Null when the manager does not answer.</summary>
+    private async Task<List<string>?> TroublesAsync(FaultyHost manager) => (await workload.ReadAsync(manager, "/swarmnet/why"))?["Reasons"]!
+        .AsArray().Where(reason => !$"{reason!["Text"]}".StartsWith("flaps: ", StringComparison.Ordinal))
+        .Select(reason => $"{reason!["Subject"]}: {reason["Text"]}").ToList();
+
+    /// <summary>The first thing that keeps the swarm from being whole; null when it is.</summary>
+    private async Task<string?> DefectAsync()
+    {
+        if (await workload.ListAsync(Manager, "/nodes") is not { } nodes || await workload.ListAsync(Manager, "/tasks") is not { } tasks)
         {
-            return "the services have not converged";
+            return $"{Manager.Name} does not answer";
         }
 
-        Assert.That(running.SelectMany(task => Addresses(task)), Is.Unique);
-        List<JsonNode> containers = [];
-        for (var host = 0; host < Workload.Hosts.Length; host++)
+        var fit = nodes.Where(
+            node => $"{node["Status"]!["State"]} {node["ManagerStatus"]?["Reachability"]}" is "ready reachable" or "ready ");
+        if (Differ("the ready nodes", fit.Select(node => $"{node["Description"]!["Hostname"]}"), workload.Hosts.Select(host => host.Name))
+            is { } missing)
         {
-            containers.AddRange(await ListAsync(host, "/containers/json"));
+            return missing;
         }
 
-        return Differ("live containers", containers.Select(container => $"{container["Id"]}"), running.Select(Id))
-            ?? await MissingWriteAsync()
-            ?? await WrongRouteAsync(web, Id(running.Except(web).Single()));
+        var running = tasks.FindAll(IsRunning);
+        List<JsonNode> web = [];
+        var addresses = running.SelectMany(task => Addresses(task)).ToList();
+        foreach (var (name, count) in s_services.Zip([Workload.WebTasks, workload.Hosts.Length, 1]))
+        {
+            var service = await workload.ReadAsync(Manager, $"/services/{name}");
+            var own = running.FindAll(task => $"{task["ServiceID"]}" == $"{service?["ID"]}");
+            if (own.Count != count || !own.TrueForAll(task => IsCurrent(task, service!))
+                || $"{service!["UpdateStatus"]?["State"]}" == "updating")
+            {
+                return $"{name} has not converged: {own.Count} of {count} tasks run";
+            }
+
+            web = name == "web" ? own : web;
+            addresses.AddRange(service["Endpoint"]!["VirtualIPs"]!.AsArray().Select(vip => $"{vip!["Addr"]}".Split('/')[0]));
+        }
+
+        if (running.Count != Workload.WebTasks + workload.Hosts.Length + 1)
+        {
+            return "tasks of a removed service run";
+        }
+
+        Assert.That(addresses, Is.Unique);
+        return await WrongContainerAsync(running.ConvertAll(Container))
+            ?? await WrongRouteAsync(web)
+            ?? (await TroublesAsync(Manager))?.Find(trouble => trouble.StartsWith("node ", StringComparison.Ordinal))
+            ?? await MissingWriteAsync();
+
+        static bool IsCurrent(JsonNode task, JsonNode service) => $"{task["DesiredState"]}" == "running"
+            && $"{task["Spec"]!["ForceUpdate"]}" == $"{service["Spec"]!["TaskTemplate"]!["ForceUpdate"]}";
+    }
+
+    private async Task<string?> WrongContainerAsync(List<string> running)
+    {
+        var listed = await Task.WhenAll(workload.Hosts.Select(host => workload.ListAsync(host, "/containers/json")));
+        return Differ("the live processes", workload.LiveTasks(), running)
+            ?? Differ("the listed containers", listed.SelectMany(list => list ?? []).Select(one => $"{one["Id"]}"[..12]), running);
+    }
+
+    private async Task<string?> WrongRouteAsync(List<JsonNode> web)
+    {
+        var (names, requests) = (web.ConvertAll(Container), workload.Requests);
+        var addresses = web.SelectMany(task => Addresses(task, "back")).ToList();
+        var defects = await Task.WhenAll(workload.Hosts.Select(async host =>
+            Differ($"the addresses of tasks.web on {host.Name}", await requests.ResolveAsync(host), addresses)
+            ?? Differ($"the answers of the VIP on {host.Name}", await AnswersAsync(() => requests.ThroughVipAsync(host), names), names)
+            ?? Differ($"the answers of the mesh at {host.Name}", await AnswersAsync(() => requests.ThroughMeshAsync(host), names), names)));
+        return Array.Find(defects, defect => defect is not null);
     }
 
     private async Task<string?> MissingWriteAsync()
     {
         var acknowledged = workload.Writer.Acknowledged;
-        for (var manager = 0; manager < Workload.Hosts.Length; manager++)
+        foreach (var manager in workload.Managers)
         {
-            var stored = (await ListAsync(manager, "/configs")).Concat(await ListAsync(manager, "/services"));
-            if (acknowledged.Except(stored.Select(item => $"{item["Spec"]!["Name"]}")).FirstOrDefault() is { } missing)
+            if (await workload.ListAsync(manager, "/configs") is not { } configs
+                || await workload.ListAsync(manager, "/services") is not { } services)
             {
-                return $"{missing} was acknowledged, and {Workload.Hosts[manager]} does not have it";
+                return $"{manager.Name} does not answer";
             }
+
+            var stored = configs.Concat(services).Select(item => $"{item["Spec"]!["Name"]}");
+            Assert.That(acknowledged.Except(stored), Is.Empty, $"acknowledged writes that {manager.Name} does not have");
         }
 
         return null;
     }
-
-    private async Task<string?> WrongRouteAsync(List<JsonNode> web, string db)
-    {
-        var names = web.ConvertAll(task => Id(task)[..12]);
-        foreach (var host in Workload.Hosts)
-        {
-            var answers = await lab.OnAsync("outside", "sh", "-c", Requests("busybox ", Workload.UrlOf(host)));
-            if (Differ($"answers at the published port of {host}", answers.Lines, names) is { } wrong)
-            {
-                return wrong;
-            }
-        }
-
-        // A name that comes again after another one shows that two tasks wrote at the same time.
-        Assert.That((await InDbAsync("uniq /data/log")).Lines.Where(line => line.Length == 12), Is.Unique, "writers of the volume");
-        var records = (await InDbAsync("nslookup -type=a tasks.web. | grep -o '10\\.[0-9.]*$'")).Lines;
-        return Differ("answers at the VIP", (await InDbAsync(Requests("", "http://web/"))).Lines, names)
-            ?? Differ("addresses of tasks.web", records, web.SelectMany(task => Addresses(task, "back")));
-
-        Task<CommandResult> InDbAsync(string script) => lab.SwarmAsync(Workload.DbHost, "exec", db, "sh", "-c", script);
-
-        static string Requests(string tool, string url) =>
-            $"for i in $(seq {2 * LabHarness.Turns}); do {tool}timeout 2 {tool}wget -q -O - {url} || {{ echo failed; break; }}; done";
-    }
-
-    private async Task<List<JsonNode>> ListAsync(int host, string path) =>
-        await workload.Writer.ReadAsync(host, path) is { Length: > 0 } json ? [.. JsonNode.Parse(json)!.AsArray().OfType<JsonNode>()] : [];
 }

@@ -1,47 +1,43 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace SwarmNet.Cluster.Tests.Robustness;
 
-/// <summary>
-/// Random faults on a swarm of three managers under load, with the invariants checked after each. <c>SWARMNET_FAULT_SECONDS</c> is the
-/// duration, and <c>SWARMNET_FAULTS</c> names the faults to choose from, separated by commas.
-/// </summary>
+/// <summary>Faults on a swarm of three managers and two workers under load, with the invariants checked after each.</summary>
 [Category("Kernel")]
-[Category("Long")]
+[Category("Slow")]
 [NonParallelizable]
 public sealed class RobustnessTests
 {
     [Test]
-    public async Task The_swarm_is_whole_after_every_fault()
+    public Task The_swarm_is_whole_after_a_few_fixed_faults() => Tester.RunAsync("fixed", seed: 1, async tester =>
+    {
+        await tester.PlayAsync(Fault.KillShim, Change.Deploy, seconds: 0);
+        await tester.PlayAsync(Fault.FullVolumeDisk, Change.UpdateDb, seconds: 0);
+        await tester.PlayAsync(Fault.LeaderPowerOff, Change.RotateCa, seconds: 0);
+    });
+
+    /// <summary><c>SWARMNET_FAULT_SECONDS</c> is the duration. <c>SWARMNET_FAULTS</c> names faults, separated by commas.</summary>
+    [Test]
+    [Category("Long")]
+    public async Task The_swarm_is_whole_after_every_random_fault()
     {
         var seed = TestSeed.Next();
         var random = new Random(seed);
         var seconds = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_FAULT_SECONDS") ?? "1800", CultureInfo.InvariantCulture);
-        var lab = await LabHarness.UpAsync(Workload.Hosts.Length, "robust", engine: "own");
-        await using (lab)
+        var faults = Environment.GetEnvironmentVariable("SWARMNET_FAULTS")?.Split(',').Select(Enum.Parse<Fault>).ToArray()
+            ?? Enum.GetValues<Fault>();
+        var changes = Enum.GetValues<Change>();
+        await Tester.RunAsync("random", random.Next(), async tester =>
         {
-            await using var workload = new Workload(lab);
-            await workload.StartAsync(seed);
-            var (faults, invariants) = (new Faults(lab, workload, random), new Invariants(lab, workload));
-            var names = Environment.GetEnvironmentVariable("SWARMNET_FAULTS")?.Split(',') ?? [.. faults.ByName.Keys];
-            await invariants.CheckAsync();
-            var clock = Stopwatch.StartNew();
-            for (var round = 0; clock.Elapsed.TotalSeconds < seconds; round++)
+            for (var round = 0; tester.Elapsed.TotalSeconds < seconds; round++)
             {
-                if (round % names.Length == 0)
+                if (round % faults.Length == 0)
                 {
-                    random.Shuffle(names);
+                    random.Shuffle(faults);
                 }
 
-                var name = names[round % names.Length];
-                await TestContext.Progress.WriteLineAsync($"{clock.Elapsed.TotalSeconds:F0} s: {name}, seed {seed}");
-                var report = await faults.ByName[name]();
-                await invariants.CheckAsync();
-                await TestContext.Progress.WriteLineAsync($"  {report}; {workload.Writer.Acknowledged.Count} writes so far");
+                await tester.PlayAsync(faults[round % faults.Length], changes[random.Next(changes.Length)]);
             }
-        }
-
-        lab.AssertNothingLeft();
+        });
     }
 }

@@ -1,75 +1,115 @@
-using System.Globalization;
+using System.Text.Json.Nodes;
 
 namespace SwarmNet.Cluster.Tests.Robustness;
 
 /// <summary>
-/// A writer through all managers, a request loop through each host's published port to the service <c>web</c>, and the service <c>db</c>,
-/// whose one task appends its name to a file in a volume.
+/// Three managers and two workers with a writer through all managers, the request loop, and the services of <c>task.c</c>: <c>web</c>, a
+/// <c>client</c> on every host, and <c>db</c>, whose one task writes a volume.
 /// </summary>
-internal sealed class Workload(LabHarness lab) : IAsyncDisposable
+internal sealed class Workload : IAsyncDisposable
 {
-    public const int WebTasks = 3;
-
-    /// <summary>The host of <c>db</c>. Its state is on a small file system.</summary>
-    public const string DbHost = "node3";
+    public const int WebTasks = 5;
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly FaultClient _reader;
     private Task _running = Task.CompletedTask;
 
-    public static string[] Hosts { get; } = ["node1", "node2", DbHost];
-
-    /// <summary>Seconds on the clock of the request log.</summary>
-    public static double Now => double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture);
-
-    public FaultClient Writer { get; } = new(Hosts.Select(lab.Socket)) { PauseMs = 250 };
-
-    public string SmallDisk => Path.Combine(lab.Folder, DbHost, "state");
-
-    private string FailureLog => Path.Combine(lab.Folder, "failed-requests");
-
-    public static string UrlOf(string host) => $"http://10.77.0.1{host[^1]}:8080/";
-
-    public async Task StartAsync(int seed)
+    public Workload(LabHarness lab)
     {
-        // Mounted outside the host, so that it survives a power-off.
-        (await lab.LabAsync(60, "stop", "--power-off", DbHost)).Ok();
-        (await CommandResult.RunAsync("mount", ["-t", "tmpfs", "-o", "size=128m,mode=700", "tmpfs", SmallDisk])).Ok();
-        await lab.StartAsync(DbHost);
-        await lab.InitAsync(Hosts.Length, managers: Hosts.Length);
-        (await lab.SwarmAsync("node1", "network", "create", "-d", "overlay", "back")).Ok();
-        string[] common = ["--network", "back", "--restart-condition", "any", "--restart-delay", "0s", "--stop-grace-period", "1s"];
-        await lab.ServeAsync("node1", "web", $"{WebTasks}/{WebTasks}", [
-            .. common, "--replicas", $"{WebTasks}", "-p", "8080:80", "--update-failure-action", "continue",
-            "busybox", "sh", "-c", "hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www"]);
-        await lab.ServeAsync("node1", "db", "1/1", [
-            .. common, "--constraint", $"node.hostname=={DbHost}", "--mount", "src=data,dst=/data",
-            "--container-label", "swarmnet.fence-after=15s", "--update-failure-action", "continue",
-            "busybox", "sh", "-c", "while :; do echo $HOSTNAME >>/data/log; sleep 0.3; done"]);
-
-        await File.WriteAllTextAsync(FailureLog, "");
-        _running = Task.WhenAll(Hosts.Select(RequestAsync).Append(Writer.RunAsync("w", seed, _stop.Token)));
+        Lab = lab;
+        Hosts = [.. Enumerable.Range(1, 5).Select(number => new FaultyHost(lab, number))];
+        Writer = new FaultClient(Managers.Select(host => lab.Socket(host.Name))) { PauseMs = 500 };
+        Requests = new Requests(lab);
+        _reader = new FaultClient(Hosts.Select(host => lab.Socket(host.Name)));
     }
 
-    /// <summary>Seconds from the first to the last request that began after <paramref name="since"/> and failed at another host.</summary>
-    public double FailedSeconds(double since, string victim)
+    public LabHarness Lab { get; }
+
+    public FaultyHost[] Hosts { get; }
+
+    public FaultyHost[] Managers => Hosts[..3];
+
+    public FaultyHost DbHost => Hosts[^1];
+
+    public FaultClient Writer { get; }
+
+    public Requests Requests { get; }
+
+    /// <summary>The folder that every task has at <c>/shared</c>. No fault touches it.</summary>
+    public string Shared => Path.Combine(Lab.Folder, "shared");
+
+    public async Task StartAsync()
     {
-        var starts = File.ReadLines(FailureLog).Select(line => line.Split(' ')).Where(words => words[0] != victim)
-            .Select(words => double.Parse(words[1], CultureInfo.InvariantCulture)).Where(start => start >= since).ToList();
-        return starts.Count == 0 ? 0 : starts.Max() - starts.Min();
+        await FaultyHost.PrepareLabAsync(Lab);
+        await Task.WhenAll(Hosts.Select(host => host.InstallAsync()));
+        await Lab.InitAsync(Hosts.Length, managers: Managers.Length);
+        await RunAsync(Hosts[0], "network create -d overlay back");
+        var create = $"service create -d --no-resolve-image --mount type=bind,src={Shared},dst=/shared --network back --restart-delay 0s "
+            + "--stop-grace-period 1s --update-failure-action continue --update-monitor 1s --update-parallelism 2 --name";
+        await RunAsync(Hosts[0], $"{create} web --replicas {WebTasks} -p 8080:80 busybox /shared/task web");
+        await RunAsync(Hosts[0], create + " client --mode global -e NODE={{.Node.Hostname}} busybox /shared/task client");
+        await RunAsync(
+            Hosts[0],
+            $"{create} db --constraint node.hostname=={DbHost.Name} --mount src=data,dst=/data "
+            + "--container-label swarmnet.fence-after=15s busybox /shared/task db");
     }
+
+    public void StartLoad(int seed) =>
+        _running = Task.WhenAll(Requests.LoopAsync(Hosts, _stop.Token), Writer.RunAsync("w", seed, _stop.Token));
+
+    public async Task StopLoadAsync()
+    {
+        await _stop.CancelAsync();
+        await _running;
+    }
+
+    /// <summary>Runs a command of the CLI until it succeeds, since any manager may be between two leaders.</summary>
+    public async Task RunAsync(FaultyHost host, string command, string? orFailsWith = null)
+    {
+        // Spaces between single quotes do not separate.
+        string[] arguments =
+            [.. command.Split('\'').SelectMany((part, i) => i % 2 == 1 ? [part] : part.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
+        var deadline = Environment.TickCount64 + (LabHarness.PatienceSeconds * 1000L);
+        while (await Lab.SwarmAsync(host.Name, arguments) is { ExitCode: not 0 } failure
+            && (orFailsWith is null || !failure.Error.Contains(orFailsWith, StringComparison.Ordinal)))
+        {
+            Assert.That(Environment.TickCount64, Is.LessThan(deadline), $"{failure.Command}: {failure.Error}");
+            await Task.Delay(1000);
+        }
+    }
+
+    /// <summary>Null when the host does not answer, or refuses.</summary>
+    public async Task<JsonNode?> ReadAsync(FaultyHost host, string path) =>
+        await _reader.ReadAsync(host.Number - 1, path) is { Length: > 0 } json ? JsonNode.Parse(json) : null;
+
+    /// <summary>Null when the host does not answer, or refuses.</summary>
+    public async Task<List<JsonNode>?> ListAsync(FaultyHost host, string path) =>
+        (await ReadAsync(host, path))?.AsArray().OfType<JsonNode>().ToList();
+
+    /// <summary>The host names of the containers whose process lives, which are the first 12 digits of their ids.</summary>
+    public List<string> LiveTasks() =>
+        [.. new DirectoryInfo(Path.Combine(Shared, "alive")).GetFiles().Where(IsLocked).Select(file => file.Name)];
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        File.Delete(FailureLog);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await StopLoadAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stop.Dispose();
+        _reader.Dispose();
         Writer.Dispose();
-        await CommandResult.RunAsync("umount", ["--lazy", SmallDisk]);
+        Requests.Dispose();
     }
 
-    private Task RequestAsync(string host) => lab.OnAsync(
-        "outside", 24 * 3600, "sh", "-c",
-        $"while [ -e {FailureLog} ]; do read t _ </proc/uptime; busybox timeout 1 busybox wget -q -O /dev/null {UrlOf(host)} 2>/dev/null "
-        + $"|| {{ [ -e {FailureLog} ] && echo {host} $t >>{FailureLog}; }}; sleep 0.25; done");
+    private static bool IsLocked(FileInfo file)
+    {
+        try
+        {
+            // Opening takes a shared flock.
+            file.OpenRead().Dispose();
+            return false;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+    }
 }

@@ -1,0 +1,116 @@
+using System.Diagnostics;
+
+namespace SwarmNet.Cluster.Tests.Robustness;
+
+/// <summary>Plays rounds on a lab of its own, checks the invariants after each, and reports for how long requests failed.</summary>
+internal sealed class Tester(Workload workload, Random random)
+{
+    private readonly Faults _faults = new(workload);
+    private readonly Changes _changes = new(workload);
+    private readonly Invariants _invariants = new(workload);
+    private readonly List<(Fault Fault, double Seconds)> _failures = [];
+    private readonly Stopwatch _clock = new();
+
+    /// <summary>The time since the swarm was first whole.</summary>
+    public TimeSpan Elapsed => _clock.Elapsed;
+
+    public static async Task RunAsync(string purpose, int seed, Func<Tester, Task> play)
+    {
+        var lab = await LabHarness.UpAsync(5, purpose, engine: "own");
+        var workload = new Workload(lab);
+        await using (lab)
+        await using (workload)
+        {
+            try
+            {
+                await new Tester(workload, new Random(seed)).RunAsync(seed, play);
+            }
+            catch
+            {
+                await ReportAsync(workload);
+                throw;
+            }
+        }
+
+        lab.AssertNothingLeft();
+        await Task.WhenAll(workload.Hosts.Select(host => host.DiskIsFreeAsync()));
+    }
+
+    /// <param name="fault">What strikes.</param>
+    /// <param name="change">What is under way.</param>
+    /// <param name="seconds">For how long the fault lasts, if that is not left to the seed.</param>
+    public async Task PlayAsync(Fault fault, Change change, int? seconds = null)
+    {
+        var leader = await workload.Lab.LeaderAsync(workload.Managers[0].Name);
+        var round = Round.Draw(fault, change, random, workload, workload.Managers.Single(host => host.Name == leader));
+        round = round with { Seconds = seconds ?? round.Seconds };
+        if (round.Victim.Processes(arguments => arguments is ["web"]).Count == 0)
+        {
+            // Earlier faults have moved its task away, and without one few requests could fail.
+            await workload.RunAsync(round.Witness, "service update -d --force web");
+            await _invariants.WholeAsync();
+        }
+
+        await SayAsync($"{round}; {leader} leads");
+        var before = workload.LiveTasks();
+        await (fault == Fault.FullVolumeDisk ? Task.CompletedTask : _changes.BeginAsync(round));
+        await Task.Delay(random.Next(1000));
+
+        var since = workload.Requests.Tick;
+        var heal = await _faults.StrikeAsync(round);
+        await (fault == Fault.FullVolumeDisk ? _changes.BeginAsync(round) : Task.CompletedTask);
+        await Task.WhenAll(
+            Task.Delay(TimeSpan.FromSeconds(round.Seconds)), round.AwaitsWhy ? _invariants.WhyNamesVictimAsync(round) : Task.CompletedTask);
+        await SayAsync("  healing");
+        await heal();
+        await _changes.EndAsync(round);
+        await _invariants.WholeAsync();
+        if (fault == Fault.PauseManagers)
+        {
+            // The task of db stops itself when it has lost the managers.
+            Assert.That(before.Except(workload.LiveTasks()).Count(), Is.AtMost(1), "tasks that were replaced because managers were paused");
+        }
+
+        var others = workload.Hosts.Where(host => host != round.Victim || fault is Fault.Blackout or Fault.PauseManagers).ToList();
+        _failures.Add((fault, Failed(others)));
+        await SayAsync(
+            $"  whole after {fault}; requests failed for {Failed(others)} s (mesh {Failed(others, "mesh")}, VIP {Failed(others, "VIP")}), "
+            + $"and for {Failed([round.Victim])} s at the victim; {workload.Writer.Acknowledged.Count} writes");
+
+        double Failed(List<FaultyHost> hosts, string? path = null) => workload.Requests.FailedSeconds(since, hosts, path);
+    }
+
+    /// <summary>Prints the swarm's state, and saves the daemons' whole logs in the test's working folder.</summary>
+    private static async Task ReportAsync(Workload workload)
+    {
+        var logs = Directory.CreateDirectory(Path.Combine(TestContext.CurrentContext.WorkDirectory, workload.Lab.Name)).FullName;
+        Array.ForEach(workload.Hosts, host => File.Copy(host.Log, Path.Combine(logs, $"{host.Name}.log"), overwrite: true));
+        await TestContext.Out.WriteLineAsync($"The logs are in {logs}.");
+        foreach (var command in new[] { "why", "node ls", "service ps --no-trunc web client db" })
+        {
+            var answers = workload.Managers.Select(host => workload.Lab.SwarmAsync(host.Name, command.Split(' ')));
+            var answer = await Task.WhenAny(answers);
+            await TestContext.Out.WriteLineAsync(
+                answer.IsCompletedSuccessfully ? (await answer).Output + (await answer).Error : "No answer.");
+        }
+    }
+
+    private async Task RunAsync(int seed, Func<Tester, Task> play)
+    {
+        await workload.StartAsync();
+        await _invariants.WholeAsync();
+        workload.StartLoad(seed);
+        _clock.Start();
+        await play(this);
+        await workload.StopLoadAsync();
+        await _invariants.WholeAsync();
+        await _invariants.NothingIsLeftAsync();
+        await SayAsync($"{_failures.Count} faults, {workload.Writer.Acknowledged.Count} acknowledged writes");
+        foreach (var kind in _failures.GroupBy(failure => failure.Fault, failure => failure.Seconds).OrderBy(kind => kind.Key))
+        {
+            await SayAsync($"{kind.Key}: requests failed for {string.Join(", ", kind.Order())} s");
+        }
+    }
+
+    private Task SayAsync(string text) => TestContext.Progress.WriteLineAsync($"{DateTime.UtcNow:HH:mm:ss} {text}");
+}

@@ -1,0 +1,112 @@
+// The tasks of the robustness tests. Each locks /shared/alive/HOSTNAME, so the kernel tells which ones live.
+//   task web     sends its host name to whoever connects to port 80
+//   task db      writes /data, and notes in /shared/overlaps when another one does too
+//   task client  at /shared/$NODE.sock: for 'g' it sends what web answers, for 'r' the addresses of tasks.web
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+static char name[65];
+
+static int must(int result, const char *what) {
+    if (result < 0) {
+        perror(what);
+        _exit(1);
+    }
+    return result;
+}
+
+static void end(int signal) { _exit(signal != SIGTERM); }
+
+static int listener(void *address, socklen_t size) {
+    int fd = must(socket(((struct sockaddr *)address)->sa_family, SOCK_STREAM, 0), "socket");
+    must(bind(fd, address, size), "bind");
+    must(listen(fd, 128), "listen");
+    return fd;
+}
+
+static void web(void) {
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(80)};
+    for (int fd = listener(&address, sizeof address);;) {
+        int peer = accept(fd, NULL, NULL);
+        dprintf(peer, "%s", name);
+        close(peer);
+    }
+}
+
+static void db(void) {
+    // It uses its whole grace period, as a database does. Locking the folder works on a full disk.
+    signal(SIGTERM, SIG_IGN);
+    if (flock(must(open("/data", O_RDONLY), "/data"), LOCK_EX | LOCK_NB) != 0) {
+        dprintf(must(open("/shared/overlaps", O_WRONLY | O_APPEND), "overlaps"), "%s\n", name);
+    }
+    for (;; usleep(300000)) {
+        int log = open("/data/log", O_WRONLY | O_APPEND | O_CREAT, 0600);
+        dprintf(log, "%s\n", name);
+        close(log);
+    }
+}
+
+static void get(int peer, struct addrinfo *web) {
+    struct timeval timeout = {.tv_sec = 2};
+    char answer[65] = "";
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+    int isAnswered = connect(fd, web->ai_addr, web->ai_addrlen) == 0 && read(fd, answer, sizeof answer - 1) > 0;
+    dprintf(peer, "%s", isAnswered ? answer : "failed");
+    close(fd);
+}
+
+static void *serve(void *argument) {
+    int peer = (int)(long)argument;
+    struct addrinfo *found, hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+    char order, text[INET_ADDRSTRLEN];
+    if (read(peer, &order, 1) != 1 || getaddrinfo(order == 'g' ? "web." : "tasks.web.", "80", &hints, &found) != 0) {
+        dprintf(peer, "failed");
+    } else {
+        if (order == 'g') {
+            get(peer, found);
+        }
+        for (struct addrinfo *one = found; order == 'r' && one; one = one->ai_next) {
+            dprintf(peer, "%s ", inet_ntop(AF_INET, &((struct sockaddr_in *)one->ai_addr)->sin_addr, text, sizeof text));
+        }
+        freeaddrinfo(found);
+    }
+    close(peer);
+    return NULL;
+}
+
+static void client(void) {
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    snprintf(address.sun_path, sizeof address.sun_path, "/shared/%s.sock", getenv("NODE"));
+    unlink(address.sun_path);
+    for (int fd = listener(&address, sizeof address);;) {
+        pthread_t thread;
+        if (pthread_create(&thread, NULL, serve, (void *)(long)accept(fd, NULL, NULL)) == 0) {
+            pthread_detach(thread);
+        }
+    }
+}
+
+int main(int count, char **arguments) {
+    char path[100];
+    signal(SIGTERM, end);
+    signal(SIGPIPE, SIG_IGN);
+    gethostname(name, sizeof name - 1);
+    snprintf(path, sizeof path, "/shared/alive/%s", name);
+    must(flock(must(open(path, O_RDONLY | O_CREAT, 0600), path), LOCK_EX), "flock");
+    if (count == 2) {
+        (strcmp(arguments[1], "web") == 0 ? web : strcmp(arguments[1], "db") == 0 ? db : client)();
+    }
+    return 2;
+}
