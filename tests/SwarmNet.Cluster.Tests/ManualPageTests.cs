@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>Runs the manual's blocks that are marked <c>run</c>. <see cref="PackageTests"/> runs those of the install page.</summary>
+/// <summary>Runs the manual's blocks that are marked <c>run</c>. <see cref="PackageTests"/> runs the install and upgrade pages.</summary>
 [Category("Kernel")]
 [Category("Slow")]
 [Category("Long")]

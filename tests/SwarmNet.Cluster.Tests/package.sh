@@ -6,6 +6,7 @@ manual=$(realpath "$1") package=$(realpath "$2") newer=$(realpath "$3") hub=$4
 trap 'echo "FAILED at: $BASH_COMMAND"; ip -br link; journalctl -u swarm --no-pager | tail -n 40; swarm service ps --no-trunc web || true' ERR
 until_ok() { local end=$((SECONDS + 60)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 0.2; done; }
 serves() { [ "$(swarm service ls --format '{{.Name}} {{.Replicas}}' 2>/dev/null)" = "web 2/2" ]; }
+run_blocks() { sed -n '/^```sh run$/,/^```$/p' "$1" | grep -v '^```'; }
 containers() { swarm ps -q --no-trunc -f name=web | sort | while read -r id; do swarm inspect --format '{{.Id}} {{.State.Pid}}' "$id"; done; }
 ip link add eth0 type veth peer name other
 ip addr add 192.0.2.11/24 dev eth0
@@ -16,7 +17,7 @@ docker-registry serve "$hub/serve.yml" &
 
 echo "# the install page's commands, as they stand there"
 mkdir /newcomer; cp "$package" /newcomer/; cd /newcomer
-sed -n '/^```sh run$/,/^```$/p' "$manual" | grep -v '^```' >commands
+run_blocks "$manual" >commands
 bash -eux commands | tee said
 grep "Welcome to nginx!" said
 until_ok serves
@@ -74,9 +75,13 @@ waiting=$!
 systemctl start swarm
 wait $waiting
 
-echo "# neither does an upgrade"
+echo "# neither does an upgrade by the upgrade page's commands"
 echo '{"labels": ["kept=yes"]}' >/etc/swarmnet/daemon.json
-dpkg -i "$newer"
+rm ./swarmnet_*.deb; cp "$newer" .
+# The page tells its reader to wait until the restarted host is ready.
+while read -r command; do until_ok bash -c "$command" </dev/null; done < <(run_blocks "${manual%/*}/upgrade.md")
+[ -s before-upgrade.bak ]
+[ "$(dpkg-query -W -f '${Version}' swarmnet)" = "$(dpkg-deb -f "$newer" Version)" ]
 until_ok serves
 [ "$(containers)" = "$before" ]
 [ "$(swarm info --format '{{.Labels}}')" = "[kept=yes]" ]
