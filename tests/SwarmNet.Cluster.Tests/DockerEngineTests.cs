@@ -30,8 +30,13 @@ public sealed class DockerEngineTests(string setup)
         Assert.That((await lab.SwarmAsync("node1", "info")).Ok().Text, Does.Contain($" Task Engine: docker\n  Network Setup: {setup}\n"));
         (await lab.OnAsync("node1", "iptables", "-P", "FORWARD", "DROP")).Ok();
         (await lab.OnAsync("node1", "swarm", "network", "create", "-d", "overlay", "--attachable", "demo")).Ok();
-        await lab.ServeAsync("node1", "web", "1/1", "--network", "demo", "--host", "db:10.9.9.9", "--stop-signal", "KILL", "busybox", "sh", "-c", Serve);
+        await lab.ServeAsync(
+            "node1", "web", "1/1", "--network", "demo", "--host", "db:10.9.9.9", "--stop-signal", "KILL",
+            "--mount", "type=bind,source=/var/run/docker.sock,target=/docker.sock", "busybox", "sh", "-c", Serve);
         var task = await DockerAsync("ps", "-q", "--filter", "name=web");
+        var mounted = $"/proc/{await DockerAsync("inspect", "-f", "{{.State.Pid}}", task)}/root/docker.sock";
+        var services = await lab.OnAsync("node1", "curl", "-sS", "--unix-socket", mounted, "http://engine/services");
+        Assert.That(services.Ok().Text, Does.Contain("\"Name\":\"web\""), "the task's socket knows the swarm");
         Assert.That(await DockerAsync("exec", task, "cat", "/proc/sys/net/ipv4/ip_unprivileged_port_start", "/etc/hosts"), Does.StartWith("0\n").And.Contain("10.9.9.9\tdb").And.Contain("10.0.1.3\t" + task));
         Assert.That(await DockerAsync("stats", "--no-stream", "--format", "{{.PIDs}}", task), Is.EqualTo("1"));
 

@@ -19,6 +19,19 @@ public sealed class ContainerRequestTests
         "ResourceRequirements.reservations.generic", "ResourceRequirements.limits.generic", "ResourceRequirements.limits.pids",
     ];
 
+    [TestCase("/var/run/docker.sock", "/run/ours.sock")]
+    [TestCase("/run//docker.sock", "/run/ours.sock")]
+    [TestCase("/run/user/1000/docker.sock", "/run/user/1000/docker.sock")]
+    public void A_task_that_mounts_the_engines_socket_gets_ours(string source, string expected)
+    {
+        var mount = new Mount { Type = Mount.Types.MountType.Bind, Source = source, Target = "/docker.sock" };
+        var options = new DockerEngineOptions { StateFolder = "/state", RunFolder = "/run", TaskSocket = "/run/ours.sock" };
+
+        var config = ContainerRequest.WithTaskSocket(new ContainerConfig { Spec = new() { Mounts = { mount } } }, options);
+
+        Assert.That(config.Spec.Mounts.Single().Source, Is.EqualTo(expected));
+    }
+
     [Test]
     public void Every_option_of_a_task_reaches_the_engine()
     {

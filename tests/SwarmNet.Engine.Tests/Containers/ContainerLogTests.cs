@@ -57,6 +57,25 @@ public class ContainerLogTests
     }
 
     [Test]
+    public void Dockers_name_is_there_from_the_start_and_follows_each_rotation()
+    {
+        using var folder = new TemporaryFolder();
+        var container = Make(folder);
+        var path = Path.Combine(container.Folder, "id-json.log");
+        using var log = new ContainerLog(container, Limits with { HasDockerName = true }, TimeProvider.System);
+        Assert.That(File.ReadAllText(path), Is.Empty);
+
+        for (var i = 0; i < 200; i++)
+        {
+            File.AppendAllText(Path.Combine(container.IoFolder, "stdout"), $"line {i}\n");
+            log.Drain(isLast: false);
+            Assert.That(File.ReadLines(path).Last(), Does.StartWith($"{{\"log\":\"line {i}\\n\""));
+        }
+
+        Assert.That(File.ReadAllText(path), Does.Not.Contain("line 0"));
+    }
+
+    [Test]
     public async Task Old_files_go_and_the_newest_lines_stay()
     {
         using var folder = new TemporaryFolder();

@@ -82,5 +82,5 @@ public sealed record EngineApiOptions
     internal ApiVersion MaxVersion => ApiVersion.TryParseSegment("v" + OtherEngine?.ApiVersion, out var version) && version < ApiVersion.Max ? version : ApiVersion.Max;
 
     /// <summary>The Docker version that has <see cref="MaxVersion"/>. Tools compare it with the oldest version that they support.</summary>
-    internal string DockerVersion => OtherEngine is { } other && MaxVersion < ApiVersion.Max ? other.Version : "29.0.0";
+    internal string DockerVersion => OtherEngine is { } other && MaxVersion < ApiVersion.Max ? other.Version : ProductVersion.Docker;
 }

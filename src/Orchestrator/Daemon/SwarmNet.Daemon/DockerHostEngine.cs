@@ -43,6 +43,7 @@ internal sealed class DockerHostEngine : HostEngine
                 new DockerEngineOptions
                 {
                     Socket = DockerSocket.DefaultPath,
+                    TaskSocket = options.Socket,
                     StateFolder = Path.Combine(options.DataRoot, "docker"),
                     RunFolder = Path.Combine(options.ExecRoot, "docker"),
                     NetworkSetup = options.DockerNetworkSetup,

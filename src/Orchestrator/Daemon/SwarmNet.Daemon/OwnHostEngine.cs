@@ -7,6 +7,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
+using SwarmNet.Features.Sockets;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Daemon;
@@ -25,7 +26,7 @@ internal sealed class OwnHostEngine : HostEngine
 
     public override IOwnedContainers Containers => _containers;
 
-    public override string Version => ProductVersion.Current.Version;
+    public override string Version => ProductVersion.Current.EngineVersion;
 
     public override IReadOnlyList<PluginDescription> Plugins => Describe(LogDriverOptions.Drivers, ["bridge", "host", "ipvlan", "macvlan", "null", "overlay"], ["local"]);
 
@@ -41,6 +42,7 @@ internal sealed class OwnHostEngine : HostEngine
         var puller = new ImagePuller(images, () => current.Registries, loggers.CreateLogger<ImagePuller>());
         var edge = NewEdge(options, loggers);
         var networks = NewNetworks(options, "networks", edge, loggers);
+        var paths = new DockerPaths(options.DataRoot, () => DockerSocket.LeadsTo(DockerSocket.DefaultPath, options.Socket));
         try
         {
             var engine = new ContainerEngineOptions
@@ -56,6 +58,7 @@ internal sealed class OwnHostEngine : HostEngine
                 Runtimes = options.Runtimes,
                 DefaultRuntime = options.DefaultRuntime ?? "",
                 HostGatewayAddresses = options.HostGatewayAddresses,
+                BindSource = paths.SourceOf,
             };
             engine = options.CdiFolders.Count > 0 ? engine with { CdiFolders = options.CdiFolders } : engine;
             Format1Migration.Run(engine, images, loggers.CreateLogger(typeof(Format1Migration)));

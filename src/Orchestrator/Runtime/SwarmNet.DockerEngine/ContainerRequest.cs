@@ -54,6 +54,21 @@ internal static class ContainerRequest
         };
     }
 
+    /// <summary>With bind mounts of the engine's socket changed to <see cref="DockerEngineOptions.TaskSocket"/>.</summary>
+    public static ContainerConfig WithTaskSocket(ContainerConfig config, DockerEngineOptions options)
+    {
+        var spec = config.Spec.Clone();
+        foreach (var mount in spec.Mounts.Where(mount => mount.Type == Mount.Types.MountType.Bind && mount.Source.StartsWith('/')))
+        {
+            mount.Source = Plain(mount.Source) == Plain(options.Socket) ? options.TaskSocket ?? mount.Source : mount.Source;
+        }
+
+        return config with { Spec = spec };
+
+        // /var/run is a link to /run.
+        static string Plain(string path) => Path.GetFullPath(path).Replace("/var/run/", "/run/", StringComparison.Ordinal).TrimEnd('/');
+    }
+
     /// <summary>What of a container's network is in files, as bind mounts.</summary>
     public static IEnumerable<string> NetworkFiles(string folder) => [$"{folder}/hosts:/etc/hosts", $"{folder}/resolv.conf:/etc/resolv.conf"];
 

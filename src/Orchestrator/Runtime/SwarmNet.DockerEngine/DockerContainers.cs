@@ -138,6 +138,7 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     /// <inheritdoc />
     public async Task<ContainerRecord> CreateAsync(ContainerConfig config, string image, CancellationToken cancellationToken)
     {
+        config = ContainerRequest.WithTaskSocket(config, _options);
         var request = ContainerRequest.ToJson(ContainerRequest.Of(config, image, _cache.FolderOf(config.Owner)));
         if (NetworkSetup == NetworkSetup.Pause)
         {

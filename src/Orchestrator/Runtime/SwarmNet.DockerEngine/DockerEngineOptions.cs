@@ -6,6 +6,12 @@ public sealed record DockerEngineOptions
     /// <summary>The engine's unix socket.</summary>
     public string Socket { get; init; } = "/var/run/docker.sock";
 
+    /// <summary>
+    /// The socket that a task gets when it mounts <see cref="Socket"/>, because the engine itself knows nothing of the swarm. Null leaves
+    /// such mounts as they are.
+    /// </summary>
+    public string? TaskSocket { get; init; }
+
     /// <summary>Durable folder: the runtime that the engine is given.</summary>
     public required string StateFolder { get; init; }
 

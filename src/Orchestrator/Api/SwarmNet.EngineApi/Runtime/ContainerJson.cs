@@ -92,7 +92,8 @@ internal static class ContainerJson
             json.WriteString(name, folder is null || container.StartedAt is null ? "" : Path.Combine(folder, file));
         }
 
-        json.WriteString("LogPath", container.LogFolder);
+        var log = folder is null ? null : Path.Combine(folder, container.Id + "-json.log");
+        json.WriteString("LogPath", File.Exists(log) ? log : "");
         json.WriteString("Name", "/" + container.Name);
         json.WriteNumber("RestartCount", container.Restarts);
         json.WriteString("Driver", "overlayfs");

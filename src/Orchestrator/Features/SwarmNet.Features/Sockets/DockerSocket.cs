@@ -13,7 +13,7 @@ internal static class DockerSocket
     {
         if (ListeningSocket.IsServed(path))
         {
-            return new FileInfo(path).LinkTarget == socket;
+            return LeadsTo(path, socket);
         }
 
         try
@@ -28,13 +28,16 @@ internal static class DockerSocket
         }
     }
 
+    /// <summary>Whether the path is our link to that socket.</summary>
+    public static bool LeadsTo(string path, string socket) => new FileInfo(path).LinkTarget == socket;
+
     /// <summary>Whether an engine other than a daemon of ours answers there.</summary>
     public static bool HasOtherEngine(string path) => new FileInfo(path).LinkTarget is null && ListeningSocket.IsServed(path);
 
     /// <summary>Removes the link if it is still ours.</summary>
     public static void Release(string path, string socket)
     {
-        if (new FileInfo(path).LinkTarget == socket)
+        if (LeadsTo(path, socket))
         {
             File.Delete(path);
         }

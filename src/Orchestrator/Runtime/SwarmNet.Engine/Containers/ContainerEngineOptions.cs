@@ -51,6 +51,9 @@ public sealed record ContainerEngineOptions
     /// <summary>What <c>host-gateway</c> stands for in extra hosts; empty for the host's address on the gateway.</summary>
     public IReadOnlyList<IPAddress> HostGatewayAddresses { get; init; } = [];
 
+    /// <summary>Chooses the host path for a bind mount whose source is an absolute path. By default that is the source.</summary>
+    public Func<Mount, string> BindSource { get; init; } = static mount => mount.Source;
+
     /// <summary>Folders of Container Device Interface (CDI) specifications. A later folder overrides an earlier one.</summary>
     public IReadOnlyList<string> CdiFolders { get; init; } = ["/etc/cdi", "/var/run/cdi"];
 }

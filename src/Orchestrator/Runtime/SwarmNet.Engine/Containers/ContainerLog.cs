@@ -47,6 +47,7 @@ internal sealed class ContainerLog : IDisposable
         _position = File.OpenHandle(Path.Combine(container.LogFolder, "position"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
         Numbered = new LogFiles(container.LogFolder);
         Restore();
+        LinkDockerName();
         CompressFull();
     }
 
@@ -405,9 +406,38 @@ internal sealed class ContainerLog : IDisposable
             }
         }
 
-        _file ??= OpenFile();
+        if (_file is null)
+        {
+            _file = OpenFile();
+            LinkDockerName();
+        }
+
         RandomAccess.Write(_file, lines, _length);
         _length += lines.Length;
+    }
+
+    /// <summary>A hard link, because shippers skip symbolic ones. As with Docker, the name gets a new file at each rotation.</summary>
+    private void LinkDockerName()
+    {
+        if (!_limits.HasDockerName)
+        {
+            return;
+        }
+
+        var (current, name) = (Numbered.PathOf(_number), Path.Combine(_container.Folder, _container.Id + "-json.log"));
+        try
+        {
+            File.OpenHandle(current, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete).Dispose();
+            if (FileNodes.TryGetStatus(name)?.stx_ino != FileNodes.TryGetStatus(current)?.stx_ino)
+            {
+                File.Delete(name);
+                FileNodes.Link(current, name);
+            }
+        }
+        catch (IOException)
+        {
+            // The disk is full. The log itself must go on, and the next rotation tries again.
+        }
     }
 
     private SafeFileHandle OpenFile()

@@ -12,8 +12,15 @@ internal sealed record ContainerLogLimits(bool IsKept, long FileBytes, int Files
     private const long DefaultFileBytes = 10 << 20;
     private const int DefaultFiles = 3;
 
+    /// <summary>Whether the current file also has Docker's name, <c>ID-json.log</c> in the container's folder, for log shippers.</summary>
+    public bool HasDockerName { get; init; }
+
     /// <summary>Of a driver's options.</summary>
-    public static ContainerLogLimits Of(LogDriverOptions options) => new(options.Driver != "none", options.FileBytes ?? DefaultFileBytes, options.Files ?? DefaultFiles, options.CompressesFiles);
+    public static ContainerLogLimits Of(LogDriverOptions options) =>
+        new(options.Driver != "none", options.FileBytes ?? DefaultFileBytes, options.Files ?? DefaultFiles, options.CompressesFiles)
+        {
+            HasDockerName = options.Driver is "" or "json-file",
+        };
 
     /// <summary>Reads a log driver's options.</summary>
     /// <exception cref="ContainerException">Another driver, or an option that is not supported or cannot be read.</exception>

@@ -221,7 +221,7 @@ internal sealed class ContainerMaker(
     {
         var (config, file) = (container.File.Config, container.File);
         var features = runtimes.Of(container).Features();
-        var plan = MountPlan.Make(container, defaults, view, volumes, features, options.StateFolder);
+        var plan = MountPlan.Make(container, defaults, view, volumes, features, options);
         container.Change(file => file with { Subpaths = plan.Subpaths, MountPoints = plan.Points });
         var mounts = plan.Mounts;
         var user = ContainerUser.Resolve(view, file.User, config.Spec.Groups);

@@ -20,11 +20,11 @@ internal sealed class MountPlan
     private readonly VolumeStore _volumes;
     private readonly LayerView _image;
     private readonly RuntimeFeatures _runtime;
-    private readonly string _stateFolder;
+    private readonly ContainerEngineOptions _options;
     private readonly List<string> _subpaths = [];
 
-    private MountPlan(Container container, VolumeStore volumes, LayerView image, RuntimeFeatures runtime, string stateFolder) =>
-        (_container, _volumes, _image, _runtime, _stateFolder) = (container, volumes, image, runtime, stateFolder);
+    private MountPlan(Container container, VolumeStore volumes, LayerView image, RuntimeFeatures runtime, ContainerEngineOptions options) =>
+        (_container, _volumes, _image, _runtime, _options) = (container, volumes, image, runtime, options);
 
     /// <summary>All mounts, parents before children.</summary>
     public IReadOnlyList<OciMount> Mounts =>
@@ -72,9 +72,10 @@ internal sealed class MountPlan
     /// <summary>Plans the mounts and makes the volumes, empty ones with what the image has in their place.</summary>
     /// <exception cref="ContainerException">A mount that cannot be made.</exception>
     public static MountPlan Make(
-        Container container, ImageConfig? config, LayerView image, VolumeStore volumes, RuntimeFeatures runtime, string stateFolder)
+        Container container, ImageConfig? config, LayerView image, VolumeStore volumes, RuntimeFeatures runtime,
+        ContainerEngineOptions options)
     {
-        var plan = new MountPlan(container, volumes, image, runtime, stateFolder);
+        var plan = new MountPlan(container, volumes, image, runtime, options);
         var spec = container.File.Config.Spec;
         foreach (var mount in spec.Mounts)
         {
@@ -141,6 +142,7 @@ internal sealed class MountPlan
             throw new ContainerException($"invalid bind mount source, must be an absolute path: {source}");
         }
 
+        source = _options.BindSource(mount);
         if (!Path.Exists(source))
         {
             if (mount.BindOptions?.CreateMountpoint != true)
@@ -152,7 +154,7 @@ internal sealed class MountPlan
         }
 
         var propagation = (mount.BindOptions?.Propagation ?? default).ToString().ToLowerInvariant();
-        var (asked, state) = (source.TrimEnd('/') + "/", _stateFolder.TrimEnd('/') + "/");
+        var (asked, state) = (source.TrimEnd('/') + "/", _options.StateFolder.TrimEnd('/') + "/");
         var isAroundState = asked.StartsWith(state, StringComparison.Ordinal) || state.StartsWith(asked, StringComparison.Ordinal);
         if (propagation == "rprivate" && isAroundState && MountPropagation.CanReceive(source))
         {
