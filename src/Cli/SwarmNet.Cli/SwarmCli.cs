@@ -52,6 +52,7 @@ internal static class SwarmCli
             TopCommand.Command,
             ImageCommands.Group,
             ImageCommands.Images,
+            ImageBuild.Command,
             ImageCommands.Load,
             ImageCommands.Import,
             ImageCommands.Pull,

@@ -56,6 +56,10 @@ internal sealed class CredentialStore(DockerConfig config)
             : new AuthConfig { Username = pair[0], Password = pair.ElementAtOrDefault(1), IdentityToken = token.Length > 0 ? token : null, ServerAddress = key };
     }
 
+    /// <summary>The keys of all registries that the file names.</summary>
+    public IEnumerable<string> Keys() =>
+        _file.Properties("auths").Concat(_file.Properties("credHelpers")).Select(entry => Key(entry.Name)).Distinct();
+
     /// <summary>Keeps credentials for <see cref="AuthConfig.ServerAddress"/>.</summary>
     public void Store(AuthConfig credentials)
     {

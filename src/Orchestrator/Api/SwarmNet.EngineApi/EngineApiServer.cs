@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Audit;
+using SwarmNet.EngineApi.Builds;
 using SwarmNet.EngineApi.Diagnostics;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
@@ -195,13 +196,15 @@ public sealed class EngineApiServer : IAsyncDisposable
     private static List<ApiRoute> RoutesOfHost(EngineApiOptions options)
     {
         var images = new ImageRoutes(options.Images, options.Containers, options.Time);
+        var builds = new BuildRoutes(options);
         return
         [
             .. images.All,
+            .. builds.All,
             .. new RegistryRoutes(options.Puller, images).All,
             .. new ContainerRoutes(options.Containers, name => (options.Images
                 ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,
-            .. new DiskUsageRoutes(options.Images, options.Containers, options.Volumes, options.Time).All,
+            .. new DiskUsageRoutes(options.Images, options.Containers, options.Volumes, options.Time, builds.CacheUsage).All,
             .. new VolumeRoutes(options.Volumes, options.Containers, options.LocalEvents).All,
         ];
     }

@@ -14,6 +14,9 @@ public sealed record EngineInfo
     /// <summary>State folder.</summary>
     public required string StateFolder { get; init; }
 
+    /// <summary>The cgroup below which builds run.</summary>
+    public string CgroupParent { get; init; } = "swarmnet";
+
     /// <summary>Version of the engine.</summary>
     public string Version { get; init; } = ProductVersion.Current.Version;
 

@@ -150,6 +150,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             Id = EngineId.LoadOrCreate(Options.DataRoot, logger),
             Hostname = Options.Hostname ?? Environment.MachineName,
             StateFolder = Options.DataRoot,
+            CgroupParent = Options.CgroupParent,
             RuntimeName = runtimeName,
             RuntimePath = runtimePath,
             Runtimes = Options.Runtimes,

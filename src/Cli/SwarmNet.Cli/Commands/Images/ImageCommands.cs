@@ -24,6 +24,7 @@ internal static class ImageCommands
         Short = "Manage images",
         Commands =
         [
+            ImageBuild.Command,
             Import, Load, Tag, Pull, ImageTransfer.Push, ImageTransfer.Save, ImageUpkeep.History, ImageUpkeep.Prune, Images.As("ls", "list"), RemoveImage.As("rm", "remove"),
             new Command
             {

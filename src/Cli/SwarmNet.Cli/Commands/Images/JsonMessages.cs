@@ -6,7 +6,7 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>The newline-separated JSON messages of load, import and pull.</summary>
 internal static class JsonMessages
 {
-    public static void Print(Stream body, TextWriter output, bool quiet)
+    public static void Print(Stream body, TextWriter output, bool quiet, Action<Json>? onMessage = null)
     {
         using var reader = new StreamReader(body);
         while (reader.ReadLine() is { } line)
@@ -22,6 +22,7 @@ internal static class JsonMessages
                 throw new CliException(error);
             }
 
+            onMessage?.Invoke(message);
             if (quiet)
             {
                 continue;

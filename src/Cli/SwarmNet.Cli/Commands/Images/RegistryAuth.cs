@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Grammar;
 
@@ -13,6 +15,21 @@ internal static class RegistryAuth
         return new CredentialStore(config).Find(CredentialStore.Key(ImageParts.Split(image).Domain)) is { } credentials
             ? [new("X-Registry-Auth", Encode(JsonSerializer.SerializeToUtf8Bytes(credentials, EngineJson.Default.AuthConfig)))]
             : [];
+    }
+
+    /// <summary>The header of a build, which may pull from any registry.</summary>
+    public static KeyValuePair<string, string>[] AllHeaders(DockerConfig config)
+    {
+        var (store, all) = (new CredentialStore(config), new JsonObject());
+        foreach (var key in store.Keys())
+        {
+            if (store.Find(key) is { } credentials)
+            {
+                all[key] = JsonSerializer.SerializeToNode(credentials, EngineJson.Default.AuthConfig);
+            }
+        }
+
+        return all.Count > 0 ? [new("X-Registry-Config", Encode(Encoding.UTF8.GetBytes(all.ToJsonString())))] : [];
     }
 
     /// <summary>In the alphabet for addresses (RFC 4648, section 5) and padded: a stock engine takes what is not padded for nobody's.</summary>

@@ -144,7 +144,7 @@ internal static class HostConfigJson
     }
 
     /// <summary><c>name:address</c>, where an IPv6 address has colons of its own.</summary>
-    private static string Host(string entry) => entry.Split([':', '='], 2) is [{ Length: > 0 } name, { Length: > 0 } address]
+    public static string Host(string entry) => entry.Split([':', '='], 2) is [{ Length: > 0 } name, { Length: > 0 } address]
         ? address == "host-gateway" || IPAddress.TryParse(address, out _) ? $"{address.Trim('[', ']')} {name}"
             : throw new ConversionException($"invalid IP address in add-host: \"{address}\"")
         : throw new ConversionException($"bad format for add-host: \"{entry}\"");

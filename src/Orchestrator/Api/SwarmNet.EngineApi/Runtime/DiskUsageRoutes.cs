@@ -11,7 +11,9 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary><c>GET /system/df</c>: what takes room on this node.</summary>
-internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? containers, VolumeStore? volumes, TimeProvider time)
+internal sealed class DiskUsageRoutes(
+    IImageStore? images, IContainerEngine? containers, VolumeStore? volumes, TimeProvider time,
+    Func<DiskUsageRoutes.Usage?>? buildCache = null)
 {
     private static readonly EnumerationOptions s_everything = new() { AttributesToSkip = 0, RecurseSubdirectories = true, IgnoreInaccessible = true };
 
@@ -58,7 +60,7 @@ internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? con
 
             if (IsAsked("build-cache"))
             {
-                Write(json, "BuildCache", "BuildCacheUsage", []);
+                Write(json, "BuildCache", "BuildCacheUsage", buildCache?.Invoke() is { } cache ? [cache] : []);
             }
 
             json.WriteEndObject();
@@ -139,5 +141,5 @@ internal sealed class DiskUsageRoutes(IImageStore? images, IContainerEngine? con
     }
 
     /// <summary>One object, with the bytes that its removal would free.</summary>
-    private sealed record Usage(long Bytes, bool IsActive, Action<Utf8JsonWriter> Write);
+    public sealed record Usage(long Bytes, bool IsActive, Action<Utf8JsonWriter> Write);
 }

@@ -14,8 +14,6 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
     [
         new("GET", "/images/json", ListAsync),
         new("POST", "/images/load", LoadAsync),
-        new("POST", "/build", static _ => throw new ApiException(501, "this engine builds no images: build them with BuildKit or a stock engine, and load them here or push them to a registry")),
-        new("POST", "/build/prune", PruneBuildCacheAsync),
         new("GET", "/images/get", request => SaveAsync(request, [.. request.Http.Request.Query["names"].OfType<string>()])),
         new("GET", "/images/{name*}/get", request => SaveAsync(request, [request["name"]])),
         new("GET", "/images/{name*}/json", InspectAsync),
@@ -167,15 +165,6 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
             json.WriteEndObject();
         });
     }
-
-    private static Task PruneBuildCacheAsync(ApiRequest request) => request.WriteJsonAsync(200, json =>
-    {
-        // This engine builds nothing, so its cache is always empty.
-        json.WriteStartObject();
-        json.WriteNull("CachesDeleted");
-        json.WriteNumber("SpaceReclaimed", 0);
-        json.WriteEndObject();
-    });
 
     /// <summary>An image in use keeps the tags that its containers were created with, or else the last one.</summary>
     private IEnumerable<string> SpareTags(ImageRecord image)

@@ -1,0 +1,36 @@
+using Platform = SwarmNet.Engine.Registry.Platform;
+using RegistryCredentials = SwarmNet.Engine.Registry.RegistryCredentials;
+
+namespace SwarmNet.Features.Builds;
+
+/// <summary>What a client asks of one build.</summary>
+internal sealed record BuildRequest
+{
+    /// <summary>The Dockerfile's path in the context; empty for the default.</summary>
+    public string Dockerfile { get; init; } = "";
+
+    public IReadOnlyList<string> Tags { get; init; } = [];
+
+    /// <summary>The stage to build; empty for the last.</summary>
+    public string Target { get; init; } = "";
+
+    public IReadOnlyDictionary<string, string> Arguments { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Null for this machine's.</summary>
+    public Platform? Platform { get; init; }
+
+    /// <summary>Pull base images even if the node has them.</summary>
+    public bool AlwaysPull { get; init; }
+
+    /// <summary>By registry domain.</summary>
+    public IReadOnlyDictionary<string, RegistryCredentials> Credentials { get; init; } = new Dictionary<string, RegistryCredentials>();
+
+    /// <summary>The network of <c>RUN</c> steps.</summary>
+    public string Network { get; init; } = "default";
+
+    /// <summary>Additional entries of <c>/etc/hosts</c>. An address may be <c>host-gateway</c>.</summary>
+    public IReadOnlyList<(string Name, string Address)> Hosts { get; init; } = [];
+
+    /// <summary>Flags that go to <c>buildah build</c> as they are: labels, resource limits and cache use.</summary>
+    public IReadOnlyList<string> Flags { get; init; } = [];
+}
