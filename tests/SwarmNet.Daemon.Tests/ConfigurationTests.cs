@@ -30,6 +30,7 @@ public sealed class ConfigurationTests
               "metrics-addr": "127.0.0.1:9323", "metrics-port-bytes": true, "metrics-otlp-endpoint": "http://collector:4318",
               "node-generic-resources": ["GPU=UUID1", "SSD=2"], "swarm-default-advertise-addr": "eth1",
               "bip": "172.26.0.1/16", "mtu": 1450, "log-level": "warn", "init": true, "ipv6": true, "fixed-cidr-v6": "fd00:1::/64",
+              "default-ipc-mode": "shareable", "default-cgroupns-mode": "private",
               "dns": ["192.0.2.53"], "dns-opts": ["ndots:2"], "dns-search": ["lan"], "host-gateway-ips": ["192.0.2.1"], "pidfile": "/run/pid",
               "default-network-opts": {"overlay": {"com.docker.network.driver.mtu": "1400"}}, "cdi-spec-dirs": ["/cdi"],
               "runtimes": {"gpu": {"path": "gpu-runtime", "args": []}}, "default-runtime": "gpu", "seccomp-profile": "unconfined",
@@ -47,6 +48,7 @@ public sealed class ConfigurationTests
             Assert.That((options.AccessAddr, options.AccessNames.Single()), Is.EqualTo((IPEndPoint.Parse("0.0.0.0:2376"), "swarm.example")));
             Assert.That(options.Hosts[1].IsTcp, Is.False);
             Assert.That(options.ImageGc, Is.EqualTo((90, 70)));
+            Assert.That((options.IpcMode, options.CgroupnsMode), Is.EqualTo(("shareable", "private")));
             Assert.That((options.Mtu, options.OverlayMtu, options.Runtimes["gpu"]), Is.EqualTo((1450, 1400, "gpu-runtime")));
             Assert.That(options.Proxies, Is.EqualTo(("http://proxy:1", "proxy:2", ".lan")));
             Assert.That(options.Registries.InsecureRegistries, Is.EqualTo(new[] { "registry:5000", "10.0.0.0/8" }));
@@ -126,6 +128,7 @@ public sealed class ConfigurationTests
     [TestCase("""{"default-network-opts": {"overlay": {"encrypted": ""}}}""", "set encrypted on each network")]
     [TestCase("""{"bip": "172.26.0.1"}""", "it takes an IPv4 address with a prefix length")]
     [TestCase("""{"seccomp-profile": "/nonexistent"}""", "/nonexistent cannot be read")]
+    [TestCase("""{"default-ipc-mode": "host"}""", "it is private or shareable, not \"host\"")]
     [TestCase("""{"debug": "yes"}""", "\"debug\" in * takes true or false")]
     [TestCase("""{"hosts": "tcp://127.0.0.1:1"}""", "\"hosts\" in * takes a list")]
     [TestCase("""{"hostname": "a", "hostname": "b"}""", "names a setting twice")]

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using SwarmNet.DockerEngine;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Balancing;
@@ -125,6 +126,12 @@ public sealed record DaemonOptions
     /// <summary>Whether containers get an init process by default.</summary>
     public bool Init { get; init; }
 
+    /// <summary>The IPC mode of containers that name none; empty for <c>private</c>.</summary>
+    public string IpcMode { get; init; } = "";
+
+    /// <summary>The cgroup namespace mode of containers that name none; empty for that of the host's cgroup version.</summary>
+    public string CgroupnsMode { get; init; } = "";
+
     /// <summary>The seccomp setting of containers that have none; null for the built-in profile.</summary>
     public Privileges.Types.SeccompOpts? Seccomp { get; init; }
 
@@ -237,6 +244,8 @@ public sealed record DaemonOptions
             ("insecure-registries and registry-mirrors", Registries.InsecureRegistries.Count + Registries.Mirrors.Count > 0),
             ("init", Init),
             ("ipv6", BridgeHasIPv6),
+            ("default-ipc-mode", IpcMode == "shareable"),
+            ("default-cgroupns-mode", CgroupnsMode.Length > 0 && CgroupnsMode != HostOptions.DefaultCgroupnsMode),
             ("seccomp-profile", Seccomp is not null),
             ("runtimes and default-runtime", Runtimes.Count > 0),
             ("cdi-spec-dirs", CdiFolders.Count > 0),

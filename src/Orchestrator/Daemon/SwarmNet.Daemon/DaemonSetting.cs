@@ -36,6 +36,10 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Switch("debug", "Enable debug logging", (o, on) => o with { IsDebug = on }) with { Shorthand = "D", IsReloadable = true },
         List("default-address-pools", "pool-options", "Address pools for local networks: base=172.30.0.0/16,size=24", (o, v) => o with { AddressPools = [.. o.AddressPools, Pool(v)] })
             with { Flag = "default-address-pool" },
+        Text("default-cgroupns-mode", "string", "Default cgroup namespace: host or private (default private with cgroup v2, else host)",
+            (o, v) => o with { CgroupnsMode = SettingValues.Either(v, "host", "private") }),
+        Text("default-ipc-mode", "string", "Default IPC mode of containers: private or shareable (default private)",
+            (o, v) => o with { IpcMode = SettingValues.Either(v, "private", "shareable") }),
         List("default-network-opts", "map", "Default driver options of networks: DRIVER=OPTION=VALUE; for overlay, only the MTU",
             SettingValues.NetworkDefault) with { Flag = "default-network-opt" },
         Text("default-runtime", "string", "OCI runtime of containers that name none (default crun, else runc)",

@@ -54,6 +54,8 @@ internal sealed class OwnHostEngine : HostEngine
                 LogDriver = options.LogDriver,
                 Ulimits = options.Ulimits,
                 Init = options.Init,
+                IpcMode = options.IpcMode,
+                CgroupnsMode = options.CgroupnsMode,
                 Seccomp = options.Seccomp,
                 Runtimes = options.Runtimes,
                 DefaultRuntime = options.DefaultRuntime ?? "",

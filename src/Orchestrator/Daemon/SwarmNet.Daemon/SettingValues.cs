@@ -24,6 +24,9 @@ internal static class SettingValues
     public static string Word(string text) => text.Length is > 0 and <= 255 && !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c))
         ? text : throw new FormatException($"it takes words of 1 to 255 characters without spaces, not \"{text}\"");
 
+    public static string Either(string text, string first, string second) => text.Length == 0 || text == first || text == second
+        ? text : throw new FormatException($"it is {first} or {second}, not \"{text}\"");
+
     public static DaemonOptions Dns(DaemonOptions options, Action<ContainerSpec.Types.DNSConfig> change)
     {
         var dns = options.Dns?.Clone() ?? new();

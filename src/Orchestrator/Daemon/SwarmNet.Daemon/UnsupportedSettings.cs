@@ -50,8 +50,6 @@ public static class UnsupportedSettings
         Refused(Text, "init-path", "put the program on PATH as docker-init"),
         Refused(Text, "default-shm-size", "set the size on each container", "64M", "64m", "67108864"),
         Refused(Text, "default-stop-timeout", "set the timeout on each service or container", "10"),
-        Refused(Text, "default-ipc-mode", "set the mode on each container", "private"),
-        Refused(Text, "default-cgroupns-mode", "set the mode on each container", Engine.Containers.HostOptions.DefaultCgroupnsMode),
         Refused(Text, "cpu-rt-period", "containers have no real-time budget", "0"),
         Refused(Text, "cpu-rt-runtime", "containers have no real-time budget", "0"),
         Refused(Text, "nri-opts", "no NRI plugin would be asked"),

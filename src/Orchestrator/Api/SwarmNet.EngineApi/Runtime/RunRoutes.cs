@@ -43,6 +43,12 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
             Host = config.Host with { NetworkMode = ById(config.Host.NetworkMode), PidMode = ById(config.Host.PidMode), IpcMode = ById(ipc) },
         };
 
+        if (!request.Has(41) && config.Host.CgroupnsMode.Length == 0 && HostOptions.DefaultCgroupnsMode == "host")
+        {
+            // These clients cannot choose a mode, so the daemon's default does not apply to them.
+            config = config with { Host = config.Host with { CgroupnsMode = "host" } };
+        }
+
         if (!request.Has(48))
         {
             var networks = config.Host.Networks.ToDictionary(pair => pair.Key, pair => pair.Value with { GatewayPriority = 0 });

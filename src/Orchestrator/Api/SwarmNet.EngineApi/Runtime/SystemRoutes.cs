@@ -12,6 +12,8 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
     [
         new("HEAD", "/_ping", PingAsync),
         new("GET", "/_ping", PingAsync),
+        new("OPTIONS", "/", static request => request.WriteEmptyAsync(200)),
+        new("OPTIONS", "/{path*}", static request => request.WriteEmptyAsync(200)),
         new("GET", "/version", VersionAsync),
         new("GET", "/info", tunnel is null ? InfoAsync : OtherInfoAsync),
         .. tunnel is null ? [new ApiRoute("GET", "/plugins", PluginsAsync)] : (ApiRoute[])[],

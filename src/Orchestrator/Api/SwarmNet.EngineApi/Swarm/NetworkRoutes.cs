@@ -9,6 +9,7 @@ using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
 using SwarmNet.Features.Diagnostics;
+using SwarmNet.Grammar;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -302,7 +303,8 @@ internal sealed class NetworkRoutes(
         // Without any the texts are empty, and the engine finds a subnet.
         var none = GoObject.Empty;
         var (range, range6) = (families[false].FirstOrDefault(none), families[true].FirstOrDefault(none));
-        var hasIPv6 = body.Bool("EnableIPv6");
+        var driver = isConfigOnly ? "null" : body.String("Driver") is { Length: > 0 } named ? named : "bridge";
+        var hasIPv6 = body.OptionalBool("EnableIPv6") ?? HasIPv6Option(body.Map("Options"), local?.DefaultOptionsOf(driver));
         if (!hasIPv6 && families.Contains(true))
         {
             throw new ApiException(400, $"subnet {range6.String("Subnet")} needs a network with IPv6: --ipv6");
@@ -318,7 +320,7 @@ internal sealed class NetworkRoutes(
             {
                 Id = "",
                 Name = name,
-                Driver = isConfigOnly ? "null" : body.String("Driver") is { Length: > 0 } driver ? driver : "bridge",
+                Driver = driver,
                 IsConfigOnly = isConfigOnly,
                 ConfigFrom = configFrom,
                 Subnet = range.String("Subnet"),
@@ -336,6 +338,13 @@ internal sealed class NetworkRoutes(
             request.Aborted);
         events.Network("create", network);
         await AnswerAsync(request, network.Id);
+    }
+
+    private static bool HasIPv6Option(Dictionary<string, string> options, IReadOnlyDictionary<string, string>? defaults)
+    {
+        const string Name = "com.docker.network.enable_ipv6";
+        var text = options.GetValueOrDefault(Name) ?? defaults?.GetValueOrDefault(Name) ?? "false";
+        return BooleanText.Parse(text) ?? throw new ApiException(400, $"driver-opt \"{Name}\" is not a valid bool: give true or false");
     }
 
     /// <summary>What a configuration network is for is not given a second time.</summary>

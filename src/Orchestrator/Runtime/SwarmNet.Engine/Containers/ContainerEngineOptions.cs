@@ -45,6 +45,15 @@ public sealed record ContainerEngineOptions
     /// <summary>Whether containers that do not say otherwise get an init process.</summary>
     public bool Init { get; init; }
 
+    /// <summary><c>private</c> or <c>shareable</c>, for new containers without <see cref="HostOptions.IpcMode"/>; may be empty.</summary>
+    public string IpcMode { get; init; } = "";
+
+    /// <summary>
+    /// <c>host</c> or <c>private</c>, for new containers without <see cref="HostOptions.CgroupnsMode"/>; may be empty. With cgroup
+    /// version 1 it does not apply to privileged containers.
+    /// </summary>
+    public string CgroupnsMode { get; init; } = "";
+
     /// <summary>The seccomp setting of unprivileged containers that have none; null for the built-in profile.</summary>
     public Privileges.Types.SeccompOpts? Seccomp { get; init; }
 

@@ -29,7 +29,11 @@ internal sealed class ContainerMaker(
         var runtimePath = runtimes.PathOf(config.Host.Runtime);
         _ = runtimes.At(runtimePath);
         HostConfinement.Check(spec.Privileges);
-        config = config with { LogDriver = ContainerLogLimits.WithDefaults(config.LogDriver, options.LogDriver) };
+        config = config with
+        {
+            LogDriver = ContainerLogLimits.WithDefaults(config.LogDriver, options.LogDriver),
+            Host = WithDefaultModes(config.Host, options, Cgroups.IsVersion2),
+        };
         _ = ContainerLogLimits.Read(config.LogDriver);
         var view = ViewOf(image);
         var defaults = image.Config.Config;
@@ -148,6 +152,13 @@ internal sealed class ContainerMaker(
     public bool HasStopSignal(Container container) =>
         container.File.Config.Spec.StopSignal.Length > 0
             || images.Find(container.File.ImageId)?.Config.Config?.StopSignal is { Length: > 0 };
+
+    /// <summary>The modes are stored with the container, so a later change of the defaults does not affect it.</summary>
+    public static HostOptions WithDefaultModes(HostOptions host, ContainerEngineOptions options, bool isCgroup2) => host with
+    {
+        IpcMode = host.IpcMode.Length > 0 ? host.IpcMode : options.IpcMode,
+        CgroupnsMode = host.CgroupnsMode.Length > 0 || (host.Privileged && !isCgroup2) ? host.CgroupnsMode : options.CgroupnsMode,
+    };
 
     public static int StopSignal(ContainerSpec spec, ImageConfig? config)
     {

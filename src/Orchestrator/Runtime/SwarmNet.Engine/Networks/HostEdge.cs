@@ -76,6 +76,22 @@ public sealed partial class HostEdge : IAsyncDisposable
     /// <summary>Whether a container that people run has a namespace.</summary>
     internal Func<bool> HasOwnContainers { get; set; } = static () => false;
 
+    /// <summary>The subnet that the gateway has, or would get if it were made now; null when none is free. Changes nothing.</summary>
+    internal IPv4Prefix? ExpectedSubnet()
+    {
+        if (Volatile.Read(ref _gateway) is { } gateway)
+        {
+            return gateway.Subnet;
+        }
+
+        using var links = Rtnetlink.Open();
+        var addresses = links.FindLink(_options.GatewayBridge) is { } link ? links.GetAddresses(link.Index) : [];
+        return addresses.Where(entry => entry.Address.AddressFamily == AddressFamily.InterNetwork).ToList() is [var own, ..]
+            && (_options.GatewaySubnet is null || HasAttachedContainers())
+            ? new IPv4Prefix(own.Address, own.PrefixLength)
+            : _options.GatewaySubnet ?? SubnetPicker.Pick(_options.AddressPools, null, [.. TakenSubnets(), .. HostPeers.Read()]);
+    }
+
     /// <summary>The way out, made when it is first asked for.</summary>
     /// <exception cref="OverlayException">It cannot be made.</exception>
     public HostGateway Gateway

@@ -12,6 +12,9 @@ public interface ILocalNetworks
     /// <summary>Removes a network that people made, and on which no container is.</summary>
     Task RemoveAsync(string id, CancellationToken cancellationToken);
 
+    /// <summary>The options that a new network with this driver gets unless it sets them; null for none.</summary>
+    IReadOnlyDictionary<string, string>? DefaultOptionsOf(string driver) => null;
+
     /// <summary>By id, name, or prefix of an id; null when there is none, or more than one.</summary>
     LocalNetwork? Find(string key)
     {

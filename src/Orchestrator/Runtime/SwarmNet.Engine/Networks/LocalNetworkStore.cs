@@ -54,8 +54,10 @@ internal sealed class LocalNetworkStore
     }
 
     /// <summary>Adds a network; id and time are given here, and a subnet where it has none.</summary>
+    /// <param name="network">What was asked for.</param>
+    /// <param name="ofBridge">The default bridge's subnet, which is not picked for this network.</param>
     /// <exception cref="ContainerException">The name or the subnet is taken, or makes no sense.</exception>
-    public LocalNetwork Create(LocalNetwork network)
+    public LocalNetwork Create(LocalNetwork network, IPv4Prefix? ofBridge)
     {
         lock (_lock)
         {
@@ -95,8 +97,9 @@ internal sealed class LocalNetworkStore
                 taken.Add(("bridge", bridge));
             }
 
+            IPv4Prefix[] reserved = ofBridge is { } expected ? [expected] : [];
             var subnet = network.Subnet.Length > 0 ? ParseSubnet(network.Subnet)
-                : SubnetPicker.Pick(_options.AddressPools, null, taken.Select(t => t.Subnet).Concat(HostPeers.Read()))
+                : SubnetPicker.Pick(_options.AddressPools, null, [.. taken.Select(t => t.Subnet), .. reserved, .. HostPeers.Read()])
                 ?? throw new ContainerException("all predefined address pools have been fully subnetted", ContainerError.Conflict);
             if (taken.Find(t => t.Subnet.Overlaps(subnet)).Name is { } other)
             {
@@ -131,15 +134,6 @@ internal sealed class LocalNetworkStore
         {
             File.Delete(FileOf(id));
             _networks.Remove(id);
-        }
-    }
-
-    /// <summary>The default bridge has addresses once it is used.</summary>
-    public void Learn(LocalNetwork bridge, IPv4Prefix subnet)
-    {
-        lock (_lock)
-        {
-            _networks[bridge.Id] = bridge with { Subnet = $"{subnet}", Gateway = $"{subnet.First}" };
         }
     }
 

@@ -43,10 +43,18 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     private ILocalNetworks Local => this;
 
     /// <inheritdoc />
-    public IReadOnlyList<LocalNetwork> List() => _store.List();
+    public IReadOnlyList<LocalNetwork> List() =>
+    [
+        .. _store.List().Select(network => network.Name == "bridge" && _edge.ExpectedSubnet() is { } subnet
+            ? network with { Subnet = $"{subnet}", Gateway = $"{subnet.First}" } : network),
+    ];
 
     /// <inheritdoc />
-    public Task<LocalNetwork> CreateAsync(LocalNetwork network, CancellationToken cancellationToken) => Task.Run(() => _store.Create(network), cancellationToken);
+    public IReadOnlyDictionary<string, string>? DefaultOptionsOf(string driver) => _options.DefaultOptions.GetValueOrDefault(driver);
+
+    /// <inheritdoc />
+    public Task<LocalNetwork> CreateAsync(LocalNetwork network, CancellationToken cancellationToken) =>
+        Task.Run(() => _store.Create(network, _edge.ExpectedSubnet()), cancellationToken);
 
     /// <inheritdoc />
     public async Task RemoveAsync(string id, CancellationToken cancellationToken)
@@ -364,10 +372,6 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         sandbox.GatewayAddress = hasIPv6
             ? gateway.AttachDualStack(sandbox.Namespace, name, mac) : gateway.Attach(sandbox.Namespace, name, sandbox.IsOpen, mac);
         sandbox.GatewayAddress6 = hasIPv6 ? gateway.IPv6Of(sandbox.GatewayAddress) : null;
-        if (bridge is { Subnet.Length: 0 })
-        {
-            _store.Learn(bridge, gateway.Subnet);
-        }
     }
 
     private static EndpointRequest RequestOf(ContainerRecord container, LocalNetwork network) => container.Config.Host.RequestOf(network.Name, network.Id);
@@ -431,10 +435,15 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             var hostIp = port.HostIp is "" or "0.0.0.0" or "::" ? null
                 : IPAddress.TryParse(port.HostIp, out var given) ? given : throw new ContainerException($"invalid IP address for a published port: {port.HostIp}");
 
+            if (IPv6Bindings.IsIPv6(hostIp) && !container.IsRunning && !IPv6Bindings.IsOfHost(hostIp!))
+            {
+                throw new ContainerException($"a port cannot be published on {hostIp}: it is no address of this host");
+            }
+
             // One that it chose itself stays the same while the container runs.
             var number = port.HostPort != 0 ? port.HostPort
                 : (sandbox.Result?.Ports ?? container.Ports).Except(bound).FirstOrDefault(p => p.ContainerPort == port.ContainerPort && p.Protocol == port.Protocol)?.HostPort ?? _edge.FreePort(protocol, published);
-            if (_edge.OwnerOf(protocol, number, hostIp) is { } owner && owner != container.Id)
+            if (_edge.OwnerOf(protocol, number, IPv6Bindings.IsIPv6(hostIp) ? null : hostIp) is { } owner && owner != container.Id)
             {
                 throw new ContainerException(
                     $"driver failed programming external connectivity on endpoint {container.Name}: Bind for {hostIp?.ToString() ?? "0.0.0.0"}:{number} failed: port is already allocated", ContainerError.NotStarted);
@@ -446,7 +455,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
         try
         {
-            _edge.Publish(container.Id, published);
+            _edge.Publish(container.Id, IPv6Bindings.AsScopes(published));
             return bound;
         }
         catch (OverlayException e)
