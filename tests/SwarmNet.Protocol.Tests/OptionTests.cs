@@ -101,6 +101,13 @@ public class OptionTests
     public void What_cannot_be_a_volume_is_refused(string type, string device, string o, string error) =>
         Assert.That(() => LocalVolumeOptions.Parse(Volume(type, device, o)), Throws.TypeOf<FormatException>().With.Message.StartsWith(error));
 
+    [TestCase("foobar", "invalid option: \"foobar\"")]
+    [TestCase("type", "missing required option: \"device\"")]
+    [TestCase("device", "missing required option: \"type\"")]
+    public void A_wrong_volume_option_is_also_named_in_the_words_of_Docker(string option, string words) => Assert.That(
+        () => LocalVolumeOptions.Parse(new Dictionary<string, string> { [option] = "tmpfs" }),
+        Throws.TypeOf<FormatException>().With.Message.Contains(words));
+
     [Test]
     public void A_size_is_for_a_folder_of_the_volumes_own()
     {

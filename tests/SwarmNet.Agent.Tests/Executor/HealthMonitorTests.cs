@@ -42,9 +42,10 @@ public sealed class HealthMonitorTests
         var second = TimeSpan.FromSeconds(1);
         using var monitor = new HealthMonitor(
             new HealthSettings(["true"], TimeSpan.FromHours(1), second, TimeSpan.Zero, second, Retries: 1),
-            (_, token) =>
+            (_, started, token) =>
             {
                 checks++;
+                started();
                 time.Advance(seconds * second);
                 return Task.FromCanceled<(int, string)>(token);
             },
@@ -60,6 +61,33 @@ public sealed class HealthMonitorTests
     }
 
     [Test]
+    public async Task The_time_to_start_a_check_does_not_count_towards_its_timeout(CancellationToken cancellationToken)
+    {
+        var (time, second) = (new ManualTime(), TimeSpan.FromSeconds(1));
+        var wasCancelled = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var monitor = new HealthMonitor(
+            new HealthSettings(["true"], TimeSpan.FromHours(1), second, TimeSpan.Zero, second, Retries: 1),
+            async (_, started, token) =>
+            {
+                time.Advance(2 * second);
+                var whileStarting = token.IsCancellationRequested;
+                started();
+                await Task.Delay(Timeout.Infinite, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                wasCancelled.TrySetResult(whileStarting);
+                return (-1, "");
+            },
+            static _ => { },
+            time);
+        while (!wasCancelled.Task.IsCompleted)
+        {
+            time.Advance(TimeSpan.FromHours(1));
+            await Task.Delay(1, cancellationToken);
+        }
+
+        Assert.That(await wasCancelled.Task, Is.False, "it is cancelled, but only after its start");
+    }
+
+    [Test]
     public async Task However_short_the_interval_no_check_runs_half_of_the_time(CancellationToken cancellationToken)
     {
         var time = new ManualTime();
@@ -67,7 +95,7 @@ public sealed class HealthMonitorTests
         var settings = HealthSettings.Of(null, new ImageHealthcheck { Test = ["CMD", "true"], Interval = 1 })!;
         using var monitor = new HealthMonitor(
             settings,
-            (_, _) =>
+            (_, _, _) =>
             {
                 // Starting a process takes its time.
                 time.Advance(TimeSpan.FromMilliseconds(200));

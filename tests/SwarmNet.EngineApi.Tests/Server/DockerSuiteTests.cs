@@ -1,3 +1,5 @@
+using System.Text.Json;
+using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Tests.Support;
 
 namespace SwarmNet.EngineApi.Tests.Server;
@@ -16,6 +18,19 @@ internal sealed class DockerSuiteTests
         var (status, body, _) = await engine.SendAsync("OPTIONS", path);
 
         Assert.That((status, body), Is.EqualTo((200, "")));
+    }
+
+    [Test]
+    public async Task The_mac_address_asked_for_on_the_first_network_is_also_in_the_config()
+    {
+        var container = ContainerTests.Running;
+        var networks = new Dictionary<string, EndpointRequest> { ["bridge"] = new() { MacAddress = "02:42:ac:11:00:42" } };
+        var containers = new FakeContainers(container with { Config = container.Config with { Host = new() { Networks = networks } } });
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Containers = containers });
+
+        var inspected = JsonElement.Parse((await engine.SendAsync("GET", $"/containers/{container.Id}/json")).Body);
+
+        Assert.That(inspected.GetProperty("Config").GetProperty("MacAddress").GetString(), Is.EqualTo("02:42:ac:11:00:42"));
     }
 
     [TestCase("true", "", true)]

@@ -35,6 +35,19 @@ internal sealed class ImageTests
     }
 
     [Test]
+    public async Task A_container_cannot_share_a_namespace_of_one_that_does_not_exist([Values("PidMode", "IpcMode")] string mode)
+    {
+        await using var engine =
+            await TestEngine.StartAsync(null, options => options with { Images = store, Containers = new FakeContainers() });
+        await ImportAsync(engine, "fromSrc=-&repo=made");
+
+        var (status, body, _) = await engine.SendAsync(
+            "POST", "/containers/create", $$$"""{"Image":"made","Cmd":["x"],"HostConfig":{"{{{mode}}}":"container:gone"}}""");
+
+        Assert.That((status, body.Trim()), Is.EqualTo((400, """{"message":"No such container: gone"}""")));
+    }
+
+    [Test]
     public async Task An_image_lives_from_import_to_remove()
     {
         await using var engine = await TestEngine.StartAsync(null, options => options with { Images = store });

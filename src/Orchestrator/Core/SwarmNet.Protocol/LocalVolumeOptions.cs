@@ -35,7 +35,9 @@ public sealed record LocalVolumeOptions(string Type, string Device, string Serve
 
         if (options.FirstOrDefault(option => option.Key is not ("type" or "device" or "o" or "size") || option.Value.Any(char.IsControl)) is { Key: { } wrong })
         {
-            throw new FormatException($"the volume driver local has the options type, device, o and size, each a line: {wrong} is none");
+            throw new FormatException(
+                $"the volume driver local has the options type, device, o and size, each a line: {wrong} is none "
+                + $"(invalid option: \"{wrong}\")");
         }
 
         if (options.TryGetValue("size", out var size))
@@ -53,7 +55,9 @@ public sealed record LocalVolumeOptions(string Type, string Device, string Serve
             not ("" or "none") when device.StartsWith('/') => given is "bind" or "rbind" ? new LocalVolumeOptions("none", device) : new LocalVolumeOptions(type, device, MountOptions: given),
             _ => throw new FormatException(
                 "the volume driver local takes a folder of the node (type=none, o=bind, device=FOLDER) or a server's (type=nfs or cifs, o=addr=SERVER,..., device=FOLDER), " +
-                "a block device (type=ext4, device=/dev/NAME) or memory (type=tmpfs, device=tmpfs)"),
+                "a block device (type=ext4, device=/dev/NAME) or memory (type=tmpfs, device=tmpfs)" +
+                (device.Length == 0 || type.Length == 0 ? $" (missing required option: \"{(device.Length == 0 ? "device" : "type")}\")"
+                    : "")),
         };
     }
 

@@ -45,9 +45,15 @@ internal static class ContainerConfigWriter
             : null, isOptional: false);
         json.WriteString("WorkingDir", spec.Dir.Length > 0 || image?.WorkingDir is { Length: > 0 } ? container.WorkingFolder : "");
         SentFields.Write(json, host, "OnBuild", "null");
-        foreach (var name in (ReadOnlySpan<string>)["ArgsEscaped", "NetworkDisabled", "MacAddress"])
+        foreach (var name in (ReadOnlySpan<string>)["ArgsEscaped", "NetworkDisabled"])
         {
             _ = host.Sent.GetValueOrDefault(name) != "false" && SentFields.TryWrite(json, host, name);
+        }
+
+        // Older clients look here for the address that was asked for on the container's first network.
+        if (!SentFields.TryWrite(json, host, "MacAddress") && host.NetworkKeys() is [var network, ..])
+        {
+            json.StringIfAny("MacAddress", host.RequestOf(network).MacAddress);
         }
 
         json.Map("Labels", container.Labels);

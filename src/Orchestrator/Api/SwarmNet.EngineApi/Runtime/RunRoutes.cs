@@ -31,6 +31,15 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
             _ = Referenced(link.Container, $"could not get container for {link.Container}: ");
         }
 
+        // Docker reads the security labels of these containers now, unless the new one gets none.
+        if (config.Host is { Privileged: false, PidMode: not "host", IpcMode: not "host" })
+        {
+            foreach (var mode in new[] { config.Host.PidMode, config.Host.IpcMode })
+            {
+                _ = mode.Split(':', 2) is ["container", var key] ? Referenced(key, "") : null;
+            }
+        }
+
         if (request.Version < new ApiVersion(1, 44) && config.Host.Networks.Count > 1)
         {
             var names = string.Join(", ", config.Host.Networks.Keys);

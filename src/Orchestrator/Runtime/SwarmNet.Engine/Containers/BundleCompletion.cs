@@ -73,7 +73,7 @@ internal static class BundleCompletion
     }
 
     private static int PidOf(Container other, string kind) => other.IsRunning ? other.Process!.Pid
-        : throw new ContainerException($"failed to join {kind} namespace: container {other.Id} is not running", ContainerError.Conflict);
+        : throw new ContainerException($"failed to join {kind} namespace: container {other.Id} is not running", ContainerError.NotStarted);
 
     /// <summary>
     /// As in Docker, every user may listen on low ports and send pings, unless the container's own sysctls say otherwise.

@@ -67,13 +67,14 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
 
     /// <summary>Runs a health check. One that is cancelled is killed, and has the exit code -1.</summary>
     public async Task<(int ExitCode, string Output)> ProbeAsync(
-        Container container, IReadOnlyList<string> command, CancellationToken cancellationToken)
+        Container container, IReadOnlyList<string> command, Action started, CancellationToken cancellationToken)
     {
         // Killing the runtime halfway would leave the process to the container's first one, which may never reap it.
         using var starting = new CancellationTokenSource(s_probeStartTimeout);
         List<byte> output = [];
-        var exitCode =
-            await FinishAsync(await StartAsync(container, new ExecRequest(command), starting.Token), ReadAsync, cancellationToken);
+        var process = await StartAsync(container, new ExecRequest(command), starting.Token);
+        started();
+        var exitCode = await FinishAsync(process, ReadAsync, cancellationToken);
         return (exitCode ?? -1, Encoding.UTF8.GetString([.. output]));
 
         async Task ReadAsync(Stream stream, CancellationToken token)

@@ -156,7 +156,10 @@ internal sealed partial class ContainerSupervisor(
         if (container.IsRunning && HealthSettings.Of(config.Spec.Healthcheck, image?.Healthcheck, shell) is { } settings)
         {
             container.Health = new HealthMonitor(
-                settings, (command, cancellation) => execs.ProbeAsync(container, command, cancellation), status => containers.Publish($"health_status: {status}", container), time);
+                settings,
+                (command, started, cancellation) => execs.ProbeAsync(container, command, started, cancellation),
+                status => containers.Publish($"health_status: {status}", container),
+                time);
         }
     }
 

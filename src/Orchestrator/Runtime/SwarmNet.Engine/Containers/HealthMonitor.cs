@@ -61,7 +61,7 @@ internal sealed class HealthMonitor : IDisposable
     private static readonly TimeSpan s_standstill = TimeSpan.FromSeconds(2);
 
     private readonly HealthSettings _settings;
-    private readonly Func<IReadOnlyList<string>, CancellationToken, Task<(int ExitCode, string Output)>> _probe;
+    private readonly Func<IReadOnlyList<string>, Action, CancellationToken, Task<(int ExitCode, string Output)>> _probe;
     private readonly Action<string> _changed;
     private readonly TimeProvider _time;
     private readonly TaskCompletionSource _healthy = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -73,11 +73,14 @@ internal sealed class HealthMonitor : IDisposable
     private int _isDisposed;
 
     /// <param name="settings">What to run, and how often.</param>
-    /// <param name="probe">Runs a command in the container; its exit code and output.</param>
+    /// <param name="probe">Runs a command in the container, and calls the action once it has started, which begins the timeout.</param>
     /// <param name="changed">Told of each new status.</param>
     /// <param name="time">Clock.</param>
     public HealthMonitor(
-        HealthSettings settings, Func<IReadOnlyList<string>, CancellationToken, Task<(int ExitCode, string Output)>> probe, Action<string> changed, TimeProvider time)
+        HealthSettings settings,
+        Func<IReadOnlyList<string>, Action, CancellationToken, Task<(int ExitCode, string Output)>> probe,
+        Action<string> changed,
+        TimeProvider time)
     {
         (_settings, _probe, _changed, _time) = (settings, probe, changed, time);
         _stopping = _stopSource.Token;
@@ -167,17 +170,17 @@ internal sealed class HealthMonitor : IDisposable
     private async Task<bool> SucceedsAsync()
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping);
-        using var timeout = new CancellationTokenSource(_settings.Timeout, _time);
+        using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
         using var registration = timeout.Token.Register(limit.Cancel);
         var start = _time.GetUtcNow();
         (int ExitCode, string Output) result;
         try
         {
-            result = await _probe(_settings.Command, limit.Token);
+            result = await _probe(_settings.Command, () => timeout.CancelAfter(_settings.Timeout), limit.Token);
         }
         catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
         {
-            result = (-1, "");
+            result = (-1, timeout.IsCancellationRequested ? "" : "timed out starting health check");
         }
         catch (Exception e) when (e is IOException or ContainerException)
         {
