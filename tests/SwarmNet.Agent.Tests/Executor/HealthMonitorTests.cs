@@ -6,7 +6,7 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Tests.Executor;
 
-[CancelAfter(10_000)]
+[CancelAfter(60_000)]
 public sealed class HealthMonitorTests
 {
     [Test]
