@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Kernel;
 using SwarmNet.Overlay.Networks;
 using static SwarmNet.Overlay.Acceleration.FastPathLab;
@@ -91,6 +92,19 @@ public sealed class FastPathGuardTests
         lab.Net.Script("a", $"ip link set eth0 address 02:42:0a:00:01:{mac}; "
             + $"ip neighbour replace {AddressOf(target)} lladdr {OverlayNetwork.MacOf(AddressOf(target))} dev eth0");
         Assert.That(Arrives(a, to, expected: false), Is.False);
+    }
+
+    [Test]
+    public void What_the_host_routes_into_the_transit_link_reaches_no_task_whatever_its_mark()
+    {
+        using var lab = new FastPathLab(LongLease);
+        using Rtnetlink links = Rtnetlink.Open(lab.Hosts[0].Demo.Namespace);
+        lab.Net.Script("host1", "ip route add 10.0.1.11 dev swarm_fp001001; "
+            + "ip neighbour add 10.0.1.11 lladdr 02:42:0a:00:01:0b dev swarm_fp001001");
+        Socket sender = lab.Udp("host1", "10.99.0.1");
+        sender.SetRawSocketOption(1, 36, BitConverter.GetBytes(links.GetLink("ep0a00010b").Index)); // SOL_SOCKET, SO_MARK
+        Assert.That(Arrives(sender, lab.Udp("a"), expected: false), Is.False);
+        Assert.That(lab.Hosts[0].Demo.FastPathCounts!.Value.Received, Is.Positive, "it did cross the link");
     }
 
     [Test]

@@ -42,6 +42,9 @@ public sealed class FastPath : IDisposable
     /// <summary>The program for the host's end of every transit link.</summary>
     internal BpfProgram Send => _programs[0];
 
+    /// <summary>The program for the network's end of every transit link.</summary>
+    internal BpfProgram Deliver => _programs[1];
+
     /// <summary>Loads the programs and attaches them to the uplink.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The lease is out of range.</exception>
     /// <exception cref="OverlayException">The kernel cannot run them; the message says why.</exception>
@@ -92,7 +95,8 @@ public sealed class FastPath : IDisposable
         var path = new FastPath(options);
         try
         {
-            path._programs.Add(Load(HostPrograms.Send(), "fast_send"));
+            path._programs.Add(Load(HostPrograms.Send(), "fast_send", BpfAttachType.TcxIngress));
+            path._programs.Add(Load(NetworkPrograms.FromHost(), "fast_host", BpfAttachType.TcxIngress));
             if (options.LocalVtep.AddressFamily == AddressFamily.InterNetwork)
             {
                 BpfAssembler receive = HostPrograms.Receive(path.Maps, options.LocalVtep, options.Port);
@@ -141,7 +145,7 @@ public sealed class FastPath : IDisposable
         _attachments.Clear();
         _uplink = null;
         NetworkNamespace? host = Options.HostNamespace;
-        foreach (BpfProgram program in uplink is null ? [] : _programs.Skip(1))
+        foreach (BpfProgram program in uplink is null ? [] : _programs.Skip(2))
         {
             _attachments.Add(program.AttachToInterface(uplink!.Index, host));
         }

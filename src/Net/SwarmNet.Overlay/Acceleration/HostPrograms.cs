@@ -16,8 +16,9 @@ internal static class HostPrograms
     private const int XfrmStateLength = 28;
 
     /// <summary>
-    /// For the uplink's ingress hook: decapsulates what a tunnel end with a lease sends to a local endpoint. Without a lease, it stamps
-    /// the packet with its source; <see cref="NetworkPrograms.FromTunnel"/> grants one if the packet gets through the host's firewall.
+    /// For the uplink's ingress hook: decapsulates what a tunnel end with a lease sends to a local endpoint, and marks it with that
+    /// endpoint's port. Without a lease, it stamps the packet with its source;
+    /// <see cref="NetworkPrograms.FromTunnel"/> grants one if the packet gets through the host's firewall.
     /// </summary>
     public static BpfAssembler Receive(FastPathMaps maps, IPAddress localVtep, ushort port) => Begin()
         .Read(0, Outer, Overhead + EthernetLength + IpLength)
@@ -31,6 +32,7 @@ internal static class HostPrograms
         .Load(Word, R2, R6, SkBuff.gso_size).JumpIfZero(R2, "single").Expect(BpfSize.Byte, InnerIp + 9, Tcp).Label("single")
         .KeyOfMac(Inner).Lookup(maps.Endpoints, Key).JumpIfZero(R0, Slow)
         .Load(Word, R7, R0, FastPathMaps.Endpoint.TransitOffset).JumpIfZero(R7, Slow)
+        .Load(Word, R2, R0, FastPathMaps.Endpoint.PortOffset).Store(Word, R10, Scratch, R2)
         .Load(Word, R8, R10, OuterIp + 12).KeyOfAddress(R8).Lookup(maps.Senders, Key).JumpIfZero(R0, "stamp")
         .Move(R9, R0).JumpIfExpired(R9, "stamp")
 
@@ -39,8 +41,8 @@ internal static class HostPrograms
         .JumpIf(R0, NotEqual, 0, Slow)
         .Move(R1, R6).Move(R2, DecrementChecksumLevel).Call(BpfHelper.CsumLevel)
         .Write(Inner, EthernetLength)
-        .Set(SkBuff.mark, 0)
-        .HandOver(R7)
+        .Load(Word, R3, R10, Scratch).Set(SkBuff.mark, R3)
+        .PassOn(R7)
 
         // A packet that the host's own IPsec has decrypted must not vouch for clear text from the same address.
         .Label("stamp")

@@ -59,16 +59,23 @@ internal sealed class NetworkPrograms(FastPathMaps maps, uint vni)
     /// For the VXLAN device: grants a lease to the sender of a packet that <see cref="HostPrograms.Receive"/> has stamped. It delivers
     /// past the bridge, whose queue would let the packets that follow overtake this one.
     /// </summary>
-    public BpfAssembler FromTunnel(TimeSpan lease) => Deliver(Begin()
+    public BpfAssembler FromTunnel(TimeSpan lease) => Begin()
         .Store(Word, R10, Key, FastPathMaps.OnWire(vni))
         .Load(Word, R2, R6, SkBuff.tc_index).JumpIf(R2, NotEqual, SenderStamp, "deliver")
         .Load(Word, R3, R6, SkBuff.priority).KeyOfAddress(R3)
         .Set(SkBuff.tc_index, 0).Set(SkBuff.priority, 0)
         .NewLease(lease).Store(DoubleWord, R10, Scratch, R0).Update(maps.Senders, Key, Scratch)
-        .Label("deliver")).End();
+        .Label("deliver")
+        .Read(0, Inner, EthernetLength).KeyOfMac(Inner).Lookup(maps.Endpoints, Key).JumpIfZero(R0, Slow)
+        .Load(Word, R7, R0, FastPathMaps.Endpoint.PortOffset).HandOver(R7)
+        .End();
 
-    /// <summary>For the network's end of its transit link: delivers what the host has decapsulated.</summary>
-    public BpfAssembler FromHost() => Deliver(Begin().Store(Word, R10, Key, FastPathMaps.OnWire(vni))).End(Drop);
+    /// <summary>
+    /// For the network's end of its transit link: delivers what the host has decapsulated to the port that its mark names. A packet that is
+    /// sent over the link in the ordinary way loses its mark between the namespaces, and is dropped.
+    /// </summary>
+    public static BpfAssembler FromHost() => new BpfAssembler().Move(R6, R1)
+        .Load(Word, R7, R6, SkBuff.mark).Set(SkBuff.mark, 0).PassOn(R7);
 
     /// <summary>R9 = the length of the frame, R8 = that of its largest segment on the wire.</summary>
     private static BpfAssembler Measure(BpfAssembler code) => code
@@ -128,8 +135,4 @@ internal sealed class NetworkPrograms(FastPathMaps maps, uint vni)
 
         return code.Compute(Xor, R3, 0xffff).Store(BpfSize.Half, R10, OuterIp + 10, R3);
     }
-
-    private BpfAssembler Deliver(BpfAssembler code) => code
-        .Read(0, Inner, EthernetLength).KeyOfMac(Inner).Lookup(maps.Endpoints, Key).JumpIfZero(R0, Slow)
-        .Load(Word, R7, R0, FastPathMaps.Endpoint.PortOffset).HandOver(R7);
 }

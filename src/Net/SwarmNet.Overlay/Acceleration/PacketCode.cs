@@ -50,7 +50,7 @@ internal static class PacketCode
         .Load(Word, R2, R6, SkBuff.protocol).JumpIf(R2, NotEqual, EtherTypeIPv4, Slow)
         .Load(Word, R2, R6, SkBuff.vlan_present).JumpIf(R2, NotEqual, 0, Slow);
 
-    public static BpfAssembler End(this BpfAssembler code, int otherwise = Next) => code.Label(Slow).Return(otherwise);
+    public static BpfAssembler End(this BpfAssembler code) => code.Label(Slow).Return(Next);
 
     /// <summary>Copies bytes of the packet to the stack.</summary>
     public static BpfAssembler Read(this BpfAssembler code, int offset, int to, int length) => code
@@ -105,5 +105,9 @@ internal static class PacketCode
     /// <param name="link">The index of this end: a constant, or a register that calls preserve.</param>
     public static BpfAssembler HandOver(this BpfAssembler code, BpfOperand link) => code
         .Move(R1, R6).Move(R2, 0).Call(BpfHelper.SkbChangeType) // PACKET_HOST
-        .Move(R1, link).Move(R2, 0).Call(BpfHelper.RedirectPeer).Return(R0);
+        .PassOn(link);
+
+    /// <summary><see cref="HandOver"/> for a packet whose type is PACKET_HOST already.</summary>
+    public static BpfAssembler PassOn(this BpfAssembler code, BpfOperand link) =>
+        code.Move(R1, link).Move(R2, 0).Call(BpfHelper.RedirectPeer).Return(R0);
 }
