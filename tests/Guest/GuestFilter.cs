@@ -4,12 +4,12 @@ using NUnit.Framework.Internal;
 
 namespace SwarmNet.Testing;
 
-/// <summary>Guest tests whose full name matches a pattern; without one, those of this run: the long ones, or all others.</summary>
+/// <summary>Tests whose full name matches a pattern; without one, the guest tests of this run: the long ones, or all others.</summary>
 internal sealed class GuestFilter(Regex? pattern) : TestFilter
 {
     /// <inheritdoc/>
     public override bool Match(ITest test) =>
-        !test.IsSuite && Has(test, GuestFixtureAttribute.Category) && (pattern?.IsMatch(test.FullName) ?? Has(test, "Long") == IsLongRun);
+        !test.IsSuite && (pattern?.IsMatch(test.FullName) ?? (Has(test, GuestFixtureAttribute.Category) && Has(test, "Long") == IsLongRun));
 
     /// <inheritdoc/>
     public override TNode AddToXml(TNode parentNode, bool recursive) => parentNode.AddElement("filter");

@@ -4,7 +4,7 @@ using NUnit.Framework.Internal;
 
 namespace SwarmNet.Testing;
 
-/// <summary>The guest's side: <c>dotnet X.Tests.dll RESULTS [PATTERN]</c> runs the assembly's guest tests whose full name matches.</summary>
+/// <summary>The guest's side: <c>dotnet X.Tests.dll RESULTS [PATTERN]</c> runs the assembly's guest tests, or all tests whose full name matches.</summary>
 internal static class GuestProgram
 {
     /// <summary>Whether this process is the one inside the guest.</summary>

@@ -11,13 +11,21 @@ internal static class GuestRun
 
     /// <summary>A folder, where somebody has started the guest already, for several assemblies: X.Tests.ended comes when X.Tests.jsonl is complete.</summary>
     private const string FolderVariable = "SWARMNET_GUEST_RESULTS";
-    private static readonly Lazy<GuestRunReport> s_report = new(() => Environment.GetEnvironmentVariable(FolderVariable) is { Length: > 0 } folder ? Await(folder) : Start());
+    private static readonly Lazy<GuestRunReport> s_report = new(() => Environment.GetEnvironmentVariable(FolderVariable) is { Length: > 0 } folder ? Await(folder) : Start([], []));
 
     /// <summary>How the test ended; a failure with the guest's last words when it did not get that far.</summary>
     internal static GuestResult ResultOf(string testName) =>
         s_report.Value.Results.TryGetValue(testName, out GuestResult? result)
             ? result
             : new GuestResult(testName, GuestResult.Failed, "The test did not end there. " + s_report.Value.Ending, null, null);
+
+    /// <summary>Runs the tests whose full name matches in a guest with Linux 6.12, and requires that there are some and all pass.</summary>
+    internal static void AssertPassOnNewerKernel(string pattern)
+    {
+        GuestRunReport report = Start(["--newer-kernel"], [pattern]);
+        Assert.That(report.Ending, Does.Contain(" ended with 0: "));
+        Assert.That(report.Results.Values, Is.Not.Empty.And.All.Property(nameof(GuestResult.Outcome)).EqualTo(GuestResult.Passed));
+    }
 
     /// <summary>The outcomes in a file of JSON lines; a last line that was cut short is passed over.</summary>
     internal static Dictionary<string, GuestResult> Read(IEnumerable<string> lines)
@@ -53,11 +61,12 @@ internal static class GuestRun
         return new GuestRunReport(File.Exists(results + ".jsonl") ? Read(File.ReadLines(results + ".jsonl")) : [], File.ReadAllText(results + ".ended"));
     }
 
-    private static GuestRunReport Start()
+    private static GuestRunReport Start(string[] options, string[] pattern)
     {
         string file = Path.Combine(Path.GetTempPath(), $"swarmnet-guest-{Environment.ProcessId}-{Guid.NewGuid():N}.jsonl");
         string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        var start = new ProcessStartInfo(Runner(), ["--timeout", LimitSeconds.ToString(), "--", dotnet, typeof(GuestRun).Assembly.Location, file])
+        var start = new ProcessStartInfo(
+            Runner(), [.. options, "--timeout", LimitSeconds.ToString(), "--", dotnet, typeof(GuestRun).Assembly.Location, file, .. pattern])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -9,6 +9,7 @@
 #   --cpus N          number of CPUs (default 1)
 #   --timeout SECS    hard limit for the whole run, boot included (default 600; exit code 124)
 #   --modules "A B"   modules to load before the command (all others load on demand: request_module works)
+#   --newer-kernel    Debian 12's optional Linux 6.12, which can run the overlay's fast path, in place of its 6.1
 #   --kernel-log      print the guest kernel log to stderr at the end
 #   --keep            keep the run directory (printed to stderr)
 #
@@ -22,10 +23,11 @@
 # Debian or Ubuntu packages needed: qemu-system-x86 kmod busybox-static iproute2 procps (and an apt that can download the kernel's packages); virtiofsd where
 # QEMU comes without it.
 set -u
-mem=1G cpus=1 limit=600 modules= klog=0 keep=0 prepare=0
+mem=1G cpus=1 limit=600 modules= klog=0 keep=0 prepare=0 kernel=kernel names=(linux-image-cloud-amd64 linux-image-virtual)
 while [ $# -gt 0 ]; do case "$1" in
   --mem) mem=$2; shift 2;; --cpus) cpus=$2; shift 2;; --timeout) limit=$2; shift 2;;
   --modules) modules=$2; shift 2;; --kernel-log) klog=1; shift;; --keep) keep=1; shift;; --prepare) prepare=1; shift;;
+  --newer-kernel) kernel=kernel-6.12 names=(linux-image-6.12-cloud-amd64); shift;;
   -h|--help) sed -n '2,/^set -u/p' "$0" | sed '$d;s/^# \{0,1\}//'; exit 0;;
   --) shift; break;; -*) echo "vm-run: unknown option $1" >&2; exit 2;; *) break;;
 esac; done
@@ -46,7 +48,7 @@ fetch_kernel() {
     # Debian's or Ubuntu's virtual package names the real one; Ubuntu has the modules in packages beside it.
     download() {
       local image
-      image=$(for name in linux-image-cloud-amd64 linux-image-virtual; do apt-cache depends $name; done 2>/dev/null | sed -n 's/^ *Depends: \(linux-image-[0-9][^ ]*\).*/\1/p' | head -1)
+      image=$(for name in "${names[@]}"; do apt-cache depends "$name"; done 2>/dev/null | sed -n 's/^ *Depends: \(linux-image-[0-9][^ ]*\).*/\1/p' | head -1)
       [ -n "$image" ] && apt-get download -qq "$image" $(apt-cache pkgnames "${image/image/modules}") $(apt-cache pkgnames "${image/image/modules-extra}")
     }
     download 2>/dev/null || { apt-get update -qq && download; } || exit 1
@@ -74,11 +76,11 @@ INIT
     chmod +x start/init
     (cd start && find . | busybox cpio -o -H newc 2>/dev/null) | gzip -1 >initrd && rm -rf start && echo "$version" >version
   ) || { rm -rf "$work"; return 1; }
-  mv -T "$work" "$cache/kernel" 2>/dev/null || rm -rf "$work"
+  mv -T "$work" "$cache/$kernel" 2>/dev/null || rm -rf "$work"
 }
 mkdir -p $cache
-[ -s $cache/kernel/version ] || fetch_kernel
-[ -s $cache/kernel/version ] || { echo "vm-run: package linux-image-cloud-amd64 (Ubuntu: linux-image-virtual) could not be downloaded or unpacked" >&2; exit 125; }
+[ -s $cache/$kernel/version ] || fetch_kernel
+[ -s $cache/$kernel/version ] || { echo "vm-run: no kernel package (${names[*]}) could be downloaded and unpacked" >&2; exit 125; }
 [ $prepare = 0 ] || exit 0
 
 run=$(mktemp -d /tmp/vm-run.XXXXXX); : >"$run/out"; : >"$run/err"
@@ -92,7 +94,7 @@ mkdir -p /run/lock /run/netns; ln -sfn /proc/self/fd /dev/fd; ln -sf fd/0 /dev/s
 [ -d /sys/fs/cgroup ] && mount -t cgroup2 cgroup2 /sys/fs/cgroup 2>/dev/null
 for c in \$(cat /sys/fs/cgroup/cgroup.controllers 2>/dev/null); do echo +\$c >/sys/fs/cgroup/cgroup.subtree_control; done 2>/dev/null
 hostname vm; ip link set lo up; ulimit -n 65536; sysctl -qw net.ipv4.ip_forward=1 kernel.printk="4 4 1 4"
-mkdir -p /lib/modules && mount --bind $cache/kernel/lib/modules /lib/modules
+mkdir -p /lib/modules && mount --bind $cache/$kernel/lib/modules /lib/modules
 [ -z "$modules" ] || modprobe -a -q $modules
 setsid bash $run/cmd </dev/null >>$run/out 2>>$run/err
 rc=\$?
@@ -108,7 +110,7 @@ while [ ! -S "$run/fs.sock" ] && kill -0 $fs 2>/dev/null; do sleep 0.02; done
 # norandmaps: QEMU keeps translated code by its address, so with random addresses every process is translated anew, and starts three times slower.
 qemu-system-x86_64 -M q35 -cpu max -accel tcg,thread=multi,tb-size=256 -smp "$cpus" -m "$mem" \
   -object "memory-backend-memfd,id=mem,size=$mem,share=on" -numa node,memdev=mem -nodefaults -no-user-config -display none -no-reboot \
-  -kernel $cache/kernel/vmlinuz -initrd $cache/kernel/initrd \
+  -kernel $cache/$kernel/vmlinuz -initrd $cache/$kernel/initrd \
   -append "console=ttyS0 quiet panic=-1 mitigations=off nokaslr norandmaps no5lvl init_on_alloc=0 cryptomgr.notests no_timer_check random.trust_cpu=on runinit=$run/init" \
   -chardev "socket,id=c0,path=$run/fs.sock" -device vhost-user-fs-pci,chardev=c0,tag=root,queue-size=1024 \
   -serial "file:$run/console" </dev/null >"$run/qemu" 2>&1 & vm=$!
