@@ -11,7 +11,8 @@ list() {
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
-    echo "  paths           processor time of the shipped daemon's overlay and mesh, against the hosts' own network and Docker's overlay"
+    echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network and Docker's; in the guest also Docker's VIP, mesh and encryption"
+    echo "  bench           swarm bench on a lab of two hosts: the same paths as rates of separate threads"
     echo "  growth          [WORD...] how costs grow from 10 to 100,000; words choose (services, tasks, peers, entries); rewrites its tables in perf/README.md and their pictures"
     echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
     echo "  page            the page of swarm ui in Chromium, on 100 simulated nodes with 5,000 tasks: time until it is shown, processor time while it is watched"
@@ -29,7 +30,7 @@ list() {
     done
 }
 
-lab=perf built='' smoke=''
+lab=perf built=${SWARMNET_PERF_BUILT:-} smoke=''
 build() { [ -n "$built" ] || dotnet build "$1" -c Release -v q -nologo >&2 || exit 1; }
 packages() { [ -n "$smoke" ] || scripts/install-packages.sh "$@" || exit 1; }
 
@@ -106,34 +107,59 @@ prepare_lab() { # prepare_lab SUFFIX: the native file, and functions for a lab t
     trap clean EXIT
 }
 
-paths() {
-    local n name
-    packages crun busybox-static docker.io iproute2 util-linux procps curl jq
-    build perf/SwarmNet.Perf.DataPlane
+paths() { # paths host|guest|bench
+    local n name arguments=() networks=(--network net)
+    packages crun busybox-static docker.io iproute2 util-linux procps curl jq nftables
+    [ "$1" = bench ] || build perf/SwarmNet.Perf.DataPlane
     prepare_lab p
     {
-        hosts up --nodes 4
+        hosts up --nodes "$([ "$1" = host ] && echo 6 || echo 2)"
         folder=$(host 1 Socket) folder=${folder%/node1/*}
-        scripts/busybox-rootfs.sh "$image"
         on 1 init --advertise-addr 10.77.0.11
         on 2 join --token "$(on 1 join-token -q worker)" 10.77.0.11:2377
-        for n in 1 2; do on $n image import "$image" busybox:latest; done
-        on 1 network create -d overlay net
-        for name in client neighbour; do
-            on 1 service create -qd --no-resolve-image --network net --name $name --constraint node.hostname==node1 busybox sleep 1000
-        done
-        on 1 service create -q --no-resolve-image --network net --name server --constraint node.hostname==node2 -p 8080:8080 busybox sleep 1000
     } >&2
-    address() { on "$1" inspect -f '{{.NetworkSettings.Networks.net.IPAddress}}' "$(on "$1" ps -qf "name=$2")"; }
-    if [ -z "$smoke" ]; then
-        export STOCK_SWARM=$PWD/tests/tools/reference-swarm.sh REFSWARM_NAME=$lab REFSWARM_DIR=/tmp/swarmnet-$lab REFSWARM_NET=10.79.0
-        export REFSWARM_IMG=$REFSWARM_DIR/busybox.tar
-    fi
     echo "machine: $(nproc) processors, $(uname -r); fast path $(on 1 info -f '{{.Swarm.FastPath}}')"
     echo
-    taskset -c 0 dotnet perf/SwarmNet.Perf.DataPlane/bin/Release/net10.0/SwarmNet.Perf.DataPlane.dll paths \
-        "$(address 1 neighbour)" "$(address 2 server)" /proc/{"$(host 1 Pid)","$(host 2 Pid)","$(host 3 Pid)","$(host 4 Pid)"}/ns/net \
-        "$(task 1 client)" "$(task 1 neighbour)" "$(task 2 server)"
+    if [ "$1" = bench ]; then
+        on 1 bench
+        return
+    fi
+
+    address() { on "$1" inspect -f "{{.NetworkSettings.Networks.$3.IPAddress}}" "$(on "$1" ps -qf "name=$2")"; } # address HOST TASK NETWORK
+    {
+        scripts/busybox-rootfs.sh "$image"
+        for n in 1 2; do on $n image import "$image" busybox:latest; done
+        network=$(on 1 network create -d overlay net)
+        [ "$1" = host ] || { on 1 network create -d overlay --opt encrypted secret; networks+=(--network secret); }
+        for name in client neighbour; do
+            on 1 service create -qd --no-resolve-image "${networks[@]}" --name $name --constraint node.hostname==node1 busybox sleep 1d
+        done
+        on 1 service create -q --no-resolve-image "${networks[@]}" --name server --constraint node.hostname==node2 -p 8080:8080 busybox sleep 1d
+    } >&2
+    if [ "$1" = host ]; then
+        # A rule that asks for a connection's state turns tracking on, even in a chain that no packet reaches.
+        for n in 5 6; do hosts exec node$n -- nft 'table ip tracking { chain unused { ct state new; }; }'; done
+        for n in 1 2 3 4 5 6; do arguments+=("host$n=/proc/$(host $n Pid)/ns/net"); done
+    else
+        arguments+=("encrypted-address=$(address 2 server secret)")
+    fi
+    if [ -z "$smoke" ]; then
+        export STOCK_SWARM=$PWD/tests/tools/reference-swarm.sh REFSWARM_NAME=$lab REFSWARM_DIR=${TMPDIR:-/tmp}/swarmnet-$lab REFSWARM_NET=10.79.0
+        export REFSWARM_IMG=$REFSWARM_DIR/busybox.tar
+    fi
+    vip=$(on 1 service inspect server | jq -r --arg id "$network" '.[0].Endpoint.VirtualIPs[] | select(.NetworkID == $id).Addr')
+    taskset -c 0 dotnet perf/SwarmNet.Perf.DataPlane/bin/Release/net10.0/SwarmNet.Perf.DataPlane.dll paths "$1" "${arguments[@]}" \
+        "switch=$folder/switch.netns" "client=$(task 1 client)" "neighbour=$(task 1 neighbour)" "server=$(task 2 server)" \
+        "neighbour-address=$(address 1 neighbour net)" "server-address=$(address 2 server net)" "vip=${vip%/*}"
+}
+
+# The guest's kernel has IPVS and IPsec. Engines need a local file system there, so both swarms live in memory.
+paths_guest() {
+    packages crun busybox-static docker.io iproute2 util-linux procps curl jq nftables qemu-system-x86 kmod
+    build perf/SwarmNet.Perf.DataPlane
+    [ -n "${SWARMNET_BINARY:-}" ] || scripts/publish.sh || exit 1
+    SWARMNET_BINARY=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} SWARMNET_PERF_BUILT=1 SWARMNET_LABS=/run/perf/labs \
+        tests/tools/vm-run.sh --mem 3G --timeout 3600 -- sh -c 'mkdir /run/perf && mount -t tmpfs tmpfs /run/perf && TMPDIR=/run/perf exec perf/run.sh paths in-guest'
 }
 
 observe() {
@@ -267,7 +293,7 @@ smoke() {
     fi
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
-    has paths crun busybox jq && try paths paths
+    has paths crun busybox jq nft && try paths paths host
     has observe crun busybox jq iperf3 wrk nginx && try observe observe
     exit $failed
 }
@@ -282,7 +308,15 @@ case "${1:-}" in
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
     observe) observe ;;
-    paths) paths ;;
+    paths)
+        case "${2:-host}" in
+            host) paths host ;;
+            guest) paths_guest ;;
+            in-guest) paths guest ;;
+            *) list >&2; exit 2 ;;
+        esac
+        ;;
+    bench) paths bench ;;
     raft) shift; raft "$@" ;;
     dns) shift; dns "$@" ;;
     gossip) gossip ;;

@@ -10,9 +10,10 @@ if (args is ["observe", var socket, var server, var client, var vip, var outside
     return 0;
 }
 
-if (args is ["paths", var neighbour, var remote, .. var namespaces])
+if (args is ["paths", var where, .. var lab])
 {
-    DaemonPaths.Run(namespaces, neighbour, remote);
+    var paths = new DaemonPaths(lab.Select(static pair => pair.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]));
+    (where == "guest" ? paths.RunInGuest : (Action)paths.Run)();
     return 0;
 }
 

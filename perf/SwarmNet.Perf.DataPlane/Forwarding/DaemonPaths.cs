@@ -2,44 +2,90 @@ using SwarmNet.Linux;
 
 namespace SwarmNet.Perf.DataPlane.Forwarding;
 
-/// <summary>The processor time of the shipped daemon's paths in a lab, against the hosts' own network and Docker's overlay.</summary>
-internal static class DaemonPaths
+/// <summary>The processor time of the shipped daemon's paths in a lab, against the hosts' own network and against Docker's swarm.</summary>
+/// <param name="lab">
+/// By name, the lab's namespaces (<c>host1</c> to <c>host6</c>, <c>switch</c>, and the tasks <c>client</c>, <c>neighbour</c> and
+/// <c>server</c>) and its overlay addresses (<c>neighbour-address</c>, <c>server-address</c>, <c>encrypted-address</c>, <c>vip</c>).
+/// Hosts 1 and 2 are the swarm. Hosts 3 and 4 have no rules, and hosts 5 and 6 only track connections.
+/// </param>
+internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
 {
-    /// <summary>Published by the server's service.</summary>
-    private const int MeshPort = 8080;
-    private const int Rounds = 41;
+    /// <summary>Published by the server's service, in both swarms.</summary>
+    public const int MeshPort = 8080;
 
-    /// <param name="namespaces">Paths of: hosts 1 to 4, of which the last two are in no swarm; two tasks on host 1; one on host 2.</param>
-    /// <param name="neighbour">The overlay address of the second task.</param>
-    /// <param name="server">The overlay address of the third.</param>
-    public static void Run(string[] namespaces, string neighbour, string server)
+    private const double None = double.NaN;
+
+    private readonly Dictionary<string, NetworkNamespace> _namespaces = [];
+    private int _port = 7000;
+    private int _rounds = 41;
+
+    /// <summary>The rows that any kernel can measure.</summary>
+    public void Run()
     {
-        NetworkNamespace[] all = [.. namespaces.Select(NetworkNamespace.Open)];
-        (NetworkNamespace client, NetworkNamespace remote, NetworkNamespace outside) = (all[4], all[6], all[2]);
-        using var bare = new SocketPair(outside, all[3], "10.77.0.14", 7000);
-        using var members = new SocketPair(all[0], all[1], "10.77.0.12", 7001);
-        using var tasks = new SocketPair(client, remote, server, 7002);
-        using var loopback = new SocketPair(client, client, "127.0.0.1", 7003);
-        using var local = new SocketPair(client, all[5], neighbour, 7004);
-        using var process = new SocketPair(outside, all[1], "10.77.0.12", 7005);
-        using var mesh = new SocketPair(outside, remote, "10.77.0.12", MeshPort);
+        using SocketPair bare = Pair("host3", "host4", "10.77.0.14");
+        using SocketPair tracked = Pair("host5", "host6", "10.77.0.16");
+        using SocketPair members = Pair("host1", "host2", "10.77.0.12");
+        using SocketPair tasks = Pair("client", "server", lab["server-address"]);
+        using SocketPair vip = Pair("client", "server", lab["vip"]);
+        using SocketPair loopback = Pair("client", "client", "127.0.0.1");
+        using SocketPair local = Pair("client", "neighbour", lab["neighbour-address"]);
+        using SocketPair process = Pair("host3", "host2", "10.77.0.12");
+        using var mesh = new SocketPair(Namespace("host3"), Namespace("server"), "10.77.0.12", MeshPort);
         Console.WriteLine(Row.Heading("processor time", "compared with"));
-        Compare("task to task on two hosts", tasks, "hosts in no swarm", bare, 1.25, 1.35, double.NaN);
-        Compare("task to task on one host", local, "loopback", loopback, 1.12, double.NaN, double.NaN);
-        Compare("mesh by the task's host", mesh, "process of the host", process, double.NaN, double.NaN, 1.15);
-        Compare("host to host in a swarm", members, "hosts in no swarm", bare, double.NaN, double.NaN, double.NaN);
-        if (Environment.GetEnvironmentVariable("STOCK_SWARM") is { } tool)
+        Compare("task to task on two hosts", tasks, "hosts in no swarm", bare, 1.25, 1.35, None);
+        Compare("task to VIP on two hosts", vip, "the task's address", tasks, 1.03, 1.03, 1.03);
+        Compare("task to task on one host", local, "loopback", loopback, 1.12, None, None);
+        Compare("mesh by the task's host", mesh, "process of the host", process, None, None, 1.15);
+        Compare("host to host in a swarm", members, "hosts that track connections", tracked, 1.03, 1.03, 1.03);
+        if (Environment.GetEnvironmentVariable("STOCK_SWARM") is not null)
         {
-            using var stock = new StockSwarm(tool, Environment.GetEnvironmentVariable("REFSWARM_DIR")!, hasServers: false);
-            using var docker = new SocketPair(stock.TaskToTask.From, stock.Server, stock.TaskToTask.Address, 7006);
+            using StockSwarm stock = Stock();
+            using var docker = new SocketPair(stock.TaskToTask.From, stock.Server, stock.TaskToTask.Address, _port++);
             Compare("task to task on two hosts", tasks, "Docker's overlay", docker, 0.65, 0.65, 0.65);
         }
     }
 
-    private static void Compare(string title, SocketPair ours, string peerName, SocketPair peer, params double[] targets)
+    /// <summary>The rows for which Docker needs IPVS and both swarms need IPsec.</summary>
+    public void RunInGuest()
+    {
+        _rounds = 9;
+        using StockSwarm stock = Stock();
+        StockService theirs = stock.AddPublishedService(MeshPort);
+        Console.WriteLine(Row.Heading("processor time", "compared with"));
+        Beside("task to task", Pair("client", "server", lab["server-address"]), Docker(theirs.Client, theirs.Address, _port++));
+        Beside("task to VIP", Pair("client", "server", lab["vip"]), Docker(theirs.Client, theirs.VirtualAddress, _port++));
+        foreach ((string title, int host) in (ReadOnlySpan<(string, int)>)[("mesh by the task's host", 2), ("mesh by another host", 1)])
+        {
+            var ours = new SocketPair(Namespace("switch"), Namespace("server"), $"10.77.0.1{host}", MeshPort);
+            Beside(title, ours, Docker(stock.Switch, StockSwarm.AddressOf(host), MeshPort));
+        }
+
+        Beside("encrypted", Pair("client", "server", lab["encrypted-address"]), Docker(theirs.Client, theirs.EncryptedAddress, _port++));
+
+        SocketPair Docker(NetworkNamespace client, string address, int port) => new(client, theirs.Server, address, port);
+
+        void Beside(string title, SocketPair ours, SocketPair docker)
+        {
+            using (ours)
+            using (docker)
+            {
+                Compare(title, ours, "Docker", docker, 1, 1, 1);
+            }
+        }
+    }
+
+    private static StockSwarm Stock() =>
+        new(Environment.GetEnvironmentVariable("STOCK_SWARM")!, Environment.GetEnvironmentVariable("REFSWARM_DIR")!, hasServers: false);
+
+    private NetworkNamespace Namespace(string name) =>
+        _namespaces.TryGetValue(name, out NetworkNamespace? open) ? open : _namespaces[name] = NetworkNamespace.Open(lab[name]);
+
+    private SocketPair Pair(string client, string server, string address) => new(Namespace(client), Namespace(server), address, _port++);
+
+    private void Compare(string title, SocketPair ours, string peerName, SocketPair peer, params double[] targets)
     {
         string[] titles = [.. SocketPair.Loads.Select(load => $"{title}: {load}")];
-        Row[] rows = Paired.RunMany(titles, "µs", goal: 0, lowerIsBetter: true, peerName, Rounds, ours.Measure, peer.Measure);
+        Row[] rows = Paired.RunMany(titles, "µs", goal: 0, lowerIsBetter: true, peerName, _rounds, ours.Measure, peer.Measure);
         foreach ((Row row, double target) in rows.Zip(targets))
         {
             Console.WriteLine(row with { Goal = target });

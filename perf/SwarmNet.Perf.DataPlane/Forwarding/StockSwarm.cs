@@ -7,7 +7,7 @@ namespace SwarmNet.Perf.DataPlane.Forwarding;
 /// <summary>Two stock engines in a swarm, with an overlay network and a container on each: a client's, and one where the servers run.</summary>
 internal sealed class StockSwarm : IDisposable
 {
-    private const int Patience = 60;
+    private const int Patience = 300;
     private readonly string _tool;
     private readonly string _folder;
     private readonly List<IDisposable> _owned = [];
@@ -48,6 +48,27 @@ internal sealed class StockSwarm : IDisposable
     /// <summary>Task to task on another host.</summary>
     public TrafficPath TaskToTask { get; } = null!;
 
+    /// <summary>The namespace that joins the hosts, from which a client outside the swarm connects.</summary>
+    public NetworkNamespace Switch => field ??= Own($"/run/netns/rs-sw-{Environment.GetEnvironmentVariable("REFSWARM_NAME")}");
+
+    public static string AddressOf(int host) => $"{Environment.GetEnvironmentVariable("REFSWARM_NET")}.{host}";
+
+    /// <summary>Needs IPVS and IPsec in the kernel.</summary>
+    public StockService AddPublishedService(int port)
+    {
+        Tool("exec 1 docker network create -d overlay --opt encrypted --subnet 10.71.0.0/24 secret");
+        Create("caller", 1, "--endpoint-mode dnsrr");
+        Create("front", 2, $"-p {port}:{port}");
+        (NetworkNamespace server, _, string address) = Container(2, "front");
+        string vips = Tool("exec 1 docker service inspect -f {{range.Endpoint.VirtualIPs}}{{.Addr}},{{end}} front");
+        string vip = vips.Split(',').Single(static one => one.StartsWith("10.70.", StringComparison.Ordinal)).Split('/')[0];
+        return new StockService(Container(1, "caller").Namespace, server, address, vip, Container(2, "front", "secret").Address);
+
+        void Create(string name, int host, string options) => Tool(
+            $"exec 1 docker service create -q --no-resolve-image --name {name} --constraint node.hostname==node{host} {options} "
+            + "--network perf --network secret --stop-grace-period 1s busybox:latest sleep 86400");
+    }
+
     public void Dispose()
     {
         for (int i = _owned.Count - 1; i >= 0; i--)
@@ -59,20 +80,18 @@ internal sealed class StockSwarm : IDisposable
     }
 
     /// <summary>The namespace of a host's container: pinned by the engine inside the host's own mount namespace.</summary>
-    private (NetworkNamespace Namespace, string Path, string Address) Container(int host)
+    private (NetworkNamespace Namespace, string Path, string Address) Container(int host, string service = "perf", string network = "perf")
     {
         long start = Stopwatch.GetTimestamp();
         while (true)
         {
-            string id = Tool($"exec {host} docker ps -q --filter label=com.docker.swarm.service.name=perf").Trim();
+            string id = Tool($"exec {host} docker ps -q --filter label=com.docker.swarm.service.name={service}").Trim();
             if (id.Length > 0)
             {
-                string[] found = Tool($"exec {host} docker inspect -f {{{{.NetworkSettings.SandboxKey}}}}={{{{.NetworkSettings.Networks.perf.IPAddress}}}} {id}").Trim().Split('=');
+                string[] found = Tool($"exec {host} docker inspect -f {{{{.NetworkSettings.SandboxKey}}}}={{{{.NetworkSettings.Networks.{network}.IPAddress}}}} {id}").Trim().Split('=');
                 string init = File.ReadAllText(System.IO.Path.Combine(_folder, $"node{host.ToString(CultureInfo.InvariantCulture)}", "init.pid")).Trim();
                 string path = $"/proc/{init}/root{found[0].Replace("/var/run/", "/run/", StringComparison.Ordinal)}";
-                NetworkNamespace ns = NetworkNamespace.Open(path);
-                _owned.Add(ns);
-                return (ns, path, found[1]);
+                return (Own(path), path, found[1]);
             }
 
             if (Stopwatch.GetElapsedTime(start).TotalSeconds > Patience)
@@ -82,6 +101,13 @@ internal sealed class StockSwarm : IDisposable
 
             Thread.Sleep(100);
         }
+    }
+
+    private NetworkNamespace Own(string path)
+    {
+        NetworkNamespace ns = NetworkNamespace.Open(path);
+        _owned.Add(ns);
+        return ns;
     }
 
     private string Tool(string arguments)
