@@ -159,7 +159,7 @@ paths_guest() {
     build perf/SwarmNet.Perf.DataPlane
     [ -n "${SWARMNET_BINARY:-}" ] || scripts/publish.sh || exit 1
     SWARMNET_BINARY=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} SWARMNET_PERF_BUILT=1 SWARMNET_LABS=/run/perf/labs \
-        tests/tools/vm-run.sh --mem 3G --timeout 3600 -- sh -c 'mkdir /run/perf && mount -t tmpfs tmpfs /run/perf && TMPDIR=/run/perf exec perf/run.sh paths in-guest'
+        tests/tools/vm-run.sh --newer-kernel --mem 3G --timeout 3600 -- sh -c 'mkdir /run/perf && mount -t tmpfs tmpfs /run/perf && TMPDIR=/run/perf exec perf/run.sh paths in-guest'
 }
 
 observe() {
