@@ -34,6 +34,7 @@ internal static class SwarmCli
             new Command { Use = "swarm", Short = "Manage Swarm", Commands = SwarmCommands.All },
             SwarmBackupCommands.Backup,
             SwarmBackupCommands.Restore,
+            MigrateCommand.Command,
             NodeCommands.Group,
             ServiceCommands.Group,
             StackCommands.Group,

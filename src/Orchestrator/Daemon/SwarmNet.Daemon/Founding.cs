@@ -36,7 +36,10 @@ internal sealed class Founding(NodePlace place)
     {
         var backup = SwarmBackup.Open(request.Backup, request.UnlockKey);
         var addresses = place.Resolve(request.ListenAddr, request.AdvertiseAddr, request.DataPathAddr);
-        return FoundAsync(addresses, options => ManagerBackups.RestoreAsync(options, backup, request.Force, cancellationToken));
+        return FoundAsync(
+            addresses,
+            options => ManagerBackups.RestoreAsync(options, backup, request.Force, cancellationToken),
+            isInPlace: addresses.AdvertiseText == backup.OwnAddress);
     });
 
     /// <summary>The survivor of a swarm that lost its majority for good becomes its only manager, at the addresses asked for.</summary>
@@ -103,12 +106,13 @@ internal sealed class Founding(NodePlace place)
     }
 
     /// <summary>When it fails nothing of the swarm is left.</summary>
-    private async Task<string> FoundAsync(NodeAddresses addresses, Func<SwarmManagerOptions, Task<SwarmManager>> make)
+    private async Task<string> FoundAsync(
+        NodeAddresses addresses, Func<SwarmManagerOptions, Task<SwarmManager>> make, bool isInPlace = false)
     {
         try
         {
             var manager = await make(Role.Options(addresses.AdvertiseText));
-            var file = addresses.ToFile(isManager: true);
+            var file = addresses.ToFile(isManager: true) with { IsRestoredInPlace = isInPlace };
             await Role.UseAsync(manager, file);
             return await EnterAsync(manager, file, isJoining: true);
         }

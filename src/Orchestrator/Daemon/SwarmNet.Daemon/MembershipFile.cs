@@ -34,6 +34,10 @@ internal sealed record MembershipFile
     [JsonIgnore]
     public bool HasMoved { get; init; }
 
+    /// <summary>Whether this process has restored a manager at its former address, to which the other nodes will return.</summary>
+    [JsonIgnore]
+    public bool IsRestoredInPlace { get; init; }
+
     [JsonIgnore]
     public IPAddress AdvertiseAddress => IPEndPoint.Parse(AdvertiseAddr).Address;
 

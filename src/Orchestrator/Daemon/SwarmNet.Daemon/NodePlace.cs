@@ -203,8 +203,8 @@ internal sealed class NodePlace : IAsyncDisposable
     private async Task<Membership> StartAsync(
         MembershipFile file, NodeSecurity security, IReadOnlyList<string> managers, bool isJoining, CancellationToken cancellationToken)
     {
-        // Only after a move: the manager of a backup that is restored elsewhere must not join the gossip of the swarm that still runs.
-        IEnumerable<IPAddress> OtherHosts() => (file.HasMoved ? Manager.Current?.Store.View.Nodes.All ?? [] : [])
+        // The manager of a backup that is restored elsewhere must not join the gossip of the swarm that still runs.
+        IEnumerable<IPAddress> OtherHosts() => (file.HasMoved || file.IsRestoredInPlace ? Manager.Current?.Store.View.Nodes.All ?? [] : [])
             .Where(node => node.Id != security.Certificate.Identity.NodeId)
             .OrderBy(node => node.Status?.State == Protocol.NodeState.Down)
             .Select(node => IPAddress.TryParse(node.Status?.Addr, out var address) ? address : null)

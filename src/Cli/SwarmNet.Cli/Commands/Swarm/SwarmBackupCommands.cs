@@ -43,6 +43,13 @@ internal static class SwarmBackupCommands
             throw new CliException("what the daemon sent is not a whole backup: nothing was written, try again");
         }
 
+        Save(invocation, path, file);
+        return 0;
+    }
+
+    /// <summary>Writes a backup for its owner alone, and says how to keep it.</summary>
+    internal static void Save(Invocation invocation, string path, byte[] file)
+    {
         try
         {
             DurableFile.Replace(path, file, DurableFile.Secret);
@@ -56,7 +63,6 @@ internal static class SwarmBackupCommands
         invocation.Out.WriteLine(BackupCodec.IsSealed(file)
             ? "It is sealed with the swarm's unlock key of this moment: keep that key too."
             : "It holds the swarm's secrets and the key of its CA: keep it where nobody else can read it.");
-        return 0;
     }
 
     private static int RestoreBackup(Invocation invocation)

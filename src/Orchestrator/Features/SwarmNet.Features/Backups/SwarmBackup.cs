@@ -23,6 +23,9 @@ public sealed class SwarmBackup
     internal IEnumerable<string> ManagerAddresses =>
         State.Nodes.Select(static node => node.ManagerStatus?.Addr).OfType<string>().Where(static address => address.Length > 0);
 
+    /// <summary>The address of the manager that made it.</summary>
+    internal string? OwnAddress => State.Nodes.First(node => node.Id == Header.NodeId).ManagerStatus?.Addr;
+
     /// <summary>The file of a backup of this view.</summary>
     /// <param name="view">Complete: it holds the cluster object.</param>
     /// <param name="nodeId">The manager that makes it.</param>

@@ -1,0 +1,110 @@
+using SwarmNet.Ca;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Features.Migration;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands;
+
+/// <summary><c>swarm migrate</c>, which reads a Docker manager's files and needs no daemon.</summary>
+internal static class MigrateCommand
+{
+    public static Command Command => new()
+    {
+        Use = "migrate [OPTIONS] [FILE]",
+        Short = "Convert a Docker manager's state to a backup for \"swarm restore\"",
+        Flags = Flags,
+        Run = Run,
+        Example = "{0} migrate --dry-run\n{0} migrate /root/swarm.backup",
+    };
+
+    private static void Flags(FlagSet flags)
+    {
+        flags.Bool("dry-run", "", "List what would be migrated, and write nothing");
+        flags.Bool("force", "f", "Leave out the objects that cannot be migrated");
+        flags.AddText("from", "Docker's swarm folder, which is only read", "/var/lib/docker/swarm");
+    }
+
+    private static int Run(Invocation invocation)
+    {
+        var folder = invocation.Flags.Text("from") is { Length: > 0 } from ? from : throw new CliException("--from needs a folder");
+        var path = invocation.Flags.IsSet("dry-run") ? null : Destination(invocation, folder);
+        var migration = Convert(invocation, folder);
+        Print(invocation, migration);
+        if (path is null)
+        {
+            return 0;
+        }
+
+        if (migration.LeftOut.Count > 0 && !invocation.Flags.IsSet("force"))
+        {
+            throw new CliException("nothing was written: replace the objects that cannot be migrated, "
+                + "or use --force, and the takeover will stop their tasks");
+        }
+
+        invocation.Out.WriteLine();
+        SwarmBackupCommands.Save(invocation, path, migration.Backup);
+        return 0;
+    }
+
+    private static string Destination(Invocation invocation, string folder)
+    {
+        if (invocation.Args is not [{ Length: > 0 } path])
+        {
+            throw new CliException("name the file to write, or use --dry-run");
+        }
+
+        return Path.GetFullPath(path).StartsWith(Path.GetFullPath(folder).TrimEnd('/') + "/", StringComparison.Ordinal)
+            ? throw new CliException($"{path} is in Docker's folder, which must stay unchanged: name a file elsewhere")
+            : path;
+    }
+
+    private static DockerMigration Convert(Invocation invocation, string folder)
+    {
+        try
+        {
+            return DockerMigration.Of(DockerState.Read(folder, AskUnlockKey), TimeProvider.System.GetUtcNow());
+        }
+        catch (MigrationException e)
+        {
+            throw new CliException(Printable.Of(e.Message));
+        }
+
+        UnlockKey AskUnlockKey() => UnlockKey.TryParse(SwarmCommands.ReadUnlockKey(invocation), out var key) ? key
+            : throw new CliException("Docker's state is locked: give its unlock key (SWMKEY-1-...) on standard input");
+    }
+
+    private static void Print(Invocation invocation, DockerMigration migration)
+    {
+        var store = migration.Store;
+        Line($"Swarm {store.Clusters[0].Id} with its CA and join tokens, at log entry {store.VersionIndex}:");
+        List("Nodes", store.Nodes.Select(MigrationWarnings.NameOf));
+        List("Networks", store.Networks.Select(network => network.Ipam is { Configs.Count: > 0 } ipam
+            ? $"{network.Spec.Annotations.Name} ({string.Join(' ', ipam.Configs.Select(config => config.Subnet))})"
+            : network.Spec.Annotations.Name));
+        List("Services", store.Services.Select(service => service.Spec.Annotations.Name));
+        List("Secrets", store.Secrets.Select(secret => secret.Spec.Annotations.Name));
+        List("Configs", store.Configs.Select(config => config.Spec.Annotations.Name));
+        var running = store.Tasks.Count(task => task.Status.State == Protocol.TaskState.Running);
+        Line($"  Tasks:    {store.Tasks.Count} ({running} running)");
+        Section("Cannot be migrated:", migration.LeftOut);
+        Section("Warnings:", migration.Warnings);
+
+        void Line(string text) => invocation.Out.WriteLine(Printable.Of(text));
+
+        void List(string kind, IEnumerable<string> names) =>
+            Line($"  {kind + ":",-9} {string.Join(", ", names.Order(StringComparer.Ordinal).DefaultIfEmpty("none"))}");
+
+        void Section(string title, IReadOnlyList<string> lines)
+        {
+            if (lines.Count > 0)
+            {
+                invocation.Out.WriteLine($"\n{title}");
+            }
+
+            foreach (var line in lines)
+            {
+                Line($"  {line}");
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+namespace SwarmNet.Features.Migration;
+
+/// <summary>Finds what is migrated but needs the operator's attention.</summary>
+internal static class MigrationWarnings
+{
+    public static IEnumerable<string> Of(DockerState state, StoreSnapshot store)
+    {
+        if (state.IsOpen)
+        {
+            yield return "Docker is running, or did not stop cleanly. Changes that it makes from now on are not included.";
+        }
+
+        if (state.Uncommitted > 0)
+        {
+            yield return $"The log entries after {state.Index} are left out, because this manager does not have them as committed.";
+        }
+
+        // A demoted node keeps starting its manager until it has a worker's certificate.
+        var others = store.Nodes.Where(node => node.Id != state.NodeId);
+        foreach (var node in others.Where(node => node.Role == NodeRole.Manager || node.Certificate?.Role == NodeRole.Manager))
+        {
+            yield return $"Node {NameOf(node)} is still a manager. " + (node.Spec.DesiredRole == NodeRole.Manager
+                ? $"Run \"docker node demote {node.Id}\" first."
+                : "Wait until its demotion has finished.");
+        }
+
+        if (store.Clusters[0].Fips)
+        {
+            yield return "The swarm admits only nodes in FIPS mode. SwarmNet has no such mode, and admits every node.";
+        }
+
+        foreach (var network in store.Networks.Where(network => network.Spec.Network.Length > 0))
+        {
+            yield return $"Network {network.Spec.Annotations.Name} is configured by the local network {network.Spec.Network}. "
+                + "Create that again on each host that moves.";
+        }
+
+        foreach (var service in store.Services)
+        {
+            foreach (var warning in Of(service.Spec))
+            {
+                yield return $"Service {service.Spec.Annotations.Name} {warning}";
+            }
+        }
+    }
+
+    public static string NameOf(Node node) => node.Description is { Hostname.Length: > 0 } description ? description.Hostname : node.Id;
+
+    private static IEnumerable<string> Of(ServiceSpec spec)
+    {
+        var volumes = spec.Task.Container?.Mounts.Where(mount => mount.Type == Mount.Types.MountType.Volume).ToList() ?? [];
+        var plugins = volumes.Select(mount => mount.VolumeOptions?.DriverConfig?.Name).Where(name => name is not (null or "" or "local"));
+        if (spec.Task.LogDriver is { Name.Length: > 0 } log && !LogDriverOptions.Drivers.Contains(log.Name))
+        {
+            plugins = plugins.Append(log.Name);
+        }
+
+        foreach (var plugin in plugins.Distinct())
+        {
+            yield return $"uses the driver {plugin}, which only a Docker Engine has. Keep one for it, or change the service.";
+        }
+
+        var constraints = spec.Task.Placement?.Constraints ?? [];
+        if (constraints.Count == 0 && spec.Replicated is not null && volumes.Find(IsNamedAndLocal) is { } volume)
+        {
+            yield return $"can start on a node that lacks the data of its volume {volume.Source}. Constrain it to its node.";
+        }
+
+        if (constraints.Any(constraint => constraint.TrimStart().StartsWith("node.id", StringComparison.OrdinalIgnoreCase)))
+        {
+            yield return "is constrained by node.id, which changes when a worker moves. Use node.hostname or a label.";
+        }
+
+        if (Refusal(spec) is { } refusal)
+        {
+            yield return $"cannot be updated until this is corrected: {refusal}";
+        }
+    }
+
+    private static bool IsNamedAndLocal(Mount mount) =>
+        mount.Source.Length > 0 && mount.VolumeOptions?.DriverConfig is null or { Name: "" or "local", Options.Count: 0 };
+
+    private static string? Refusal(ServiceSpec spec)
+    {
+        try
+        {
+            ServiceValidator.Check(spec, stored: spec);
+            return null;
+        }
+        catch (ControlException e)
+        {
+            return e.Message;
+        }
+    }
+}
