@@ -77,8 +77,9 @@ public sealed class ReplyRoutingTests
     }
 
     [Test]
-    public async Task The_owners_rules_are_followed_and_nothing_remains_without_them()
+    public async Task The_owners_rules_are_followed_and_nothing_remains_without_them([Values(0, 1)] int validMark)
     {
+        Net.Script("host1", $"sysctl -qw net.ipv4.conf.eth1.src_valid_mark={validMark}");
         string plain = Rules();
         Net.ServeUdp(_lab.Task, 53, "task");
         _lab.Publish(MeshLab.Backend);
@@ -100,6 +101,7 @@ public sealed class ReplyRoutingTests
         Host.Mesh.SetPorts([]);
         Assert.That(Rules(), Is.EqualTo(owners));
 
-        string Rules() => Net.Exec("host1", "ip rule") + Net.Exec("host1", "nft list tables").Contains(RoutingMesh.RepliesTableName);
+        string Rules() => Net.Exec("host1", "ip rule") + Net.Exec("host1", "nft list tables").Contains(RoutingMesh.RepliesTableName)
+            + Net.Exec("host1", "sysctl net.ipv4.conf.eth1.src_valid_mark");
     }
 }

@@ -17,6 +17,9 @@ internal sealed class ReplyRouting(RoutingMeshOptions options, NfFamily family, 
 {
     public const string TableName = "swarmnet_replies";
 
+    // The kernel takes any number but 0 for "on". This one tells a later process that the setting is not the owner's.
+    private const string TurnedOnHere = "2";
+
     private readonly NfTable _table = new(family, TableName);
     private bool? _isPublishing;
     private (NfTableSnapshot Table, HashSet<RuleEntry> Rules)? _made;
@@ -63,10 +66,16 @@ internal sealed class ReplyRouting(RoutingMeshOptions options, NfFamily family, 
         if (!inspectOnly)
         {
             _made = (snapshot, wanted);
-            foreach (string link in isIPv6 ? [] : plan.Links)
+            IEnumerable<string> before = rules.Where(ReplyPlan.IsOurs).Select(static rule => rule.InInterface).OfType<string>();
+            foreach (string link in isIPv6 ? [] : plan.Links.Union(before))
             {
                 // Without it the reverse path check ignores marks.
-                HostSysctl.TrySet(options.Namespace, $"net/ipv4/conf/{link}/src_valid_mark", "1");
+                string setting = $"net/ipv4/conf/{link}/src_valid_mark";
+                (string from, string to) = plan.Links.Contains(link) ? ("0", TurnedOnHere) : (TurnedOnHere, "0");
+                if (HostSysctl.TryGet(options.Namespace, setting) == from)
+                {
+                    HostSysctl.TrySet(options.Namespace, setting, to);
+                }
             }
         }
 
