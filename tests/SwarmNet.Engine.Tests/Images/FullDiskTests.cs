@@ -1,3 +1,4 @@
+using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Tests.Registry;
@@ -78,6 +79,55 @@ public sealed class FullDiskTests : IDisposable
 
         await _store.RemoveAsync("app:1", force: false, default);
         Fail(() => _store.ImportAsync(new MemoryStream(_large), "large", "1", [], null, default));
+    }
+
+    [Test]
+    public async Task The_collector_frees_a_real_disk_down_to_the_low_mark_and_keeps_what_cannot_come_back()
+    {
+        Resize(32);
+        using var registry = new TestRegistry(_folder);
+        using var elsewhere = new TemporaryFolder();
+        using var builder = new ImageStore(elsewhere.Path);
+        using var archive = new MemoryStream();
+        await builder.ImportAsync(new MemoryStream(Tar(2)), "built", "1", [], null, default);
+        await builder.Save(["built:1"]).WriteAsync(archive, default);
+        archive.Position = 0;
+        await _store.LoadAsync(archive, default);
+        await _store.ImportAsync(new MemoryStream(Tar(2)), "imported", "1", [], null, default);
+
+        var (now, containers) = (DateTimeOffset.UnixEpoch, new List<ContainerRecord>());
+        var collector = new ImageCollector(_store, () => containers, "service");
+        foreach (var name in new[] { "first", "second", "third", "rollback", "current" })
+        {
+            await new TestImage().Layer(Tar(2)).PushAsync(registry, name, "1");
+            var image = await PullAsync(registry.Name(name + ":1"));
+            containers.Clear();
+            containers.Add(new ContainerRecord
+            {
+                Id = name,
+                Config = new ContainerConfig { Spec = new() },
+                ImageId = image.Id,
+                State = ContainerState.Running,
+                Labels = new Dictionary<string, string> { ["service"] = "web" },
+            });
+            await CollectAsync(32);
+        }
+
+        // Seven images of 2 MiB each.
+        Assert.That(await CollectAsync(17), Is.EqualTo("built current first imported rollback second third"), "at 83 %");
+        Assert.That(await CollectAsync(16), Is.EqualTo("built current imported rollback second third"), "from 88 % to 76 %");
+        Assert.That(await CollectAsync(13), Is.EqualTo("built current imported rollback third"), "from 93 % to 78 %");
+        Assert.That(await CollectAsync(11), Is.EqualTo("built current imported rollback"), "from 92 % to 74 %");
+        Assert.That(await CollectAsync(9), Is.EqualTo("built current imported rollback"), "at 90 %");
+
+        void Resize(int megabytes) => MountTable.Mount("tmpfs", _disk, "tmpfs", MS_REMOUNT, $"size={megabytes}m");
+
+        async Task<string> CollectAsync(int diskMegabytes)
+        {
+            Resize(diskMegabytes);
+            await collector.CollectAsync(now += TimeSpan.FromHours(1), default);
+            return string.Join(' ', _store.List().SelectMany(image => image.RepoTags).Select(tag => tag.Split('/')[^1][..^2]).Order());
+        }
     }
 
     private static NUnit.Framework.Constraints.IResolveConstraint Fails() =>
