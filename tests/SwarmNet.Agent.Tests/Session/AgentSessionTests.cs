@@ -110,15 +110,17 @@ public sealed class AgentSessionTests
             Host = new TestHost(),
             Managers = [$"{silent.LocalEndpoint}", manager.Address],
             LostHosts = () => [isDialled ? IPAddress.Parse("127.0.0.2") : IPAddress.Loopback],
+            Random = new Random(1),
             Time = time,
         });
         using var accepted = await silent.AcceptSocketAsync(cancellationToken);
         isDialled = true;
 
-        for (var passed = 0; passed < 20 && !session.SessionEstablished.IsCompleted; passed++)
+        // The watch's first look, and then the pause before the next session.
+        foreach (var delay in new[] { TimeSpan.FromMilliseconds(500), TimeSpan.FromMilliseconds(100) })
         {
-            time.Advance(TimeSpan.FromMilliseconds(200));
-            await System.Threading.Tasks.Task.Delay(200, cancellationToken);
+            await Eventually.UntilAsync(() => time.HasTimerWithin(delay), cancellationToken);
+            time.Advance(delay);
         }
 
         await session.SessionEstablished.WaitAsync(cancellationToken);

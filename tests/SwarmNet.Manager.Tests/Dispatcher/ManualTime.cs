@@ -34,6 +34,9 @@ public sealed class ManualTime : TimeProvider
         return timer;
     }
 
+    /// <summary>Whether a timer would fire if the clock moved on by so much.</summary>
+    public bool HasTimerWithin(TimeSpan span) => Locked(() => _timers.Exists(timer => timer.Due <= _now + span));
+
     /// <summary>Moves on and fires what became due, in order.</summary>
     public void Advance(TimeSpan by)
     {
