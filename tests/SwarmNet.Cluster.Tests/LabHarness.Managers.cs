@@ -104,7 +104,7 @@ internal sealed partial class LabHarness
     /// <summary>A host's network, from where it can be spoken to or in its name.</summary>
     public NetworkNamespace NetworkOf(string node) => NetworkNamespace.Open($"/proc/{DaemonPid(node)}/ns/net");
 
-    private int DaemonPid(string node)
+    public int DaemonPid(string node)
     {
         const string name = "Name";
         using var state = JsonDocument.Parse(File.ReadAllText(Path.Combine(Folder, "lab.json")));

@@ -150,7 +150,6 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         }
 
         await _app.DisposeAsync();
-        _limits.Dispose();
     }
 
     /// <summary>Finds out who asks, which a manager may say of somebody else, and holds everybody to a limit. The Engine API leaves here.</summary>

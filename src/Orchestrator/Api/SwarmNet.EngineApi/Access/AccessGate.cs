@@ -32,6 +32,7 @@ internal sealed class AccessGate(Authenticator authenticator, TaskGuard tasks, A
         {
             var caller = entry.Caller = await authenticator.IdentifyAsync(http, entry.Origin);
             http.Features.Set(caller);
+            ConnectionLimit.Check(http);
             CheckRole(request, path, rights);
             if (!rights.HasFlag(RouteRights.Quiet))
             {

@@ -209,6 +209,11 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
             {
                 throw new ApiException(413, $"request body is larger than {MaxJsonBytes} bytes");
             }
+
+            if (body.WrittenCount > LargeBodies.MinBytes)
+            {
+                await LargeBodies.EnterAsync(http);
+            }
         }
 
         return body.WrittenMemory;

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Threading.RateLimiting;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -11,7 +10,7 @@ namespace SwarmNet.Manager.Certificates;
 /// How much of a manager's port one caller may use at a time: a node by its id, a stranger (whoever shows no certificate) by its address. Who opens
 /// requests and never ends them takes from itself only.
 /// </summary>
-internal sealed class CallerLimits(TimeProvider time) : IDisposable
+internal sealed class CallerLimits(TimeProvider time)
 {
     /// <summary>Calls of one node. It needs four, and one for each of its logs that somebody follows and each image on its way.</summary>
     public const int NodeCalls = 1000;
@@ -25,34 +24,38 @@ internal sealed class CallerLimits(TimeProvider time) : IDisposable
     /// <summary>Connections of strangers from one address; each may hold a megabyte that was not read yet.</summary>
     public const int StrangerConnections = 64;
 
+    /// <summary>Connections of all strangers together, which bounds the nodes that join at the same moment.</summary>
+    public const int AllStrangerConnections = 4096;
+
+    /// <summary>Connections of one node: none has use for more of them than it has calls.</summary>
+    public const int NodeConnections = NodeCalls;
+
     /// <summary>How long a stranger's call may take, with its turn waited for. Joining takes milliseconds.</summary>
     public static readonly TimeSpan StrangerPatience = TimeSpan.FromSeconds(10);
 
-    private readonly PartitionedRateLimiter<ForwardedCall> _calls = PartitionedRateLimiter.Create<ForwardedCall, string>(caller => caller.Caller is { } node
-        ? RateLimitPartition.GetConcurrencyLimiter(node.NodeId, _ => new ConcurrencyLimiterOptions { PermitLimit = NodeCalls })
-        : RateLimitPartition.GetConcurrencyLimiter(
-            caller.Address.Address.ToString(), _ => new ConcurrencyLimiterOptions { PermitLimit = StrangerCalls, QueueLimit = StrangerCallsWaiting }));
+    private readonly KeyedLimiter _nodeCalls = new(NodeCalls);
+    private readonly KeyedLimiter _nodeConnections = new(NodeConnections);
+    private readonly KeyedLimiter _strangerCalls = new(StrangerCalls, StrangerCallsWaiting);
+    private readonly KeyedLimiter _strangerConnections = new(StrangerConnections);
+    private readonly KeyedLimiter _allStrangers = new(AllStrangerConnections);
 
-    private readonly PartitionedRateLimiter<IPAddress> _connections = PartitionedRateLimiter.Create<IPAddress, IPAddress>(
-        address => RateLimitPartition.GetConcurrencyLimiter(address, _ => new ConcurrencyLimiterOptions { PermitLimit = StrangerConnections }));
-
-    /// <summary>Connection middleware, behind TLS: cuts a stranger off that has too many.</summary>
-    public ConnectionDelegate Connect(ConnectionDelegate next) => async connection =>
+    /// <summary>Connection middleware, behind TLS: cuts a caller off that has too many.</summary>
+    public ConnectionDelegate Connect(ConnectionDelegate next) => connection =>
     {
-        if (connection.Features.Get<PeerIdentity>() is not null)
-        {
-            await next(connection);
-            return;
-        }
+        return connection.Features.Get<PeerIdentity>() is { } node
+            ? RunAsync(_nodeConnections, node.NodeId, () => next(connection))
+            : RunAsync(
+                _strangerConnections,
+                $"{(connection.RemoteEndPoint as IPEndPoint)?.Address}",
+                () => RunAsync(_allStrangers, "", () => next(connection)));
 
-        using var lease = _connections.AttemptAcquire((connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None);
-        if (!lease.IsAcquired)
+        async Task RunAsync(KeyedLimiter limiter, string key, Func<Task> work)
         {
-            connection.Abort(new ConnectionAbortedException("Too many connections without a certificate from one address."));
-            return;
+            if (!await limiter.TryRunAsync(key, work))
+            {
+                connection.Abort(new ConnectionAbortedException("Too many connections."));
+            }
         }
-
-        await next(connection);
     };
 
     /// <summary>Makes a call when it is its caller's turn, or refuses it with ResourceExhausted; a stranger's ends when its time is over.</summary>
@@ -67,14 +70,14 @@ internal sealed class CallerLimits(TimeProvider time) : IDisposable
         using var reading = deadline?.Token.Register(http.Request.BodyReader.CancelPendingRead);
         try
         {
-            using var lease = await _calls.AcquireAsync(caller, 1, http.RequestAborted);
-            if (lease.IsAcquired)
+            var (limiter, key, limit) = caller.Caller is { } node
+                ? (_nodeCalls, node.NodeId, NodeCalls)
+                : (_strangerCalls, $"{caller.Address.Address}", StrangerCalls + StrangerCallsWaiting);
+            if (!await limiter.TryRunAsync(key, call, http.RequestAborted))
             {
-                await call();
-                return;
+                http.Refuse(new Status(
+                    StatusCode.ResourceExhausted, $"Too many calls at a time from one caller: the limit is {limit}. End some of them."));
             }
-
-            http.Refuse(new Status(StatusCode.ResourceExhausted, "Too many calls at a time from one caller: end some of them."));
         }
         catch (OperationCanceledException) when (deadline?.IsCancellationRequested == true)
         {
@@ -88,12 +91,5 @@ internal sealed class CallerLimits(TimeProvider time) : IDisposable
                 http.Refuse(new Status(StatusCode.DeadlineExceeded, $"A call without a certificate may take {StrangerPatience.TotalSeconds} s."));
             }
         }
-    }
-
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _calls.Dispose();
-        _connections.Dispose();
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Grpc.Core;
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
@@ -33,6 +34,11 @@ internal static class Joining
         if (FeatureGate.RefusalOfJoin(transaction.View, node.JoinFeatureLevel, node.Role) is { } tooOld)
         {
             throw RpcError.Invalid(tooOld);
+        }
+
+        if (transaction.View.Nodes.Count >= SwarmLimits.MaxObjects)
+        {
+            throw RpcError.Invalid($"a swarm has at most {SwarmLimits.MaxObjects} nodes: remove those that are gone with `swarm node rm`");
         }
 
         foreach (var feature in transaction.View.Features)

@@ -25,7 +25,7 @@ internal static class SwarmLimits
     /// <summary>The specification of a network, a node or the swarm, and the name and labels of a secret or config.</summary>
     public const int MaxSpecBytes = 256 << 10;
 
-    /// <summary>Services, networks, secrets and configs, each.</summary>
+    /// <summary>Nodes, services, networks, secrets and configs, each.</summary>
     public const int MaxObjects = 50_000;
 
     /// <summary>Throws <see cref="ControlException"/> if the change grows past a limit.</summary>
