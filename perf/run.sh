@@ -19,6 +19,7 @@ list() {
     echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, alone, latency, failover, partition, dotnext); trials=N"
     echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
     echo "  gossip          pools of 50 and 100 processes, ours beside serf agent: one table"
+    echo "  failover        [TRIALS] the leader's host is lost: how long requests fail, and when its tasks run elsewhere"
     echo "  gossip-sim      [members=N] [loss=SHARE] [latency=MILLISECONDS] [seed=N] a simulated pool: updates, deaths, bytes, false accusations"
     echo "  allocations     [--accept] bytes allocated per operation of all code benchmarks, against perf/allocations.txt: fails when one is more"
     echo "  smoke           [--no-build] starts all of them for a moment each, to see that they still run; prints no figures"
@@ -160,6 +161,13 @@ paths_guest() {
     [ -n "${SWARMNET_BINARY:-}" ] || scripts/publish.sh || exit 1
     SWARMNET_BINARY=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} SWARMNET_PERF_BUILT=1 SWARMNET_LABS=/run/perf/labs \
         tests/tools/vm-run.sh --newer-kernel --mem 3G --timeout 3600 -- sh -c 'mkdir /run/perf && mount -t tmpfs tmpfs /run/perf && TMPDIR=/run/perf exec perf/run.sh paths in-guest'
+}
+
+failover() {
+    packages crun busybox-static iproute2 util-linux curl jq
+    prepare_lab f
+    hosts up --nodes 5 >&2
+    perf/failover.sh "$swarm" "$lab" "${1:-5}"
 }
 
 observe() {
@@ -307,6 +315,7 @@ case "${1:-}" in
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
+    failover) shift; failover "$@" ;;
     observe) observe ;;
     paths)
         case "${2:-host}" in

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json.Nodes;
 
@@ -112,20 +113,42 @@ internal sealed class Engine : IDisposable
         return clock.Elapsed.TotalSeconds;
     }
 
-    /// <summary>Proportional set size, in KiB, of the processes of all hosts that are not inside a container (which has a pid namespace of its own).</summary>
-    public long MemoryKiB(bool managerOnly)
+    /// <summary>Proportional set size, in KiB, of the engine's processes.</summary>
+    public long MemoryKiB(bool managerOnly) => Read(managerOnly ? _target.DaemonPids[..1] : _target.DaemonPids, folder => long.Parse(
+        File.ReadLines(folder + "/smaps_rollup").First(l => l.StartsWith("Pss:", StringComparison.Ordinal))
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)[1],
+        CultureInfo.InvariantCulture)).Sum();
+
+    /// <summary>
+    /// Processor time of the engine's processes on one host so far, in milliseconds. A process's own clock counts nanoseconds, includes
+    /// threads that have ended, and does not count waiting for a processor.
+    /// </summary>
+    public double ProcessorMilliseconds(int host) => Read([_target.DaemonPids[host]], folder =>
     {
-        var namespaces = (managerOnly ? _target.DaemonPids[..1] : _target.DaemonPids)
-            .Select(pid => new FileInfo($"/proc/{pid}/ns/pid").LinkTarget).OfType<string>().ToHashSet();
-        long total = 0;
+        if (File.ReadAllText(folder + "/cmdline").Contains("\0host-init\0", StringComparison.Ordinal))
+        {
+            // The lab's stand-in for init.
+            return 0;
+        }
+
+        // MAKE_PROCESS_CPUCLOCK of the kernel's posix-timers, with CPUCLOCK_SCHED.
+        var clock = (~int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture) << 3) | 2;
+        return ClockGetTime(clock, out var time) == 0 ? (time.Seconds * 1e3) + (time.Nanoseconds / 1e6) : 0;
+    }).Sum();
+
+    /// <summary>Reads the folders in /proc of all processes on these daemons' hosts that are not inside a container.</summary>
+    private static List<T> Read<T>(int[] daemons, Func<string, T> read)
+    {
+        // Each host and each container has a pid namespace of its own.
+        var namespaces = daemons.Select(pid => new FileInfo($"/proc/{pid}/ns/pid").LinkTarget).OfType<string>().ToHashSet();
+        List<T> values = [];
         foreach (var folder in Directory.EnumerateDirectories("/proc").Where(f => int.TryParse(Path.GetFileName(f), out _)))
         {
             try
             {
                 if (namespaces.Contains(new FileInfo(folder + "/ns/pid").LinkTarget ?? "") && !Ignored(File.ReadAllText(folder + "/comm").Trim()))
                 {
-                    var line = File.ReadLines(folder + "/smaps_rollup").First(l => l.StartsWith("Pss:", StringComparison.Ordinal));
-                    total += long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture);
+                    values.Add(read(folder));
                 }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidOperationException)
@@ -134,11 +157,14 @@ internal sealed class Engine : IDisposable
             }
         }
 
-        return total;
+        return values;
 
         // What only the lab needs: the hosts' first processes.
         static bool Ignored(string command) => command is "docker-init" or "sleep";
     }
+
+    [DllImport("libc", EntryPoint = "clock_gettime")]
+    private static extern int ClockGetTime(int clock, out Timespec time);
 
     public void Dispose() => _http.Dispose();
 
@@ -159,4 +185,6 @@ internal sealed class Engine : IDisposable
 
         return text.Length == 0 ? new JsonObject() : JsonNode.Parse(text) ?? new JsonObject();
     }
+
+    private readonly record struct Timespec(nint Seconds, nint Nanoseconds);
 }

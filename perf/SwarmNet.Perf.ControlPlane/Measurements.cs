@@ -2,7 +2,11 @@ using System.Diagnostics;
 
 namespace SwarmNet.Perf.ControlPlane;
 
-internal readonly record struct Figure(string Title, double Value, string Unit);
+internal readonly record struct Figure(string Title, double Value, string Unit)
+{
+    /// <summary>The same engine's figure when it was idle, and the wanted ratio. The row compares with that.</summary>
+    public (double Value, double Goal)? Idle { get; init; }
+}
 
 /// <summary>What is measured, in order. A goal is the wanted ratio ours / peer.</summary>
 internal static class Measurements
@@ -12,6 +16,7 @@ internal static class Measurements
     /// <summary>What an engine takes of a host, and of its user's patience.</summary>
     public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] Footprint =
     [
+        ("processor time of idle hosts", 0.5, true, IdleProcessorAsync),
         ("memory of an idle manager", 1, true, IdleAsync),
         ("what is copied to a host", 1, true, SizeAsync),
         ("start of the command line", 1, true, CliAsync),
@@ -27,6 +32,21 @@ internal static class Measurements
         ("a worker dies", 1, true, WorkerDiesAsync),
     ];
 
+    /// <summary>Over three rounds of the slowest upkeep, so that each host has its turn in the overlay check.</summary>
+    private static async Task<Figure[]> IdleProcessorAsync(Engine engine)
+    {
+        await Task.Delay(TimeSpan.FromSeconds(Smoke.Or(30, 0)));
+        var (manager, workers, clock) = (engine.ProcessorMilliseconds(0), Workers(), Stopwatch.StartNew());
+        await Task.Delay(TimeSpan.FromSeconds(Smoke.Or(90, 0.1)));
+        return
+        [
+            new Figure("idle manager, processor time", (engine.ProcessorMilliseconds(0) - manager) / clock.Elapsed.TotalSeconds, "ms/s"),
+            new Figure("idle worker, processor time", (Workers() - workers) / clock.Elapsed.TotalSeconds, "ms/s"),
+        ];
+
+        double Workers() => Enumerable.Range(1, engine.Target.DaemonPids.Length - 1).Average(engine.ProcessorMilliseconds);
+    }
+
     private static Task<Figure[]> IdleAsync(Engine engine) =>
         Task.FromResult<Figure[]>([new Figure("idle manager's daemon(s), memory", engine.MemoryKiB(managerOnly: true) / 1024.0, "MiB")]);
 
@@ -37,7 +57,7 @@ internal static class Measurements
     private static async Task<Figure[]> SoakAsync(Engine engine)
     {
         var rounds = Smoke.Or(10, 1);
-        var most = 0L;
+        var (idle, most) = (engine.MemoryKiB(managerOnly: true) / 1024.0, 0L);
         for (var i = 0; i < rounds; i++)
         {
             var network = await engine.CreateNetworkAsync("soak");
@@ -52,10 +72,12 @@ internal static class Measurements
         }
 
         await Task.Delay(TimeSpan.FromSeconds(Smoke.Or(60, 0)));
+        var after = engine.MemoryKiB(managerOnly: true) / 1024.0;
         return
         [
             new Figure($"manager, {rounds * 12} tasks later: most memory", most / 1024.0, "MiB"),
-            new Figure("manager, a minute after that", engine.MemoryKiB(managerOnly: true) / 1024.0, "MiB"),
+            new Figure("manager, a minute after that", after, "MiB"),
+            new Figure("the same, against its own idle memory", after, "MiB") { Idle = (idle, 1.25) },
         ];
     }
 

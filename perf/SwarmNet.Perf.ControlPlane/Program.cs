@@ -26,7 +26,9 @@ foreach (var (title, goal, lowerIsBetter, measure) in args[0] switch
     var b = await measure(peer);
     for (var i = 0; i < a.Length; i++)
     {
-        Console.WriteLine(new Row(a[i].Title, a[i].Value, b[i].Value, a[i].Unit, goal, lowerIsBetter));
+        Console.WriteLine(a[i].Idle is { } idle
+            ? new Row(a[i].Title, a[i].Value, idle.Value, a[i].Unit, idle.Goal, lowerIsBetter, PeerName: "ours, idle")
+            : new Row(a[i].Title, a[i].Value, b[i].Value, a[i].Unit, goal, lowerIsBetter));
     }
 }
 

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>Input past a limit, to a daemon and a command line whose heaps are capped: each is refused, and the refusal names the limit.</summary>
+/// <summary>Input past a limit, to a daemon and a command line whose heaps are capped: each refusal names the limit.</summary>
 [Category("Kernel")]
 [Category("Slow")]
 public sealed class MemoryCapTests
@@ -27,7 +27,8 @@ public sealed class MemoryCapTests
         await BodiesAsync(lab.Socket("node1"));
         await ConnectionsAsync(lab);
 
-        await LabHarness.UntilAsync(async () => (await lab.SwarmAsync("node1", "service", "ls", "-q")).Lines.Length == 1, "only web is there");
+        await LabHarness.UntilAsync(
+            async () => (await lab.SwarmAsync("node1", "service", "ls", "-q")).Lines.Length == 1, "only web is there");
         Assert.That(await File.ReadAllTextAsync(Path.Combine(lab.Folder, "node1", "daemon.log")), Does.Not.Contain("OutOfMemory"));
     }
 
@@ -94,7 +95,7 @@ public sealed class MemoryCapTests
             }
 
             await LabHarness.UntilAsync(
-                async () => (await lab.SwarmAsync("node1", "node", "ls")).Error.Contains("limit of 8192 connections", StringComparison.Ordinal),
+                async () => (await lab.SwarmAsync("node1", "node", "ls")).Error.Contains("8192 connections", StringComparison.Ordinal),
                 "one more connection is refused");
         }
         finally

@@ -166,6 +166,9 @@ internal sealed class SwarmDoctorTests
     [TestCase(2, "frames", 2, ExpectedResult = "warned")]
     [TestCase(2, "tunnel", 1, ExpectedResult = "admitted")]
     [TestCase(2, "tunnel", 2, ExpectedResult = "held")]
+    [TestCase(3, "alone", 1, ExpectedResult = "admitted")]
+    [TestCase(3, "alone", 3, ExpectedResult = "held")]
+    [TestCase(3, "all alone", 0, ExpectedResult = "warned")]
     [TestCase(3, "busy", 1, ExpectedResult = "admitted")]
     [TestCase(3, "busy", 3, ExpectedResult = "unknown")]
     public async Task<string> The_last_node_is_held_only_for_a_fault_that_is_shown_to_be_its_own(int nodes, string fault, int at)
@@ -180,6 +183,10 @@ internal sealed class SwarmDoctorTests
                 if ((fault, at) == ("tunnel", n))
                 {
                     (answer["InnerPort"], answer["Fault"]) = (0, "no VXLAN");
+                }
+                else if ((fault, at) == ("alone", n) || fault == "all alone")
+                {
+                    answer["GossipFault"] = "its gossip reaches no other node";
                 }
                 else if ((fault, at) == ("busy", n) && method != "POST")
                 {

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Protocol;
@@ -102,6 +103,32 @@ public sealed class AdmissionTests
     }
 
     [Test]
+    public async Task A_node_that_gossip_does_not_show_is_checked_ahead_of_its_turn(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync(new ManualTime());
+        foreach (var id in Enumerable.Range(10, 200))
+        {
+            var node = TestManager.Node($"{id}");
+            (node.Description, node.Status) = (new() { AnswersProbes = true }, new() { State = NodeState.Ready, Addr = $"192.0.2.{id}" });
+            await manager.CreateAsync(node);
+        }
+
+        var time = new ManualTime();
+        AdmissionTrial trial = (_, node, _, _) => Task.FromResult<NodeAdmission?>(
+            node.Id == "99" ? new() { Fault = "alone", IsHeld = true, LacksGossip = true, HasPaths = true } : new());
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var running = new Admissions(manager.Store, () => trial, time, NullLogger.Instance) { Witness = new AllBut(99) }
+            .RecheckAsync(term.Token);
+
+        // Its turn would come after 100 minutes.
+        await time.AdvanceUntilAsync(
+            () => manager.Store.View.Nodes.Get("99")!.Admission is not null, TimeSpan.FromHours(1), cancellationToken);
+        await term.CancelAsync();
+        await running;
+        Assert.That(NodeConditions.Of(manager.Store.View.Nodes.Get("99")!), Is.EqualTo(new[] { "GossipBroken" }));
+    }
+
+    [Test]
     public async Task A_full_disk_is_in_the_status_and_never_costs_the_session(CancellationToken cancellationToken)
     {
         await using var manager = await TestManager.StartAsync(new ManualTime());
@@ -166,5 +193,17 @@ public sealed class AdmissionTests
                 return condition();
             },
             cancellationToken);
+    }
+
+    private sealed class AllBut(int missing) : IHostWitness
+    {
+        public IReadOnlyCollection<IPAddress> Lost() => [];
+
+        public IReadOnlyList<IPAddress> Alive() =>
+            [.. Enumerable.Range(10, 200).Except([missing]).Select(n => IPAddress.Parse($"192.0.2.{n}"))];
+
+        public Task<bool> ProbeAsync(IPAddress host) => Task.FromResult(true);
+
+        public void GiveUp(IPAddress host) => Assert.Fail("no node is down");
     }
 }

@@ -1,4 +1,6 @@
 using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
+using SwarmNet.Manager.Raft;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 using Evidence = SwarmNet.Protocol.NodeOutage.Types.Evidence;
@@ -68,18 +70,28 @@ public sealed class LostHostsTests
         return witness.Noted;
     }
 
-    [TestCase(Reachability.Unreachable, false, ExpectedResult = 3.5)]
-    [TestCase(Reachability.Unreachable, true, ExpectedResult = 30)]
-    [TestCase(Reachability.Reachable, false, ExpectedResult = 30)]
-    [TestCase(null, false, ExpectedResult = 30)]
-    public async Task<double> After_an_election_Raft_is_the_witness_for_a_manager_without_a_session(Reachability? inRaft, bool hostAnswers)
+    [TestCase(true, 0, false, 5, ExpectedResult = false)]
+    [TestCase(false, 7, false, 0, ExpectedResult = false)]
+    [TestCase(false, 7, false, 7, ExpectedResult = true)]
+    [TestCase(false, 0, true, 0, ExpectedResult = false)]
+    [TestCase(false, 0, false, 0, ExpectedResult = true)]
+    public bool A_voter_that_never_answered_this_leader_is_unreachable_at_once(bool isActive, int match, bool isLearner, int looks) =>
+        RoleManager.CountSilence(new(2, (ulong)match, 8, isActive, isLearner, false), looks) >= RoleManager.SilentLooks;
+
+    [TestCase(Reachability.Unreachable, 0, ExpectedResult = 2, Description = "The probes ran while the gossip was finding out.")]
+    [TestCase(Reachability.Unreachable, 1, ExpectedResult = 3.5)]
+    [TestCase(Reachability.Unreachable, 99, ExpectedResult = 30)]
+    [TestCase(Reachability.Reachable, 0, ExpectedResult = 30)]
+    [TestCase(null, 0, ExpectedResult = 30)]
+    public async Task<double> After_an_election_Raft_is_the_witness_for_a_manager_without_a_session(Reachability? inRaft, int answersUntil)
     {
         await using var manager = await TestManager.StartAsync();
         var node = TestManager.Node("node1");
         node.Status = new NodeStatus { Addr = s_host.ToString() };
         node.ManagerStatus = inRaft is { } reachability ? new ManagerStatus { RaftId = 1, Reachability = reachability } : null;
         await manager.CreateAsync(node);
-        var (sessions, witness, tick) = (new SessionTable(), new Witness { HostAnswers = _ => hostAnswers }, TimeSpan.FromSeconds(0.25));
+        var (sessions, tick) = (new SessionTable(), TimeSpan.FromSeconds(0.25));
+        var witness = new Witness { HostAnswers = at => at < answersUntil };
         sessions.Expect("node1", default, TimeSpan.FromSeconds(30));
         var hosts = new LostHosts(witness, sessions, new());
         for (var now = TimeSpan.Zero; ; now += tick)
@@ -91,6 +103,28 @@ public sealed class LostHostsTests
                 return witness.Now;
             }
         }
+    }
+
+    [Test]
+    public async Task News_of_the_gossip_wakes_an_idle_leader(CancellationToken cancellationToken)
+    {
+        var (time, changed) = (new ManualTime(), new TaskCompletionSource());
+        var witness = new Witness { Changed = changed.Task };
+        await using var manager = await TestManager.StartAsync();
+        var hosts = new LostHosts(witness, new SessionTable(), new());
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var watching = new NodeLiveness(manager.Store, new SessionTable(), hosts, time, NullLogger.Instance)
+            .WatchHeartbeatsAsync(term.Token);
+        time.Advance(TimeSpan.FromSeconds(0.25));
+        await Eventually.UntilAsync(() => time.HasTimerWithin(TimeSpan.FromSeconds(1)), cancellationToken);
+        Assert.That(time.HasTimerWithin(TimeSpan.FromSeconds(0.5)), Is.False, "an idle leader ticks once a second");
+
+        // The clock stands still.
+        witness.Now = 2;
+        changed.SetResult();
+        await Eventually.UntilAsync(() => time.HasTimerWithin(TimeSpan.FromSeconds(0.25)), cancellationToken);
+        await term.CancelAsync();
+        await watching;
     }
 
     private double Run(Witness witness, int period = 5, bool beatsOnRequest = true, int beatAt = 0, int stalledUntil = 0)
@@ -127,6 +161,8 @@ public sealed class LostHostsTests
     private sealed class Witness : IHostWitness
     {
         public double Now { get; set; }
+
+        public Task? Changed { get; init; }
 
         public IPAddress? GivenUp { get; private set; }
 

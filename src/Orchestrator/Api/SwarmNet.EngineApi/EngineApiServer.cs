@@ -86,6 +86,7 @@ public sealed class EngineApiServer : IAsyncDisposable
                 kestrel.Listen(EndPointOf(listener, options), listen =>
                 {
                     listen.Protocols = HttpProtocols.Http1;
+                    ConnectionLimit.Use(listen);
                     HalfClose.Use(listen);
                     FirstRequestGrace.Use(listen, options.DrainTimeout / 2);
                     if (listener == ofTunnels)
@@ -127,7 +128,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         }
 
         var stopping = new CancellationTokenSource();
-        var pump = new StoreEventPump(() => Quietly(cluster)?.Store, options.Events, options.Time);
+        var pump = new StoreEventPump(() => Quietly(cluster)?.Store, () => options.Node.ManagerChanged, options.Events, options.Time);
         return new EngineApiServer(application, pump.RunAsync(stopping.Token), stopping, sockets, tunnel)
         {
             DrainTimeout = options.DrainTimeout,

@@ -19,6 +19,9 @@ public interface ISwarmNode
     /// <summary>The manager running on this node; null on a worker, outside a swarm, and while starting.</summary>
     SwarmManager? Manager { get; }
 
+    /// <summary>Completes when <see cref="Manager"/> may have changed since this was read. By default that is after 200 ms.</summary>
+    Task ManagerChanged => Task.Delay(200);
+
     /// <summary>Answers requests that another manager passes on to this node's manager, which leads; set by the API server.</summary>
     RequestDelegate? ForwardedApi { get; set; }
 

@@ -30,7 +30,7 @@ internal sealed class LeaderServices : IAsyncDisposable
             .. options.Features.SelectMany(feature => feature.Reconcilers()),
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());
-        var admissions = new Admissions(store, options.Trial, time, loggers.CreateLogger<Admissions>());
+        var admissions = new Admissions(store, options.Trial, time, loggers.CreateLogger<Admissions>()) { Witness = options.Witness };
         _loops =
         [
             .. reconcilers.Select(reconciler =>

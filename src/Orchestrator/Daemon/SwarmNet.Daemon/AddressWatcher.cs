@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Daemon;
 
@@ -28,7 +29,7 @@ internal sealed partial class AddressWatcher(NodePlace place, Resuming resuming,
         {
             try
             {
-                await Task.Delay(_period, time, place.Stopping);
+                await Task.Delay(Polling.Delay(_period, time), time, place.Stopping);
                 var member = place.Member;
                 _missingSince = (member?.File ?? place.Stalled)?.MissingAddress() is null ? null : _missingSince ?? time.GetTimestamp();
                 if (_missingSince is not null || place.Stalled is not null || member?.Executor.MissingAddress.Length > 0

@@ -17,6 +17,7 @@ internal sealed partial class ManagerRole(NodePlace place)
 
     private readonly ILogger _logger = place.Loggers.CreateLogger<ManagerRole>();
     private volatile SwarmManager? _manager;
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Why this node is no manager, or still is one, against the swarm's will; empty otherwise.
     private volatile string _error = "";
@@ -24,6 +25,9 @@ internal sealed partial class ManagerRole(NodePlace place)
 
     /// <summary>Null while this node is no manager.</summary>
     public SwarmManager? Current => _manager;
+
+    /// <summary>Completes at the next change of <see cref="Current"/>.</summary>
+    public Task Changed => Volatile.Read(ref _changed).Task;
 
     /// <summary>What is wrong with this node's manager; empty when nothing is, or there is none to be.</summary>
     public string Problem => _manager is { DiskProblem.Length: > 0 } full ? full.DiskProblem
@@ -42,7 +46,7 @@ internal sealed partial class ManagerRole(NodePlace place)
         StateDirectory = place.Options.SwarmState,
         AdvertiseAddr = advertiseAddr,
         Api = () => place.ForwardedApi,
-        Witness = new GossipWitness(() => place.Member?.Gossip.Node),
+        Witness = new GossipWitness(() => place.Member?.Gossip),
         Trial = () => place.Trial,
         LoggerFactory = place.Loggers,
     };
@@ -50,7 +54,7 @@ internal sealed partial class ManagerRole(NodePlace place)
     /// <summary>Takes a manager that was made otherwise than by <see cref="OpenAsync"/>, and opens its port.</summary>
     public async Task UseAsync(SwarmManager manager, MembershipFile file)
     {
-        _manager = manager;
+        Set(manager);
         await manager.ListenAsync(file.ListenEndPoint, CancellationToken.None);
     }
 
@@ -64,7 +68,8 @@ internal sealed partial class ManagerRole(NodePlace place)
         try
         {
             await manager.ListenAsync(file.ListenEndPoint, cancellationToken);
-            return _manager = manager;
+            Set(manager);
+            return manager;
         }
         catch
         {
@@ -88,7 +93,7 @@ internal sealed partial class ManagerRole(NodePlace place)
     {
         if (_manager is { } manager)
         {
-            _manager = null;
+            Set(null);
             await manager.DisposeAsync();
             UnlockKey = manager.UnlockKey;
         }
@@ -99,6 +104,12 @@ internal sealed partial class ManagerRole(NodePlace place)
 
     /// <summary>The certificate was renewed, perhaps in another role: a manager starts or stops, in the background.</summary>
     public void Follow(NodeSecurity security) => _ = FollowAsync(security, _firstPause);
+
+    private void Set(SwarmManager? manager)
+    {
+        _manager = manager;
+        Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
 
     private async Task FollowAsync(NodeSecurity security, TimeSpan pause)
     {
@@ -192,7 +203,8 @@ internal sealed partial class ManagerRole(NodePlace place)
                 return;
             }
 
-            await Task.Delay(_firstPause, place.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Polling.Delay(_firstPause, TimeProvider.System), place.Stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

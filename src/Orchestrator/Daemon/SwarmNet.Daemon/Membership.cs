@@ -45,6 +45,7 @@ internal sealed class Membership : IAsyncDisposable
         Probes = new NodeProbes(IPAddress.Parse(file.LocalAddr), file.AdvertiseAddress, () => gossip.Node, TimeProvider.System)
         {
             AdvertisedTunnelAddress = IPAddress.Parse(file.DataPathAddr),
+            GossipFault = () => gossip.Fault,
         };
     }
 
@@ -137,7 +138,8 @@ internal sealed class Membership : IAsyncDisposable
                 OwnManager = (file.AdvertiseAddr, file.LocalManagerAddr),
                 JoinAddresses = file.JoinAddrs ?? [],
                 NewHosts = () => gossip.NewHosts,
-                LostHosts = new GossipWitness(() => gossip.Node).Lost,
+                LostHosts = new GossipWitness(() => gossip).Lost,
+                LostHostsChanged = () => gossip.MembersChanged,
                 Logs = new TaskLogs(engine.Containers),
                 Features = images is null ? [tunnels] : [images, tunnels],
                 Digests = gossip.Digests,

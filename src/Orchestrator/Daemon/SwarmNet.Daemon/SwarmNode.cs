@@ -59,6 +59,9 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
 
     public SwarmManager? Manager => _place.Manager.Current;
 
+    /// <inheritdoc/>
+    public Task ManagerChanged => _place.Manager.Changed;
+
     public NodeProbes? Probes => _place.Member?.Probes;
 
     public BenchNode? Bench => _place.Member?.Bench;

@@ -14,6 +14,9 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
     // A thread that is not the node's has other things to do.
     private const int MaxGuestTurns = 3;
 
+    // After so many turns without work, an only member ticks so many times more slowly.
+    private const int IdleTurns = 30;
+
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _dueTicks;
 
@@ -21,6 +24,8 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
 
     // Of who has the turn.
     private List<NodeInput> _inputs = [];
+    private int _idleTurns;
+    private ITimer? _timer;
 
     /// <summary>Ends when the inbox is closed and the folder too; faults when the node had to stop.</summary>
     public Task Completion => _completion.Task;
@@ -29,10 +34,11 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
 
     public void Start()
     {
-        ITimer timer = options.TimeProvider.CreateTimer(static self => ((NodeDriver)self!).OnTimer(), this, options.TickInterval, options.TickInterval);
+        _timer = options.TimeProvider.CreateTimer(
+            static self => ((NodeDriver)self!).OnTimer(), this, options.TickInterval, options.TickInterval);
         state.Start();
         inbox.WakeUp();
-        new Thread(() => Run(timer)) { IsBackground = true, Name = $"raft-{options.NodeId:x}" }.Start();
+        new Thread(Run) { IsBackground = true, Name = $"raft-{options.NodeId:x}" }.Start();
     }
 
     /// <summary>Takes the turn, if it is free; false: it was not. With <paramref name="mayWrite"/> the disk is not told of its jobs.</summary>
@@ -63,7 +69,7 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
         inbox.Close();
     }
 
-    private void Run(ITimer timer)
+    private void Run()
     {
         RaftTelemetry.Nodes[state] = true;
         while (inbox.WaitForTurn())
@@ -72,7 +78,7 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
         }
 
         RaftTelemetry.Nodes.TryRemove(state, out _);
-        timer.Dispose();
+        _timer?.Dispose();
         Stop();
     }
 
@@ -84,7 +90,9 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
             try
             {
                 inbox.Take(ref _inputs);
+                bool hadInput = _inputs.Count > 0;
                 heldBytes = state.Turn(_inputs, Math.Min(Interlocked.Exchange(ref _dueTicks, 0), MaxTicksAtOnce));
+                Pace(isIdle: !hadInput && state.IsIdleAlone);
                 if (!mayWrite)
                 {
                     state.Disk.Flush();
@@ -96,6 +104,17 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
             }
         }
         while (!inbox.TryEndTurn(heldBytes, mayGoOn: --most > 0));
+    }
+
+    private void Pace(bool isIdle)
+    {
+        bool wasSlow = _idleTurns == IdleTurns;
+        _idleTurns = isIdle ? Math.Min(_idleTurns + 1, IdleTurns) : 0;
+        if (wasSlow != (_idleTurns == IdleTurns))
+        {
+            TimeSpan period = wasSlow ? options.TickInterval : options.TickInterval * IdleTurns;
+            _timer?.Change(period, period);
+        }
     }
 
     private void OnTimer()

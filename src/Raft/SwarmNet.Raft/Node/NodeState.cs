@@ -83,6 +83,10 @@ internal sealed class NodeState
     /// <summary>Whether the last turn left the disk at work: its end brings another turn.</summary>
     public bool IsWriting => _isWriting;
 
+    /// <summary>For who has the turn: the node leads a cluster of one and has no work, so time changes nothing.</summary>
+    public bool IsIdleAlone => _isIdle && _core.Role == RaftRole.Leader && _core.IsSoleVoter && _core.Membership.LearnerSpan.IsEmpty
+        && _apply.AppliedIndex == _apply.HandedIndex;
+
     public string? DiskProblem => Disk.Full?.Message;
 
     /// <summary>Ends when what the folder held is applied, as far as it is known to be committed.</summary>

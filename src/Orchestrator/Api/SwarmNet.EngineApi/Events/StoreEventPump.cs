@@ -4,21 +4,20 @@ using SwarmNet.Manager.Store;
 namespace SwarmNet.EngineApi.Events;
 
 /// <summary>Copies changes of the store into the event log for as long as this node has a manager.</summary>
-internal sealed class StoreEventPump(Func<ClusterStore?> store, EventLog log, TimeProvider time)
+internal sealed class StoreEventPump(Func<ClusterStore?> store, Func<Task> storeChanged, EventLog log, TimeProvider time)
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
-
     /// <summary>Runs until cancelled; managers come and go with init and leave.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         while (!cancellationToken.IsCancellationRequested)
         {
+            var changed = storeChanged();
             if (store() is { } current)
             {
                 await FollowAsync(current, cancellationToken);
             }
 
-            await Task.Delay(LookAgain, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

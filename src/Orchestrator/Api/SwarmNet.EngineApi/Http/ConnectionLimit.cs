@@ -37,13 +37,13 @@ internal sealed class ConnectionLimit
         });
     }
 
-    /// <summary>Throws <see cref="ApiException"/> for a request on a connection that is over the limit, which ends with the answer.</summary>
+    /// <summary>Throws <see cref="ApiException"/> on a connection that is over the limit, and ends that after the answer.</summary>
     public static void Check(HttpContext http)
     {
         if (http.Features.Get<ConnectionLimit>() is not null)
         {
             http.Response.Headers.Connection = "close";
-            throw new ApiException(503, $"this API address has reached its limit of {MaxConnections} connections: close some and try again");
+            throw new ApiException(503, $"this API address is at its limit of {MaxConnections} connections: close some");
         }
     }
 }

@@ -39,6 +39,9 @@ public sealed class AgentSessionOptions
     /// <summary>The hosts that gossip suspects or has declared dead. Managers on them are avoided while there are others.</summary>
     public Func<IReadOnlyCollection<IPAddress>>? LostHosts { get; init; }
 
+    /// <summary>Returns a task that completes when <see cref="LostHosts"/> may have changed. Without it they are polled.</summary>
+    public Func<Task>? LostHostsChanged { get; init; }
+
     /// <summary>Where logs are read; null publishes nothing.</summary>
     public ILogSource? Logs { get; init; }
 

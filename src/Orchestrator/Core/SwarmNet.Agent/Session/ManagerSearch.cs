@@ -37,7 +37,7 @@ internal sealed partial class ManagerSearch(
         {
             for (var pause = s_firstPause; ; pause = isConnected() ? s_firstPause : pause < s_maxPause ? pause + s_firstPause : pause)
             {
-                await Task.Delay(pause, options.Time, cancellationToken);
+                await Task.Delay(pause == s_firstPause ? Polling.Delay(pause, options.Time) : pause, options.Time, cancellationToken);
 
                 // A session that has only just ended is no reason yet.
                 if (pause > s_firstPause && !isConnected())

@@ -22,9 +22,12 @@ internal sealed class ManagerWatch(AgentSessionOptions options, RemoteManagers m
     public async Task UntilLostAsync(Peer manager, Func<CancellationToken, Task<bool>> answers, CancellationToken cancellationToken)
     {
         var wasSuspected = false;
+        Task? changed = null;
         while (true)
         {
-            await Task.Delay(options.LostHosts is null ? Timeout.InfiniteTimeSpan : s_period, options.Time, cancellationToken);
+            await (changed?.WaitAsync(cancellationToken)
+                ?? Task.Delay(options.LostHosts is null ? Timeout.InfiniteTimeSpan : s_period, options.Time, cancellationToken));
+            changed = options.LostHostsChanged?.Invoke();
             var isSuspected = IsSuspected(manager) && !managers.All.All(IsSuspected);
             if (isSuspected && !wasSuspected && !await answers(cancellationToken))
             {

@@ -13,7 +13,7 @@ internal sealed class KeyedLimiter(int permits, int waiting = 0)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, (ConcurrencyLimiter Limiter, int Users)> _keys = new(StringComparer.Ordinal);
 
-    /// <summary>Runs <paramref name="work"/> in its turn. Returns false at once, without running it, when the key is at its limit.</summary>
+    /// <summary>Runs <paramref name="work"/> in its turn. Returns false at once when the key is at its limit.</summary>
     public async Task<bool> TryRunAsync(string key, Func<Task> work, CancellationToken cancellationToken = default)
     {
         var limiter = Count(key, 1);
@@ -37,7 +37,9 @@ internal sealed class KeyedLimiter(int permits, int waiting = 0)
     {
         lock (_lock)
         {
-            var (limiter, users) = _keys.Remove(key, out var known) ? known : (new(new() { PermitLimit = permits, QueueLimit = waiting }), 0);
+            var (limiter, users) = _keys.Remove(key, out var known)
+                ? known
+                : (new(new() { PermitLimit = permits, QueueLimit = waiting }), 0);
             if (users + change > 0)
             {
                 _keys.Add(key, (limiter, users + change));

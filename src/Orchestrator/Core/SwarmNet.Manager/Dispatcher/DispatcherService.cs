@@ -130,7 +130,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         var period = Spread(_liveness.Period);
         if (request.IsLeaving)
         {
-            _sessions.Leave(session, _liveness.Now);
+            _liveness.Leave(session);
         }
         else
         {

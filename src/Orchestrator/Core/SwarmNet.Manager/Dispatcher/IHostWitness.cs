@@ -5,7 +5,10 @@ namespace SwarmNet.Manager.Dispatcher;
 /// <summary>What the leader can learn of the other hosts without their heartbeats. Nothing here throws.</summary>
 public interface IHostWitness
 {
-    /// <summary>The hosts at which the gossip has lost a member, and has no other one alive. Asked four times a second.</summary>
+    /// <summary>Completes when <see cref="Lost"/> may have changed since this was read. While it is null, that is polled.</summary>
+    Task? Changed => null;
+
+    /// <summary>The hosts at which the gossip has lost a member, and has no other one alive.</summary>
     IReadOnlyCollection<IPAddress> Lost();
 
     /// <summary>The other hosts at which the gossip has a member alive.</summary>

@@ -9,7 +9,7 @@ namespace SwarmNet.Manager.Dispatcher;
 /// Ends a session before its grace is over when three witnesses agree: the gossip has lost the host, the host answers no probe while another one does, and a
 /// heartbeat is overdue. After one sign of life the grace holds, until the gossip finds the host and loses it again.
 /// A manager that has no session since the election, such as the last leader, owes no heartbeat: there Raft is the third witness.
-/// Not thread-safe.
+/// Its host is probed from the election on, while the gossip is still finding out. Not thread-safe.
 /// </summary>
 internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, NodeSignals sessionSignals)
 {
@@ -21,12 +21,17 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
     private Dictionary<NodeSession, Inquiry> _inquiries = [];
     private int _control;
 
+    /// <summary>Completes when another round may have work. Null when the last one had some, or the witness cannot tell.</summary>
+    public Task? News { get; private set; }
+
     /// <summary>One round. It counts for one <paramref name="tick"/> however late it comes: a leader that stood still has heard nothing meanwhile.</summary>
     public void Look(StoreView view, TimeSpan now, TimeSpan tick, TimeSpan heartbeatPeriod)
     {
-        var lost = witness.Lost();
-        if (lost.Count == 0)
+        News = null;
+        var (changed, lost) = (witness.Changed, witness.Lost());
+        if (lost.Count == 0 && !sessions.ExpectsAny)
         {
+            News = changed;
             _inquiries.Clear();
             return;
         }
@@ -40,6 +45,7 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
         }
 
         Open(view, lost, now);
+        List<IPAddress> others = [.. alive.Except(_inquiries.Values.Where(one => !one.Probes.Exists(IsAnswered)).Select(one => one.Host))];
         var patience = new TimeSpan(Math.Max(s_minPatience.Ticks, (heartbeatPeriod * 0.3).Ticks));
         Task<bool>? control = null;
         var probes = new Dictionary<IPAddress, Task<bool>>();
@@ -52,7 +58,8 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
 
             if (inquiry.Controls.Count(IsAnswered) * tick >= patience)
             {
-                if (!session.IsExpected || view.Nodes.Get(session.NodeId)?.ManagerStatus?.Reachability == Reachability.Unreachable)
+                if (inquiry.IsLost
+                    && (!session.IsExpected || view.Nodes.Get(session.NodeId)?.ManagerStatus?.Reachability == Reachability.Unreachable))
                 {
                     sessions.Lose(session, inquiry.Beats, now);
                 }
@@ -61,9 +68,9 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
             }
 
             inquiry.Probes.Add(probes[inquiry.Host] = probes.GetValueOrDefault(inquiry.Host) ?? witness.ProbeAsync(inquiry.Host));
-            if (session.BeatDueAt <= now)
+            if (session.BeatDueAt <= now && others.Count > 0)
             {
-                inquiry.Controls.Add(control ??= witness.ProbeAsync(alive[_control = (_control + 1) % alive.Count]));
+                inquiry.Controls.Add(control ??= witness.ProbeAsync(others[_control = (_control + 1) % others.Count]));
             }
         }
     }
@@ -80,7 +87,7 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
         foreach (var session in expired)
         {
             session.Evidence = session.IsLost ? Evidence.HostSilent
-                : _inquiries.GetValueOrDefault(session)?.Probes.Exists(IsAnswered) == true ? Evidence.HostAnswers
+                : _inquiries.GetValueOrDefault(session) is { IsLost: true } one && one.Probes.Exists(IsAnswered) ? Evidence.HostAnswers
                 : !IPAddress.TryParse(view.Nodes.Get(session.NodeId)?.Status?.Addr, out var host) ? Evidence.None
                 : alive.Contains(host) ? Evidence.GossipAlive
                 : lost.Contains(host) ? Evidence.GossipLost : Evidence.None;
@@ -103,24 +110,33 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
 
     private void Open(StoreView view, IReadOnlyCollection<IPAddress> lost, TimeSpan now)
     {
-        var hosts = lost.ToDictionary(host => host.ToString());
+        var hosts = lost.Select(host => host.ToString()).ToHashSet();
         (var before, _inquiries) = (_inquiries, []);
         foreach (var node in view.Nodes.All)
         {
-            if (hosts.TryGetValue(node.Status?.Addr ?? "", out var host)
-                && (sessions.Of(node.Id) ?? (node.ManagerStatus is null ? null : sessions.Expected(node.Id))) is { } session)
+            var isLost = hosts.Contains(node.Status?.Addr ?? "");
+            var session = (isLost ? sessions.Of(node.Id) : null)
+                ?? (node.ManagerStatus is { Leader: false } ? sessions.Expected(node.Id) : null);
+            if (session is null || !IPAddress.TryParse(node.Status?.Addr, out var host))
             {
-                if (!before.TryGetValue(session, out var inquiry))
-                {
-                    inquiry = new(host, sessions.AskForBeat(session, now), [], []);
-                    sessionSignals.Raise(node.Id);
-                }
-
-                _inquiries[session] = inquiry;
+                continue;
             }
+
+            // An answer from before the gossip lost the host says nothing about now.
+            if (!before.TryGetValue(session, out var inquiry) || (isLost && !inquiry.IsLost && inquiry.Probes.Exists(IsAnswered)))
+            {
+                inquiry = new(host, sessions.AskForBeat(session, now), [], []);
+                sessionSignals.Raise(node.Id);
+            }
+
+            _inquiries[session] = inquiry with { IsLost = isLost };
         }
     }
 
     /// <summary>The session's beats when it began; the probes of its host; and those of other hosts, one for each round in which a beat was due.</summary>
-    private sealed record Inquiry(IPAddress Host, long Beats, List<Task<bool>> Probes, List<Task<bool>> Controls);
+    private sealed record Inquiry(IPAddress Host, long Beats, List<Task<bool>> Probes, List<Task<bool>> Controls)
+    {
+        /// <summary>Whether the gossip has lost the host.</summary>
+        public bool IsLost { get; init; }
+    }
 }

@@ -15,7 +15,13 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
     // A tick that comes this late shows that the leader was not running: stopped, swapped out, or on a frozen virtual machine.
     private static readonly TimeSpan s_standstill = TimeSpan.FromSeconds(1);
 
+    // Ticks are this rare while gossip has lost nobody and no session ends within the margin, which also covers a standstill that a rare
+    // tick underestimates.
+    private static readonly TimeSpan s_idleTick = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_idleMargin = TimeSpan.FromSeconds(5);
+
     private readonly long _started = time.GetTimestamp();
+    private volatile TaskCompletionSource? _left;
 
     // Monotonic: a clock that is set must not take nodes down.
     public TimeSpan Now => time.GetElapsedTime(_started);
@@ -79,9 +85,9 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             var now = Now;
             while (true)
             {
-                await Task.Delay(s_tick, time, cancellationToken);
+                var pause = await PauseAsync(cancellationToken);
                 (var last, now) = (now, Now);
-                if (now - last - s_tick is var late && late >= s_standstill)
+                if (now - last - pause is var late && late >= s_standstill)
                 {
                     sessions.Excuse(late, now, Grace(Period));
                     StoodStill((long)late.TotalMilliseconds);
@@ -110,6 +116,24 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
         catch (OperationCanceledException)
         {
         }
+    }
+
+    /// <summary>The node says that it leaves the swarm or is shut down.</summary>
+    public void Leave(NodeSession session)
+    {
+        sessions.Leave(session, Now);
+        _left?.TrySetResult();
+    }
+
+    /// <summary>Waits for the next tick. Returns how long that should have taken at most.</summary>
+    private async Task<TimeSpan> PauseAsync(CancellationToken cancellationToken)
+    {
+        var left = _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var news = lostHosts?.News is { } quiet && !sessions.ExpiresBy(Now + s_idleMargin) ? quiet : null;
+        var pause = Polling.Delay(news is null ? s_tick : s_idleTick, time);
+        var tick = Task.Delay(pause, time, cancellationToken);
+        await (news is null ? tick : await Task.WhenAny(tick, news, left.Task));
+        return pause;
     }
 
     private void MarkDown(StoreTransaction transaction, NodeSession session)

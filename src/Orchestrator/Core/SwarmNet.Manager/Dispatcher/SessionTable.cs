@@ -32,6 +32,27 @@ internal sealed class SessionTable
         }
     }
 
+    /// <summary>Whether some node has not come back since the election.</summary>
+    public bool ExpectsAny
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _sessions.Values.Any(session => session.IsExpected);
+            }
+        }
+    }
+
+    /// <summary>Whether the time of some session is up by then.</summary>
+    public bool ExpiresBy(TimeSpan time)
+    {
+        lock (_lock)
+        {
+            return _sessions.Values.Any(session => session.ExpiresAt <= time);
+        }
+    }
+
     /// <summary>A new session for the node, ending its old one; null when it registers too often.</summary>
     public NodeSession? Register(string nodeId, string sessionId, TimeSpan now, TimeSpan grace)
     {

@@ -56,7 +56,7 @@ public static class AdmissionRules
         before.LacksAddress != verdict.LacksAddress ? before // A session has overtaken the verdict.
         : verdict.LacksAddress ? verdict
         : verdict.Fault.Length == 0 ? null
-        : new NodeAdmission { Fault = verdict.Fault, IsHeld = before.Fault.Length == 0 ? verdict.IsHeld : before.IsHeld };
+        : new NodeAdmission(verdict) { IsHeld = before.Fault.Length == 0 ? verdict.IsHeld : before.IsHeld };
 
     /// <summary>Not a person's container, which can run nowhere else.</summary>
     internal static bool Concerns(SwarmTask task) => task.Spec.Attachment is null && task.Networks.Any(attachment => attachment.Network?.DriverState?.Name == "overlay");

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -14,6 +15,9 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
 
     private static readonly TimeSpan s_recheckPeriod = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_confirmationPause = TimeSpan.FromSeconds(5);
+
+    /// <summary>This leader's gossip; null without one.</summary>
+    public IHostWitness? Witness { get; init; }
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -43,8 +47,17 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
         await Task.WhenAll(loops.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Checks the admitted nodes again, one after the other. A fault counts when a second check finds it too.</summary>
-    public async Task RecheckAsync(CancellationToken cancellationToken)
+    /// <summary>Checks the admitted nodes again, one after the other, and ahead of their turn those that gossip does not show.</summary>
+    public Task RecheckAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(RecheckAsync(nodes => nodes, cancellationToken), RecheckAsync(Unheard, cancellationToken));
+
+    /// <summary>A leader that hears nobody suspects itself.</summary>
+    private IEnumerable<Node> Unheard(IEnumerable<Node> nodes) => Witness?.Alive().Select(host => host.ToString()).ToHashSet() is { } alive
+        ? nodes.Where(node => node.ManagerStatus?.Leader == true ? alive.Count == 0 : alive.Count > 0 && !alive.Contains(node.Status.Addr))
+        : [];
+
+    /// <summary>Checks one of the chosen nodes in each period. A fault counts when a second check finds it too.</summary>
+    private async Task RecheckAsync(Func<IEnumerable<Node>, IEnumerable<Node>> choose, CancellationToken cancellationToken)
     {
         using var turns = new SemaphoreSlim(1);
         var last = "";
@@ -53,7 +66,7 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
             try
             {
                 await Task.Delay(s_recheckPeriod, time, cancellationToken);
-                var nodes = store.View.Nodes.All.Where(IsAdmitted).OrderBy(node => node.Id, StringComparer.Ordinal).ToList();
+                var nodes = choose(store.View.Nodes.All.Where(IsAdmitted)).OrderBy(node => node.Id, StringComparer.Ordinal).ToList();
                 if ((nodes.Find(node => string.CompareOrdinal(node.Id, last) > 0) ?? nodes.FirstOrDefault()) is not { } next)
                 {
                     continue;

@@ -14,10 +14,13 @@ public static class NodeConditions
     /// <summary>It has failed the overlay check.</summary>
     public const string OverlayBroken = "OverlayBroken";
 
+    /// <summary>Its gossip does not run, or reaches no other node.</summary>
+    public const string GossipBroken = "GossipBroken";
+
     private const int MaxProblemLength = 300;
 
     /// <summary>All conditions that there are.</summary>
-    public static IReadOnlyList<string> All { get; } = [DiskFull, AddressMissing, OverlayBroken];
+    public static IReadOnlyList<string> All { get; } = [DiskFull, AddressMissing, OverlayBroken, GossipBroken];
 
     /// <summary>The conditions that the node had when it last reported.</summary>
     public static IEnumerable<string> Of(Node node)
@@ -27,9 +30,14 @@ public static class NodeConditions
             yield return DiskFull;
         }
 
-        if (node.Admission is { Fault.Length: > 0 } admission)
+        if (node.Admission is { Fault.Length: > 0, HasPaths: false } admission)
         {
             yield return admission.LacksAddress ? AddressMissing : OverlayBroken;
+        }
+
+        if (node.Admission is { LacksGossip: true })
+        {
+            yield return GossipBroken;
         }
     }
 

@@ -12,41 +12,59 @@ internal sealed partial class RoleManager(ClusterStore store, RaftNode raft, ulo
     private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(250);
 
     // Raft asks who answered once per election timeout: one silent look in between says nothing.
-    private const int SilentLooks = 8;
+    internal const int SilentLooks = 8;
 
     private readonly Dictionary<ulong, int> _silentLooks = [];
+
+    /// <summary>
+    /// The peer's count of silent looks after one more look. Raft presumes voters active for the first two election timeouts of a term. One
+    /// that has acknowledged nothing by then, such as the last leader, has had its time already.
+    /// </summary>
+    public static int CountSilence(RaftPeerProgress peer, int before) =>
+        peer.IsActive ? 0 : peer is { MatchIndex: 0, IsLearner: false } ? SilentLooks : Math.Min(before + 1, SilentLooks);
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(s_period, time);
+        using var changes = store.Watch(change => change.Subject is Node, capacity: 1);
         try
         {
-            do
+            while (true)
             {
+                while (changes.Events.TryRead(out _))
+                {
+                }
+
+                var isSettled = false;
                 try
                 {
-                    await LookAsync(cancellationToken);
+                    isSettled = await LookAsync(cancellationToken);
                 }
                 catch (Exception failure) when (failure is RaftException or StoreException)
                 {
                     // Lost, busy or in the way of another change: the next look sees what has become of it.
                     LogPutOff(logger, failure.Message);
                 }
+
+                await Task.Delay(Polling.Delay(s_period, time), time, cancellationToken);
+                if (isSettled)
+                {
+                    await changes.Events.WaitToReadAsync(cancellationToken);
+                }
             }
-            while (await timer.WaitForNextTickAsync(cancellationToken));
         }
         catch (OperationCanceledException)
         {
         }
     }
 
-    private async Task LookAsync(CancellationToken cancellationToken)
+    /// <summary>True when this is the only member and nothing was to be done: then only a change of a node brings new work.</summary>
+    private async Task<bool> LookAsync(CancellationToken cancellationToken)
     {
         var progress = await raft.GetProgressAsync(cancellationToken);
         foreach (var peer in progress)
         {
-            _silentLooks[peer.NodeId] = peer.IsActive ? 0 : _silentLooks.GetValueOrDefault(peer.NodeId) + 1;
+            _silentLooks[peer.NodeId] = CountSilence(peer, _silentLooks.GetValueOrDefault(peer.NodeId));
         }
 
         var membership = raft.Status.Membership;
@@ -66,6 +84,8 @@ internal sealed partial class RoleManager(ClusterStore store, RaftNode raft, ulo
         {
             await raft.TransferLeadershipAsync(plan.TransferTo, cancellationToken);
         }
+
+        return progress.Count == 1 && plan is { Nodes.Count: 0, Changes.Count: 0, TransferTo: 0 };
     }
 
     // What somebody has changed meanwhile waits for the next look.

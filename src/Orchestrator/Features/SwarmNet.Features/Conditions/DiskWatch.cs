@@ -17,7 +17,11 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
         freeBytes < Math.Min(LeastFreeBytes, totalBytes / 20) * (wasFull ? 2 : 1);
 
     /// <summary>Looks now, and then until the result is disposed.</summary>
-    public ITimer Start(TimeProvider time) => time.CreateTimer(_ => Look(), null, TimeSpan.Zero, s_period);
+    public ITimer Start(TimeProvider time)
+    {
+        Look();
+        return time.CreateTimer(_ => Look(), null, Polling.Delay(s_period, time), s_period);
+    }
 
     private void Look()
     {

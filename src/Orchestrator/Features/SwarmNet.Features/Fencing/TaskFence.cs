@@ -14,6 +14,6 @@ internal static class TaskFence
             ? $"stopped by swarmnet.fence-after: its node reached no manager for {(long)fence.TotalSeconds} s"
             : null),
         null,
-        s_period,
+        Polling.Delay(s_period, time),
         s_period);
 }

@@ -34,6 +34,9 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     /// <summary>Before a failed gossip node is replaced: what ended it may end the next one too.</summary>
     private static readonly TimeSpan _restartPause = TimeSpan.FromSeconds(1);
 
+    /// <summary>Joining, and finding the others again after a failure, take less.</summary>
+    private static readonly TimeSpan _maxSolitude = TimeSpan.FromSeconds(10);
+
     private readonly ILogger _logger = loggers.CreateLogger<NodeGossip>();
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _stop = new();
@@ -42,10 +45,16 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     private Keyring _keys = Keyring.Empty;
     private ulong _newestKey;
     private HashSet<IPEndPoint> _seeds = [];
+    private IEnumerable<WeightedPeer> _managers = [];
     private Task _joining = Task.CompletedTask;
     private Task _answering = Task.CompletedTask;
     private Task? _running;
     private volatile IReadOnlyList<IPAddress> _newHosts = [];
+    private TaskCompletionSource _membersChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The timestamp at which another member was last alive, or the first keys came; 0 before that.</summary>
+    private long _lastCompany;
+    private volatile string _startFailure = "";
 
     /// <summary>This node in the pool; null before the first keys came.</summary>
     public GossipNode? Node => _db?.Node;
@@ -58,6 +67,14 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
 
     /// <summary>For the session, which fetches what the tables are compared with.</summary>
     public DigestExchange Digests { get; } = new();
+
+    /// <summary>Completes at the next change of a member.</summary>
+    public Task MembersChanged => Volatile.Read(ref _membersChanged).Task;
+
+    /// <summary>Why this node has gossiped with nobody for a while, which is also true of an only node; otherwise empty.</summary>
+    public string Fault => Volatile.Read(ref _lastCompany) is var last && (last == 0 || Stopwatch.GetElapsedTime(last) < _maxSolitude) ? ""
+        : Node is not { Completion.IsCompleted: false } node ? $"its gossip does not run. {_startFailure}".TrimEnd()
+        : OthersOf(node).Any() ? "" : "its gossip reaches no other node";
 
     /// <summary>Takes what a session message says of keys and managers.</summary>
     public async Task ConfigureAsync(SessionMessage message, CancellationToken cancellationToken)
@@ -73,17 +90,14 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
 
             _keys = new(inOrder.Select(k => k.Key.ToByteArray()));
             var newest = inOrder.Max(k => k.LamportTime);
-            if (_db is null)
+            if (newest > _newestKey)
             {
-                await StartAsync(cancellationToken).ConfigureAwait(false);
-            }
-            else if (newest > _newestKey)
-            {
-                _db.Node.Keyring = _keys;
+                _db?.Node.Keyring = _keys;
             }
 
-            _newestKey = newest;
-            Join(message.Managers);
+            (_newestKey, _managers) = (newest, message.Managers);
+            Interlocked.CompareExchange(ref _lastCompany, Stopwatch.GetTimestamp(), 0);
+            await EnterAsync(cancellationToken).ConfigureAwait(false);
             _running ??= RunAsync();
         }
         catch (Exception e) when (e is GossipException or ArgumentException)
@@ -126,6 +140,29 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
         _gate.Dispose();
     }
 
+    /// <summary>Starts the first gossip node unless there is one, and joins the managers. Within the gate.</summary>
+    private async Task EnterAsync(CancellationToken cancellationToken)
+    {
+        var isFirst = _db is null;
+        try
+        {
+            if (isFirst)
+            {
+                await StartAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            _startFailure = "";
+            Join(_managers, isFirst);
+        }
+        catch (GossipException e)
+        {
+            if (e.Message != _startFailure)
+            {
+                LogNotStarted(_startFailure = e.Message);
+            }
+        }
+    }
+
     private async Task StartAsync(CancellationToken cancellationToken)
     {
         var before = _tables;
@@ -142,22 +179,30 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             isResuming: network.Resumption.IsResuming || before is not null);
         _tables = new GossipTables(_db, _logger, before);
         await network.UseTablesAsync(_tables, cancellationToken).ConfigureAwait(false);
-        _answering = Task.WhenAll(_answering, ReceiptAnswers.RunAsync(_db, network.CatchUpAsync));
+        _answering = Task.WhenAll(_answering, ReceiptAnswers.RunAsync(_db, network.CatchUpAsync), WatchMembersAsync(_db.Node));
     }
 
-    /// <summary>Follows the gossip node, and puts another one into its place whenever it fails.</summary>
+    private async Task WatchMembersAsync(GossipNode node)
+    {
+        await foreach (var _ in node.WatchAsync().ConfigureAwait(false))
+        {
+            Interlocked.Exchange(ref _membersChanged, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        }
+    }
+
+    /// <summary>Follows the gossip node, and starts another one whenever it fails or could not start.</summary>
     private async Task RunAsync()
     {
         while (!_stop.IsCancellationRequested)
         {
             try
             {
-                if (!_db!.Node.Completion.IsCompleted)
+                if (_db is { Node.Completion.IsCompleted: false } db)
                 {
-                    await FollowAsync(_db, _tables!).ConfigureAwait(false);
-                    await _db.Node.Completion.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await FollowAsync(db, _tables!).ConfigureAwait(false);
+                    await db.Node.Completion.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     _stop.Token.ThrowIfCancellationRequested();
-                    LogFailed(_db.Node.Completion.Exception);
+                    LogFailed(db.Node.Completion.Exception);
                 }
 
                 await Task.Delay(_restartPause, _stop.Token).ConfigureAwait(false);
@@ -180,10 +225,16 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
         await _gate.WaitAsync(_stop.Token).ConfigureAwait(false);
         try
         {
+            if (_db is not { Node.Completion.IsCompleted: true })
+            {
+                await EnterAsync(_stop.Token).ConfigureAwait(false);
+                return;
+            }
+
             // A few will do; the only manager has no other seeds.
             List<IPEndPoint> seeds = [.. _seeds, .. OthersOf(Node!).Take(3)];
             await _tables!.DisposeAsync().ConfigureAwait(false);
-            await _db!.DisposeAsync().ConfigureAwait(false);
+            await _db.DisposeAsync().ConfigureAwait(false);
             await StartAsync(_stop.Token).ConfigureAwait(false);
             _joining = JoinAsync(seeds);
         }
@@ -222,6 +273,11 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                 }
 
                 var members = OthersOf(node).ToHashSet();
+                if (members.Count > 0)
+                {
+                    Volatile.Write(ref _lastCompany, Stopwatch.GetTimestamp());
+                }
+
                 if (!members.SetEquals(known) && members.Count > 0)
                 {
                     network.Resumption.RememberMembers([.. members]);
@@ -229,7 +285,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                     known = members;
                 }
 
-                await Task.Delay(_membersPoll, _stop.Token).ConfigureAwait(false);
+                await Task.Delay(Polling.Delay(_membersPoll, TimeProvider.System), _stop.Token).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
@@ -265,7 +321,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
     private static IEnumerable<IPEndPoint> OthersOf(GossipNode node) =>
         node.Members.Where(m => m.State == MemberState.Alive).Select(m => m.EndPoint).Where(e => !e.Equals(node.Self.EndPoint));
 
-    private void Join(IEnumerable<WeightedPeer> managers)
+    private void Join(IEnumerable<WeightedPeer> managers, bool isFirst)
     {
         var seeds = managers
             .Select(m => IPEndPoint.TryParse(m.Peer?.Addr ?? "", out var manager) ? new IPEndPoint(manager.Address, GossipOptions.DefaultPort) : null)
@@ -274,7 +330,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             .Concat(network.Resumption.IsResuming ? network.Resumption.RememberedMembers : [])
             .Where(s => !s.Address.Equals(advertise))
             .ToHashSet();
-        if (seeds.Count == 0 && _running is null)
+        if (seeds.Count == 0 && isFirst)
         {
             var hosts = FallbackSeeds().Where(host => !host.Equals(advertise)).Take(MaxFallbackSeeds);
             seeds = [.. hosts.Select(host => new IPEndPoint(host, GossipOptions.DefaultPort))];

@@ -44,6 +44,9 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
     /// <inheritdoc cref="Agent.Network.NodeNetworkOptions.AdvertisedTunnelAddress"/>
     public IPAddress AdvertisedTunnelAddress { get => field ?? tunnelAddress; init; }
 
+    /// <inheritdoc cref="Agent.Network.NodeGossip.Fault"/>
+    public Func<string> GossipFault { get; init; } = static () => "";
+
     /// <summary>Begins to listen at the swarm's data path port. Throws <see cref="InvalidOperationException"/> when 64 surveys are under way.</summary>
     public ProbeEnd Open(ulong token, ushort port)
     {
@@ -52,6 +55,7 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
             $"{AdvertisedTunnelAddress}", $"{new IPEndPoint(advertise, GossipOptions.DefaultPort)}", link?.Name ?? "", link?.Mtu ?? 0, 0)
         {
             SharedMtu = _sharedMtu,
+            GossipFault = GossipFault() is { Length: > 0 } fault ? fault : null,
         };
         lock (_lock)
         {

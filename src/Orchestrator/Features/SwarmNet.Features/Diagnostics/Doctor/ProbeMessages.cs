@@ -17,6 +17,9 @@ public sealed record ProbeEnd(string Address, string Gossip, string Device, int 
     /// nor shrink.
     /// </summary>
     public int SharedMtu { get; init; }
+
+    /// <summary>Why the node gossips with nobody; null when it does, and from an earlier release.</summary>
+    public string? GossipFault { get; init; }
 }
 
 /// <summary>What a node is to send.</summary>

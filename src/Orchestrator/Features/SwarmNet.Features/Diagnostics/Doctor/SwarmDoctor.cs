@@ -1,4 +1,5 @@
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Gossip;
 using SwarmNet.Manager.NewNodes;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
@@ -53,7 +54,7 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         // All that a healthy node costs: one round with one witness.
         var first = new Survey(view, [node, witnesses[0]], ask, time) { IsBrief = true, IsSingleRound = true };
         await first.ProbeAsync(cancellationToken);
-        if (first.Nodes[0].Silence is not null || HasPassed(first))
+        if (first.Nodes[0].Silence is not null || (HasPassed(first) && first.Nodes[0].End?.GossipFault is null))
         {
             return Verdict(first);
         }
@@ -71,7 +72,7 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         .CountBy(path => path.From == node ? path.To : path.From)
         .Any(ways => ways.Value == 2);
 
-    /// <summary>The fault is the first node's when it can make no tunnel, or works with nobody while others work with each other.</summary>
+    /// <summary>The fault is the first node's when it can make no tunnel, or works or gossips with nobody while others do.</summary>
     private static NodeAdmission? Verdict(Survey survey)
     {
         var node = survey.Nodes[0];
@@ -85,8 +86,19 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
             return null;
         }
 
-        return HasPassed(survey) ? new NodeAdmission() : Fail(
+        var hasPassed = HasPassed(survey);
+        var verdict = hasPassed ? new NodeAdmission() : Fail(
             PathFindings.Of([.. survey.Paths.Where(path => path.From == node || path.To == node)], survey.DataPort), isHeld: survey.Nodes.Any(witness => Works(survey, witness)));
+        if (node.End?.GossipFault is { } fault)
+        {
+            var remedy = $"allow {GossipOptions.DefaultPort}/tcp and /udp between the nodes, and stop other programs on that port";
+            var gossip = Fail([new Finding(Finding.Error, "gossip", node.Name, fault, remedy)], isHeld: false).Fault;
+            verdict.Fault = hasPassed ? gossip : $"{verdict.Fault}; {gossip}";
+            verdict.IsHeld |= hasPassed && survey.Nodes.Any(witness => witness is { Silence: null, End.GossipFault: null });
+            (verdict.LacksGossip, verdict.HasPaths) = (true, hasPassed);
+        }
+
+        return verdict;
     }
 
     private static NodeAdmission Fail(IEnumerable<Finding> findings, bool isHeld) =>
