@@ -42,7 +42,8 @@ internal sealed class Cli
             Error = errorWriter,
             OpenInput = () => new MemoryStream(Input),
             OpenOutput = toError => new Unclosed(toError ? error : output),
-            Environment = name => Environment is not null ? Environment.GetValueOrDefault(name) : name == (IsDocker ? "DOCKER_HOST" : "SWARM_HOST") ? engine?.Host ?? "unix:///nonexistent/swarm.sock" : null,
+            Environment = name => Environment is not null ? Environment.GetValueOrDefault(name)
+                : name == (IsDocker ? "DOCKER_HOST" : "SWARM_HOST") ? engine?.Host ?? "unix:///nonexistent/swarm.sock" : null,
             Time = _time,
             OutputIsTerminal = _terminal,
             Width = _terminal ? 200 : 80,

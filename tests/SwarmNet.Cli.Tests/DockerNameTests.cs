@@ -8,6 +8,8 @@ internal sealed class DockerNameTests
 {
     private const string Metadata = """{"SchemaVersion":"0.1.0","Vendor":"Tests","Version":"v1.2","ShortDescription":"Says hello"}""";
 
+    private const string ArmV6 = "%7B%22architecture%22%3A%22arm%22%2C%22os%22%3A%22linux%22%2C%22variant%22%3A%22v6%22%7D";
+
     private string _folder = "";
 
     [SetUp]
@@ -22,13 +24,53 @@ internal sealed class DockerNameTests
     [TestCase("swarm leave", "POST /swarm/leave")]
     [TestCase("plugin ls", "GET /plugins")]
     [TestCase("builder prune -af", "POST /build/prune?all=1")]
+    [TestCase("commit --no-pause web", "POST /commit?container=web&pause=0")]
+    [TestCase("pull -a localhost:5000/a", "POST /images/create?fromImage=localhost%3A5000%2Fa&tag=")]
+    [TestCase("history --platform linux/arm/v6 a", "GET /images/a/history?platform=" + ArmV6)]
+    [TestCase("image inspect --platform linux/arm/v6 a", "GET /images/a/json?platform=" + ArmV6)]
+    [TestCase("save --platform linux/arm/v6 a", "GET /images/get?names=a&platform=" + ArmV6)]
+    [TestCase("load --platform linux/arm/v6", "POST /images/load?quiet=1&platform=" + ArmV6)]
+    [TestCase("rmi --platform linux/arm/v6 a", "DELETE /images/a?force=0&noprune=0&platforms=" + ArmV6)]
     [TestCase("-l error rm web", "DELETE /containers/web")]
     public void A_command_has_Dockers_meaning(string command, string request)
     {
-        using var engine = new CannedEngine().On(request, "{}");
+        using var engine = new CannedEngine("1.50").On(request, "{}");
         var result = Docker(engine, command.Split(' '));
         Assert.That((result.ExitCode, result.Error), Is.EqualTo((0, "")));
         Assert.That(engine.Requests.Select(sent => $"{sent.Method} {sent.Path}"), Has.Member(request));
+    }
+
+    [TestCase("stack", "deploy", "detach")]
+    [TestCase("stack", "deploy", "reset-scale")]
+    [TestCase("stack", "rm", "detach")]
+    [TestCase("node", "update", "detach")]
+    public void A_switch_is_on_by_default_only_under_the_name_docker(string group, string command, string flag) => Assert.That(
+        new[] { DockerCli.Root, SwarmCli.Root }.Select(root => root.Find(group)!.Find(command)!.DeclareFlags().IsSet(flag)),
+        Is.EqualTo(new[] { true, false }));
+
+    [Test]
+    public void A_stack_file_gets_no_variables_from_dot_env()
+    {
+        var file = Path.Combine(_folder, "stack.yml");
+        File.WriteAllText(file, "services:\n  web:\n    image: web:${TAG:-stable}\n");
+        File.WriteAllText(Path.Combine(_folder, ".env"), "TAG=dev\n");
+        Assert.That(Docker(null, "stack", "config", "-c", file).Out, Does.Contain("web:stable"));
+        Assert.That(new Cli("swarm").Run(null, "stack", "config", "-c", file).Out, Does.Contain("web:dev"));
+    }
+
+    [Test]
+    public void A_platform_is_refused_where_the_engine_would_ignore_it()
+    {
+        using var engine = new CannedEngine("1.41");
+        Assert.That(Docker(engine, "rmi", "--platform", "linux/arm64", "a").Error, Does.Contain("requires API version 1.50"));
+    }
+
+    [Test]
+    public void The_default_platform_comes_from_the_environment()
+    {
+        using var engine = new CannedEngine().On("POST /images/create?fromImage=a&platform=arm64&tag=1", "{}");
+        var variables = new Dictionary<string, string> { ["DOCKER_HOST"] = engine.Host, ["DOCKER_DEFAULT_PLATFORM"] = "arm64" };
+        Assert.That(new Cli { IsDocker = true, Environment = variables }.Run(null, "pull", "a:1").ExitCode, Is.Zero);
     }
 
     [TestCase("leave", "docker swarm leave")]
@@ -52,7 +94,8 @@ internal sealed class DockerNameTests
     {
         using var engine = new CannedEngine().On("GET /version", "{}");
         Assert.That(Docker(null, "--version").Out, Does.Match(@"^Docker version 28\.2\.0, build \w+\n$"));
-        Assert.That(Docker(engine, "version", "-f", "{{.Client.Version}} {{.Client.Platform.Name}}").Out, Does.StartWith("28.2.0 SwarmNet "));
+        Assert.That(
+            Docker(engine, "version", "-f", "{{.Client.Version}} {{.Client.Platform.Name}}").Out, Does.StartWith("28.2.0 SwarmNet "));
     }
 
     [Test]
@@ -84,7 +127,8 @@ internal sealed class DockerNameTests
 
         Assert.That(Docker(null, "--help").Out, Does.Match(@"hello\* +Says hello"));
         Assert.That(Docker(engine, "info").Out, Does.Contain($"  hello: Says hello (Tests)\n    Version:  v1.2\n    Path:     {first}\n"));
-        Assert.That(Docker(engine, "info", "-f", "{{range .ClientInfo.Plugins}}{{.Name}}={{.Version}} {{end}}").Out, Does.Contain("hello=v1.2 "));
+        Assert.That(
+            Docker(engine, "info", "-f", "{{range .ClientInfo.Plugins}}{{.Name}}={{.Version}} {{end}}").Out, Does.Contain("hello=v1.2 "));
     }
 
     [TestCase("not JSON", "failed to fetch metadata")]

@@ -38,7 +38,7 @@ internal sealed class UsageTests
         static List<string> FlagsOf(CommandLine.Command root, string[] path) =>
             [.. path.Aggregate(root, (group, name) => group.Find(name) ?? group).DeclareFlags().All.Select(flag => flag.Name)];
         var (core, all) = (FlagsOf(SwarmCli.Core, step.Arguments), FlagsOf(SwarmCli.Root, step.Arguments));
-        var result = new Cli { Root = all.Count > core.Count ? SwarmCli.Core : null }.Run(null, step.Arguments);
+        var result = new Cli { Root = AsRecorded(all.Count > core.Count ? SwarmCli.Core : SwarmCli.Root) }.Run(null, step.Arguments);
 
         Assert.That(all, Is.SupersetOf(core));
         Assert.That(WithoutExamples(WithoutNewFlags(result.Out)), Is.EqualTo(step.Out));
@@ -193,4 +193,12 @@ internal sealed class UsageTests
     }
 
     private static string WithoutExamples(string help) => Regex.Replace(help, "\nExamples:\n(  .*\n)+", "");
+
+    /// <summary>Docker added <c>--platform</c> to <c>history</c> and <c>save</c> after the recording.</summary>
+    private static CommandLine.Command AsRecorded(CommandLine.Command command) => command with
+    {
+        Commands = [.. command.Commands.Select(AsRecorded)],
+        Flags = command.Name is not ("history" or "save") ? command.Flags
+            : flags => command.DeclareFlags().All.Where(flag => flag.Name != "platform").ToList().ForEach(flags.Add),
+    };
 }

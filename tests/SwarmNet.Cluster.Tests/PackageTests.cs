@@ -20,9 +20,31 @@ public sealed class PackageTests
         using var hub = new TemporaryFolder(Path.Combine(LabHarness.Repository, "artifacts", "hub"));
         await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, await NginxAsync(), "library/nginx", "latest");
         var life = await InBedAsync(Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "package.sh"), "docs/install.md", package, newer, hub.Path);
-        File.Delete(Path.Combine(LabHarness.Repository, package));
-        File.Delete(Path.Combine(LabHarness.Repository, newer));
+        Delete(package);
+        Delete(newer);
         Assert.That(life.Lines[^1], Is.EqualTo("all held"), life.Output + life.Error);
+    }
+
+    /// <summary>The stock Docker CLI and <c>swarm</c> over SSH, and an Ansible play whose second run changes nothing.</summary>
+    [TestCase("ssh")]
+    [TestCase("ansible", "ansible", "python3-docker", "python3-jsondiff", "python3-yaml")]
+    [Category("Long")]
+    [NonParallelizable]
+    public async Task A_host_with_only_the_two_packages_is_a_Docker_host(string tool, params string[] needed)
+    {
+        var unpack = Path.Combine(_scripts, "unpack-packages.sh");
+        (await CommandResult.RunAsync(Path.Combine(_scripts, "install-packages.sh"), ["openssh-client"], 300)).Ok();
+        (await CommandResult.RunAsync(unpack, ["sshd", "openssh-server"], 300)).Ok();
+        if (needed.Length > 0)
+        {
+            (await CommandResult.RunAsync(unpack, [tool, .. needed], 600)).Ok();
+        }
+
+        var package = await PackageAsync($"97~{tool}");
+        var script = Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "docker-host.sh");
+        var held = await InBedAsync(script, tool, package, DockerPackage(package));
+        Delete(package);
+        Assert.That(held.Lines[^1], Is.EqualTo("all held"), held.Output + held.Error);
     }
 
     [Test]
@@ -57,6 +79,14 @@ public sealed class PackageTests
     /// <summary>Not compressed, which would take half a minute.</summary>
     private static async Task<string> PackageAsync(params string[] version) =>
         (await CommandResult.RunAsync("env", ["DPKG_DEB_COMPRESSOR_TYPE=none", Path.Combine(_scripts, "package.sh"), .. version])).Ok().Lines[^1];
+
+    private static string DockerPackage(string package) => $"artifacts/swarmnet-docker_{package.Split('_')[1]}_all.deb";
+
+    private static void Delete(string package)
+    {
+        File.Delete(Path.Combine(LabHarness.Repository, package));
+        File.Delete(Path.Combine(LabHarness.Repository, DockerPackage(package)));
+    }
 
     private static async Task<string> RootfsAsync(string name, params string[] packages)
     {

@@ -37,7 +37,8 @@ internal static class DockerCli
                 },
                 Commands =
                 [
-                    .. swarm.Commands.Where(command => s_shared.Contains(command.Name)),
+                    .. swarm.Commands.Where(command => s_shared.Contains(command.Name))
+                        .Select(command => WithDockerDefaults(command, command.Name)),
                     .. containers.Commands.Where(command => shortcuts.Contains(command.Name)),
                     BuilderCommands.Group.With([.. swarm.Commands.Where(command => command.Name == "build")]),
                     EnginePluginCommands.Group,
@@ -52,6 +53,28 @@ internal static class DockerCli
         SwarmCli.Root.Find("swarm")!.Find(command) is not null ? $"\n\nDid you mean 'docker swarm {command}'?"
         : SwarmCli.Root.Find(command) is { Hidden: false } ? $"\n\nDid you mean 'swarm {command}'?"
         : null;
+
+    /// <summary>Docker does not wait for stacks or drains, and a deployment sets the replicas that the files state.</summary>
+    private static Command WithDockerDefaults(Command command, string path) => path switch
+    {
+        "stack" or "node" =>
+            command with { Commands = [.. command.Commands.Select(child => WithDockerDefaults(child, $"{path} {child.Name}"))] },
+        "stack deploy" => SwitchedOn(command, "detach", "reset-scale"),
+        "stack plan" => SwitchedOn(command, "reset-scale"),
+        "stack rm" or "node update" => SwitchedOn(command, "detach"),
+        _ => command,
+    };
+
+    private static Command SwitchedOn(Command command, params string[] names) => command with
+    {
+        Flags = flags =>
+        {
+            foreach (var flag in command.DeclareFlags().All)
+            {
+                flags.Add(names.Contains(flag.Name) ? flag with { Default = "true", Usage = $"{flag.Usage} (default true)" } : flag);
+            }
+        },
+    };
 
     private static void CheckLogLevel(string level)
     {

@@ -21,6 +21,16 @@ internal static class ClientDefaults
         }
     }
 
+    /// <summary>Under the name <c>docker</c>, sets <c>--platform</c> from the environment for a command that brings an image.</summary>
+    public static void ApplyPlatform(CliContext context, Command command, FlagSet flags)
+    {
+        if (context.IsDocker && command.Name is "build" or "create" or "import" or "pull" or "run" && !flags.Changed("platform")
+            && context.Environment("DOCKER_DEFAULT_PLATFORM") is { Length: > 0 } platform && flags.All.Any(flag => flag.Name == "platform"))
+        {
+            flags.Parse(["--platform", platform], interspersed: false);
+        }
+    }
+
     /// <summary>The variables of <c>proxies</c> for the engine in use, in upper and lower case, except those that are given.</summary>
     public static IEnumerable<string> ProxyVariables(CliContext context, IEnumerable<string> given)
     {

@@ -22,7 +22,8 @@ internal sealed class ContextStore(string configFolder)
             throw new CliException("\"default\" is a reserved context name");
         }
 
-        if (name.Length < 2 || !char.IsAsciiLetterOrDigit(name[0]) || !name.All(c => char.IsAsciiLetterOrDigit(c) || "_.+-".Contains(c)))
+        if (name.Length < 2 || !char.IsAsciiLetterOrDigit(name[0])
+            || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '+' or '-'))
         {
             throw new CliException(
                 $"context name {GoText.Quote(name)} is invalid, names are validated against regexp \"^[a-zA-Z0-9][a-zA-Z0-9_.+-]+$\"");
@@ -38,7 +39,8 @@ internal sealed class ContextStore(string configFolder)
     public string NotFound(string name) => $"context \"{name}\": context not found: open {MetaFile(name)}: no such file or directory";
 
     public IEnumerable<string> Names() => !Directory.Exists(_metaRoot) ? [] : Directory.GetDirectories(_metaRoot)
-        .Select(folder => Path.Combine(folder, StoredContext.MetaName)).Where(File.Exists).Select(file => DockerConfig.Read(file).Text("Name"));
+        .Select(folder => Path.Combine(folder, StoredContext.MetaName)).Where(File.Exists)
+        .Select(file => DockerConfig.Read(file).Text("Name"));
 
     /// <summary>The engine of a context.</summary>
     public EngineHost HostOf(string name)

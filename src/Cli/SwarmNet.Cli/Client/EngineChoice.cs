@@ -5,8 +5,8 @@ namespace SwarmNet.Cli.Client;
 
 /// <summary>
 /// Which engine commands speak to, found as Docker's CLI finds it: <c>--host</c>, <c>--context</c>, <c>SWARM_HOST</c>, <c>DOCKER_HOST</c>,
-/// <c>DOCKER_CONTEXT</c>, the context in use. The context "default" is this host's swarm daemon. Under the name <c>docker</c>, <c>SWARM_HOST</c>
-/// has no effect.
+/// <c>DOCKER_CONTEXT</c>, the context in use. The context "default" is this host's swarm daemon. Under the name <c>docker</c>,
+/// <c>SWARM_HOST</c> has no effect.
 /// </summary>
 internal sealed class EngineChoice
 {
@@ -85,7 +85,9 @@ internal sealed class EngineChoice
             };
         }
 
-        return EngineHost.TryParse(text ?? EngineHost.Default.ToString(), Tls(), out var host, out var error) ? host : throw new CliException(error);
+        return EngineHost.TryParse(text ?? EngineHost.Default.ToString(), Tls(), out var host, out var error)
+            ? host
+            : throw new CliException(error);
     }
 
     private EngineHost FindHost() => Context is var context && context != DefaultContext ? Config.Contexts.HostOf(context) : DefaultHost();

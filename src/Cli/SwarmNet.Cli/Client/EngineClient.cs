@@ -119,6 +119,10 @@ internal sealed class EngineClient : IDisposable
         return new HijackedConnection(http, ThrowIfError(Exchange(http, HttpMethod.Post, Versioned(path), Content(body), upgrade)), transport!);
     }
 
+    /// <summary>What the user is told when a socket cannot be connected.</summary>
+    public static string CannotConnect(EngineHost host, SocketError code) => $"Cannot connect to the swarm daemon at {host}. "
+        + (code == SocketError.AccessDenied ? "permission denied" : "Is the daemon running? It is started with: swarm daemon");
+
     public void Dispose() => _http.Dispose();
 
     private static int Compare(string a, string b) =>
@@ -252,7 +256,6 @@ internal sealed class EngineClient : IDisposable
             return new($"error during connect: {method} {_host}{target}: {(error.InnerException ?? error).Message}", error);
         }
 
-        var why = code == SocketError.AccessDenied ? "permission denied" : "Is the daemon running? It is started with: swarm daemon";
-        return new($"Cannot connect to the swarm daemon at {_host}. {why}", error);
+        return new(CannotConnect(_host, code), error);
     }
 }

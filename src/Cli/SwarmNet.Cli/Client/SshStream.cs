@@ -12,6 +12,7 @@ internal sealed class SshStream : Stream
     private readonly Process _ssh;
     private readonly Stream _input;
     private readonly Stream _output;
+    private volatile bool _expectsAnswer = true;
 
     /// <summary>Starts <c>ssh</c>, which prints its own errors. Throws <see cref="IOException"/> when it is not installed.</summary>
     public SshStream(Uri host)
@@ -55,10 +56,10 @@ internal sealed class SshStream : Stream
     /// <summary>Ends the input of the remote side, whose output can still be read.</summary>
     public void CloseWrite() => _input.Dispose();
 
-    public override int Read(byte[] buffer, int offset, int count) => _output.Read(buffer, offset, count);
+    public override int Read(byte[] buffer, int offset, int count) => Checked(_output.Read(buffer, offset, count), count);
 
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _output.ReadAsync(buffer, cancellationToken);
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        Checked(await _output.ReadAsync(buffer, cancellationToken), buffer.Length);
 
     public override void Write(byte[] buffer, int offset, int count) => _input.Write(buffer, offset, count);
 
@@ -78,6 +79,8 @@ internal sealed class SshStream : Stream
     {
         if (disposing)
         {
+            _expectsAnswer = false;
+
             // With both pipes closed, ssh ends by itself.
             _input.Dispose();
             _output.Dispose();
@@ -85,5 +88,24 @@ internal sealed class SshStream : Stream
         }
 
         base.Dispose(disposing);
+    }
+
+    /// <summary>
+    /// HttpClient takes a silent end for an idle connection and tries three more, each with its own timeout or password prompt.
+    /// A failure of <c>ssh</c> is therefore an exception.
+    /// </summary>
+    private int Checked(int read, int wanted)
+    {
+        if (read > 0)
+        {
+            _expectsAnswer = false;
+        }
+        else if (wanted > 0 && _expectsAnswer && _ssh.WaitForExit(TimeSpan.FromSeconds(30)) && _ssh.ExitCode != 0)
+        {
+            throw new IOException(
+                $"ssh exited with status {_ssh.ExitCode}. Check that you can log in, and that 'swarm info' or 'docker info' works there.");
+        }
+
+        return read;
     }
 }

@@ -29,7 +29,8 @@ internal sealed record StoredContext(JsonObject Meta, Dictionary<string, byte[]>
         (string Name, string? Path)[] files = [("ca", tls?.Authority), ("cert", tls?.Certificate), ("key", tls?.Key)];
         return new(
             new JsonObject { ["Name"] = "", ["Metadata"] = new JsonObject(), ["Endpoints"] = new JsonObject { ["docker"] = endpoint } },
-            files.Where(file => file.Path is not null).ToDictionary(file => $"docker/{file.Name}.pem", file => BoundedInput.Bytes(file.Path!)));
+            files.Where(file => file.Path is not null)
+                .ToDictionary(file => $"docker/{file.Name}.pem", file => BoundedInput.Bytes(file.Path!)));
     }
 
     public static JsonObject MetaOf(Json meta, string source) => meta.ValueKind == JsonValueKind.Object

@@ -204,6 +204,7 @@ internal sealed class CommandRunner
         }
 
         ClientDefaults.ApplyFormat(_context, path, flags);
+        ClientDefaults.ApplyPlatform(_context, command, flags);
         return command.Run(new Invocation(_context, command, path, flags, rest));
     }
 }

@@ -130,7 +130,8 @@ internal static class HelpWriter
         var pad = Math.Max(11, visible.Max(child => child.Name.Length) + 1);
         var plain = command.Name == DockerCli.Name ? "" : "Swarm";
         foreach (var (title, members) in isRoot
-            ? [(plain, visible.Where(child => child.Commands.Length == 0)), ("Management", visible.Where(child => child.Commands.Length > 0))]
+            ? [(plain, visible.Where(child => child.Commands.Length == 0)),
+                ("Management", visible.Where(child => child.Commands.Length > 0))]
             : new[] { ("", visible.AsEnumerable()) })
         {
             text.Append('\n').Append(title.Length > 0 ? $"{title} Commands:\n" : "Commands:\n");

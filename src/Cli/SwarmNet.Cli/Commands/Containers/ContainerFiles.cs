@@ -62,7 +62,12 @@ internal static class ContainerFiles
             }
         }
 
-        if (!flags.IsSet("pause"))
+        if (flags.Changed("pause") && flags.Changed("no-pause"))
+        {
+            throw new CliException("conflicting options: --no-pause and --pause cannot be used together");
+        }
+
+        if (!flags.IsSet("pause") || flags.IsSet("no-pause"))
         {
             query["pause"] = "0";
         }

@@ -117,6 +117,7 @@ internal static class ContainerFlags
         flags.AddText("author,a", "Author (e.g., \"John Hannibal Smith <hannibal@a-team.com>\")");
         flags.AddList("change,c", "Apply Dockerfile instruction to the created image");
         flags.AddText("message,m", "Commit message");
+        flags.Bool("no-pause", "", "Do not pause the container during commit");
         flags.Bool("pause", "p", "Pause container during commit (default true)", @default: true);
     }
 

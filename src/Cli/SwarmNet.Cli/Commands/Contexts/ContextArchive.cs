@@ -37,12 +37,12 @@ internal static class ContextArchive
         {
             var meta = Json.Absent;
             var tls = new Dictionary<string, byte[]>();
-            long size = 0;
+            var (size, count) = (0L, 0);
             foreach (var (name, content) in archive is [(byte)'P', (byte)'K', 3, 4, ..] ? ZipFiles(archive) : TarFiles(archive))
             {
-                if ((size += content.Length) > BoundedInput.MaxBytes || tls.Count == MaxFiles)
+                if ((size += content.Length) > BoundedInput.MaxBytes || ++count > MaxFiles)
                 {
-                    throw new CliException($"invalid context: it exceeds the limit of {MaxFiles} files or {BoundedInput.MaxBytes >> 20} MiB");
+                    throw new CliException($"invalid context: the limit is {MaxFiles} files and {BoundedInput.MaxBytes >> 20} MiB");
                 }
 
                 if (name == StoredContext.MetaName)

@@ -4,6 +4,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 using SwarmNet.Linux;
 
@@ -30,7 +31,10 @@ internal static class ContextCommands
                     flags.AddText("from", "Copy this context");
                 },
             },
-            new Command { Use = "update [OPTIONS] CONTEXT", Short = "Update a context", Flags = EndpointFlags, Run = Update, Complete = Names },
+            new Command
+            {
+                Use = "update [OPTIONS] CONTEXT", Short = "Update a context", Flags = EndpointFlags, Run = Update, Complete = Names,
+            },
             new Command
             {
                 Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List contexts", Run = List,
@@ -180,7 +184,9 @@ internal static class ContextCommands
                 ["MetadataPath"] = name == Default ? "<IN MEMORY>" : Store(context).MetaFolder(name),
                 ["TLSPath"] = name == Default ? "<IN MEMORY>" : Store(context).TlsFolder(name),
             };
-            return Encoding.UTF8.GetBytes(meta.ToJsonString());
+            var text = new StringBuilder();
+            JsonText.Write(text, Json.Parse(meta.ToJsonString()).Element, escapeHtml: true);
+            return Encoding.UTF8.GetBytes(text.ToString());
         });
     }
 

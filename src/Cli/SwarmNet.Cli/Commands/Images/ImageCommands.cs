@@ -30,8 +30,8 @@ internal static class ImageCommands
             {
                 Use = "inspect [OPTIONS] IMAGE [IMAGE...]", Short = "Display detailed information on one or more images",
                 Flags = ImageFlags.ImageInspect, Complete = ImageNames,
-                Run = invocation => InspectFormat.Write(
-                    invocation, invocation.Args, null, name => invocation.Context.Client.GetBytes($"/images/{Escape(name)}/json")),
+                Run = invocation => InspectFormat.Write(invocation, invocation.Args, null, name =>
+                    invocation.Context.Client.GetBytes(PlatformFlag.AppendTo(invocation, $"/images/{Escape(name)}/json", "1.49"))),
             },
         ],
     };
@@ -168,7 +168,8 @@ internal static class ImageCommands
         }
 
         using var input = Open(invocation, file.Length == 0 ? "-" : file);
-        using var response = invocation.Context.Client.SendStream("/images/load?quiet=1", input, "application/x-tar");
+        var path = PlatformFlag.AppendTo(invocation, "/images/load?quiet=1", "1.48");
+        using var response = invocation.Context.Client.SendStream(path, input, "application/x-tar");
         JsonMessages.Print(response.Content.ReadAsStream(), invocation.Out, invocation.Flags.IsSet("quiet"));
         return 0;
     }
@@ -213,7 +214,10 @@ internal static class ImageCommands
 
     private static int PullImage(Invocation invocation)
     {
-        var reference = ImageName.WithTag(invocation.Args[0]);
+        var name = invocation.Args[0];
+        var reference = !invocation.Flags.IsSet("all-tags") ? ImageName.WithTag(name)
+            : ImageParts.Split(name) is { Tag: null, Digest: null } ? name
+            : throw new CliException("tag can't be used with --all-tags/-a");
         ImagePull.Run(invocation.Context, reference, invocation.Flags.Text("platform"), invocation.Out, invocation.Flags.IsSet("quiet"));
         invocation.Out.WriteLine(reference);
         return 0;
@@ -221,8 +225,9 @@ internal static class ImageCommands
 
     private static int Remove(Invocation invocation) => Each.Run(invocation, name =>
     {
-        var answer = invocation.Context.Client.Delete(
-            $"/images/{Escape(name)}?force={(invocation.Flags.IsSet("force") ? "1" : "0")}&noprune={(invocation.Flags.IsSet("no-prune") ? "1" : "0")}");
+        var flags = invocation.Flags;
+        var path = $"/images/{Escape(name)}?force={(flags.IsSet("force") ? "1" : "0")}&noprune={(flags.IsSet("no-prune") ? "1" : "0")}";
+        var answer = invocation.Context.Client.Delete(PlatformFlag.AppendTo(invocation, path, "1.50", "platforms"));
         var lines = answer.Items().Select(item =>
             item.Text("Deleted") is { Length: > 0 } deleted ? $"Deleted: {deleted}" : $"Untagged: {item.Text("Untagged")}");
         var text = string.Join('\n', lines);

@@ -19,6 +19,7 @@ internal static class ImageFlags
     public static void Load(FlagSet flags)
     {
         flags.AddText("input,i", "Read from tar archive file, instead of STDIN");
+        PlatformFlag.Add(flags);
         flags.Bool("quiet", "q", "Suppress the load output");
     }
 
@@ -40,12 +41,18 @@ internal static class ImageFlags
     {
         flags.Bool("force", "f", "Force removal of the image");
         flags.Bool("no-prune", "", "Do not delete untagged parents");
+        PlatformFlag.Add(flags);
     }
 
-    public static void ImageInspect(FlagSet flags) => flags.AddText("format,f", FlagTexts.InspectFormat);
+    public static void ImageInspect(FlagSet flags)
+    {
+        flags.AddText("format,f", FlagTexts.InspectFormat);
+        PlatformFlag.Add(flags);
+    }
 
     public static void ImagePull(FlagSet flags)
     {
+        flags.Bool("all-tags", "a", "Download all tagged images in the repository");
         flags.AddText("platform", "Set platform if server is multi-platform capable");
         flags.Bool("quiet", "q", "Suppress verbose output");
     }
@@ -57,12 +64,17 @@ internal static class ImageFlags
         flags.Bool("quiet", "q", "Suppress verbose output");
     }
 
-    public static void Save(FlagSet flags) => flags.AddText("output,o", "Write to a file, instead of STDOUT");
+    public static void Save(FlagSet flags)
+    {
+        flags.AddText("output,o", "Write to a file, instead of STDOUT");
+        PlatformFlag.Add(flags);
+    }
 
     public static void History(FlagSet flags)
     {
         flags.AddText("format", FlagTexts.ListFormat);
         flags.Bool("human", "H", "Print sizes and dates in human readable format (default true)", true);
+        PlatformFlag.Add(flags);
         flags.Bool("no-trunc", "", "Don't truncate output");
         flags.Bool("quiet", "q", "Only show image IDs");
     }

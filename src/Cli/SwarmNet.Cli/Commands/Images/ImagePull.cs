@@ -6,15 +6,15 @@ namespace SwarmNet.Cli.Commands;
 internal static class ImagePull
 {
     /// <param name="context">The engine, and the credentials.</param>
-    /// <param name="reference">With a tag or digest.</param>
+    /// <param name="reference">With a tag or digest; without one, all tags are pulled.</param>
     /// <param name="platform">Such as <c>linux/arm64</c>; empty for the engine's.</param>
     /// <param name="output">For its progress.</param>
     /// <param name="quiet">Shows none.</param>
     public static void Run(CliContext context, string reference, string platform, TextWriter output, bool quiet)
     {
         var at = reference.IndexOf('@', StringComparison.Ordinal);
-        var cut = at > 0 ? at : reference.LastIndexOf(':');
-        var query = new Query { ["fromImage"] = reference[..cut], ["tag"] = reference[(cut + 1)..] };
+        var (repository, tag) = at > 0 ? (reference[..at], reference[(at + 1)..]) : ImageCommands.Split(reference);
+        var query = new Query { ["fromImage"] = repository, ["tag"] = tag };
         if (platform.Length > 0)
         {
             query["platform"] = platform;

@@ -72,7 +72,8 @@ internal static class ImageTransfer
         }
 
         var names = string.Join('&', invocation.Args.Select(name => "names=" + Query.Escape(name)));
-        using var response = invocation.Context.Client.Send(HttpMethod.Get, $"/images/get?{names}");
+        using var response = invocation.Context.Client.Send(
+            HttpMethod.Get, PlatformFlag.AppendTo(invocation, $"/images/get?{names}", "1.48"));
         using var archive = response.Content.ReadAsStream();
         try
         {

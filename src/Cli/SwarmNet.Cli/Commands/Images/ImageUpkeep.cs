@@ -42,7 +42,8 @@ internal static class ImageUpkeep
     {
         var flags = invocation.Flags;
         var (isHuman, isWhole) = (flags.IsSet("human"), flags.IsSet("no-trunc"));
-        var steps = invocation.Context.Client.Get($"/images/{ImageCommands.Escape(invocation.Args[0])}/history").Items();
+        var path = PlatformFlag.AppendTo(invocation, $"/images/{ImageCommands.Escape(invocation.Args[0])}/history", "1.48");
+        var steps = invocation.Context.Client.Get(path).Items();
         ListFormat.Write(
             invocation, ListFormat.Asked(flags),
             $"{{{{.ID}}}}\t{{{{.{(isHuman ? "CreatedSince" : "CreatedAt")}}}}}\t{{{{.CreatedBy}}}}\t{{{{.Size}}}}\t{{{{.Comment}}}}", s_historyHeaders,

@@ -26,7 +26,9 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
 
         var deployment = new StackDeployment(invocation, plan);
         plan.Steps.ForEach(deployment.Take);
-        return flags.IsSet("detach") ? 0 : StackProgress.Wait(
+
+        // Where detaching is the default, --timeout asks for the wait.
+        return flags.IsSet("detach") && (flags.Changed("detach") || !flags.Changed("timeout")) ? 0 : StackProgress.Wait(
             invocation.Context,
             plan.Stack,
             [.. deployment._ids.Where(made => made.Key.Kind == "service").Select(made => made.Value)],

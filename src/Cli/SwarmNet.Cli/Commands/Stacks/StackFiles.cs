@@ -44,7 +44,9 @@ internal static class StackFiles
         {
             Name = name,
             Environment = invocation.Context.Environment,
-            EnvFiles = flags.List("env-file"),
+
+            // Docker's stack commands do not read .env, which any other file replaces.
+            EnvFiles = invocation.Context.IsDocker && !flags.Changed("env-file") ? ["/dev/null"] : flags.List("env-file"),
             Profiles = flags.List("profile"),
             SkipInterpolation = skipInterpolation,
             OpenFile = path => path == Path.GetFullPath("-") ? invocation.Context.OpenInput() : disk.OpenFile(path),

@@ -28,7 +28,7 @@ internal static class DialStdioCommand
         }
         catch (SocketException error)
         {
-            throw new CliException($"Cannot connect to the swarm daemon at {host}: {error.Message}");
+            throw new CliException(EngineClient.CannotConnect(host, error.SocketErrorCode));
         }
     }
 
