@@ -29,6 +29,19 @@ public sealed class BuildContextTests
         Assert.That(() => new IgnoreRules([pattern]), Throws.Exception.Message.Contains(".dockerignore"));
 
     [Test]
+    public void A_Dockerfile_on_the_input_becomes_an_archive_and_an_archive_stays_as_it_is()
+    {
+        using MemoryStream once = new(), twice = new();
+
+        BuildFolder.WriteInput(new MemoryStream("FROM a"u8.ToArray()), once);
+        BuildFolder.WriteInput(new MemoryStream(once.ToArray()), twice);
+
+        Assert.That(twice.ToArray(), Is.EqualTo(once.ToArray()));
+        using var reader = new TarReader(new MemoryStream(once.ToArray()));
+        Assert.That(reader.GetNextEntry() is { Name: "Dockerfile", Length: 6 });
+    }
+
+    [Test]
     public void Ignored_files_stay_on_the_client_and_an_ignored_Dockerfile_is_sent_all_the_same()
     {
         var folder = Directory.CreateTempSubdirectory().FullName;

@@ -1,4 +1,4 @@
-#:package Testcontainers@4.*
+#:package Testcontainers@4.17.0
 #:property PublishAot=false
 
 // What a user's test does with Testcontainers for .NET. It builds the Dockerfile in the current folder, which DockerToolTests provides.
@@ -11,7 +11,7 @@ await using var network = new NetworkBuilder().Build();
 await using var volume = new VolumeBuilder().Build();
 await using var web = new ContainerBuilder(image)
     .WithNetwork(network).WithNetworkAliases("web").WithPortBinding(80, assignRandomHostPort: true).WithVolumeMount(volume, "/data")
-    .WithResourceMapping("copied"u8.ToArray(), "/www/copied")
+    .WithResourceMapping("copied"u8.ToArray(), FilePath.Of("/www/copied"))
     .WithCommand("sh", "-c", "echo stored >/data/file; httpd -h /www; echo ready; exec sleep 1000")
     .WithWaitStrategy(Wait.ForUnixContainer().UntilMessageIsLogged("ready").UntilHttpRequestIsSucceeded(request => request.ForPort(80)))
     .Build();

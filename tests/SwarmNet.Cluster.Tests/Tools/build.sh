@@ -59,7 +59,7 @@ until_ok docker login -u user -p word localhost:5000
 docker tag one localhost:5000/base; docker push -q localhost:5000/base; docker rmi localhost:5000/base
 docker build -f - . <<<"FROM localhost:5000/base" | grep "^Pulling localhost:5000/base"
 docker logout localhost:5000
-docker build -q -f - . <<<"FROM localhost:5000/base"
+docker build -q - <<<"FROM localhost:5000/base"
 fails "localhost:5000/base" docker build -q --pull -f - . <<<"FROM localhost:5000/base"
 
 echo "# progress comes while a step runs, and the step ends with its client or its daemon"

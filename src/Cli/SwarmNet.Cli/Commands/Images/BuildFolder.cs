@@ -48,6 +48,28 @@ internal sealed class BuildFolder
     /// <summary>The Dockerfile's path in the archive.</summary>
     public string Dockerfile { get; }
 
+    /// <summary>Writes the context for <c>build -</c>. The input is an archive, or else a Dockerfile that has no other files.</summary>
+    public static void WriteInput(Stream input, Stream output)
+    {
+        var head = new byte[512];
+        head = head[..input.ReadAtLeast(head, head.Length, throwOnEndOfStream: false)];
+
+        // Tar headers and compressed data have bytes that a text does not have.
+        if (head.Any(value => value < '\t' || value is 0x1F) || head is [0x28, 0xB5, ..])
+        {
+            output.Write(head);
+            input.CopyTo(output);
+            return;
+        }
+
+        using var text = new MemoryStream();
+        text.Write(head);
+        input.CopyTo(text);
+        var writer = new ArchiveWriter(output);
+        AddFile(writer, nameof(Dockerfile), text.ToArray());
+        writer.Finish();
+    }
+
     public void Write(Stream output)
     {
         var writer = new ArchiveWriter(output);

@@ -69,7 +69,8 @@ internal static class ImageBuild
         }
 
         var folder = invocation.Args[0] == "-" ? null : new BuildFolder(invocation.Args[0], dockerfile, context.OpenInput);
-        using var content = new ArchiveContent(folder is null ? output => context.OpenInput().CopyTo(output) : folder.Write);
+        using var content = new ArchiveContent(
+            folder is null ? output => BuildFolder.WriteInput(context.OpenInput(), output) : folder.Write);
         content.Headers.ContentType = new MediaTypeHeaderValue("application/x-tar");
         var query = Parameters(context, flags).Append((Name: "dockerfile", Value: folder?.Dockerfile ?? dockerfile));
         if (File.Exists(idFile))
