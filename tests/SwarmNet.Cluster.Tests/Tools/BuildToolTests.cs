@@ -44,7 +44,7 @@ public sealed class BuildToolTests
     }
 
     [Test]
-    public async Task Testcontainers_builds_runs_and_removes_everything()
+    public async Task Testcontainers_builds_an_image_and_runs_and_removes_containers()
     {
         // Outside the repository, whose build settings are not a user's.
         using var folder = new Engine.Tests.TemporaryFolder();

@@ -5,6 +5,9 @@ mv /usr/bin/buildah /usr/bin/hidden
 fails "apt-get install buildah" docker build -f - . <<<"FROM busybox"
 mv /usr/bin/hidden /usr/bin/buildah
 
+echo "# buildx asks for a cgroup parent that is no slice unless the driver is systemd"
+[ "$(docker info -f '{{.CgroupDriver}}')" = systemd ]
+
 echo "# stages, the node's images, arguments, labels and .dockerignore"
 docker tag busybox local/tools:1
 mkdir logs; touch kept secret logs/a logs/b

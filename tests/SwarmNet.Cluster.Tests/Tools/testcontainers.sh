@@ -4,4 +4,5 @@ printf 'FROM busybox\nARG PAGE\nRUN mkdir /www && echo %s >/www/index.html\n' "\
 TESTCONTAINERS_RYUK_DISABLED=true no_proxy='*' dotnet "$1" | tee /tmp/said
 grep -x "built | built | copied | stored | ready" /tmp/said
 [ -z "$(docker ps -aq)$(docker volume ls -q)$(docker network ls -qf type=custom)" ]
-[ "$(docker images --format '{{.Repository}}')" = busybox ]
+# Testcontainers leaves images to the reaper.
+docker images --format '{{.Repository}}' | grep ^localhost/testcontainers/

@@ -26,8 +26,10 @@ public sealed class DockerPathsTests
 
             var mount = new Mount { Source = $"{root}/{source}", Readonly = isReadOnly };
 
-            Assert.That(new DockerPaths($"{root}/own", () => true, $"{root}/docker").SourceOf(mount), Is.EqualTo($"{root}/{expected ?? source}"));
-            Assert.That(new DockerPaths($"{root}/own", () => false, $"{root}/docker").SourceOf(mount), Is.EqualTo(mount.Source));
+            Assert.That(SourceOf(servesSocket: true), Is.EqualTo($"{root}/{expected ?? source}"));
+            Assert.That(SourceOf(servesSocket: false), Is.EqualTo(mount.Source));
+
+            string SourceOf(bool servesSocket) => new DockerPaths($"{root}/own", () => servesSocket, $"{root}/docker").SourceOf(mount);
         }
         finally
         {

@@ -40,7 +40,7 @@ internal static class InfoJson
         json.WriteNumber("NGoroutines", ThreadPool.ThreadCount);
         json.WriteString("SystemTime", GoTime.Format(options.Time.GetUtcNow()));
         json.WriteString("LoggingDriver", engine.LogDrivers.Count > 0 ? engine.LogDrivers[0] : "none");
-        json.WriteString("CgroupDriver", "cgroupfs");
+        json.WriteString("CgroupDriver", MachineFacts.CgroupDriver);
         json.WriteString("CgroupVersion", MachineFacts.CgroupVersion);
         json.WriteNumber("NEventsListener", listeners);
         json.WriteString("KernelVersion", MachineFacts.KernelVersion);

@@ -52,6 +52,9 @@ internal static class MachineFacts
     /// <summary>1 or 2.</summary>
     public static string CgroupVersion => File.Exists("/sys/fs/cgroup/cgroup.controllers") ? "2" : "1";
 
+    /// <summary>Under systemd, containers are in its scopes. Clients such as buildx choose the form of a cgroup parent by this.</summary>
+    public static string CgroupDriver => Directory.Exists("/run/systemd/system") ? "systemd" : "cgroupfs";
+
     /// <summary>True when the kernel offers the cgroup controller, in either version.</summary>
     public static bool HasController(string name) =>
         ReadLine("/sys/fs/cgroup/cgroup.controllers").Split(' ').Contains(name) || Directory.Exists($"/sys/fs/cgroup/{name}");
