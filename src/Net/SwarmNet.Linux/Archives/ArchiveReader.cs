@@ -265,7 +265,9 @@ public sealed class ArchiveReader(Stream archive)
         {
             while (length > 0)
             {
-                var count = archive.Read(buffer, 0, (int)Math.Min(length, buffer.Length));
+                // A socket or a decompressor gives small pieces, and large writes cost less.
+                var part = buffer.AsSpan(0, (int)Math.Min(length, buffer.Length));
+                var count = archive.ReadAtLeast(part, part.Length, throwOnEndOfStream: false);
                 length -= count > 0 ? count : throw Truncated();
                 _unread -= count;
                 target.Write(buffer, 0, count);

@@ -101,6 +101,7 @@ public sealed class EngineApiServer : IAsyncDisposable
                 });
             }
         });
+        builder.Services.AddSingleton<IMemoryPoolFactory<byte>, LargeBlockPool>();
         var application = builder.Build();
         var tunnel = options.OtherEngine is { } other ? new EngineTunnel(other, options.MaxVersion) : null;
         var audit = new AuditLog(Path.Combine(options.Engine.StateFolder, "audit"), options.Time, options.Loggers.CreateLogger<AuditLog>());
