@@ -125,7 +125,11 @@ public sealed partial class HostGateway : IDisposable
     {
         lock (_lock)
         {
-            _links.Execute(Remove(new RtnetlinkBatch(), address));
+            if ((_links.FindLink(PortOf(address, isOpen: true)) ?? _links.FindLink(PortOf(address, isOpen: false))) is { } port)
+            {
+                DeleteLink(port);
+            }
+
             _ipv6?.Detach(address);
         }
     }
@@ -273,6 +277,35 @@ public sealed partial class HostGateway : IDisposable
             AddHostRoute(address, isOpen);
             ipv6?.Attach(pair, targetSide);
             return address;
+        }
+    }
+
+    /// <summary>
+    /// Returns when the link and its routes are gone. The kernel answers only after RCU grace periods of 20 ms or more, in which it
+    /// frees memory (net/core/dev.c, netdev_run_todo), so another thread waits for that answer.
+    /// </summary>
+    private void DeleteLink(LinkEntry port)
+    {
+        Rtnetlink socket = Rtnetlink.Open(_options.Namespace);
+        Task deletion = Task.Factory.StartNew(Delete, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        while (Task.WaitAny([deletion], 1) < 0)
+        {
+            if (_links.FindLink(port.Name) is null)
+            {
+                // A change takes the kernel's routing lock, which the deletion holds until the routes and the other end are gone too.
+                _links.Execute(new RtnetlinkBatch().DeleteLink(port.Name, ignoreMissing: true));
+                return;
+            }
+        }
+
+        deletion.GetAwaiter().GetResult();
+
+        void Delete()
+        {
+            using (socket)
+            {
+                socket.Execute(new RtnetlinkBatch().DeleteLink(port.Index, ignoreMissing: true));
+            }
         }
     }
 

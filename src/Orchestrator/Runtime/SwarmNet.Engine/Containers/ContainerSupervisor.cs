@@ -50,6 +50,11 @@ internal sealed partial class ContainerSupervisor(
         });
         container.IsPaused = false;
         var file = container.File;
+        if (file.Config is { Host.AutoRemove: true, Owner: "" })
+        {
+            OverlayRoot.MarkVolatile(container.Folder);
+        }
+
         var order = new ShimOrder
         {
             Folder = container.Folder,

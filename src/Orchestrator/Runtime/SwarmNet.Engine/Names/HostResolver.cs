@@ -82,7 +82,7 @@ internal sealed partial class HostResolver : IDisposable
         }
     }
 
-    /// <summary>Lets go of a namespace, if it is served. The process ends with the last.</summary>
+    /// <summary>Lets go of a namespace, if it is served. The process ends a second after the last, unless another comes.</summary>
     public void Close(string namespacePath)
     {
         lock (_lock)
@@ -91,6 +91,7 @@ internal sealed partial class HostResolver : IDisposable
             {
                 served.Sockets.Dispose();
                 Tell(link => link.Tell(new() { Close = served.View.Path }));
+                _ = _sandboxes.Count == 0 && _timer.Change(s_period, Timeout.InfiniteTimeSpan);
             }
         }
     }
@@ -131,7 +132,13 @@ internal sealed partial class HostResolver : IDisposable
             _sandboxes.Keys.Where(path => !File.Exists(path)).ToList().ForEach(Close);
             _inherited.Where(id => !_sandboxes.Values.Any(served => served.View.Swarm.Any(network => network.Id == id))).ToList().ForEach(Clear);
             Tell(link => link.Tell(new()));
-            _ = _sandboxes.Count > 0 && _timer.Change(s_period, Timeout.InfiniteTimeSpan);
+            if (_sandboxes.Count == 0)
+            {
+                End();
+                return;
+            }
+
+            _timer.Change(s_period, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -141,6 +148,11 @@ internal sealed partial class HostResolver : IDisposable
         lock (_lock)
         {
             _timer.Dispose();
+            if (_sandboxes.Count == 0)
+            {
+                End();
+            }
+
             _link?.Dispose();
             _sandboxes.Values.ToList().ForEach(served => served.Sockets.Dispose());
             _sandboxes.Clear();
@@ -203,13 +215,10 @@ internal sealed partial class HostResolver : IDisposable
             End();
         }
 
-        if (_sandboxes.Count == 0)
+        if (_sandboxes.Count > 0)
         {
-            End();
-            return;
+            _link ??= TryStart();
         }
-
-        _link ??= TryStart();
     }
 
     private void End()

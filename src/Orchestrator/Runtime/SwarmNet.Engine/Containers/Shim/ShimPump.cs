@@ -13,6 +13,7 @@ namespace SwarmNet.Engine.Containers.Shim;
 internal sealed unsafe class ShimPump(int process, int output, int error, int input, int control, int outputFile, int errorFile, bool isTerminal)
 {
     private const int ChunkBytes = 64 << 10;
+    private const int CollectAfterMilliseconds = 50;
     private const int MaxClients = 32;
     private const int FirstClient = 5;
     private const byte EndOfFileKey = 4; // Ctrl-D
@@ -39,11 +40,19 @@ internal sealed unsafe class ShimPump(int process, int output, int error, int in
         _polls[1] = new pollfd { fd = output, events = POLLIN };
         _polls[2] = new pollfd { fd = error, events = POLLIN };
         _polls[3] = new pollfd { fd = control, events = POLLIN };
+        long? collectAt = Environment.TickCount64 + CollectAfterMilliseconds;
         while (true)
         {
+            if (Environment.TickCount64 >= collectAt)
+            {
+                // What the start has left behind would stay for as long as the container runs. A short one does not wait for this.
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                collectAt = null;
+            }
+
             // Only while something waits for it.
             _polls[4] = new pollfd { fd = _unreadBytes > 0 ? _input : -1, events = POLLOUT };
-            if (poll(_polls, (uint)(FirstClient + _clients), -1) < 0)
+            if (poll(_polls, (uint)(FirstClient + _clients), collectAt is null ? -1 : CollectAfterMilliseconds) < 0)
             {
                 continue;
             }

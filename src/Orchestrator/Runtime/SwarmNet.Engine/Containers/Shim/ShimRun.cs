@@ -52,9 +52,6 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         ContainerShim.WriteWhole(io, "started", pid.ToString(CultureInfo.InvariantCulture));
 
         ReapHelper(pid);
-
-        // What the start has left behind would stay for as long as the container runs.
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         new ShimPump(process.Number, output.Number, error.Number, input.Number, control.Number, outputFile.Number, errorFile.Number, order.HasTerminal).Run();
         var exitCode = Reap(pid, process);
         if (WasOutOfMemory())
