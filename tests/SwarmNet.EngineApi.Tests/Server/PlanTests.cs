@@ -120,8 +120,8 @@ internal sealed class PlanTests
         Assert.That((Head(step), (string?)step["Warnings"]!.AsArray().SingleOrDefault()), Is.EqualTo(("none", warning)));
     }
 
-    [TestCase(Planner.MaxObjects, ExpectedResult = 200)]
-    [TestCase(Planner.MaxObjects + 1, ExpectedResult = 400)]
+    [TestCase(PlanRoutes.MaxObjects, ExpectedResult = 200)]
+    [TestCase(PlanRoutes.MaxObjects + 1, ExpectedResult = 400)]
     public async Task<int> Objects_are_bounded(int count) =>
         (await engine.SendAsync("POST", "/swarm/plan", $"{{\"RemoveServices\":[{string.Join(',', Enumerable.Repeat("\"x\"", count))}]}}")).Status;
 

@@ -1,21 +1,36 @@
 using System.Text.Json;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Planning;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Plans;
 
 /// <summary><c>POST /swarm/plan</c>, which Docker has not. It counts as a write: it tells whether a guess of a secret's data is right.</summary>
 internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes networks, ServiceRoutes services)
 {
+    /// <summary>Most objects in one request.</summary>
+    public const int MaxObjects = 2000;
+
     public IEnumerable<ApiRoute> All => [new("POST", "/swarm/plan", PlanAsync)];
 
     private async Task PlanAsync(ApiRequest request)
     {
         var body = await request.ReadObjectAsync("PlanRequest");
         await using var draft = new SwarmDraft(cluster().Store, request.Caller.Admission);
-        var steps = await new Planner(draft, request, networks, services).PlanAsync(body);
+        var removals = body.Strings("RemoveServices");
+        var (nets, specs) = (body.Objects("Networks", "NetworkCreateRequest"), body.Objects("Services", "ServiceSpec"));
+        var (secrets, configs) = (body.Objects("Secrets", "SecretSpec"), body.Objects("Configs", "ConfigSpec"));
+        if (removals.Count + nets.Count + secrets.Count + configs.Count + specs.Count is > MaxObjects and var count)
+        {
+            throw new ApiException(400, $"a plan takes at most {MaxObjects} objects, and this one has {count}: divide it");
+        }
+
+        var planner = new Planner<GoObject>(draft, new Format(request, networks, services), request.Aborted);
+        var steps = await planner.PlanAsync(removals, nets, secrets, configs, specs);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -52,5 +67,33 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
         json.StringList("Warnings", [.. step.Warnings, .. step.Tasks.Warnings]);
         json.StringIfAny("Error", step.Error);
         json.WriteEndObject();
+    }
+
+    private sealed class Format(ApiRequest request, NetworkRoutes networks, ServiceRoutes services) : IPlanFormat<GoObject>
+    {
+        public string NameOf(GoObject body) => body.String("Name");
+
+        public NetworkSpec ReadNetwork(GoObject body) => NetworkJson.Read(body);
+
+        public NetworkSpec? ReadNewNetwork(GoObject body, StoreView view) => networks.ReadSwarmNetwork(body, () => view);
+
+        public SecretSpec ReadSecret(GoObject body) => SecretJson.ReadSecret(body);
+
+        public ConfigSpec ReadConfig(GoObject body) => SecretJson.ReadConfig(body);
+
+        public ServiceSpec ReadService(GoObject body, List<string> warnings)
+        {
+            var spec = ServiceRoutes.ReadSpec(request, body);
+            warnings.AddRange(ServiceWarnings.Of(spec));
+            return spec;
+        }
+
+        public void WriteService(Utf8JsonWriter json, string name, ServiceSpec spec) => ServiceSpecJson.Write(json, name, spec);
+
+        public string DriverOf(Network network) => NetworkJson.DriverName(network);
+
+        public string NetworkId(StoreView view, string key) => services.NetworkId(view, key);
+
+        public bool IsBadBody(Exception error) => error is ConversionException or GoJsonException;
     }
 }

@@ -1,6 +1,7 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Features.Files;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -23,10 +24,6 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
         new("DELETE", "/configs/{id}", RemoveConfigAsync),
         new("POST", "/configs/{id}/update", UpdateConfigAsync),
     ];
-
-    /// <summary>Names of the services that move to a new version, sorted.</summary>
-    public static List<string> Moves(StoreView view, StoredFile file) =>
-        [.. file.Moving.Select(id => view.Services.Get(id)?.Spec.Annotations.Name).OfType<string>().Order(StringComparer.Ordinal)];
 
     private Task ListSecretsAsync(ApiRequest request)
     {
@@ -115,7 +112,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
         {
             json.WriteStartObject();
             json.WriteString("ID", file.Id);
-            json.StringList("Moves", Moves(access.View, file));
+            json.StringList("Moves", FilesFeature.Moves(access.View, file));
             json.WriteEndObject();
         }));
     }

@@ -1,10 +1,6 @@
-using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
 
-namespace SwarmNet.EngineApi.Diagnostics;
+namespace SwarmNet.Features.Diagnostics.Why;
 
 /// <summary>Finds what is asked about among objects of all types: by id or name, else by a prefix of an id.</summary>
 internal static class WhyLookup

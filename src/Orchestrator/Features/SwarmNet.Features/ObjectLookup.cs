@@ -1,7 +1,4 @@
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
-
-namespace SwarmNet.EngineApi.Swarm;
+namespace SwarmNet.Features;
 
 /// <summary>Finds the object that a path names: by whole id, then by name, then by a prefix of the id.</summary>
 internal static class ObjectLookup

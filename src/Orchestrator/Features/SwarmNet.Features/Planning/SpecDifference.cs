@@ -1,19 +1,16 @@
 using System.Net;
+using System.Text.Json;
 using Google.Protobuf;
-using SwarmNet.EngineApi.Mapping;
-using SwarmNet.Features.Planning;
-using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
-namespace SwarmNet.EngineApi.Plans;
+namespace SwarmNet.Features.Planning;
 
 /// <summary>How what is asked for differs in meaning from what is there, with names in place of ids.</summary>
 internal static class SpecDifference
 {
-    public static List<FieldChange> Of(StoreView view, ServiceSpec before, ServiceSpec after) =>
-        JsonDifference.Of(Named(view, before), Named(view, after), ServiceSpecJson.Write);
+    public static List<FieldChange> Of(
+        StoreView view, ServiceSpec before, ServiceSpec after, Action<Utf8JsonWriter, string, ServiceSpec> write) =>
+        JsonDifference.Of(Named(view, before), Named(view, after), write);
 
     /// <summary>Of the content it tells only that it differs.</summary>
     public static List<FieldChange> Of(StoredFile before, StoredFile after, bool restarts)
@@ -33,12 +30,12 @@ internal static class SpecDifference
     }
 
     /// <summary>What the swarm chose for the network counts only where the request has a wish of its own.</summary>
-    public static IEnumerable<FieldChange> Of(Network network, NetworkSpec wanted)
+    public static IEnumerable<FieldChange> Of(Network network, string driver, NetworkSpec wanted)
     {
         var spec = network.Spec;
         List<FieldChange> fields =
         [
-            new("Driver", NetworkJson.DriverName(network), wanted.DriverConfig.Name),
+            new("Driver", driver, wanted.DriverConfig.Name),
             Flag("EnableIPv6", spec.Ipv6Enabled, wanted.Ipv6Enabled),
             Flag("Internal", spec.Internal, wanted.Internal),
             Flag("Attachable", spec.Attachable, wanted.Attachable),

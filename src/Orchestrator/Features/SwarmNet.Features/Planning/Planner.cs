@@ -1,39 +1,27 @@
 using Google.Protobuf;
-using SwarmNet.EngineApi.Http;
-using SwarmNet.EngineApi.Json;
-using SwarmNet.EngineApi.Mapping;
-using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Planning;
+using SwarmNet.Features.Files;
 using SwarmNet.Features.PortScopes;
-using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
-using SwarmNet.Protocol;
 
-namespace SwarmNet.EngineApi.Plans;
+namespace SwarmNet.Features.Planning;
 
 /// <summary>Makes the calls of one request for a plan on a draft of the swarm, and notes what each came to.</summary>
-internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoutes networks, ServiceRoutes services)
+internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format, CancellationToken cancellationToken)
 {
-    /// <summary>Most objects in one request.</summary>
-    public const int MaxObjects = 2000;
-
     private readonly List<PlanStep> steps = [];
     private readonly HashSet<(string Kind, string Name)> named = [];
     private readonly OrderedDictionary<string, PlanStep> changedServices = [];
 
     // As they were before the draft's allocator wrote to them.
-    private readonly Manager.Store.StoreView original = draft.View;
+    private readonly StoreView original = draft.View;
 
-    public async Task<List<PlanStep>> PlanAsync(GoObject body)
+    public async Task<List<PlanStep>> PlanAsync(
+        IEnumerable<string> removals,
+        IEnumerable<TBody> networks,
+        IEnumerable<TBody> secrets,
+        IEnumerable<TBody> configs,
+        IReadOnlyCollection<TBody> services)
     {
-        var removals = body.Strings("RemoveServices");
-        var (nets, specs) = (body.Objects("Networks", "NetworkCreateRequest"), body.Objects("Services", "ServiceSpec"));
-        var (secrets, configs) = (body.Objects("Secrets", "SecretSpec"), body.Objects("Configs", "ConfigSpec"));
-        if (removals.Count + nets.Count + secrets.Count + configs.Count + specs.Count is > MaxObjects and var count)
-        {
-            throw new ApiException(400, $"a plan takes at most {MaxObjects} objects, and this one has {count}: divide it");
-        }
-
         foreach (var name in removals.Distinct())
         {
             await TryAsync("service", name, RemoveAsync);
@@ -41,32 +29,32 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
 
         // A service may be removed and made anew.
         named.Clear();
-        foreach (var network in nets)
+        foreach (var network in networks)
         {
-            await TryAsync("network", network.String("Name"), step => NetworkAsync(step, network), name => new Network { Id = draft.NewId(), Spec = new() { Annotations = name } });
+            await TryAsync("network", format.NameOf(network), step => NetworkAsync(step, network), name => new Network { Id = draft.NewId(), Spec = new() { Annotations = name } });
         }
 
-        List<string> keep = [.. specs.Select(spec => FindService(spec.String("Name"))?.Id).OfType<string>()];
+        List<string> keep = [.. services.Select(spec => FindService(format.NameOf(spec))?.Id).OfType<string>()];
         foreach (var secret in secrets)
         {
             await TryAsync(
-                "secret", secret.String("Name"), step => FileAsync(step, new(new Secret { Spec = SecretJson.ReadSecret(secret) }), keep),
+                "secret", format.NameOf(secret), step => FileAsync(step, new(new Secret { Spec = format.ReadSecret(secret) }), keep),
                 name => new Secret { Id = draft.NewId(), Spec = new() { Annotations = name } });
         }
 
         foreach (var config in configs)
         {
             await TryAsync(
-                "config", config.String("Name"), step => FileAsync(step, new(new Config { Spec = SecretJson.ReadConfig(config) }), keep),
+                "config", format.NameOf(config), step => FileAsync(step, new(new Config { Spec = format.ReadConfig(config) }), keep),
                 name => new Config { Id = draft.NewId(), Spec = new() { Annotations = name } });
         }
 
-        foreach (var spec in specs)
+        foreach (var spec in services)
         {
-            await TryAsync("service", spec.String("Name"), step => ServiceAsync(step, spec));
+            await TryAsync("service", format.NameOf(spec), step => ServiceAsync(step, spec));
         }
 
-        foreach (var (id, tasks) in await draft.ForecastAsync(changedServices.Keys, request.Aborted))
+        foreach (var (id, tasks) in await draft.ForecastAsync(changedServices.Keys, cancellationToken))
         {
             var step = changedServices[id];
             (step.Tasks, step.Changes) = (tasks, step.Changes.ConvertAll(change => change with { Restarts = Restarts(change.Field, tasks) }));
@@ -91,12 +79,12 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
         {
             await (named.Add((kind, name)) ? call(step) : throw new ApiException(400, $"{kind} {name} is given more than once: give each name once"));
         }
-        catch (Exception refusal) when (refusal is ControlException or ApiException or ConversionException or GoJsonException)
+        catch (Exception refusal) when (refusal is ControlException or ApiException || format.IsBadBody(refusal))
         {
             step.Error = draft.WithoutDraftIds(refusal.Message);
             if (standIn is not null)
             {
-                await draft.AssumeAsync(standIn(new Annotations { Name = name }), request.Aborted);
+                await draft.AssumeAsync(standIn(new Annotations { Name = name }), cancellationToken);
             }
         }
     }
@@ -109,24 +97,24 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
         step.Action = "remove";
         var service = FindService(step.Name) ?? throw new ApiException(404, $"service {step.Name} not found");
         (step.Id, step.Version) = (service.Id, service.Meta.Version.Index);
-        await draft.Control.RemoveServiceAsync(service.Id, request.Aborted);
+        await draft.Control.RemoveServiceAsync(service.Id, cancellationToken);
         changedServices[service.Id] = step;
     }
 
-    private async Task NetworkAsync(PlanStep step, GoObject body)
+    private async Task NetworkAsync(PlanStep step, TBody body)
     {
         if (original.Networks.FindByName(step.Name) is { } existing && existing.Spec.Annotations.Name == step.Name)
         {
             (step.Id, step.Version, step.Action) = (existing.Id, existing.Meta?.Version?.Index ?? 0, "none");
-            step.Warnings.AddRange(SpecDifference.Of(existing, NetworkJson.Read(body)).Select(change =>
+            step.Warnings.AddRange(SpecDifference.Of(existing, format.DriverOf(existing), format.ReadNetwork(body)).Select(change =>
                 $"{change.Field} stays {Shown(change.From)}, not {Shown(change.To)}: a network changes only by being removed and made anew"));
             return;
         }
 
-        var spec = networks.ReadSwarmNetwork(body, () => draft.View)
+        var spec = format.ReadNewNetwork(body, draft.View)
             ?? throw new ApiException(403, $"network {step.Name} would be on one host only, where services cannot use it: give it the driver overlay, or the scope swarm");
-        var network = await draft.Control.CreateNetworkAsync(spec, request.Aborted);
-        await draft.SettleAsync(request.Aborted);
+        var network = await draft.Control.CreateNetworkAsync(spec, cancellationToken);
+        await draft.SettleAsync(cancellationToken);
         if (draft.View.Networks.Get(network.Id)!.DriverState is null)
         {
             step.Warnings.Add("no subnet or VXLAN id is free for it, so its tasks would wait: give it others, or remove a network");
@@ -139,18 +127,18 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
     {
         if (wanted.FindByName(original, step.Name) is not { } existing || existing.Annotations.Name != step.Name)
         {
-            await draft.Control.CreateFileAsync(wanted, request.Aborted);
+            await draft.Control.CreateFileAsync(wanted, cancellationToken);
             return;
         }
 
         (step.Id, step.Version, step.Action) = (existing.Id, existing.Index, "update");
-        var file = await draft.Control.UpdateFileAsync(existing.Id, existing.Index, wanted, keep, request.Aborted);
+        var file = await draft.Control.UpdateFileAsync(existing.Id, existing.Index, wanted, keep, cancellationToken);
         step.Changes = SpecDifference.Of(existing, file, restarts: draft.View.Services.All.Any(service => service.JobStatus is null && file.IsNamedBy(service.Spec.Task)));
         step.Action = step.Changes.Count > 0 ? "update" : "none";
-        step.Moves.AddRange(SecretRoutes.Moves(draft.View, file));
+        step.Moves.AddRange(FilesFeature.Moves(draft.View, file));
     }
 
-    private async Task ServiceAsync(PlanStep step, GoObject body)
+    private async Task ServiceAsync(PlanStep step, TBody body)
     {
         var existing = FindService(step.Name);
         if (existing is not null)
@@ -158,12 +146,11 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
             (step.Id, step.Version, step.Action) = (existing.Id, existing.Meta.Version.Index, "update");
         }
 
-        var spec = ServiceRoutes.ReadSpec(request, body);
-        step.Warnings.AddRange(ServiceWarnings.Of(spec));
+        var spec = format.ReadService(body, step.Warnings);
         Resolve(spec);
         if (existing is null)
         {
-            changedServices[(await draft.Control.CreateServiceAsync(spec, request.Aborted)).Id] = step;
+            changedServices[(await draft.Control.CreateServiceAsync(spec, cancellationToken)).Id] = step;
         }
         else
         {
@@ -175,12 +162,12 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
             step.Warnings.AddRange(PortScopesFeature.WithoutAddress(draft.View, planned).Select(note => $"{note.Subject} is {note.Text}"));
         }
 
-        await draft.SettleAsync(request.Aborted);
+        await draft.SettleAsync(cancellationToken);
     }
 
     private async Task UpdateAsync(PlanStep step, Service existing, ServiceSpec spec)
     {
-        step.Changes = SpecDifference.Of(draft.View, existing.Spec, spec);
+        step.Changes = SpecDifference.Of(draft.View, existing.Spec, spec, format.WriteService);
         if (step.Changes.Count == 0)
         {
             step.Action = "none";
@@ -193,7 +180,7 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
         }
 
         spec.Task.Container.PullOptions = existing.Spec.Task?.Container?.PullOptions;
-        var updated = await draft.Control.UpdateServiceAsync(existing.Id, step.Version, spec, RollbackMode.None, request.Aborted);
+        var updated = await draft.Control.UpdateServiceAsync(existing.Id, step.Version, spec, RollbackMode.None, cancellationToken);
         changedServices[existing.Id] = step;
         if (updated.JobStatus is { } job && !job.Equals(existing.JobStatus) && updated.Runs is not { Running: null } && ServiceTaskCounts.Of(draft.View, updated).Standby != "stopped")
         {
@@ -210,7 +197,7 @@ internal sealed class Planner(SwarmDraft draft, ApiRequest request, NetworkRoute
         {
             try
             {
-                network.Target = services.NetworkId(view, network.Target);
+                network.Target = format.NetworkId(view, network.Target);
             }
             catch (ApiException refusal)
             {
