@@ -23,7 +23,7 @@ internal sealed class EngineClient : IDisposable
     private readonly EngineHost _host;
     private readonly HttpClient _http;
     private string? _apiVersion;
-    private bool _hasSwapLimits;
+    private bool _hasApi152;
 
     /// <param name="host">Where the engine listens.</param>
     /// <param name="apiVersion">Version to use without asking the engine (<c>DOCKER_API_VERSION</c>); null: agree on one with <c>/_ping</c>.</param>
@@ -181,15 +181,15 @@ internal sealed class EngineClient : IDisposable
         return text.Length > 0 ? text : $"the request was refused with status {(int)response.StatusCode}";
     }
 
-    // Docker drops a service's swap limits before 1.52. Other commands stay below it, because it removes fields that --format may name.
+    // Docker drops service fields that are newer than the request. Other commands stay below 1.52, which removes fields that --format names.
     private string Versioned(string path) =>
-        $"/v{(ApiVersion is var agreed && _hasSwapLimits && path.StartsWith("/services", StringComparison.Ordinal) ? "1.52" : agreed)}{path}";
+        $"/v{(ApiVersion is var agreed && _hasApi152 && path.StartsWith("/services", StringComparison.Ordinal) ? "1.52" : agreed)}{path}";
 
     private string Negotiate()
     {
         using var response = Exchange(_http, HttpMethod.Head, "/_ping", null, null);
         var engine = response.Headers.TryGetValues("Api-Version", out var values) ? values.First() : NewestApiVersion;
-        _hasSwapLimits = Compare(engine, "1.52") >= 0;
+        _hasApi152 = Compare(engine, "1.52") >= 0;
         return Compare(engine, NewestApiVersion) <= 0 ? engine : NewestApiVersion;
     }
 

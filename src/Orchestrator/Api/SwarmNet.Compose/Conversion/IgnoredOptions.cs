@@ -25,12 +25,10 @@ internal static class IgnoredOptions
         "restart" => "deploy.restart_policy decides",
         "cpus" or "mem_limit" or "mem_reservation" or "pids_limit" or "cpu_quota" or "cpu_period" => "deploy.resources decides",
         "cpu_shares" or "cpu_count" or "cpu_percent" or "cpuset" => "use deploy.resources",
-        "memswap_limit" => "it counts memory and swap together, so it needs a memory limit that is not above it",
-        "mem_swappiness" => "nodes with cgroup v2 have no swappiness; for others, use service update --memory-swappiness",
         "pull_policy" or "pull_refresh_after" => "nodes know always, missing and never",
         "privileged" => "a hook has the privileges of its container",
         "use_api_socket" => "mount /var/run/docker.sock instead",
         "source" or "bind" or "volume" or "tmpfs" or "image" or "labels" => "it is not for this kind of mount",
-        _ => "services of a swarm have no such option",
+        var key => ServiceKeys.All.FirstOrDefault(row => row.Key == key)?.WhyIgnored ?? "services of a swarm have no such option",
     };
 }

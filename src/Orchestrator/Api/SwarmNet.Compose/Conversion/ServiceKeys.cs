@@ -1,5 +1,7 @@
+using System.Globalization;
 using Docker.DotNet.Models;
 using SwarmNet.Compose.Export;
+using SwarmNet.Compose.Notation;
 using SwarmNet.Compose.Schema;
 using SwarmNet.Compose.Yaml;
 
@@ -13,6 +15,8 @@ internal static class ServiceKeys
     private static readonly Kind<bool?> s_switch = new(ValueShape.Switch, option => option.Switch, Values.Switch);
     private static readonly Kind<bool?> s_flag = new(ValueShape.Switch, option => option.TrueOrNull, Values.IfTrue);
     private static readonly Kind<TimeSpan?> s_duration = new(ValueShape.Duration, option => option.Duration, Values.Duration);
+    private static readonly Shape s_swap =
+        ValueShape.Parsed("a size like 512m, or -1", isPlain: false, text => Quantity.Swap(text).ToString(CultureInfo.InvariantCulture));
 
     public static IReadOnlyList<Row> All { get; } =
     [
@@ -28,11 +32,13 @@ internal static class ServiceKeys
         s_flag.Of("read_only", c => c.ReadOnly, (c, v) => c.ReadOnly = v),
         new Kind<long?>(ValueShape.Whole("a number from -1000 to 1000", -1000, 1000), option => option.Number, v => Values.Number(v))
             .Of("oom_score_adj", c => c.OomScoreAdj, (c, v) => c.OomScoreAdj = v),
-        new("memswap_limit", ValueShape.SwapSize, ImportSwap, task => Values.Size(task.Resources switch
+        new("memswap_limit", s_swap, ImportSwap, task => Values.Size(task.Resources switch
         {
             { SwapBytes: { } swap, Limits.MemoryBytes: { } memory } => swap < 0 ? -1 : memory + swap,
             _ => null,
-        })),
+        }), "it counts memory and swap together, so it needs a memory limit that is not above it"),
+        new("mem_swappiness", ValueShape.Count, (_, _) => { }, _ => null,
+            "nodes with cgroup v2 have no swappiness; for others, use service update --memory-swappiness"),
     ];
 
     /// <summary>Compose counts memory and swap together, and the API counts swap alone.</summary>
@@ -46,7 +52,8 @@ internal static class ServiceKeys
     }
 
     /// <summary><c>Import</c> gets the whole service: a key that it does not ask for is reported as ignored.</summary>
-    internal sealed record Row(string Key, Shape Shape, Action<Option, TaskSpec> Import, Func<TaskSpec, Node?> Export);
+    internal sealed record Row(
+        string Key, Shape Shape, Action<Option, TaskSpec> Import, Func<TaskSpec, Node?> Export, string? WhyIgnored = null);
 
     private sealed record Kind<T>(Shape Shape, Func<Option, T> Read, Func<T, Node?> Write)
     {

@@ -155,7 +155,7 @@ internal static partial class ComposeSchema
         { "security_opt", new ListShape(new ValueShape(ShortForms.SecurityOption)) },
         { "dns dns_search tmpfs", OneOrMore(Text) },
         { "annotations environment labels storage_opt sysctls", s_pairs },
-        { "cpu_count cpu_percent cpu_shares mem_swappiness scale", Count },
+        { "cpu_count cpu_percent cpu_shares scale", Count },
         { "cpu_period cpu_quota pids_limit", Integer },
         { "cpus", Cpus },
         { "mem_limit mem_reservation shm_size", Size },

@@ -21,8 +21,6 @@ internal sealed class ValueShape(Func<Node, Scope, Node> normalize) : Shape
     public static readonly Shape Size =
         Optional(Parsed("a size like 512m or 2g", isPlain: false, text => Quantity.Bytes(text).ToString(s_invariant)));
 
-    public static readonly Shape SwapSize = Parsed("a size like 512m, or -1", isPlain: false, text => Quantity.Swap(text).ToString(s_invariant));
-
     public static readonly Shape Switch = Parsed("true or false", isPlain: true, text => text.ToLowerInvariant() switch
     {
         "true" or "yes" or "y" or "on" => "true",

@@ -13,6 +13,19 @@ internal static class TaskSpecJson
         { "DriverOpts", n => n.DriverAttachmentOpts },
     };
 
+    /// <summary>Fields that older Docker Engines ignore, with the first major version that applies them.</summary>
+    public static readonly (string Name, int Version, Func<TaskSpec, bool> IsSet)[] NewInDocker =
+    [
+        ("swap options", 29, t => t.Resources is { SwapBytes: not null } or { MemorySwappiness: >= 0 }),
+    ];
+
+    /// <summary>Warnings about values that some nodes cannot apply.</summary>
+    public static readonly (Func<TaskSpec, bool> Applies, string Text)[] Caveats =
+    [
+        (t => t.Resources is { MemorySwappiness: >= 0 },
+            "memory swappiness needs cgroup v1: SwarmNet's own engine refuses the tasks on nodes with cgroup v2"),
+    ];
+
     // The API shows the container's limit of processes among the resources, so these two tables are about the whole task.
     private static readonly JsonTable<TaskSpec> s_limits = new("Limit")
     {

@@ -1,4 +1,5 @@
 using SwarmNet.Engine.Images;
+using SwarmNet.EngineApi.Mapping;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
@@ -17,25 +18,17 @@ internal static class ServiceWarnings
         .. LabelRegistry.Warnings(LabelTargets.Service, spec.Annotations.Labels),
         .. LabelRegistry.Warnings(LabelTargets.Container, spec.Task.Container?.Labels ?? []),
         .. OfImage(spec.Task.Container?.Image ?? ""),
-        .. OfSwap(spec.Task.Resources, nodes ?? []),
+        .. TaskSpecJson.Caveats.Where(caveat => caveat.Applies(spec.Task)).Select(caveat => caveat.Text),
+        .. OfFields(spec.Task, nodes ?? []),
     ];
 
-    // Every release of SwarmNet applies these fields, so they need no feature level.
-    private static IEnumerable<string> OfSwap(ResourceRequirements? resources, IEnumerable<Node> nodes)
-    {
-        if (resources is { MemorySwappiness: >= 0 })
-        {
-            yield return "memory swappiness needs cgroup v1: SwarmNet's own engine refuses the tasks on nodes with cgroup v2";
-        }
-
-        if (resources is { SwapBytes: not null } or { MemorySwappiness: >= 0 } && nodes.Count(IsBefore29) is > 0 and var count)
-        {
-            yield return $"Docker Engine ignores swap options before version 29, and {count} of the swarm's nodes run such a version";
-        }
-
-        static bool IsBefore29(Node node) => FeatureLevel.Of(node) == FeatureLevel.DockerEngine
-            && int.TryParse(node.Description.Engine?.EngineVersion.Split('.')[0], out var major) && major < 29;
-    }
+    private static IEnumerable<string> OfFields(TaskSpec task, IEnumerable<Node> nodes) =>
+        from field in TaskSpecJson.NewInDocker
+        where field.IsSet(task)
+        let count = nodes.Count(node => FeatureLevel.Of(node) == FeatureLevel.DockerEngine
+            && int.TryParse(node.Description.Engine?.EngineVersion.Split('.')[0], out var major) && major < field.Version)
+        where count > 0
+        select $"Docker Engine ignores {field.Name} before version {field.Version}, and {count} of the swarm's nodes run such a version";
 
     private static string[] OfImage(string image) => ImageParts.IsPullable(image) && !ImageReference.TryParse(image, out _, out var error)
         ? [$"SwarmNet's own engine cannot pull {image}: {error}"]
