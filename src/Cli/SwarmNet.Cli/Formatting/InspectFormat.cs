@@ -90,4 +90,10 @@ internal static class InspectFormat
             throw new CliException($"template parsing error: {error.Message}");
         }
     }
+
+    /// <summary>Whether <c>--pretty</c> is given, which does not go with <c>--format</c>.</summary>
+    public static bool IsPretty(Invocation invocation) =>
+        invocation.Flags.IsSet("pretty") && invocation.Flags.Text("format").Length > 0
+            ? throw new CliException("--format is incompatible with human friendly format")
+            : invocation.Flags.IsSet("pretty");
 }

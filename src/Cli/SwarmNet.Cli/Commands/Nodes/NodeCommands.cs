@@ -152,12 +152,7 @@ internal static class NodeCommands
     private static int Inspect(Invocation invocation)
     {
         var client = invocation.Context.Client;
-        var pretty = invocation.Flags.IsSet("pretty");
-        if (pretty && invocation.Flags.Text("format").Length > 0)
-        {
-            throw new CliException("--format is incompatible with human friendly format");
-        }
-
+        var pretty = InspectFormat.IsPretty(invocation);
         byte[] Fetch(string name) => client.GetBytes($"/nodes/{Query.Escape(Reference(client, name))}");
         if (!pretty)
         {

@@ -220,12 +220,7 @@ internal sealed class SecretCommands
 
     private int Inspect(Invocation invocation)
     {
-        var pretty = invocation.Flags.IsSet("pretty");
-        if (pretty && invocation.Flags.Text("format").Length > 0)
-        {
-            throw new CliException("--format is incompatible with human friendly format");
-        }
-
+        var pretty = InspectFormat.IsPretty(invocation);
         byte[] Fetch(string name) => invocation.Context.Client.GetBytes($"/{_kind}s/{Query.Escape(name)}");
         return pretty
             ? Each.Run(invocation, name =>
