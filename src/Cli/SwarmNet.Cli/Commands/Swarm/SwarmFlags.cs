@@ -8,13 +8,12 @@ internal static class SwarmFlags
 {
     public static void Init(FlagSet flags)
     {
-        flags.AddText("advertise-addr", "Advertised address (format: \"<ip|interface>[:port]\")");
+        Addresses(flags);
         flags.Bool("allow-privileged", "", "Allow services to be privileged and to have host devices");
-        LabelFlag.Declare(LabelFlag.OfSwarm, flags);
+        Settings(flags);
         flags.Bool("autolock", "", "Enable manager autolocking (requiring an unlock key to start a stopped manager)");
         flags.AddText("availability", "Availability of the node (\"active\", \"pause\", \"drain\")", "active");
         flags.AddDuration("cert-expiry", "Validity period for node certificates (ns|us|ms|s|m|h)", "2160h0m0s");
-        flags.AddText("data-path-addr", "Address or interface to use for data path traffic (format: \"<ip|interface>\")");
         flags.Add(
             "data-path-port", "", FlagKind.UInt32, "uint32",
             "Port number to use for data path traffic (1024 - 49151). If no value is set or is set to 0, the default port (4789) is used.");
@@ -22,23 +21,14 @@ internal static class SwarmFlags
         flags.Add(
             "default-addr-pool-mask-length", "", FlagKind.UInt32, "uint32",
             "default address pool subnet mask length (default 24)", "24");
-        flags.AddDuration("dispatcher-heartbeat", "Dispatcher heartbeat period (ns|us|ms|s|m|h)", "5s");
         flags.AddList("external-ca", "Specifications of one or more certificate signing endpoints", FlagChecks.ExternalCa, "external-ca");
         flags.Bool("force-new-cluster", "", "Force create a new cluster from current state");
-        flags.AddText(
-            "listen-addr", "Listen address (format: \"<ip|interface>[:port]\")", "0.0.0.0:2377", FlagChecks.NodeAddress, "node-addr");
-        flags.AddUInt("max-snapshots", "Number of additional Raft snapshots to retain");
-        flags.AddUInt("snapshot-interval", "Number of log entries between Raft snapshots", "10000");
-        flags.AddInt("task-history-limit", "Task history retention limit", "5");
     }
 
     public static void Join(FlagSet flags)
     {
-        flags.AddText("advertise-addr", "Advertised address (format: \"<ip|interface>[:port]\")");
+        Addresses(flags);
         flags.AddText("availability", "Availability of the node (\"active\", \"pause\", \"drain\")", "active");
-        flags.AddText("data-path-addr", "Address or interface to use for data path traffic (format: \"<ip|interface>\")");
-        flags.AddText(
-            "listen-addr", "Listen address (format: \"<ip|interface>[:port]\")", "0.0.0.0:2377", FlagChecks.NodeAddress, "node-addr");
         flags.AddText("token", "Token for entry into the swarm");
     }
 
@@ -52,24 +42,17 @@ internal static class SwarmFlags
 
     public static void Restore(FlagSet flags)
     {
-        flags.AddText("advertise-addr", "Advertised address (format: \"<ip|interface>[:port]\")");
-        flags.AddText("data-path-addr", "Address or interface to use for data path traffic (format: \"<ip|interface>\")");
+        Addresses(flags);
         flags.Bool("force", "f", "Restore even while the swarm of the backup still answers somewhere");
-        flags.AddText(
-            "listen-addr", "Listen address (format: \"<ip|interface>[:port]\")", "0.0.0.0:2377", FlagChecks.NodeAddress, "node-addr");
     }
 
     public static void Update(FlagSet flags)
     {
         flags.Bool("allow-privileged", "", "Allow services to be privileged and to have host devices (true|false)");
-        LabelFlag.Declare(LabelFlag.OfSwarm, flags);
+        Settings(flags);
         flags.Bool("autolock", "", "Change manager autolocking setting (true|false)");
         flags.AddDuration("cert-expiry", "Validity period for node certificates (ns|us|ms|s|m|h)", "2160h0m0s");
-        flags.AddDuration("dispatcher-heartbeat", "Dispatcher heartbeat period (ns|us|ms|s|m|h)", "5s");
         flags.AddList("external-ca", "Specifications of one or more certificate signing endpoints", FlagChecks.ExternalCa, "external-ca");
-        flags.AddUInt("max-snapshots", "Number of additional Raft snapshots to retain");
-        flags.AddUInt("snapshot-interval", "Number of log entries between Raft snapshots", "10000");
-        flags.AddInt("task-history-limit", "Task history retention limit", "5");
     }
 
     public static void UnlockKey(FlagSet flags)
@@ -90,5 +73,22 @@ internal static class SwarmFlags
         flags.AddList("external-ca", "Specifications of one or more certificate signing endpoints", FlagChecks.ExternalCa, "external-ca");
         flags.Bool("quiet", "q", "Suppress progress output");
         flags.Bool("rotate", "", "Rotate the swarm CA - if no certificate or key are provided, new ones will be generated");
+    }
+
+    private static void Addresses(FlagSet flags)
+    {
+        flags.AddText("advertise-addr", "Advertised address (format: \"<ip|interface>[:port]\")");
+        flags.AddText("data-path-addr", "Address or interface to use for data path traffic (format: \"<ip|interface>\")");
+        flags.AddText(
+            "listen-addr", "Listen address (format: \"<ip|interface>[:port]\")", "0.0.0.0:2377", FlagChecks.NodeAddress, "node-addr");
+    }
+
+    private static void Settings(FlagSet flags)
+    {
+        LabelFlag.Declare(LabelFlag.OfSwarm, flags);
+        flags.AddDuration("dispatcher-heartbeat", "Dispatcher heartbeat period (ns|us|ms|s|m|h)", "5s");
+        flags.AddUInt("max-snapshots", "Number of additional Raft snapshots to retain");
+        flags.AddUInt("snapshot-interval", "Number of log entries between Raft snapshots", "10000");
+        flags.AddInt("task-history-limit", "Task history retention limit", "5");
     }
 }
