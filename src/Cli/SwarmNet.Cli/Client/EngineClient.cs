@@ -181,7 +181,7 @@ internal sealed class EngineClient : IDisposable
         return text.Length > 0 ? text : $"the request was refused with status {(int)response.StatusCode}";
     }
 
-    // Docker drops service fields that are newer than the request. Other commands stay below 1.52, which removes fields that --format names.
+    // Docker drops service fields that are newer than the request. Other commands stay below 1.52, which removes fields.
     private string Versioned(string path) =>
         $"/v{(ApiVersion is var agreed && _hasApi152 && path.StartsWith("/services", StringComparison.Ordinal) ? "1.52" : agreed)}{path}";
 

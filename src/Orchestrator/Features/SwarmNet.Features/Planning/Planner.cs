@@ -31,7 +31,9 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         named.Clear();
         foreach (var network in networks)
         {
-            await TryAsync("network", format.NameOf(network), step => NetworkAsync(step, network), name => new Network { Id = draft.NewId(), Spec = new() { Annotations = name } });
+            await TryAsync(
+                "network", format.NameOf(network), step => NetworkAsync(step, network),
+                name => new Network { Id = draft.NewId(), Spec = new() { Annotations = name } });
         }
 
         List<string> keep = [.. services.Select(spec => FindService(format.NameOf(spec))?.Id).OfType<string>()];
