@@ -68,6 +68,23 @@ public sealed class ConntrackChangeTests
     }
 
     [Test]
+    public void Deleting_a_listed_flow_spares_its_successor_to_another_backend()
+    {
+        var first = new ConntrackFlow(Query, 100) { Reply = Tuple(17, "10.0.1.5:53", "10.0.0.1:1000") };
+        _socket.Execute(new ConntrackBatch().AddFlow(first));
+        ConntrackFlow listed = _socket.GetFlows().Single();
+        _socket.Execute(new ConntrackBatch().DeleteFlow(listed).AddFlow(first with { Reply = Tuple(17, "10.0.1.6:53", "10.0.0.1:1000") }));
+        ConntrackFlow successor = _socket.GetFlows().Single();
+
+        // The kernel gives both the same id whenever it reuses the entry's memory.
+        _socket.DeleteFlows([listed with { Id = successor.Id }]);
+        Assert.That(_socket.GetFlows().Select(flow => flow.Reply), Is.EqualTo(new[] { successor.Reply }));
+
+        _socket.DeleteFlows([successor]);
+        Assert.That(_socket.GetFlows(), Is.Empty);
+    }
+
+    [Test]
     public void Packets_follow_a_flow_that_was_made()
     {
         _scope.Exec("nft", "\"add table ip t; add chain ip t c { type nat hook output priority -100; }; add rule ip t c ct state invalid\"");

@@ -86,11 +86,19 @@ public sealed class ConntrackBatch(int capacityBytes = 4096) : NetlinkBatch(capa
         return this;
     }
 
-    /// <summary>Forgets a flow. One that has ended is no error; another that has taken its tuple since it was listed stays.</summary>
+    /// <summary>
+    /// Forgets a flow. One that has ended is no error. Another that has taken its original tuple since it was listed stays if it has
+    /// another id, or if the listed flow was translated and the new one is translated differently.
+    /// </summary>
     public ConntrackBatch DeleteFlow(in ConntrackFlow flow)
     {
         RequireOneFamily(flow.Original, flow.Original);
-        BeginFlow(IPCTNL_MSG_CT_DELETE, NetlinkFlags.None, "delete flow", flow, tolerated: Errno.ENOENT);
+
+        // The id is a hash of the original tuple and the entry's address (nf_ct_get_id), so a connection that reuses the ports of one
+        // in TIME_WAIT usually inherits it. Only the reply tuple shows that it leads to another backend.
+        bool byReply = flow.Id != 0 && (flow.Status & ConntrackStatus.Confirmed) != 0
+            && flow.Reply.Source?.AddressFamily == flow.Original.Source.AddressFamily && flow.Reply != flow.Original.Reverse();
+        BeginFlow(IPCTNL_MSG_CT_DELETE, NetlinkFlags.None, "delete flow", flow, tolerated: Errno.ENOENT, byReply);
         if (flow.Id != 0)
         {
             // Not another flow that has taken the same tuple meanwhile.
@@ -110,7 +118,7 @@ public sealed class ConntrackBatch(int capacityBytes = 4096) : NetlinkBatch(capa
         }
     }
 
-    /// <summary>What the kernel finds a flow by.</summary>
+    /// <summary>What the kernel finds a flow by: the tuple of either direction.</summary>
     internal static void PutKey(NetlinkWriter writer, in ConntrackTuple tuple, ushort zone)
     {
         PutTuple(writer, CTA_TUPLE_ORIG, tuple);
@@ -165,11 +173,12 @@ public sealed class ConntrackBatch(int capacityBytes = 4096) : NetlinkBatch(capa
         }
     }
 
-    private void BeginFlow(byte message, NetlinkFlags flags, string operation, in ConntrackFlow flow, Errno tolerated = Errno.None)
+    private void BeginFlow(
+        byte message, NetlinkFlags flags, string operation, in ConntrackFlow flow, Errno tolerated = Errno.None, bool byReply = false)
     {
         Begin(MessageType(message), flags, operation, tolerated: tolerated);
         Reserve(NfTables.NfConstants.NfGenMsgLength)[0] = FamilyOf(flow.Original.Source);
-        PutKey(this, flow.Original, flow.Zone);
+        PutKey(this, byReply ? flow.Reply : flow.Original, flow.Zone);
     }
 
     private void PutNat(ushort type, (IPAddress Address, ushort Port) from, (IPAddress Address, ushort Port) to)
