@@ -33,6 +33,18 @@ internal sealed class DockerSuiteTests
         Assert.That(inspected.GetProperty("Config").GetProperty("MacAddress").GetString(), Is.EqualTo("02:42:ac:11:00:42"));
     }
 
+    [Test]
+    public async Task The_ipv6_address_of_the_first_network_is_also_in_the_network_settings()
+    {
+        var container = ContainerTests.Running with { Endpoints = [new("bridge", "n1", ["172.18.0.2/16", "fd00::2/64"])] };
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Containers = new FakeContainers(container) });
+
+        var inspected = JsonElement.Parse((await engine.SendAsync("GET", $"/containers/{container.Id}/json")).Body);
+
+        var settings = inspected.GetProperty("NetworkSettings");
+        Assert.That($"{settings.GetProperty("GlobalIPv6Address")}/{settings.GetProperty("GlobalIPv6PrefixLen")}", Is.EqualTo("fd00::2/64"));
+    }
+
     [TestCase("true", "", true)]
     [TestCase("true", ",\"EnableIPv6\":false", false)]
     [TestCase("true", $",\"Options\":{{\"{IPv6Option}\":\"false\"}}", false)]

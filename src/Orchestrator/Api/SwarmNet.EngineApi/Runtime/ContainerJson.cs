@@ -118,6 +118,10 @@ internal static class ContainerJson
         json.WriteString("IPAddress", address);
         json.WriteNumber("IPPrefixLen", length);
         json.WriteString("MacAddress", first?.MacAddress ?? "");
+        var (address6, length6) = Split(first?.Addresses, isIPv6: true);
+        json.WriteString("IPv6Gateway", first?.IPv6Gateway ?? "");
+        json.WriteString("GlobalIPv6Address", address6);
+        json.WriteNumber("GlobalIPv6PrefixLen", length6);
         WriteNetworks(json, container, oldAliases);
         json.WriteEndObject();
         json.WriteEndObject();
