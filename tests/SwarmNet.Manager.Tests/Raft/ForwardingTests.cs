@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace SwarmNet.Manager.Raft;
@@ -107,6 +108,24 @@ public sealed class ForwardingTests
         await Assert.ThatAsync(() => HttpForwarding.TryForwardAsync(dropped, http, "/", default), Throws.TypeOf<HttpRequestException>());
     }
 
+    [Test]
+    public async Task A_session_with_a_silent_leader_ends_when_another_is_elected()
+    {
+        using var silent = new System.Net.Sockets.TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        await using var manager = await Dispatcher.TestManager.StartAsync();
+        using var link = new LeaderLink(() => manager.Certificate, new Dispatcher.ManualTime());
+        link.Use(new RaftPeer(1, "old", $"{silent.LocalEndpoint}"), 1);
+        using var client = new Lifetime();
+        var http = new DefaultHttpContext { Request = { Method = "POST" } };
+        http.Features.Set<IHttpRequestLifetimeFeature>(client);
+        var call = link.TryForwardCallAsync(http, "/docker.swarmkit.v1.Dispatcher/Session", new(null, new(IPAddress.Loopback, 1)));
+
+        link.Use(null, 2);
+        await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.That(client.IsCancellationRequested);
+    }
+
     private static HttpRequestMessage Request(HttpMethod method, string target) =>
         new(method, new Uri("http://test" + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }))
         {
@@ -136,5 +155,12 @@ public sealed class ForwardingTests
         app.Run(handler);
         await app.StartAsync();
         return app;
+    }
+
+    private sealed class Lifetime : CancellationTokenSource, IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get => Token; set => throw new NotSupportedException(); }
+
+        public void Abort() => Cancel();
     }
 }

@@ -59,7 +59,7 @@ internal sealed partial class Leadership(
                 await EndTermAsync();
             }
 
-            link.Use(leads ? null : peers.Find(status.LeaderId));
+            link.Use(leads ? null : peers.Find(status.LeaderId), status.LeaderId);
             if (leads)
             {
                 await LeadAsync(status.Term, stopping);

@@ -11,6 +11,8 @@ namespace SwarmNet.Manager.Raft;
 /// </summary>
 internal sealed class LeaderLink : IDisposable
 {
+    private const string SessionPath = "/docker.swarmkit.v1.Dispatcher/Session";
+
     // What the old leader has begun may still end well.
     private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(1);
 
@@ -21,6 +23,8 @@ internal sealed class LeaderLink : IDisposable
     private readonly Func<NodeCertificate> _certificate;
     private readonly TimeProvider _time;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ulong _electedId;
     private RaftPeer? _leader;
     private HttpMessageInvoker? _http;
     private NodeCertificate? _httpCertificate;
@@ -52,11 +56,19 @@ internal sealed class LeaderLink : IDisposable
     }
 
     /// <summary>Takes note of who leads now.</summary>
-    public void Use(RaftPeer? leader)
+    /// <param name="leader">See <see cref="Leader"/>.</param>
+    /// <param name="electedId">The leader's Raft id, also when it is this manager; 0 when it is not known.</param>
+    public void Use(RaftPeer? leader, ulong electedId = 0)
     {
         TaskCompletionSource changed;
         lock (_lock)
         {
+            if (electedId != 0 && electedId != _electedId)
+            {
+                _replaced.SetResult();
+                (_replaced, _electedId) = (new(TaskCreationOptions.RunContinuationsAsynchronously), electedId);
+            }
+
             if (_leader != leader)
             {
                 _leader = leader;
@@ -91,8 +103,31 @@ internal sealed class LeaderLink : IDisposable
     /// Passes somebody's call on to the leader, in the name of who made it. False when there is none, or it cannot be reached and has seen nothing of
     /// the request. Throws as <see cref="HttpForwarding.TryForwardAsync"/>.
     /// </summary>
-    public async Task<bool> TryForwardCallAsync(HttpContext http, string path, ForwardedCall caller) =>
-        Http() is { } leader && await HttpForwarding.TryForwardAsync(leader, http, path, default, KeyValuePair.Create(ForwardedCall.Header, caller.ToHeader()));
+    public async Task<bool> TryForwardCallAsync(HttpContext http, string path, ForwardedCall caller)
+    {
+        Task replaced;
+        HttpMessageInvoker? leader;
+        lock (_lock)
+        {
+            (replaced, leader) = (_replaced.Task, Http());
+        }
+
+        if (leader is null)
+        {
+            return false;
+        }
+
+        var call = HttpForwarding.TryForwardAsync(
+            leader, http, path, default, KeyValuePair.Create(ForwardedCall.Header, caller.ToHeader()));
+
+        // A session ends with its leader's term. A dead leader cannot say so, and the node would only find out by its next heartbeat.
+        if (path == SessionPath && await Task.WhenAny(call, replaced) == replaced)
+        {
+            http.Abort();
+        }
+
+        return await call;
+    }
 
     /// <summary>
     /// Passes a request that came to this manager's own Engine API on to the leader's, in this manager's name: never one that came over the network.
