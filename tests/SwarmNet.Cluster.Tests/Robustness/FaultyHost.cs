@@ -46,10 +46,15 @@ internal sealed class FaultyHost(LabHarness lab, int number)
         $"LD_PRELOAD={lab.Folder}/clock.so", $"LAB_CLOCK={PathOf("clock")}",
         LabHarness.Binary, "lab", "start", "--name", lab.Name, Name])).Ok();
 
-    /// <summary>The cable goes first, so that no peer sees a connection close. Then the disk, which an unmount would flush.</summary>
+    /// <summary>
+    /// The cable goes first, so that no peer sees a connection close. Then the daemon, so that it sees no error of the disk. Then the disk,
+    /// which the unmount at the host's end would flush.
+    /// </summary>
     public async Task PowerOffAsync()
     {
-        (await lab.OnAsync("outside", "sh", "-c", $"ip link set {Name} down && {lab.Folder}/disk cut {Root}{PathOf("state")}")).Ok();
+        (await lab.OnAsync("outside", "ip", "link", "set", Name, "down")).Ok();
+        await lab.KillAsync(Name);
+        (await CommandResult.RunAsync($"{lab.Folder}/disk", ["cut", Root + PathOf("state")])).Ok();
         (await lab.LabAsync(60, "stop", "--power-off", Name)).Ok();
     }
 
