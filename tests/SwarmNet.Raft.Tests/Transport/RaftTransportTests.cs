@@ -90,6 +90,25 @@ public class RaftTransportTests
         }
     }
 
+    [Test, CancelAfter(60_000)]
+    public async Task A_peer_that_is_no_member_and_does_not_answer_is_dialled_no_more(CancellationToken cancellationToken)
+    {
+        using TempFolder folder = new();
+        await using TransportNetwork network = new();
+        await using RaftTransport transport = network.Create(1);
+        RaftNodeOptions options = new() { Directory = folder.Of("1"), NodeId = 1, Bootstrap = true, Transport = transport };
+        await using RaftNode node = await RaftNode.OpenAsync(options, new RecordingMachine(), cancellationToken);
+        await node.ChangeMembershipAsync([new MembershipChange(MembershipChangeType.AddLearner, 2)], cancellationToken);
+        transport.Attach(node);
+        PeerLinks member = transport.Connect(2), stranger = transport.Connect(3);
+        while (ReferenceEquals(transport.Connect(3), stranger))
+        {
+            await Task.Delay(5, cancellationToken);
+        }
+
+        Assert.That(transport.Connect(2), Is.SameAs(member));
+    }
+
     [Test, CancelAfter(30_000)]
     public async Task A_peer_that_does_not_read_bounds_the_queue_and_blocks_nobody(CancellationToken cancellationToken)
     {

@@ -15,10 +15,14 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     private const int Hints = 4;
 
+    // Failed attempts in a row after which the peer counts as absent.
+    private const int Patience = 6;
+
     private readonly RaftTransportOptions _options;
     private readonly ILogger _logger;
     private readonly ulong _peerId;
     private readonly Action<ulong> _unreachable;
+    private readonly Action<ulong> _absent;
     private readonly Pipe _pipe;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _loop;
@@ -32,11 +36,12 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     /// <summary>
     /// <paramref name="unreachable"/> is called for each connection that breaks and cannot be made anew, at the first attempts: what the peer had sent before it went may
-    /// be read after the first call, and undo it.
+    /// be read after the first call, and undo it. <paramref name="absent"/> is called after each further attempt once several have failed.
     /// </summary>
-    public PeerLink(RaftTransportOptions options, ILogger logger, ulong peerId, Action<ulong> unreachable)
+    public PeerLink(RaftTransportOptions options, ILogger logger, ulong peerId, Action<ulong> unreachable, Action<ulong> absent)
     {
         _unreachable = unreachable;
+        _absent = absent;
         _options = options;
         _logger = logger;
         _peerId = peerId;
@@ -111,6 +116,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     {
         int failures = 0;
         int hints = 0;
+        string? logged = null;
         while (!_stopping.IsCancellationRequested)
         {
             try
@@ -118,7 +124,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
                 Stream stream = await ConnectAgainAsync(hints).ConfigureAwait(false);
                 await using (stream.ConfigureAwait(false))
                 {
-                    failures = 0;
+                    (failures, logged) = (0, null);
                     LogConnected(_logger, _options.NodeId, _peerId);
                     await CopyAsync(stream).ConfigureAwait(false);
                 }
@@ -126,15 +132,20 @@ internal sealed partial class PeerLink : IAsyncDisposable
             catch (Exception exception)
             {
                 // Whatever the stream's owner throws: the peer is not there. The node must not suffer from it.
-                if (!_stopping.IsCancellationRequested)
+                if (!_stopping.IsCancellationRequested && exception.Message != logged)
                 {
-                    LogLost(_logger, _options.NodeId, _peerId, exception.Message);
+                    logged = exception.Message;
+                    LogLost(_logger, _options.NodeId, _peerId, logged);
                 }
             }
 
             hints = _isConnected ? Hints : Math.Max(hints - 1, 0);
             _isConnected = false;
             await PauseAsync(failures++).ConfigureAwait(false);
+            if (failures >= Patience && !_stopping.IsCancellationRequested)
+            {
+                _absent(_peerId);
+            }
         }
 
         await _pipe.Reader.CompleteAsync().ConfigureAwait(false);

@@ -148,7 +148,17 @@ public sealed partial class RaftTransport : IRaftTransport, IAsyncDisposable
         }
     }
 
-    private PeerLink NewLink(ulong peerId) => new(_options, _logger, peerId, Unreachable);
+    private PeerLink NewLink(ulong peerId) => new(_options, _logger, peerId, Unreachable, Absent);
+
+    /// <summary>A last message to a member that was removed opens links again, which must not keep dialling for ever.</summary>
+    private void Absent(ulong peerId)
+    {
+        if (Volatile.Read(ref _node)?.Status.Membership.Contains(peerId) == false)
+        {
+            // Not awaited: it waits for the loop that is calling.
+            _ = Task.Run(() => DisconnectAsync(peerId).AsTask());
+        }
+    }
 
     private void Unreachable(ulong peerId) => Volatile.Read(ref _node)?.PeerUnreachable(peerId);
 
