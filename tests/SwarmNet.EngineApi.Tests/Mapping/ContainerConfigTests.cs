@@ -32,6 +32,22 @@ internal sealed class ContainerConfigTests
     public void What_cannot_be_is_refused(string part, string message) =>
         Assert.That(() => Read($"{{\"Image\":\"a\",{part}}}"), Throws.TypeOf<ConversionException>().With.Message.EqualTo(message));
 
+    [TestCase("", """["www"]""")]
+    [TestCase("swarm", "null")]
+    public void The_aliases_of_a_service_are_not_those_of_its_container(string owner, string aliases)
+    {
+        using var shown = Write(new ContainerRecord
+        {
+            Id = new string('a', 64),
+            Config = Read("""{"Image":"a"}""") with { Name = "web", Owner = owner },
+            State = ContainerState.Running,
+            Endpoints = [new ContainerEndpoint("n", "id", ["10.1.0.5/24"]) { Aliases = ["www"] }],
+        });
+        var network = shown.RootElement.GetProperty("NetworkSettings").GetProperty("Networks").GetProperty("n");
+        Assert.That(network.GetProperty("Aliases").GetRawText(), Is.EqualTo(aliases));
+        Assert.That(network.GetProperty("DNSNames").GetRawText(), Does.Contain("www"));
+    }
+
     [Test]
     public void A_container_is_shown_as_it_was_asked_for_before_it_runs()
     {

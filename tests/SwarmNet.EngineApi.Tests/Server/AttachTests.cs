@@ -63,13 +63,13 @@ internal sealed class AttachTests
         Assert.That(received, Is.EqualTo((byte[])[.. frame, .. "HELLO\n"u8]));
     }
 
-    [TestCase("/containers/shell/attach?detachKeys=left")]
-    [TestCase("/containers/shell/exec")]
-    public async Task Keys_that_there_are_not_are_refused(string path)
+    [TestCase("/containers/shell/attach?detachKeys=left", "Invalid detach keys (left) provided\r\n")]
+    [TestCase("/containers/shell/exec", "{\"message\":\"Invalid detach keys (left) provided\"}\n")]
+    public async Task Keys_that_there_are_not_are_refused(string path, string body)
     {
         await using var engine = await StartAsync();
         var answer = await engine.SendAsync("POST", path, """{"Cmd":["sh"],"DetachKeys":"left"}""");
-        Assert.That((answer.Status, answer.Body), Is.EqualTo((400, "{\"message\":\"Invalid detach keys (left) provided\"}\n")));
+        Assert.That((answer.Status, answer.Body), Is.EqualTo((400, body)));
     }
 
     /// <summary>docker-py throws away what comes together with the head. For a client that is slow to read see <see cref="HijackedConnectionTests"/>.</summary>

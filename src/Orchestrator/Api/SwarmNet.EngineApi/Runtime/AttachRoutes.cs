@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.AspNetCore.Http;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
@@ -12,7 +13,7 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
 {
     public IEnumerable<ApiRoute> All =>
     [
-        new("POST", "/containers/{id}/attach", request => AttachAsync(request, isWebSocket: false)),
+        new("POST", "/containers/{id}/attach", AttachRawAsync),
         new("GET", "/containers/{id}/attach/ws", request => AttachAsync(request, isWebSocket: true)),
         new("POST", "/containers/{id}/resize", ResizeAsync),
     ];
@@ -34,6 +35,20 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
         catch (FormatException)
         {
             throw new ApiException(400, $"Invalid detach keys ({text}) provided");
+        }
+    }
+
+    /// <summary>Docker answers this route's refusals in plain text, because the client expects a raw stream.</summary>
+    private async Task AttachRawAsync(ApiRequest request)
+    {
+        try
+        {
+            await AttachAsync(request, isWebSocket: false);
+        }
+        catch (ApiException e) when (request.Http.Response is { HasStarted: false } response)
+        {
+            (response.StatusCode, response.ContentType) = (e.Status, "application/vnd.docker.raw-stream");
+            await response.WriteAsync(e.Message + "\r\n", request.Aborted);
         }
     }
 

@@ -210,7 +210,10 @@ internal static class ContainerJson
             json.StringListOrNull("Links", request.Links.Count > 0 ? request.Links.Select(link => $"{link.Container}:{link.Alias}") : null);
             var aliases = request.Aliases.Count > 0 ? request.Aliases : endpoint.Aliases;
             var isNamed = endpoint.Network is not ("bridge" or "host" or "none");
-            var shown = oldAliases && isNamed ? [.. aliases.Union([container.Id[..12], container.Hostname])] : aliases;
+
+            // The aliases of a task's network belong to its service.
+            var own = container.Config.Owner.Length == 0 ? aliases : [];
+            var shown = oldAliases && isNamed ? [.. own.Union([container.Id[..12], container.Hostname])] : own;
             json.StringListOrNull("Aliases", shown.Count > 0 ? shown : null);
             string[] names = [container.Name, .. aliases, container.Id[..12], container.Hostname];
             json.StringListOrNull("DNSNames", isNamed ? names.Distinct() : null);
