@@ -112,5 +112,5 @@ internal sealed class Tester(Workload workload, Random random)
         }
     }
 
-    private Task SayAsync(string text) => TestContext.Progress.WriteLineAsync($"{DateTime.UtcNow:HH:mm:ss} {text}");
+    private static Task SayAsync(string text) => TestContext.Progress.WriteLineAsync($"{DateTime.UtcNow:HH:mm:ss} {text}");
 }
