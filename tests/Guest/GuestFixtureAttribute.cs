@@ -37,7 +37,11 @@ internal sealed class GuestFixtureAttribute : Attribute, IFixtureBuilder2, IPreF
         IMethodInfo method = type.GetMethods(System.Reflection.BindingFlags.Public | System.Reflection.BindingFlags.Static)
             .Single(m => m.Name == nameof(GuestStandIn.Outcome));
         var standIn = new TestFixture(type) { Name = real.Name, FullName = real.FullName };
-        standIn.Properties.Add(PropertyNames.Category, Category);
+        foreach (object category in real.Properties[PropertyNames.Category])
+        {
+            standIn.Properties.Add(PropertyNames.Category, category);
+        }
+
         foreach (ITest test in Leaves(real))
         {
             TestMethod outcome = new NUnitTestCaseBuilder().BuildTestMethod(method, standIn, new TestCaseParameters([test.FullName]));

@@ -53,6 +53,11 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
 
         ReapHelper(pid);
         new ShimPump(process.Number, output.Number, error.Number, input.Number, control.Number, outputFile.Number, errorFile.Number, order.HasTerminal).Run();
+
+        // The pump has only the numbers, and it collects garbage: a finalizer must not close the container's streams.
+        GC.KeepAlive(output);
+        GC.KeepAlive(error);
+        GC.KeepAlive(input);
         var exitCode = Reap(pid, process);
         if (WasOutOfMemory())
         {
