@@ -63,9 +63,9 @@ public sealed class DockerEngineTests(string setup)
         (await lab.OnAsync("node1", "docker", "-H", "unix:///run/docker.sock", "rm", "-f", "brief")).Ok();
         await lab.StartAsync("node1");
         Assert.That(await PausesAsync(2), Is.EqualTo(pauses), "those of what still runs are taken up");
-        foreach (var (container, address) in new[] { ("alone", "10.0.1.77"), (task, "10.0.1.3") })
+        foreach (var (container, address, mounts) in new[] { ("alone", "10.0.1.77", 0), (task, "10.0.1.3", 1) })
         {
-            Assert.That(await DockerAsync("inspect", "-f", "{{.State.Running}} {{.NetworkSettings.Networks.demo.IPAddress}} {{len .Mounts}}", container), Is.EqualTo($"true {address} 0"));
+            Assert.That(await DockerAsync("inspect", "-f", "{{.State.Running}} {{.NetworkSettings.Networks.demo.IPAddress}} {{len .Mounts}}", container), Is.EqualTo($"true {address} {mounts}"));
         }
 
         await LabHarness.UntilAsync(async () => (await lab.DockerAsync("node1", "exec", task, "nslookup", "alone")).Output.Contains("10.0.1.77", StringComparison.Ordinal), "names are answered again");

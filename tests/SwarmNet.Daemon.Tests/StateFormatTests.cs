@@ -28,6 +28,31 @@ public sealed class StateFormatTests
         StateFolder.Open(_folder).Dispose();
     }
 
+    [Test]
+    public void A_daemon_waits_for_one_that_is_ending_and_refuses_one_that_stays()
+    {
+        var first = StateFolder.Open(_folder);
+        Assert.That(() => StateFolder.Open(_folder), Throws.TypeOf<IOException>().With.Message.StartsWith("another daemon uses"));
+
+        Exception? failure = null;
+        var second = new Thread(() =>
+        {
+            try
+            {
+                StateFolder.Open(_folder).Dispose();
+            }
+            catch (IOException e)
+            {
+                failure = e;
+            }
+        });
+        second.Start();
+        SpinWait.SpinUntil(() => (second.ThreadState & (ThreadState.WaitSleepJoin | ThreadState.Stopped)) != 0);
+        first.Dispose();
+        second.Join();
+        Assert.That(failure, Is.Null);
+    }
+
     [TestCase("""{"Format": 4, "Release": "9.1.0", "More": []}""",
         "has format 4, and this release .* reads formats up to 3.*Install release 9.1.0")]
     [TestCase("""{"Format": 70}""", "has format 70.*Install the release that wrote it")]
