@@ -141,9 +141,14 @@ public sealed class MainJobTests(string engine)
         var pid = (await _lab!.OnAsync("node2", "swarm", "inspect", "--format", "{{.State.Pid}}", victim)).Ok().Text;
         (await _lab!.OnAsync("node2", "sh", "-c", $"kill -9 {pid}")).Ok();
         await LabHarness.UntilAsync(async () => !(await _lab!.OnAsync("node2", "swarm", "ps", "-q", "--no-trunc")).Lines.Contains(victim), "the killed task is gone");
+
+        // Until the manager has heard of the failure, it still counts five.
+        string[] list = ["swarm", "service", "ps", "--no-trunc", "--format", "{{.CurrentState}} {{.Error}}", "web"];
+        await LabHarness.UntilAsync(
+            async () => (await _lab!.OnAsync("node1", list)).Ok().Lines.Any(line =>
+                line.StartsWith("Failed", StringComparison.Ordinal) && line.Contains("task: non-zero exit (137)", StringComparison.Ordinal)),
+            "the task has failed with exit code 137");
         await _lab!.ReplicasAsync("web", "5/5");
-        var failed = (await _lab!.OnAsync("node1", "swarm", "service", "ps", "--no-trunc", "--format", "{{.CurrentState}} {{.Error}}", "web")).Ok().Lines;
-        Assert.That(failed, Has.Some.Match("^Failed.*task: non-zero exit \\(137\\)"));
     }
 
     private async Task Restarting_the_manager_forgets_nothing_and_restarts_nothing()

@@ -91,8 +91,8 @@ if [ "$tool" = ssh ]; then
     docker context use default
 
     echo "# a failure of ssh or of the remote side is reported once, with its cause"
-    same "$(swarm -H ssh://192.0.2.11:2223 ps 2>&1 | grep -c 'Connection refused')" 1
-    same "$(swarm -H "$remote/run/none.sock" ps 2>&1 | grep -c 'none.sock. Is the daemon running')" 1
+    same "$({ swarm -H ssh://192.0.2.11:2223 ps 2>&1 || true; } | grep -c 'Connection refused')" 1
+    same "$({ swarm -H "$remote/run/none.sock" ps 2>&1 || true; } | grep -c 'none.sock. Is the daemon running')" 1
 
     echo "# Docker's meanings, and system prune"
     docker run -d --name box --stop-signal KILL -v /data busybox:test sleep 1000
