@@ -16,7 +16,6 @@ internal sealed class AcceleratedNetwork : IDisposable
     private readonly Rtnetlink _links;
     private readonly Rtnetlink _host;
     private readonly List<BpfProgram> _programs = [];
-    private readonly List<BpfLink> _shortcuts = [];
     private readonly Dictionary<string, (MacAddress Mac, FastPathMaps.Endpoint Entry)> _endpoints = [];
     private readonly List<(Rtnetlink Side, int Link, BpfProgram Program)> _hooks = [];
     private readonly TransitLink _transit;
@@ -36,10 +35,6 @@ internal sealed class AcceleratedNetwork : IDisposable
             _hooks.Add((links, _transit.Inside.Index, path.Deliver));
             _hooks.Add((links, _tunnel, Load(code.FromTunnel(path.Options.Lease), "fast_tunnel")));
             _hooks.ForEach(static hook => IngressFilter.Set(hook.Side, hook.Link, hook.Program));
-
-            // A tcx link runs ahead of the filter and costs a packet less. The filters take over when this process ends.
-            _shortcuts.Add(path.Send.AttachToInterface(_transit.Outside.Index, options.HostNamespace));
-            _shortcuts.Add(path.Deliver.AttachToInterface(_transit.Inside.Index, ns));
         }
         catch
         {
@@ -146,7 +141,6 @@ internal sealed class AcceleratedNetwork : IDisposable
             _endpoints.Keys.ToList().ForEach(Remove);
         }
 
-        _shortcuts.ForEach(static link => link.Dispose());
         _programs.ForEach(static program => program.Dispose());
         _host.Dispose();
     }

@@ -95,8 +95,8 @@ public sealed class FastPath : IDisposable
         var path = new FastPath(options);
         try
         {
-            path._programs.Add(Load(HostPrograms.Send(), "fast_send", BpfAttachType.TcxIngress));
-            path._programs.Add(Load(NetworkPrograms.FromHost(), "fast_host", BpfAttachType.TcxIngress));
+            path._programs.Add(Load(HostPrograms.Send(), "fast_send"));
+            path._programs.Add(Load(NetworkPrograms.FromHost(), "fast_host"));
             if (options.LocalVtep.AddressFamily == AddressFamily.InterNetwork)
             {
                 BpfAssembler receive = HostPrograms.Receive(path.Maps, options.LocalVtep, options.Port);
