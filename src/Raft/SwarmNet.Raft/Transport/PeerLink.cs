@@ -16,7 +16,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private const int Hints = 4;
 
     // Failed attempts in a row after which the peer counts as absent.
-    private const int Patience = 6;
+    private const int MaxFailures = 6;
 
     private readonly RaftTransportOptions _options;
     private readonly ILogger _logger;
@@ -142,7 +142,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             hints = _isConnected ? Hints : Math.Max(hints - 1, 0);
             _isConnected = false;
             await PauseAsync(failures++).ConfigureAwait(false);
-            if (failures >= Patience && !_stopping.IsCancellationRequested)
+            if (failures >= MaxFailures && !_stopping.IsCancellationRequested)
             {
                 _absent(_peerId);
             }

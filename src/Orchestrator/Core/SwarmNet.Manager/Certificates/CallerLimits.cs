@@ -24,7 +24,7 @@ internal sealed class CallerLimits(TimeProvider time)
     /// <summary>Connections of strangers from one address; each may hold a megabyte that was not read yet.</summary>
     public const int StrangerConnections = 64;
 
-    /// <summary>Connections of all strangers together, which bounds the nodes that join at the same moment.</summary>
+    /// <summary>All unauthenticated connections together, which bounds the nodes that join at the same moment.</summary>
     public const int AllStrangerConnections = 4096;
 
     /// <summary>Connections of one node: none has use for more of them than it has calls.</summary>
