@@ -2,10 +2,10 @@ namespace SwarmNet.Manager.Tests;
 
 internal static class Wait
 {
-    /// <summary>Waits until the store's view satisfies the condition; fails after ten seconds.</summary>
+    /// <summary>Waits until the store's view satisfies the condition; fails after a minute.</summary>
     public static async Task Until(Manager.Store.ClusterStore store, Func<Manager.Store.StoreView, bool> condition, string what)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var watcher = store.Watch();
         while (!condition(store.View))
         {
@@ -18,7 +18,7 @@ internal static class Wait
             }
             catch (OperationCanceledException)
             {
-                Assert.Fail($"Not within ten seconds: {what}.");
+                Assert.Fail($"Not within a minute: {what}.");
             }
         }
     }

@@ -27,8 +27,10 @@ internal sealed class RecordedRaft : IRaftSettings
 
     public Task DropOlderDataKeysAsync(CancellationToken cancellationToken)
     {
+        // The test may end the work as soon as it hears of the call.
+        var dropped = _dropped.Task;
         _calls.Writer.TryWrite("drop");
-        return _dropped.Task.WaitAsync(cancellationToken);
+        return dropped.WaitAsync(cancellationToken);
     }
 
     public void Dropped() => Interlocked.Exchange(ref _dropped, new TaskCompletionSource()).SetResult();

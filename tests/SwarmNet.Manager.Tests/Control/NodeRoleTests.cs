@@ -137,9 +137,9 @@ internal sealed class NodeRoleTests
     /// <summary>The refusal after the time that a promotion may take.</summary>
     private async Task<string> PatientRefusalAsync(string demoted)
     {
-        var refusal = RefusalOf(() => SetRoleAsync(demoted, NodeRole.Worker));
-        await _time.AdvanceUntilAsync(() => refusal.IsCompleted, TimeSpan.FromSeconds(11), default);
-        return await refusal;
+        var demotion = SetRoleAsync(demoted, NodeRole.Worker);
+        _time.Advance(TimeSpan.FromSeconds(11));
+        return await RefusalOf(() => demotion.WaitAsync(TimeSpan.FromMinutes(1)));
     }
 
     private Task<Node> SetRoleAsync(string id, NodeRole role)

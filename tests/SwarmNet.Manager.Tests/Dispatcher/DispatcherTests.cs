@@ -8,6 +8,8 @@ namespace SwarmNet.Manager.Dispatcher;
 [CancelAfter(30_000)]
 public sealed class DispatcherTests
 {
+    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(250);
+
     [Test]
     public async Task A_session_begins_with_all_that_a_stock_engine_needs(CancellationToken cancellationToken)
     {
@@ -128,12 +130,13 @@ public sealed class DispatcherTests
         for (var i = 0; i < 5; i++)
         {
             time.Advance(TimeSpan.FromSeconds(5));
+            await UntilIdleAsync(time, cancellationToken);
             await BeatAsync(node, id, cancellationToken);
         }
 
         Assert.That(manager.State("node1"), Is.EqualTo(NodeState.Ready));
         start = time.GetUtcNow();
-        await time.AdvanceUntilAsync(() => manager.State("node1") == NodeState.Down, TimeSpan.FromSeconds(20), cancellationToken);
+        await AdvanceUntilDownAsync(time, manager, TimeSpan.FromSeconds(20), cancellationToken);
         Assert.That(time.GetUtcNow() - start, Is.InRange(TimeSpan.FromSeconds(13.5), TimeSpan.FromSeconds(17.5)));
         Assert.That(manager.Store.View.Nodes.Get("node1")!.Status.Message, Is.EqualTo("heartbeat failure"));
         await RefusedAsync(StatusCode.NotFound, () => BeatAsync(node, id, cancellationToken));
@@ -155,7 +158,7 @@ public sealed class DispatcherTests
         time.StandStill(TimeSpan.FromSeconds(seconds));
 
         var start = time.GetUtcNow();
-        await time.AdvanceUntilAsync(() => manager.State("node1") == NodeState.Down, TimeSpan.FromHours(1), cancellationToken);
+        await AdvanceUntilDownAsync(time, manager, TimeSpan.FromHours(1), cancellationToken);
         Assert.That(time.GetUtcNow() - start, Is.GreaterThanOrEqualTo(TimeSpan.FromSeconds(leastLeft)));
     }
 
@@ -171,7 +174,7 @@ public sealed class DispatcherTests
 
         // A beat that was on its way does not bring it back.
         await BeatAsync(node, id, cancellationToken);
-        await time.AdvanceUntilAsync(() => manager.State("node1") == NodeState.Down, TimeSpan.FromSeconds(1), cancellationToken);
+        await AdvanceUntilDownAsync(time, manager, TimeSpan.FromSeconds(1), cancellationToken);
         Assert.That(manager.Store.View.Nodes.Get("node1")!.Status.Message, Is.EqualTo("the node has left the swarm"));
 
         Assert.That(Outage(), Is.EqualTo((NodeOutage.Types.Evidence.Left, false)));
@@ -200,7 +203,7 @@ public sealed class DispatcherTests
         var status = manager.Store.View.Nodes.Get("node1")!.Status;
         Assert.That((status.State, status.Message), Is.EqualTo((NodeState.Unknown, "Node moved to \"unknown\" state due to leadership change in cluster")));
         var start = time.GetUtcNow();
-        await time.AdvanceUntilAsync(() => manager.State("node1") == NodeState.Down, TimeSpan.FromSeconds(40), cancellationToken);
+        await AdvanceUntilDownAsync(time, manager, TimeSpan.FromSeconds(40), cancellationToken);
         Assert.That(time.GetUtcNow() - start, Is.InRange(TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(32)));
         Assert.That(manager.Store.View.Nodes.Get("node1")!.Status.Message, Is.EqualTo("heartbeat failure for node in \"unknown\" state"));
     }
@@ -208,7 +211,7 @@ public sealed class DispatcherTests
     [Test]
     public async Task Two_sessions_of_one_node_take_turns_until_the_limit(CancellationToken cancellationToken)
     {
-        await using var manager = await TestManager.StartAsync();
+        await using var manager = await TestManager.StartAsync(new ManualTime());
         using var node = await manager.AddNodeAsync("node1");
         using var first = new DispatcherClient(node).Session(Hello(), cancellationToken: cancellationToken);
         var firstId = (await first.ReadAsync(cancellationToken))!.SessionId;
@@ -373,6 +376,28 @@ public sealed class DispatcherTests
         using var session = new DispatcherClient(node).Session(hello, cancellationToken: cancellationToken);
         await RefusedAsync(StatusCode.InvalidArgument, () => session.ReadAsync(cancellationToken));
         Assert.That(manager.Store.View.Nodes.Get("node1")!.Description, Is.Null);
+    }
+
+    /// <summary>Waits until the loop that watches heartbeats has stored what it found and waits for its next tick.</summary>
+    private static async Task UntilIdleAsync(ManualTime time, CancellationToken cancellationToken)
+    {
+        while (!time.HasTimerWithin(s_tick))
+        {
+            await System.Threading.Tasks.Task.Delay(1, cancellationToken);
+        }
+    }
+
+    /// <summary>Moves the clock on tick by tick, never ahead of that loop, until node1 is down.</summary>
+    private static async Task AdvanceUntilDownAsync(
+        ManualTime time, TestManager manager, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        await UntilIdleAsync(time, cancellationToken);
+        for (var passed = TimeSpan.Zero; manager.State("node1") != NodeState.Down; passed += s_tick)
+        {
+            Assert.That(passed, Is.LessThanOrEqualTo(limit), "the node is not down in time");
+            time.Advance(s_tick);
+            await UntilIdleAsync(time, cancellationToken);
+        }
     }
 
     private static SessionRequest Hello(string sessionId = "") => new() { SessionId = sessionId, Description = new NodeDescription { Hostname = "host1" } };

@@ -50,7 +50,8 @@ public sealed class KeyRotatorTests
     }
 
     [Test]
-    public async Task The_leader_rotates_every_twelve_hours_and_not_before()
+    [CancelAfter(60_000)]
+    public async Task The_leader_rotates_every_twelve_hours_and_not_before(CancellationToken cancellationToken)
     {
         var time = new Dispatcher.ManualTime();
         await using var store = new ClusterStore(time);
@@ -58,12 +59,12 @@ public sealed class KeyRotatorTests
         var keys = NetworkKeys.Create(_random);
         var cluster = new Cluster { Id = "c", Spec = new ClusterSpec { Annotations = new Annotations { Name = "default" } }, EncryptionKeyLamportClock = keys[^1].LamportTime };
         cluster.NetworkBootstrapKeys.AddRange(keys);
-        await store.UpdateAsync(transaction => transaction.Create(cluster), CancellationToken.None);
+        await store.UpdateAsync(transaction => transaction.Create(cluster), cancellationToken);
         using var stop = new CancellationTokenSource();
         var rotator = new KeyRotator(_random);
         var loop = new ReconcilerLoop(store, rotator, time, NullLogger.Instance).RunAsync(stop.Token);
 
-        await time.AdvanceUntilAsync(() => rotator.Due is not null, TimeSpan.FromMinutes(1), CancellationToken.None);
+        await UntilIdleAsync();
         for (ulong round = 0; round < 4; round++)
         {
             var due = rotator.Due!.Value;
@@ -71,14 +72,17 @@ public sealed class KeyRotatorTests
             time.Advance(due - time.GetUtcNow() - TimeSpan.FromSeconds(1));
             Assert.That(store.View.Cluster!.EncryptionKeyLamportClock, Is.EqualTo(keys[^1].LamportTime + (2 * round)));
             var expected = keys[^1].LamportTime + (2 * (round + 1));
-            await time.AdvanceUntilAsync(
-                () => store.View.Cluster.EncryptionKeyLamportClock == expected && rotator.Due > due, TimeSpan.FromMinutes(1), CancellationToken.None);
-            Assert.That(time.GetUtcNow(), Is.GreaterThanOrEqualTo(due));
+            time.Advance(TimeSpan.FromSeconds(1));
+            await UntilIdleAsync();
+            Assert.That(store.View.Cluster.EncryptionKeyLamportClock, Is.EqualTo(expected));
             Assert.That(NetworkKeys.AreComplete(store.View.Cluster.NetworkBootstrapKeys), Is.True);
             Assert.That(store.View.Cluster.NetworkBootstrapKeys.Max(key => key.LamportTime), Is.EqualTo(expected));
         }
 
         await stop.CancelAsync();
         await loop;
+
+        // The loop sets its next timer after it has stored the keys.
+        Task UntilIdleAsync() => Dispatcher.Eventually.UntilAsync(() => time.HasTimerWithin(KeyRotator.Period), cancellationToken);
     }
 }
