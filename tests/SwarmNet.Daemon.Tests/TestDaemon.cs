@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
@@ -8,6 +9,8 @@ namespace SwarmNet.Daemon.Tests;
 /// <summary>A daemon without the process around it, in folders of its own and in no swarm.</summary>
 internal sealed class TestDaemon : IAsyncDisposable
 {
+    private static readonly ConcurrentQueue<Socket> s_reservations = new();
+
     private readonly string _folder;
     private readonly EngineService _service;
 
@@ -43,9 +46,12 @@ internal sealed class TestDaemon : IAsyncDisposable
     /// <summary>An address of loopback on which nobody listens.</summary>
     public static IPEndPoint FreeEndPoint()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return (IPEndPoint)listener.LocalEndpoint;
+        // While this socket is bound, the kernel gives the port to nobody who asks for a free one. A server can still listen on it,
+        // because .NET binds TCP sockets with SO_REUSEADDR.
+        var reservation = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        s_reservations.Enqueue(reservation);
+        reservation.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return (IPEndPoint)reservation.LocalEndPoint!;
     }
 
     /// <summary>Runs a program to its end; its exit code, and what it wrote.</summary>

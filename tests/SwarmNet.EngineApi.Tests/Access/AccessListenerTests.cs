@@ -20,16 +20,16 @@ internal sealed class AccessListenerTests
 {
     private RootCa _root = null!;
     private TestEngine _engine = null!;
+    private Socket _reservation = null!;
     private IPEndPoint _address = null!;
 
     [SetUp]
     public async Task StartAsync()
     {
-        using (var free = new TcpListener(IPAddress.Loopback, 0))
-        {
-            free.Start();
-            _address = (IPEndPoint)free.LocalEndpoint;
-        }
+        // A socket that is bound and does not listen keeps the kernel from giving the port away before the engine listens on it.
+        _reservation = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        _reservation.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _address = (IPEndPoint)_reservation.LocalEndPoint!;
 
         _root = RootCa.Create(DateTimeOffset.UtcNow);
         _engine = await OperateRoleTests.StartAsync(options => options with { AccessAddr = _address, AccessNames = ["swarm.example"] });
@@ -42,6 +42,7 @@ internal sealed class AccessListenerTests
     {
         await _engine.DisposeAsync();
         _root.Dispose();
+        _reservation.Dispose();
     }
 
     [Test]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using SwarmNet.Ca;
 using SwarmNet.Features.Backups;
 using SwarmNet.Manager;
@@ -66,7 +67,11 @@ public sealed class RestoreTests
     public async Task A_swarm_that_is_alive_is_not_restored_beside_itself_unless_it_must_be()
     {
         await using var manager = await ManagerFactory.BootstrapAsync(Options("a"), default);
-        await manager.ListenAsync(new IPEndPoint(IPAddress.Loopback, 0), default);
+
+        // A socket that is bound and does not listen keeps the kernel from giving the port away between the two managers.
+        using var reservation = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        reservation.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        await manager.ListenAsync((IPEndPoint)reservation.LocalEndPoint!, default);
         var address = manager.LocalEndPoint!.ToString();
         await manager.Store.UpdateAsync(
             transaction =>

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -17,7 +18,8 @@ public sealed class TestManager : IAsyncDisposable
     public const string ManagerId = "manager0000000000000000000";
 
     private readonly TimeProvider _time;
-    private IPEndPoint _listen;
+    private readonly Socket _reservation;
+    private readonly IPEndPoint _listen;
     private IHostWitness? _witness;
 
     private TestManager(TimeProvider time, IPAddress address)
@@ -27,7 +29,11 @@ public sealed class TestManager : IAsyncDisposable
         Store = new ClusterStore(time, TestFeatures.All);
         Store.Start(new DirectProposer(this));
         Certificate = Issue(SwarmRoles.Manager, ManagerId);
-        _listen = new IPEndPoint(address, 0);
+
+        // A socket that is bound and does not listen keeps the kernel from giving the port away while the endpoint is stopped.
+        _reservation = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        _reservation.Bind(new IPEndPoint(address, 0));
+        _listen = (IPEndPoint)_reservation.LocalEndPoint!;
     }
 
     public RootCa Ca { get; }
@@ -103,7 +109,6 @@ public sealed class TestManager : IAsyncDisposable
             new ManagerEndpointOptions { ListenEndPoint = _listen, Store = Store, Certificate = () => Certificate, Time = _time, Random = new Random(1), Witness = _witness },
             default);
         await Endpoint.LeadAsync(default);
-        _listen = Endpoint.LocalEndPoint;
         await UpdateAsync(Store.View.Nodes.Get(ManagerId)!, node => node.ManagerStatus = new ManagerStatus { Addr = Address, Leader = true });
     }
 
@@ -155,6 +160,7 @@ public sealed class TestManager : IAsyncDisposable
         await Endpoint.DisposeAsync();
         await Store.DisposeAsync();
         Ca.Dispose();
+        _reservation.Dispose();
     }
 
     // By the public tables only: this file is compiled into other test projects too.
