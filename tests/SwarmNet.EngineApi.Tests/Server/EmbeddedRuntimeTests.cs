@@ -42,7 +42,15 @@ internal sealed class EmbeddedRuntimeTests : EmbeddedRuntime
 
         Assert.That(await DockerAsync("ps"), Does.Contain("made.1.task1").And.Contain("box:1").And.Contain("Up "));
         Assert.That(await DockerAsync("inspect", "-f", "{{.State.Running}} {{.Config.Image}} {{.Config.Labels.from}}", "made.1.task1"), Is.EqualTo("true box:1 image\n"));
-        Assert.That(await DockerAsync("logs", "made.1.task1"), Does.Contain("to output").And.Contain("to error"));
+
+        // A container counts as started before its shell has written anything.
+        var log = "";
+        while (!log.Contains("to output", StringComparison.Ordinal) || !log.Contains("to error", StringComparison.Ordinal))
+        {
+            Assert.That(cancellationToken.IsCancellationRequested, Is.False, $"the log stays incomplete: {log}");
+            log = await DockerAsync("logs", "made.1.task1");
+        }
+
         Assert.That(await DockerAsync("exec", "made.1.task1", "/bin/busybox", "echo", "inside"), Is.EqualTo("inside\n"));
         Assert.That(await DockerCommand.RunAsync(Engine, "through\n", "exec", "-i", "made.1.task1", "/bin/busybox", "cat"), Is.EqualTo("through\n"));
         Assert.That(await DockerAsync("stop", "-t", "1", "made.1.task1"), Is.EqualTo("made.1.task1\n"));
@@ -80,9 +88,15 @@ internal sealed class EmbeddedRuntimeTests : EmbeddedRuntime
     [CancelAfter(90_000)]
     public async Task A_container_gets_the_volumes_of_another_and_a_killed_one_has_ended()
     {
-        await DockerAsync("run", "-d", "--name", "store", "--network", "none", "-v", "/data", "-v", "/etc:/host:ro", "box:1", "/bin/busybox", "sh", "-c", "echo kept >/data/file; echo kept >/file; exec /bin/busybox sleep 300");
+        await DockerAsync(
+            "run", "-d", "--name", "store", "--network", "none", "-v", "/data", "-v", "/etc:/host:ro", "box:1", "/bin/busybox", "sh", "-c",
+            "echo kept >/file; echo kept >/data/file; exec /bin/busybox sleep 300");
         Assert.That(
-            await DockerAsync("run", "--rm", "--network", "none", "--volumes-from", "store:ro", "-v", "/tmp:/host", "box:1", "/bin/busybox", "sh", "-c", "/bin/busybox cat /data/file; (echo x >/data/file) 2>/dev/null || echo refused; echo >/host/swarmnet-test-x && /bin/busybox rm /host/swarmnet-test-x && echo own"),
+            await DockerAsync(
+                "run", "--rm", "--network", "none", "--volumes-from", "store:ro", "-v", "/tmp:/host", "box:1", "/bin/busybox", "sh", "-c",
+                "until /bin/busybox test -s /data/file; do /bin/busybox sleep 0.02; done; "
+                    + "/bin/busybox cat /data/file; (echo x >/data/file) 2>/dev/null || echo refused; "
+                    + "echo >/host/swarmnet-test-x && /bin/busybox rm /host/swarmnet-test-x && echo own"),
             Is.EqualTo("kept\nrefused\nown\n"));
         await DockerAsync("kill", "store");
         Assert.That(await DockerAsync("inspect", "-f", "{{.State.Running}} {{.State.ExitCode}}", "store"), Is.EqualTo("false 137\n"));
