@@ -40,8 +40,10 @@ public sealed class HealthMonitorTests
     {
         var (time, checks) = (new ManualTime(), 0);
         var second = TimeSpan.FromSeconds(1);
+
+        // Without an interval, only the checks move the clock.
         using var monitor = new HealthMonitor(
-            new HealthSettings(["true"], TimeSpan.FromHours(1), second, TimeSpan.Zero, second, Retries: 1),
+            new HealthSettings(["true"], TimeSpan.Zero, second, TimeSpan.Zero, second, Retries: 1),
             (_, started, token) =>
             {
                 checks++;
@@ -51,12 +53,7 @@ public sealed class HealthMonitorTests
             },
             static _ => { },
             time);
-        while (!monitor.Unhealthy.IsCompleted)
-        {
-            time.Advance(TimeSpan.FromHours(1));
-            await Task.Delay(10, cancellationToken);
-        }
-
+        await monitor.Unhealthy.WaitAsync(cancellationToken);
         return checks;
     }
 

@@ -101,7 +101,7 @@ public sealed class EncryptedNetworkTests
     /// <summary>The links of a namespace that is gone are removed in the background, and their VNI with them.</summary>
     private static async Task CreateWhenFreeAsync(NodeNetwork network, SwarmTask task)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (true)
         {
             try

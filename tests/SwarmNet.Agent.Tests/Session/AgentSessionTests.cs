@@ -288,14 +288,21 @@ public sealed class AgentSessionTests
     public async Task A_changed_description_begins_a_new_session(CancellationToken cancellationToken)
     {
         var time = new ManualTime();
-        await using var manager = await TestManager.StartAsync();
+        await using var manager = await TestManager.StartAsync(
+            configure: cluster => cluster.Spec.Dispatcher.HeartbeatPeriod.Seconds = 3600);
         var host = new TestHost();
         await using var session = Start(manager, await SecurityAsync(manager, "node1"), host, time: time);
         await session.SessionEstablished.WaitAsync(cancellationToken);
         await Eventually.UntilAsync(() => host.Assignments.Count == 1, cancellationToken);
         host.Description = new NodeDescription { Hostname = "renamed" };
-        await time.AdvanceUntilAsync(
-            () => manager.Store.View.Nodes.Get("node1")!.Description.Hostname == "renamed", TimeSpan.FromSeconds(60), cancellationToken);
+
+        // The look at the description, and then the pause before the next session. The clock stands still while that one connects.
+        var (period, pause) = (TimeSpan.FromSeconds(20), TimeSpan.FromMilliseconds(100));
+        await Eventually.UntilAsync(() => !time.HasTimerWithin(period - pause) && time.HasTimerWithin(period), cancellationToken);
+        time.Advance(period);
+        await Eventually.UntilAsync(() => time.HasTimerWithin(pause), cancellationToken);
+        time.Advance(pause);
+        await Eventually.UntilAsync(() => manager.Store.View.Nodes.Get("node1")!.Description.Hostname == "renamed", cancellationToken);
     }
 
     [Test]

@@ -96,15 +96,8 @@ public sealed class AttackTests
         async Task<bool> Hears(string source)
         {
             ForgedFrame.Send(_net["stranger"], source, "10.99.0.1", 4097, "10.0.1.11", Port);
-            using var patience = new CancellationTokenSource(500);
-            try
-            {
-                return await task.ReceiveAsync(new byte[64], patience.Token) > 0;
-            }
-            catch (OperationCanceledException)
-            {
-                return false;
-            }
+            return task.Poll(TimeSpan.FromMilliseconds(500), SelectMode.SelectRead)
+                && await task.ReceiveAsync(new byte[64], CancellationToken.None) > 0;
         }
     }
 

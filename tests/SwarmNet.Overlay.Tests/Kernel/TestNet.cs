@@ -251,17 +251,8 @@ internal sealed class TestNet : IDisposable
         using Socket server = OpenSocket(this[host], SocketType.Dgram);
         server.Bind(new IPEndPoint(IPAddress.Loopback, 7000));
         using Socket client = OpenSocket(this[from], SocketType.Dgram);
-        using var timeout = new CancellationTokenSource(500);
-        try
-        {
-            ValueTask<int> receive = server.ReceiveAsync(new byte[8], timeout.Token);
-            await client.SendToAsync(new byte[] { 1 }, new IPEndPoint(IPAddress.Loopback, 7000));
-            return await receive == 1;
-        }
-        catch (OperationCanceledException)
-        {
-            return false;
-        }
+        await client.SendToAsync(new byte[] { 1 }, new IPEndPoint(IPAddress.Loopback, 7000));
+        return server.Poll(TimeSpan.FromMilliseconds(500), SelectMode.SelectRead);
     }
 
     private static int FamilyOf(IPEndPoint endPoint) => endPoint.AddressFamily == AddressFamily.InterNetworkV6 ? AF_INET6 : AF_INET;

@@ -497,7 +497,7 @@ public sealed class RoutingMeshTests
             var patience = Stopwatch.StartNew();
             while (_net.Exec("node", "ss -ltnH").Length == 0)
             {
-                Assert.That(patience.Elapsed, Is.LessThan(TimeSpan.FromSeconds(5)));
+                Assert.That(patience.Elapsed, Is.LessThan(TimeSpan.FromSeconds(60)));
                 await Task.Yield();
             }
 

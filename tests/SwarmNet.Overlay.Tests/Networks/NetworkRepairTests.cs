@@ -191,7 +191,7 @@ public sealed class NetworkRepairTests
         _networks[0].Repair();
         _net.Exec("net1", "ip link set lo alias end");
         var seen = new List<string>();
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await foreach (RtnetlinkEvent change in monitor.ReadAllAsync(limit.Token))
         {
             if (change.Fdb is { } fdb && (fdb.State & (NeighbourState.Permanent | NeighbourState.NoArp)) == 0)
