@@ -43,9 +43,9 @@ public sealed class DockerEngineTests(string setup)
         Assert.That(await DockerAsync("run", "--rm", "--network", "demo", "busybox", "wget", "-q", "-O", "-", "http://web/"), Is.EqualTo(task), "names work before the first instruction");
         await DockerAsync("run", "-d", "--name", "alone", "--hostname", "mine", "--network", "demo", "--network-alias", "other", "--ip", "10.0.1.77", "-p", "8081:80", "busybox", "sh", "-c", Serve);
         await DockerAsync("restart", "-t", "0", "alone");
+        await lab.PageAsync("http://10.77.0.11:8081/", "mine");
         Assert.That(await DockerAsync("exec", task, "wget", "-q", "-O", "-", "http://other/"), Is.EqualTo("mine"));
         Assert.That((await lab.DockerAsync("node1", "network", "connect", "bridge", "alone")).Error, Does.Contain("keeps the networks that it was made with"));
-        Assert.That((await lab.CurlAsync("http://10.77.0.11:8081/", 1)).Single(), Is.Not.Empty);
         Assert.That((await lab.DockerAsync("node1", "run", "--rm", "--network", "nowhere", "busybox", "true")).Error, Does.Contain("network nowhere not found"));
 
         if (setup == "runtime")

@@ -162,6 +162,10 @@ internal sealed partial class LabHarness : IAsyncDisposable
         return answers;
     }
 
+    /// <summary>Waits until a client outside gets this page. A container runs a moment before its server listens.</summary>
+    public Task PageAsync(string url, string page) =>
+        UntilAsync(async () => (await OnAsync("outside", "curl", "-s", "-m", "3", url)).Text == page, $"{url} answers {page}");
+
     /// <summary>Runs a command in the only running container of a service; its output.</summary>
     public async Task<CommandResult> InServiceAsync(string service, params string[] command)
     {

@@ -15,8 +15,8 @@ public sealed class LanNetworkTests
         await using var lab = await LabHarness.SwarmAsync(2, "lan");
         await DockerAsync("node1", "network", "create", "-d", "macvlan", "--subnet", "10.77.0.0/24", "--gateway", "10.77.0.1", "-o", "parent=eth0", "pub");
         await DockerAsync("node1", "run", "-d", "--name", "web", "--hostname", "web", "--network", "pub", "--ip", "10.77.0.40", "busybox", "sh", "-c", Serve);
+        await lab.PageAsync("http://10.77.0.40/", "web");
         Assert.That(await DockerAsync("node1", "run", "--rm", "--network", "pub", "--ip", "10.77.0.41", "busybox", "wget", "-qO-", "http://web/"), Is.EqualTo("web"), "by its name");
-        Assert.That(await lab.CurlAsync("http://10.77.0.40/", 1), Is.EqualTo(new[] { "web" }), "from another machine of the LAN");
         await DockerAsync("node1", "restart", "-t", "0", "web");
         await LabHarness.UntilAsync(async () => (await lab.OnAsync("outside", "curl", "-s", "-m", "3", "http://10.77.0.40/")).Text == "web", "it is back at its address");
         await DockerAsync("node1", "rm", "-f", "web");
@@ -31,15 +31,15 @@ public sealed class LanNetworkTests
             "the node without a configuration says so");
         await ConfigureAsync("node2", "10.77.0.80/28");
         await lab.ReplicasAsync("page", "2/2");
-        Assert.That(await lab.CurlAsync("http://10.77.0.65/", 1), Is.EqualTo(new[] { "node1" }));
-        Assert.That(await lab.CurlAsync("http://10.77.0.81/", 1), Is.EqualTo(new[] { "node2" }));
+        await lab.PageAsync("http://10.77.0.65/", "node1");
+        await lab.PageAsync("http://10.77.0.81/", "node2");
         Assert.That(await DockerAsync("node1", "service", "inspect", "-f", "{{json .Endpoint}}", "page"), Does.Not.Contain("VirtualIPs"));
         Assert.That(await DockerAsync("node2", "network", "inspect", "-f", "{{json .Containers}}", "lan"), Does.Contain("\"10.77.0.81/24\""));
         Assert.That(await DockerAsync("node1", "network", "inspect", "-f", "{{json .Containers}}", "lan"), Does.Contain("\"10.77.0.65/24\"").And.Not.Contain("10.77.0.81"));
 
         await DockerAsync("node2", "run", "-d", "--name", "own", "--hostname", "own", "--network", "lan", "--ip", "10.77.0.90", "busybox", "sh", "-c", Serve);
         Assert.That(await DockerAsync("node2", "inspect", "-f", "{{.NetworkSettings.Networks.lan.IPAddress}}", "own"), Is.EqualTo("10.77.0.90"));
-        Assert.That(await lab.CurlAsync("http://10.77.0.90/", 1), Is.EqualTo(new[] { "own" }));
+        await lab.PageAsync("http://10.77.0.90/", "own");
         await DockerAsync("node2", "rm", "-f", "own");
 
         async Task<string> DockerAsync(string node, params string[] arguments) => (await lab.DockerAsync(node, arguments)).Ok().Text;

@@ -170,9 +170,10 @@ public sealed class MainJobTests(string engine)
         await LabHarness.UntilAsync(
             async () => (await _lab!.OnAsync("node1", "swarm", "node", "ls", "--format", "{{.Hostname}} {{.Status}}")).Lines.Contains("node3 Down"), "node3 is Down");
         Assert.That((await _lab.SwarmAsync("node1", "node", "inspect", "--format", "{{.Status.Message}}", "node3")).Ok().Text, Does.Contain("neither gossip nor the leader"));
+        string[] list = ["swarm", "service", "ps", "--filter", "desired-state=running", "--format", "{{.Node}}", "web"];
+        await LabHarness.UntilAsync(
+            async () => !(await _lab!.OnAsync("node1", list)).Ok().Lines.Contains("node3"), "no task is meant to run on node3");
         await _lab!.ReplicasAsync("web", "5/5");
-        var nodes = (await _lab!.OnAsync("node1", "swarm", "service", "ps", "--filter", "desired-state=running", "--format", "{{.Node}}", "web")).Ok().Lines;
-        Assert.That(nodes, Has.None.EqualTo("node3"));
         // A task runs a moment before its server listens.
         await _lab!.AnswerersAsync("http://10.77.0.12:8080/", 5);
     }

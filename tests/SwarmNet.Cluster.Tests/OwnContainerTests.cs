@@ -34,7 +34,8 @@ public sealed class OwnContainerTests
             }
 
             await LabHarness.UntilAsync(async () => (await lab.OnAsync("node1", "journalctl", "-o", "cat", "--output-fields=MESSAGE,TEAM", "CONTAINER_NAME=journald")).Lines.Order().SequenceEqual(["one", "shop", "shop", "two"]), "the journal has it");
-            Assert.That((await lab.DockerAsync("node1", "logs", "syslog")).Ok().Output, Is.EqualTo("one\n"), "it can be read on the host, too");
+            await LabHarness.UntilAsync(
+                async () => (await lab.DockerAsync("node1", "logs", "syslog")).Ok().Output == "one\n", "it can be read on the host, too");
 
             (await lab.OnAsync("outside", "sh", "-c", $"rsyslogd -n -f {folder["rsyslog.conf"]} -i {folder["rsyslog.pid"]} </dev/null >{folder["rsyslog.log"]} 2>&1 &")).Ok();
             await LabHarness.UntilAsync(() => Task.FromResult(File.Exists(folder["received"]) && File.ReadAllLines(folder["received"]).Order().SequenceEqual(["local1.err node1 syslog two", "local1.info node1 syslog one"])), "the server has it");
@@ -104,7 +105,7 @@ public sealed class OwnContainerTests
         }
 
         Assert.That(await PageAsync(), Is.EqualTo("web"));
-        Assert.That(await TypeAsync("x=$((40 + 2))", "echo got $x"), Does.Contain("got 42"));
+        Assert.That(await TypeAsync("got 42", "x=$((40 + 2))", "echo got $x"), Does.Contain("got 42"));
 
         var (ends, web) = (await PidAsync("ends"), await PidAsync("web"));
         await lab.KillAsync("node1");
@@ -113,7 +114,7 @@ public sealed class OwnContainerTests
 
         Assert.That(await DockerAsync("inspect", "-f", "{{.State.Status}} {{.State.ExitCode}}", "ends"), Is.EqualTo("exited 42"));
         Assert.That(await DockerAsync("logs", "ends"), Is.EqualTo("last"));
-        Assert.That(await TypeAsync("echo still $x"), Does.Contain("still 42"), "the same shell on the same terminal");
+        Assert.That(await TypeAsync("still 42", "echo still $x"), Does.Contain("still 42"), "the same shell on the same terminal");
         await LabHarness.UntilAsync(async () => await PageAsync() == "web", "what ended meanwhile is started again");
         Assert.That(await DockerAsync("exec", "web", "nslookup", "db"), Does.Contain(await AddressAsync("db", "shop")), "names are answered again");
 
@@ -134,8 +135,13 @@ public sealed class OwnContainerTests
 
         async Task<string> PageAsync() => (await lab.OnAsync("outside", "curl", "-s", "-m", "3", "http://10.77.0.11:8080/")).Text;
 
-        // Lines typed into the container's own terminal, and the keys to leave it.
-        async Task<string> TypeAsync(params string[] lines) => (await lab.OnAsync(
-            "node1", 30, "sh", "-c", $"({string.Concat(lines.Select(line => $"sleep 0.5; echo '{line}'; "))} sleep 1; printf '\\020\\021'; sleep 1) | script -qec 'docker attach shell' /dev/null")).Output;
+        // Types lines into the container's own terminal, and the keys to leave it once the answer is on the screen.
+        async Task<string> TypeAsync(string answer, params string[] lines)
+        {
+            var typing = string.Concat(lines.Select(line => $"sleep 0.5; echo '{line}'; "));
+            var waiting = $"for i in $(seq 600); do grep -qs '{answer}' $0 && break; sleep 0.1; done; ";
+            var session = $"({typing}{waiting}printf '\\020\\021'; sleep 1) | script -qfec 'docker attach shell' $0";
+            return (await lab.OnAsync("node1", "sh", "-c", session, Path.Combine(lab.Folder, "screen"))).Output;
+        }
     }
 }

@@ -18,7 +18,7 @@ public sealed class ReachTests
         var name = (await DockerAsync($"inspect -f '{{{{.Name}}}}' {container}"))[1..];
         Assert.That(name, Does.StartWith($"web.1.{task}"));
 
-        Assert.That(await DockerAsync($"logs --tail 1 {task}"), Is.EqualTo("tick"));
+        await LabHarness.UntilAsync(async () => await DockerAsync($"logs --tail 1 {task}") == "tick", "the task's log ends with a tick");
         Assert.That(await DockerAsync($"attach --no-stdin --sig-proxy=false {task} | head -1"), Is.EqualTo("tick"));
         Assert.That(await DockerAsync($"top {container[..12]}"), Does.Contain("while echo tick"));
         Assert.That(await DockerAsync($"stats --no-stream {name}"), Does.Contain(container[..12]));

@@ -104,7 +104,11 @@ public sealed class RegistryTests
             "node1",
             $"service create --detach --quiet --name web --network my-network --replicas 3 --publish 8080:80 --with-registry-auth --mount type=bind,source={folder.Path},target=/www {Image} httpd -f -h /www");
         await lab.ReplicasAsync("web", "3/3");
-        Assert.That((await lab.CurlAsync("http://10.77.0.12:8080/", 3)).Distinct(), Is.EqualTo(new[] { "shared" }));
+
+        // A task runs a moment before its server listens, and before the other nodes know of it.
+        string[] curl = ["curl", "-s", "-m", "5", .. Enumerable.Repeat("http://10.77.0.12:8080/", 3)];
+        await LabHarness.UntilAsync(
+            async () => (await lab.OnAsync("outside", curl)).Output == "shared\nshared\nshared\n", "three requests in a row are answered");
         foreach (var node in nodes)
         {
             Assert.That(await DockerAsync(node, "images"), Does.Contain(Registry + "/team/web"));
@@ -117,7 +121,9 @@ public sealed class RegistryTests
         }
 
         Assert.That(await DockerAsync("node2", $"run --rm --network my-network {Image} nslookup web"), Does.Contain("Name:\tweb"));
-        Assert.That(await DockerAsync("node2", $"run --rm --network my-network {Image} nslookup tasks.web | grep -c Name:"), Is.EqualTo("3"));
+        await LabHarness.UntilAsync(
+            async () => await DockerAsync("node2", $"run --rm --network my-network {Image} nslookup tasks.web | grep -c Name:") == "3",
+            "node2 knows all three tasks");
 
         var stopped = await DockerAsync("node3", "ps -q --filter name=web");
         await DockerAsync("node3", $"stop -t 1 {stopped}");

@@ -8,6 +8,7 @@ show() { docker inspect -f "$2" "$1"; }
 shows() { [ "$(show "$1" "$2")" = "$3" ]; }
 api() { curl -s --unix-socket /run/docker.sock -H 'Content-Type: application/json' "${@:2}" "http://localhost$1"; }
 actions() { docker events --since "$1" --until "$(date +%s.%N)" "${@:3}" --format "$2" | xargs; }
+has_event() { actions "$1" '{{.Action}}' -f container="$2" | grep -w "$3"; }
 succeeds() { if "$@" >/dev/null 2>&1; then echo yes; else echo no; fi; }
 zombies() { pgrep -c -r Z "$1"; }
 
@@ -59,11 +60,19 @@ kill_suspends_the_restart_policy() {
 
 stop_outlives_its_client() {
   quiet docker run -d --name slow --network none box sleep 99
+
+  # The client leaves once the container has had its signal, which shows that the engine has the request.
+  abandon() {
+    local since; since=$(date +%s.%N)
+    curl -s --unix-socket /run/docker.sock -X POST "http://localhost/containers/slow/$1?t=2" &
+    await has_event "$since" slow kill
+    { kill $!; wait $!; } 2>/dev/null
+  }
   local started; started=$(show slow '{{.State.StartedAt}}')
-  api '/containers/slow/restart?t=2' -X POST -m 1
+  abandon restart
   await eval "! shows slow '{{.State.StartedAt}}' $started"
   await shows slow '{{.State.Status}}' running
-  api '/containers/slow/stop?t=2' -X POST -m 1
+  abandon stop
   await shows slow '{{.State.Status}}' exited
   docker rm slow
 }
@@ -91,9 +100,14 @@ health_checks_end_cleanly() {
 
 execs_have_their_user_and_events() {
   quiet docker run -d --name entered --network none --group-add audio box sleep 99
-  docker exec entered sh -c 'echo late:x:77:78::/home/late:/bin/sh >>/etc/passwd'
+
+  # An exec's client can end before the engine has published exec_die.
   local since; since=$(date +%s.%N)
+  docker exec entered sh -c 'echo late:x:77:78::/home/late:/bin/sh >>/etc/passwd'
+  await has_event "$since" entered exec_die
+  since=$(date +%s.%N)
   docker exec -u late -e A=1 entered sh -c 'echo $(id) $HOME $A ${TERM:-none}'
+  await has_event "$since" entered exec_die
   actions "$since" '{{.Action}}' -f container=entered | grep -o 'exec_[a-z]*' | xargs
   docker diff entered | sort | xargs
   quiet docker pause entered; succeeds docker exec entered true
@@ -148,6 +162,9 @@ a_bridge_can_isolate_its_containers() {
 services_have_the_same_defaults() {
   docker swarm init --advertise-addr 127.0.0.1 >/dev/null 2>&1
   printf '#!/bin/sh\nid; cat /proc/sys/net/ipv4/ip_unprivileged_port_start; exec sleep 99\n' | quiet docker config create script -
+
+  # Docker takes a config from a node once no task there needs it, and a restart fails without it.
+  quiet docker service create -d --name keeper --no-resolve-image --stop-signal KILL --config script box sleep 900
   quiet docker service create -d --name web --no-resolve-image -u 1000:1000 --read-only --cap-drop ALL --stop-grace-period 1s --restart-delay 100ms \
     --config source=script,target=/entry,mode=0555 -e COLOR=red --log-opt env=COLOR --log-driver json-file box /entry
   await eval 'docker service logs web | grep " 0$"'
@@ -157,7 +174,7 @@ services_have_the_same_defaults() {
   succeeds docker restart -t 0 "$task"
   succeeds docker rm -f "$task"
   await eval "docker ps -q -f name=web | grep -v $task"
-  quiet docker service rm web
+  quiet docker service rm web keeper
 }
 
 a_task_takes_a_sidecar_and_a_restart() {
