@@ -41,6 +41,9 @@ public class RaftClusterLifecycleTests
         await members.StopAsync(2);
         members.Change = static (_, options) => options with { ElectionTicks = 250 };
         await members.StartAsync(2);
+
+        // The transfer waits until the successor has acknowledged this entry. Its request for a vote then finds a connection too.
+        await members[0].ProposeAsync(new byte[1], cancellationToken);
         await members[0].TransferLeadershipAsync(members.AddressOf(2), cancellationToken);
         RaftCluster<int> leader = members[2];
         ulong term = leader.Status.Term;
@@ -144,7 +147,7 @@ public class RaftClusterLifecycleTests
         members.Change = (_, options) => options with { Members = options.Members.Take(2).ToArray(), TimeProvider = clock };
         await members.StartAsync(0, 1);
         await members.StopAsync(0);
-        await members.UntilAsync(() => members[1].Leader is null && members[1].Status.Role != RaftRole.Follower);
+        await members.UntilAsync(() => members[1].Status.Role == RaftRole.PreCandidate);
 
         Task<int> write = members[1].ProposeAsync(new byte[1], cancellationToken).AsTask();
         clock.Jump();

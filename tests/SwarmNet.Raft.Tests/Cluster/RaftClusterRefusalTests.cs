@@ -90,8 +90,11 @@ public class RaftClusterRefusalTests
         Assert.That(await clients[0].GetStream().ReadAsync(new byte[1], cancellationToken), Is.Zero, "the oldest is closed");
         await clients[^1].GetStream().WriteAsync(CallFrame.Greeting, cancellationToken);
         await clients[^1].GetStream().ReadExactlyAsync(new byte[Frame.GreetingBytes], cancellationToken);
-        still.Tick();
-        Assert.That(await clients[1].GetStream().ReadAsync(new byte[1], cancellationToken), Is.Zero, "and so is who takes too long");
+
+        // Each connection's own thread sets its deadline, which may be after the first tick.
+        Task<int> end = clients[1].GetStream().ReadAsync(new byte[1], cancellationToken).AsTask();
+        await still.UntilAsync(() => end.IsCompleted, cancellationToken);
+        Assert.That(await end, Is.Zero, "and so is who takes too long");
         clients.ForEach(static client => client.Dispose());
     }
 

@@ -8,8 +8,11 @@ internal sealed class TestMembers(CancellationToken cancellationToken) : IAsyncD
 {
     private static readonly RaftCertificates s_certificates = RaftCertificates.SelfSigned();
 
+    // The random start keeps this process apart from others, and counting keeps its own tests apart.
+    private static int s_networks = Random.Shared.Next(254 * 256);
+
     private readonly TempFolder _folder = new();
-    private readonly string _network = $"127.{Random.Shared.Next(1, 255)}.{Random.Shared.Next(256)}";
+    private readonly string _network = NetworkOf(Interlocked.Increment(ref s_networks));
     private readonly ConcurrentQueue<string> _log = new();
 
     public ConcurrentDictionary<int, RaftCluster<int>> Running { get; } = [];
@@ -73,6 +76,8 @@ internal sealed class TestMembers(CancellationToken cancellationToken) : IAsyncD
             TestContext.Out.WriteLine(string.Join('\n', _log.Take(200)));
         }
     }
+
+    private static string NetworkOf(int number) => $"127.{1 + (number / 256 % 254)}.{number % 256}";
 
     IDisposable? ILogger.BeginScope<TState>(TState state) => null;
 

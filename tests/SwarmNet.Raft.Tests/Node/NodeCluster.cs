@@ -18,6 +18,10 @@ internal sealed class NodeCluster(CancellationToken cancellationToken) : IAsyncD
 
     public int SegmentBytes { get; init; } = 16 << 20;
 
+    /// <summary>
+    /// With <see cref="ManualTicks"/>, time passes only while a method of this class waits, and no faster than the slowest node takes it.
+    /// A thread that is late then costs no leadership, and what a test asks of a node directly cannot run out of time.
+    /// </summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public string FolderOf(ulong id) => _folder.Of($"{id}");
@@ -74,6 +78,19 @@ internal sealed class NodeCluster(CancellationToken cancellationToken) : IAsyncD
         return leader!;
     }
 
+    /// <summary>Makes this voter the leader that all follow. It needs <see cref="ManualTicks"/>.</summary>
+    public async Task<RaftNode> LeadAsync(ulong id)
+    {
+        RaftNode leader = await LeaderAsync();
+        if (leader != Nodes[id])
+        {
+            await leader.TransferLeadershipAsync(id, cancellationToken);
+            await WithoutTicksUntilAsync(() => IsLeaderOfAll(Nodes[id]));
+        }
+
+        return Nodes[id];
+    }
+
     /// <summary>Proposes at whoever leads, until it is acknowledged; the text must be applied once or, after a lost leadership, more often.</summary>
     public async Task<ulong> WriteAsync(string text)
     {
@@ -81,7 +98,10 @@ internal sealed class NodeCluster(CancellationToken cancellationToken) : IAsyncD
         {
             try
             {
-                return await (await LeaderAsync()).ProposeAsync(Encoding.UTF8.GetBytes(text), cancellationToken);
+                RaftNode leader = await LeaderAsync();
+                Task<ulong> write = leader.ProposeAsync(Encoding.UTF8.GetBytes(text), cancellationToken).AsTask();
+                await TickDuringAsync(write);
+                return await write;
             }
             catch (RaftException exception) when (exception is RaftNotLeaderException or RaftBusyException or RaftProposalLostException)
             {
@@ -97,7 +117,7 @@ internal sealed class NodeCluster(CancellationToken cancellationToken) : IAsyncD
         {
             try
             {
-                await (await LeaderAsync()).ChangeMembershipAsync(changes, cancellationToken);
+                await TickDuringAsync((await LeaderAsync()).ChangeMembershipAsync(changes, cancellationToken).AsTask());
                 return;
             }
             catch (RaftException exception) when (exception is RaftNotLeaderException or RaftBusyException)
@@ -111,14 +131,53 @@ internal sealed class NodeCluster(CancellationToken cancellationToken) : IAsyncD
     {
         try
         {
-            while (!condition())
+            for (int round = 1; !condition(); round++)
             {
                 await Task.Delay(5, cancellationToken);
+                if (Time is ManualTicks && round % 4 == 0 && !condition())
+                {
+                    await TickAsync();
+                }
             }
         }
         catch (OperationCanceledException)
         {
             Assert.Fail($"not in time: {what}; " + string.Join("; ", Nodes.Values.Select(node => node.Status)));
+        }
+    }
+
+    public async Task WithoutTicksUntilAsync(Func<bool> condition)
+    {
+        while (!condition())
+        {
+            await Task.Delay(5, cancellationToken);
+        }
+    }
+
+    /// <summary>Awaits something that may need time to pass.</summary>
+    public async Task TickDuringAsync(Task work)
+    {
+        while (Time is ManualTicks && await Task.WhenAny(work, Task.Delay(20, cancellationToken)) != work)
+        {
+            await TickAsync();
+        }
+
+        await work;
+    }
+
+    /// <summary>Gives one tick of <see cref="ManualTicks"/>, and returns when every node has taken it and the messages it caused.</summary>
+    public async Task TickAsync()
+    {
+        ((ManualTicks)Time).Tick();
+
+        // The first answer comes no earlier than the turn that takes the tick, and the second after that turn has sent its messages.
+        // The third comes after the receiver has taken them.
+        for (int round = 0; round < 3; round++)
+        {
+            foreach (RaftNode node in Nodes.Values)
+            {
+                await node.GetProgressAsync(cancellationToken);
+            }
         }
     }
 

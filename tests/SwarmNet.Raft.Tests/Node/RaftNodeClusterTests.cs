@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace SwarmNet.Raft.Tests;
 
 public class RaftNodeClusterTests
@@ -7,142 +9,54 @@ public class RaftNodeClusterTests
     [Test, CancelAfter(30_000)]
     public async Task Three_nodes_elect_replicate_fail_over_and_catch_up_by_snapshot(CancellationToken cancellationToken)
     {
-        using TempFolder folder = new();
-        InMemoryNetwork network = new();
-        Dictionary<ulong, RecordingMachine> machines = [];
-        Dictionary<ulong, RaftNode> nodes = [];
-        foreach (ulong id in s_voters)
+        await using NodeCluster cluster = new(cancellationToken) { SnapshotEntries = 10, Time = new ManualTicks() };
+        await cluster.StartAsync(s_voters);
+        RaftNode leader = await cluster.LeaderAsync();
+        ulong lostId = leader.Status.NodeId;
+        ulong first = await leader.ProposeAsync("first"u8.ToArray(), cancellationToken);
+        RaftNode follower = cluster.Nodes.Values.First(node => node != leader);
+        Assert.That(
+            async () => await follower.ProposeAsync("x"u8.ToArray(), cancellationToken),
+            Throws.InstanceOf<RaftNotLeaderException>().With.Property(nameof(RaftNotLeaderException.LeaderId)).EqualTo(lostId));
+
+        await cluster.StopAsync(lostId);
+        RaftNode successor = await cluster.LeaderAsync();
+        await successor.ReadIndexAsync(cancellationToken);
+        Assert.That(cluster.Machines[successor.Status.NodeId].Applied[first], Is.EqualTo("first"));
+        for (int i = 0; i < 60; i++)
         {
-            nodes[id] = await StartAsync(id);
+            await successor.ProposeAsync("more"u8.ToArray(), cancellationToken);
         }
 
-        try
-        {
-            RaftNode leader = await LeaderAsync();
-            ulong first = await leader.ProposeAsync("first"u8.ToArray(), cancellationToken);
-            RaftNode follower = nodes.Values.First(node => node != leader);
-            Assert.That(
-                async () => await follower.ProposeAsync("x"u8.ToArray(), cancellationToken),
-                Throws.InstanceOf<RaftNotLeaderException>().With.Property(nameof(RaftNotLeaderException.LeaderId)).EqualTo(leader.Status.NodeId));
-
-            ulong lostId = leader.Status.NodeId;
-            network.Detach(lostId);
-            await leader.DisposeAsync();
-            nodes.Remove(lostId);
-            RaftNode successor = await LeaderAsync();
-            await successor.ReadIndexAsync(cancellationToken);
-            Assert.That(machines[successor.Status.NodeId].Applied[first], Is.EqualTo("first"));
-            for (int i = 0; i < 60; i++)
-            {
-                await successor.ProposeAsync("more"u8.ToArray(), cancellationToken);
-            }
-
-            nodes[lostId] = await StartAsync(lostId);
-            ulong goal = await successor.ProposeAsync("last"u8.ToArray(), cancellationToken);
-            await UntilAsync(() => machines.Values.All(machine => machine.Applied.ContainsKey(goal)));
-            Assert.That(machines[lostId].Restores, Is.EqualTo(1), "what it missed was compacted");
-            Assert.That(machines.Values.Select(machine => machine.Applied.Count), Is.All.EqualTo(62));
-        }
-        finally
-        {
-            foreach (RaftNode node in nodes.Values)
-            {
-                await node.DisposeAsync();
-            }
-        }
-
-        async Task<RaftNode> StartAsync(ulong id)
-        {
-            machines[id] = new RecordingMachine();
-            RaftNode node = await RaftNode.OpenAsync(
-                new RaftNodeOptions
-                {
-                    Directory = folder.Of($"{id}"),
-                    NodeId = id,
-                    Voters = s_voters,
-                    Bootstrap = true,
-                    Transport = network,
-                    Seed = (int)id,
-                    TickInterval = TimeSpan.FromMilliseconds(20),
-                    SnapshotEntries = 10,
-                },
-                machines[id],
-                cancellationToken);
-            network.Attach(node);
-            return node;
-        }
-
-        async Task<RaftNode> LeaderAsync()
-        {
-            await UntilAsync(() => nodes.Values.Any(IsLeaderOfAll));
-            return nodes.Values.First(IsLeaderOfAll);
-        }
-
-        bool IsLeaderOfAll(RaftNode node) => node.Status.Role == RaftRole.Leader
-            && nodes.Values.All(other => other.Status.LeaderId == node.Status.NodeId && other.Status.Term == node.Status.Term);
-
-        async Task UntilAsync(Func<bool> condition)
-        {
-            while (!condition())
-            {
-                await Task.Delay(5, cancellationToken);
-            }
-        }
+        // Snapshots are written in the background. After this one, none is under way or due while the lost node catches up.
+        await successor.TakeSnapshotAsync(cancellationToken);
+        await cluster.StartAsync(lostId, cluster.Options(lostId, bootstrap: true, s_voters));
+        ulong goal = await successor.ProposeAsync("last"u8.ToArray(), cancellationToken);
+        await cluster.UntilAsync(() => cluster.Machines.Values.All(machine => machine.Applied.ContainsKey(goal)), "all have everything");
+        Assert.That(cluster.Machines[lostId].Restores, Is.EqualTo(1), "what it missed was compacted");
+        Assert.That(cluster.Machines.Values.Select(machine => machine.Applied.Count), Is.All.EqualTo(62));
     }
 
     [Test, CancelAfter(30_000)]
     public async Task A_leader_that_is_cut_off_reports_its_proposal_as_lost(CancellationToken cancellationToken)
     {
-        using TempFolder folder = new();
-        InMemoryNetwork network = new();
-        List<RaftNode> nodes = [];
-        foreach (ulong id in s_voters)
-        {
-            nodes.Add(await RaftNode.OpenAsync(
-                new RaftNodeOptions
-                {
-                    Directory = folder.Of($"{id}"),
-                    NodeId = id,
-                    Voters = s_voters,
-                    Bootstrap = true,
-                    Transport = network,
-                    Seed = (int)id,
-                    TickInterval = TimeSpan.FromMilliseconds(20),
-                },
-                new RecordingMachine(),
-                cancellationToken));
-            network.Attach(nodes[^1]);
-        }
+        await using NodeCluster cluster = new(cancellationToken) { Time = new ManualTicks() };
 
-        try
-        {
-            RaftNode? old = null;
-            await UntilAsync(() => (old = nodes.Find(node => node.Status.Role == RaftRole.Leader)) is not null);
-            network.Detach(old!.Status.NodeId);
-            List<RaftStatus> changes = [];
-            old.StatusChanged += changes.Add;
-            Task<ulong> lost = old.ProposeAsync("never"u8.ToArray(), cancellationToken).AsTask();
-            await UntilAsync(() => nodes.Exists(node => node != old && node.Status.Role == RaftRole.Leader));
-            Assert.That(lost.IsCompleted, Is.False);
-            network.Attach(old);
-            Assert.That(async () => await lost, Throws.InstanceOf<RaftProposalLostException>());
-            await UntilAsync(() => old.Status.Role == RaftRole.Follower);
-            Assert.That(changes, Is.Not.Empty);
-        }
-        finally
-        {
-            foreach (RaftNode node in nodes)
-            {
-                await node.DisposeAsync();
-            }
-        }
-
-        async Task UntilAsync(Func<bool> condition)
-        {
-            while (!condition())
-            {
-                await Task.Delay(5, cancellationToken);
-            }
-        }
+        // No time passes for the first node, so it does not step down before it hears of its successor.
+        await cluster.StartAsync(1, cluster.Options(1, bootstrap: true, s_voters) with { TimeProvider = new ManualTicks() });
+        await cluster.StartAsync(2, cluster.Options(2, bootstrap: true, s_voters));
+        await cluster.StartAsync(3, cluster.Options(3, bootstrap: true, s_voters));
+        RaftNode old = await cluster.LeadAsync(1);
+        ulong term = old.Status.Term;
+        cluster.Network.Detach(1);
+        ConcurrentQueue<RaftStatus> changes = [];
+        old.StatusChanged += changes.Enqueue;
+        Task<ulong> lost = old.ProposeAsync("never"u8.ToArray(), cancellationToken).AsTask();
+        await cluster.UntilAsync(() => cluster.Nodes.Values.Any(node => node != old && node.Status.Role == RaftRole.Leader), "a successor");
+        Assert.That(lost.IsCompleted, Is.False);
+        cluster.Network.Attach(old);
+        await Assert.ThatAsync(() => cluster.TickDuringAsync(lost), Throws.InstanceOf<RaftProposalLostException>());
+        await cluster.UntilAsync(() => changes.Any(status => status.Term > term && status.Role == RaftRole.Follower), "the change is told");
+        Assert.That(old.Status.Role, Is.EqualTo(RaftRole.Follower));
     }
 }

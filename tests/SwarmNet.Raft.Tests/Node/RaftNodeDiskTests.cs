@@ -27,17 +27,11 @@ public class RaftNodeDiskTests
     public async Task A_leader_with_a_slow_disk_commits_with_the_others_and_keeps_its_leadership(CancellationToken cancellationToken)
     {
         using SlowDisk disk = new();
-        await using NodeCluster cluster = new(cancellationToken);
-        await cluster.StartAsync(1, Options(cluster.FolderOf(1), 1, [1, 2, 3], disk, cluster.Network));
+        await using NodeCluster cluster = new(cancellationToken) { Time = new ManualTicks() };
+        await cluster.StartAsync(1, Options(cluster.FolderOf(1), 1, [1, 2, 3], disk, cluster.Network) with { TimeProvider = cluster.Time });
         await cluster.StartAsync(2, cluster.Options(2, bootstrap: true, [1, 2, 3]));
         await cluster.StartAsync(3, cluster.Options(3, bootstrap: true, [1, 2, 3]));
-        RaftNode leader = await cluster.LeaderAsync();
-        if (leader.Status.NodeId != 1)
-        {
-            await leader.TransferLeadershipAsync(1, cancellationToken);
-            leader = await cluster.LeaderAsync();
-        }
-
+        RaftNode leader = await cluster.LeadAsync(1);
         await cluster.WriteAsync("first");
         ulong term = leader.Status.Term;
         disk.Close();
@@ -45,8 +39,9 @@ public class RaftNodeDiskTests
         await cluster.UntilAsync(() => cluster.Machines[2].Applied.Values.Contains("slow") && cluster.Machines[3].Applied.Values.Contains("slow"), "the others apply it");
         Assert.That(write.IsCompleted, Is.False, "this node has not applied it");
         // Three election timeouts in the followers' time.
-        for (int i = 0; i < 10; i++)
+        for (int i = 0; i < 18; i++)
         {
+            await cluster.TickAsync();
             await cluster.Nodes[2].ReadIndexAsync(cancellationToken);
         }
 
@@ -65,8 +60,8 @@ public class RaftNodeDiskTests
         await cluster.StartAsync(3, cluster.Options(3, bootstrap: true, [1, 2, 3]));
         await cluster.WriteAsync("first");
         RaftNode broken = cluster.Nodes[1];
-        disk.Fail(new IOException("Input/output error"));
         RaftNode leader = await cluster.LeaderAsync();
+        disk.Fail(new IOException("Input/output error"));
         Task write = leader.ProposeAsync("x"u8.ToArray(), cancellationToken).AsTask();
         Assert.That(async () => await broken.Completion.WaitAsync(cancellationToken), Throws.InstanceOf<RaftStorageException>().With.Message.Contains("Input/output error"));
         Assert.That(async () => await broken.ProposeAsync(new byte[1], cancellationToken), Throws.InstanceOf<RaftProposalLostException>());
@@ -89,7 +84,7 @@ public class RaftNodeDiskTests
         {
             string ballast = disk.Fill(leaveBytes: 400 << 10);
             RaftDiskFullException? refused = null;
-            List<Task> waiting = [];
+            List<(Task<ulong> Write, string Text)> waiting = [];
             for (int i = 0; refused is null; i++)
             {
                 string text = $"{i}".PadRight(10_000);
@@ -97,8 +92,8 @@ public class RaftNodeDiskTests
                 Task done = await Task.WhenAny(write, Task.Delay(200, cancellationToken));
                 if (done != write)
                 {
-                    // Taken, and now it waits for space.
-                    waiting.Add(write.ContinueWith(task => { lock (acknowledged) { acknowledged.Add(task.Result, text); } }, TaskScheduler.Default));
+                    // It waits for space, or its answer is only late.
+                    waiting.Add((write, text));
                 }
                 else if (write.Exception?.InnerException is RaftDiskFullException full)
                 {
@@ -114,7 +109,18 @@ public class RaftNodeDiskTests
             Assert.That(await node.ReadIndexAsync(cancellationToken), Is.GreaterThanOrEqualTo(acknowledged.Keys.Max()), "reads go on");
             Assert.That(node.Completion.IsCompleted, Is.False);
             File.Delete(ballast);
-            await Task.WhenAll(waiting);
+            foreach ((Task<ulong> late, string lateText) in waiting)
+            {
+                try
+                {
+                    acknowledged.Add(await late, lateText);
+                }
+                catch (RaftDiskFullException)
+                {
+                    // The answer that came late was a refusal.
+                }
+            }
+
             acknowledged.Add(await node.ProposeAsync("after"u8.ToArray(), cancellationToken), "after");
         }
 
@@ -127,16 +133,10 @@ public class RaftNodeDiskTests
     [Test, Category("Kernel"), CancelAfter(60_000)]
     public async Task A_leader_whose_disk_is_full_lets_another_one_lead_and_follows_when_there_is_space_again(CancellationToken cancellationToken)
     {
-        await using NodeCluster cluster = new(cancellationToken) { SegmentBytes = 256 << 10 };
+        await using NodeCluster cluster = new(cancellationToken) { SegmentBytes = 256 << 10, Time = new ManualTicks() };
         using SmallDisk disk = new(cluster.FolderOf(1), sizeBytes: 4 << 20);
         await cluster.StartAsync(1, 2, 3);
-        RaftNode first = await cluster.LeaderAsync();
-        if (first.Status.NodeId != 1)
-        {
-            await first.TransferLeadershipAsync(1, cancellationToken);
-            first = await cluster.LeaderAsync();
-        }
-
+        RaftNode first = await cluster.LeadAsync(1);
         await cluster.WriteAsync("before");
         string ballast = disk.Fill(leaveBytes: 0);
         byte[] large = new byte[100_000];
@@ -151,8 +151,7 @@ public class RaftNodeDiskTests
         Assert.That(first.DiskProblem, Does.Contain("is full"));
         await cluster.UntilAsync(() => cluster.Nodes[2].Status.Role == RaftRole.Leader || cluster.Nodes[3].Status.Role == RaftRole.Leader, "another one leads");
         await cluster.UntilAsync(() => first.Status.Role == RaftRole.Follower && first.Status.LeaderId is 2 or 3, "the first follows");
-        RaftNode second = cluster.Nodes[first.Status.LeaderId];
-        ulong index = await second.ProposeAsync("meanwhile"u8.ToArray(), cancellationToken);
+        ulong index = await cluster.WriteAsync("meanwhile");
         File.Delete(ballast);
         await cluster.UntilAsync(() => first.Status.AppliedIndex >= index, "the first has caught up");
         Assert.That(first.DiskProblem, Is.Null);

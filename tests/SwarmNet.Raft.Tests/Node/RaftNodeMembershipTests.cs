@@ -5,7 +5,7 @@ public class RaftNodeMembershipTests
     [Test, CancelAfter(30_000)]
     public async Task A_node_joins_as_a_learner_becomes_a_voter_and_the_leader_leaves(CancellationToken cancellationToken)
     {
-        await using NodeCluster cluster = new(cancellationToken);
+        await using NodeCluster cluster = new(cancellationToken) { Time = new ManualTicks() };
         await cluster.StartAsync(1);
         RaftNode first = cluster.Nodes[1];
         ulong written = await cluster.WriteAsync("before");
@@ -54,7 +54,7 @@ public class RaftNodeMembershipTests
     [Test, CancelAfter(30_000)]
     public async Task A_change_that_makes_no_sense_or_comes_at_the_wrong_time_is_refused_with_a_sentence(CancellationToken cancellationToken)
     {
-        await using NodeCluster cluster = new(cancellationToken);
+        await using NodeCluster cluster = new(cancellationToken) { Time = new ManualTicks() };
         await cluster.StartAsync(1, 2, 3);
         RaftNode leader = await cluster.LeaderAsync();
         RaftNode follower = cluster.Nodes.Values.First(node => node != leader);
@@ -67,7 +67,7 @@ public class RaftNodeMembershipTests
             async () => await leader.TransferLeadershipAsync(9, cancellationToken),
             Throws.InstanceOf<RaftMembershipException>().With.Message.Contains("has no vote"));
         // A voter that is not there: the old majority and the new one (3 of 4) go on without it.
-        await leader.ChangeMembershipAsync([new(MembershipChangeType.AddVoter, 4)], cancellationToken);
+        await cluster.TickDuringAsync(leader.ChangeMembershipAsync([new(MembershipChangeType.AddVoter, 4)], cancellationToken).AsTask());
         Assert.That(leader.Status.Membership, Is.EqualTo(new RaftMembership([1, 2, 3, 4])));
 
         cluster.Network.Detach(leader.Status.NodeId);
@@ -75,25 +75,29 @@ public class RaftNodeMembershipTests
         Assert.That(
             async () => await leader.ChangeMembershipAsync([new(MembershipChangeType.AddLearner, 6)], cancellationToken),
             Throws.InstanceOf<RaftBusyException>().With.Message.Contains("Another change of the membership is under way"));
-        Assert.That(async () => await change, Throws.InstanceOf<RaftProposalLostException>(), "a leader without a majority steps down");
+        Assert.That(
+            async () => await cluster.TickDuringAsync(change),
+            Throws.InstanceOf<RaftProposalLostException>(),
+            "a leader without a majority steps down");
     }
 
     [Test, CancelAfter(30_000)]
     public async Task Leadership_is_handed_over_and_kept_when_the_other_is_not_there(CancellationToken cancellationToken)
     {
-        await using NodeCluster cluster = new(cancellationToken);
+        await using NodeCluster cluster = new(cancellationToken) { Time = new ManualTicks() };
         await cluster.StartAsync(1, 2, 3);
         RaftNode leader = await cluster.LeaderAsync();
         ulong other = leader.Status.NodeId % 3 + 1;
         await leader.TransferLeadershipAsync(other, cancellationToken);
+        await cluster.WithoutTicksUntilAsync(() => cluster.Nodes[other].Status.Role == RaftRole.Leader);
         RaftNode successor = await cluster.LeaderAsync();
         Assert.That(successor.Status.NodeId, Is.EqualTo(other));
         Assert.That(async () => await leader.TransferLeadershipAsync(other, cancellationToken), Throws.InstanceOf<RaftNotLeaderException>());
 
         ulong absent = leader.Status.NodeId;
         await cluster.StopAsync(absent);
-        Assert.That(
-            async () => await successor.TransferLeadershipAsync(absent, cancellationToken),
+        await Assert.ThatAsync(
+            () => cluster.TickDuringAsync(successor.TransferLeadershipAsync(absent, cancellationToken).AsTask()),
             Throws.InstanceOf<RaftUnavailableException>().With.Message.Contains("still leads"));
         await cluster.WriteAsync("it goes on");
     }
@@ -101,7 +105,7 @@ public class RaftNodeMembershipTests
     [Test, CancelAfter(30_000)]
     public async Task A_survivor_forces_a_new_cluster_keeps_everything_and_others_join_it(CancellationToken cancellationToken)
     {
-        await using NodeCluster cluster = new(cancellationToken);
+        await using NodeCluster cluster = new(cancellationToken) { Time = new ManualTicks() };
         await cluster.StartAsync(1, 2, 3);
         Dictionary<ulong, string> written = [];
         for (int i = 0; i < 20; i++)

@@ -67,7 +67,13 @@ public class RaftNodeTests
         {
             for (int i = 0; i < 500; i++)
             {
-                acknowledged.Add(await node.ProposeAsync(Encoding.UTF8.GetBytes(command)), command);
+                ulong index = await node.ProposeAsync(Encoding.UTF8.GetBytes(command));
+                acknowledged.Add(index, command);
+                if (index % 50 == 0)
+                {
+                    // The log grows on while a snapshot is written, so its bound depends on how long that takes.
+                    Assert.That(SpinWait.SpinUntil(() => SnapshotsIn(folder).Contains(index), 60_000), $"no snapshot of entry {index}");
+                }
             }
         }
 

@@ -22,11 +22,11 @@ public class RaftNodeWaitingTests
         await using NodeCluster cluster = new(cancellationToken) { Time = _time };
         await cluster.StartAsync(1, cluster.Options(1, bootstrap: true, s_two), new RecordingMachine { OnApply = OnApply });
         await cluster.StartAsync(2, cluster.Options(2, bootstrap: true, s_two));
-        RaftNode leader = await LeadAsync(cluster, atLeader ? 1ul : 2, cancellationToken);
+        RaftNode leader = await cluster.LeadAsync(atLeader ? 1ul : 2);
         ulong term = leader.Status.Term;
         open.Reset();
         Task<ulong> write = leader.ProposeAsync("slow"u8.ToArray(), cancellationToken).AsTask();
-        await _time.UntilAsync(() => entered.CurrentCount > 0, cancellationToken);
+        await cluster.UntilAsync(() => entered.CurrentCount > 0, "the command is being applied");
         await PassTimeAsync(cluster.Nodes[2], cancellationToken);
         Task<ulong> read = cluster.Nodes[1].ReadIndexAsync(cancellationToken).AsTask();
         await PassTimeAsync(cluster.Nodes[2], cancellationToken);
@@ -46,13 +46,15 @@ public class RaftNodeWaitingTests
             await cluster.StartAsync(id, cluster.Options(id, bootstrap: true, [1, 2, 3]) with { EagerCommit = eager });
         }
 
-        RaftNode leader = await LeadAsync(cluster, 1, cancellationToken);
+        RaftNode leader = await cluster.LeadAsync(1);
 
         // From here on no time passes.
         for (int i = 0; i < 50; i++)
         {
             ulong index = await leader.ProposeAsync(new byte[1], cancellationToken);
-            await (eager ? cluster.UntilAsync(() => cluster.Machines[3].Applied.ContainsKey(index), "it is told") : cluster.Nodes[3].ReadIndexAsync(cancellationToken).AsTask());
+            await (eager
+                ? cluster.WithoutTicksUntilAsync(() => cluster.Machines[3].Applied.ContainsKey(index))
+                : cluster.Nodes[3].ReadIndexAsync(cancellationToken).AsTask());
             Assert.That(cluster.Machines[3].Applied, Does.ContainKey(index));
         }
     }
@@ -80,13 +82,13 @@ public class RaftNodeWaitingTests
         using SemaphoreSlim entered = new(0);
         await using NodeCluster cluster = new(cancellationToken) { Time = _time };
         await cluster.StartAsync(s_two);
-        await LeadAsync(cluster, 1, cancellationToken);
+        await cluster.LeadAsync(1);
         cluster.Nodes[1].StatusChanged += _ =>
         {
             entered.Release();
             open.Wait(cancellationToken);
         };
-        ulong term = (await LeadAsync(cluster, 2, cancellationToken)).Status.Term;
+        ulong term = (await cluster.LeadAsync(2)).Status.Term;
         await entered.WaitAsync(cancellationToken);
         await PassTimeAsync(cluster.Nodes[2], cancellationToken);
         Assert.That(cluster.Nodes.Values.Select(node => node.Status.Term), Is.All.EqualTo(term), "no election");
@@ -100,7 +102,7 @@ public class RaftNodeWaitingTests
         using SlowReads files = new();
         await cluster.StartAsync(1, OptionsWith(cluster, files));
         await cluster.StartAsync(2, cluster.Options(2, bootstrap: true, s_two));
-        RaftNode leader = await LeadAsync(cluster, 1, cancellationToken);
+        RaftNode leader = await cluster.LeadAsync(1);
         for (int i = 0; i < 20; i++)
         {
             await leader.ProposeAsync(new byte[1], cancellationToken);
@@ -111,12 +113,12 @@ public class RaftNodeWaitingTests
         files.Close();
         await cluster.JoinAsync(3);
         await leader.ChangeMembershipAsync([new MembershipChange(MembershipChangeType.AddLearner, 3)], cancellationToken);
-        await _time.UntilAsync(() => files.IsWaiting, cancellationToken);
+        await cluster.UntilAsync(() => files.IsWaiting, "the snapshot is being read");
         await PassTimeAsync(cluster.Nodes[2], cancellationToken);
         await leader.ProposeAsync("meanwhile"u8.ToArray(), cancellationToken);
         Assert.That(s_two.Select(id => cluster.Nodes[id].Status.Term), Is.All.EqualTo(term), "no election");
         files.Open();
-        await _time.UntilAsync(() => cluster.Machines[3].Restores > 0 && cluster.Machines[3].Applied.Keys.Max() > last, cancellationToken);
+        await cluster.UntilAsync(() => cluster.Machines[3].Restores > 0 && cluster.Machines[3].Applied.Keys.Max() > last, "it has all");
     }
 
     [Test, CancelAfter(30_000)]
@@ -179,29 +181,6 @@ public class RaftNodeWaitingTests
         TimeProvider = cluster.Time,
         Files = files,
     };
-
-    private async Task<RaftNode> LeadAsync(NodeCluster cluster, ulong id, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            await _time.UntilAsync(() => cluster.Nodes.Values.Select(node => (node.Status.Term, node.Status.LeaderId)).Distinct().Count() == 1
-                && cluster.Nodes[id].Status.LeaderId != 0, cancellationToken);
-            RaftNode leader = cluster.Nodes[cluster.Nodes[id].Status.LeaderId];
-            if (leader.Status.NodeId == id)
-            {
-                return leader;
-            }
-
-            try
-            {
-                await leader.TransferLeadershipAsync(id, cancellationToken);
-            }
-            catch (RaftException)
-            {
-                // Again.
-            }
-        }
-    }
 
     // Several election timeouts, tick by tick: at each, a read shows that both have answered a heartbeat.
     private async Task PassTimeAsync(RaftNode node, CancellationToken cancellationToken)
