@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using static SwarmNet.Dns.DnsResponseCode;
 using static SwarmNet.Dns.Forwarding.Message;
@@ -160,7 +161,7 @@ public sealed class ForwarderTests : IDisposable
             }
         }
 
-        Assert.That(log, Is.EqualTo(new[] { 8100, 8101, 8102 }));
+        Assert.That(log.ToArray(), Is.EqualTo(new[] { 8100, 8101, 8102 }));
     }
 
     [Test]
@@ -264,12 +265,14 @@ public sealed class ForwarderTests : IDisposable
     private int OpenSockets() => File.ReadLines("/proc/net/udp").Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         .Where(fields => fields[2] == $"{BitConverter.ToUInt32(_first.EndPoint.Address.GetAddressBytes()):X8}:{_first.EndPoint.Port:X4}").DistinctBy(fields => fields[1]).Count();
 
-    private sealed class EventLog : List<int>, ILogger
+    private sealed class EventLog : ConcurrentQueue<int>, ILogger
     {
         public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => Add(eventId.Id);
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Enqueue(eventId.Id);
     }
 }

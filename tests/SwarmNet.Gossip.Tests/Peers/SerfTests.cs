@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 using SwarmNet.Gossip.Wire;
 
 namespace SwarmNet.Gossip.Tests;
@@ -10,6 +9,10 @@ namespace SwarmNet.Gossip.Tests;
 [Category("Peers"), CancelAfter(60_000), Parallelizable(ParallelScope.All)]
 public class SerfTests
 {
+    // Each agent has an address of its own. The ports are below the range that the kernel gives to other sockets.
+    private const int GossipPort = 27946;
+    private const int RpcPort = 27373;
+
     private static readonly byte[] s_key = [.. Enumerable.Range(1, 16).Select(i => (byte)i)];
     private static int s_hosts;
 
@@ -18,7 +21,8 @@ public class SerfTests
     {
         await using var serf = await SerfAgent.StartAsync(encrypted ? s_key : null, cancellationToken);
         Acks acks = new();
-        var options = Options(encrypted) with { Profile = fast ? GossipProfile.Fast : GossipProfile.Local, Pings = acks };
+        var profile = fast ? GossipProfile.Fast : GossipProfile.Local with { StreamTimeout = GossipProfile.Fast.StreamTimeout };
+        var options = Options(encrypted) with { Profile = profile, Pings = acks };
         await using var node = await serf.JoinAsync(options, cancellationToken);
         await GossipNodeTests.UntilAsync(() => acks.Given >= 3 && acks.Taken >= 3, cancellationToken);
         Assert.That(await serf.RunAsync(["members"], cancellationToken), Does.Match("ours .*alive"));
@@ -84,7 +88,7 @@ public class SerfTests
         }
     }
 
-    private static IPAddress NextAddress() => new([127, 0, 14, (byte)Interlocked.Increment(ref s_hosts)]);
+    private static IPAddress NextAddress() => new([127, 14, (byte)Environment.ProcessId, (byte)Interlocked.Increment(ref s_hosts)]);
 
     private static GossipOptions Options(bool encrypted) => new()
     {
@@ -118,8 +122,8 @@ public class SerfTests
         public static async Task<SerfAgent> StartAsync(byte[]? key, CancellationToken cancellationToken, IPEndPoint? at = null)
         {
             string address = $"{at?.Address ?? NextAddress()}";
-            int port = at?.Port ?? FreePort(address);
-            string rpc = string.Create(CultureInfo.InvariantCulture, $"{address}:{FreePort(address)}");
+            int port = at?.Port ?? GossipPort;
+            string rpc = string.Create(CultureInfo.InvariantCulture, $"{address}:{RpcPort}");
             ProcessStartInfo start = new("serf", [
                 "agent", "-node", "serf", "-bind", string.Create(CultureInfo.InvariantCulture, $"{address}:{port}"), "-rpc-addr", rpc, "-profile", "local",
                 .. key is null ? (string[])[] : ["-encrypt", Convert.ToBase64String(key)],
@@ -180,13 +184,6 @@ public class SerfTests
             string output = await command.StandardOutput.ReadToEndAsync(cancellationToken);
             await command.WaitForExitAsync(cancellationToken);
             return output;
-        }
-
-        private static int FreePort(string address)
-        {
-            using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(new IPEndPoint(IPAddress.Parse(address), 0));
-            return ((IPEndPoint)socket.LocalEndPoint!).Port;
         }
     }
 }
