@@ -226,7 +226,11 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
         }
 
         await StoreOrDeferAsync(_database.SetAssignedAsync(id, false));
-        _removals[id] = Task.Run(async () =>
+
+        // Registered before the work starts, which may end at once.
+        var removal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _removals[id] = removal.Task;
+        _ = Task.Run(async () =>
         {
             try
             {
@@ -244,6 +248,7 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
             finally
             {
                 _removals.TryRemove(id, out _);
+                removal.SetResult();
             }
         });
     }

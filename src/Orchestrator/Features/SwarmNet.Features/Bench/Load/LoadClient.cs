@@ -8,6 +8,9 @@ namespace SwarmNet.Features.Bench.Load;
 /// <summary>Takes samples. It sends load only to an address at which a <see cref="LoadServer"/> has accepted the key.</summary>
 internal static class LoadClient
 {
+    // A busy server may be late to count its first datagram, which must not be blamed on a firewall.
+    private const int MaxLooks = 20;
+
     // For datagrams that are still queued when the sender stops.
     private static readonly TimeSpan s_drainTime = TimeSpan.FromMilliseconds(100);
 
@@ -27,6 +30,12 @@ internal static class LoadClient
 
         busy = LoadMachine.Busy - busy;
         var after = await OnThreadAsync(space, () => ReadStatus(order));
+        for (var look = 0; order.Test == LoadTest.Udp && after?.Datagrams == before?.Datagrams && look < MaxLooks; look++)
+        {
+            await Task.Delay(s_drainTime, cancellationToken);
+            after = await OnThreadAsync(space, () => ReadStatus(order));
+        }
+
         if (after?.Instance != before?.Instance)
         {
             throw new IOException("several servers answer at this address: run one replica");

@@ -134,7 +134,6 @@ internal sealed class LoadServer : IDisposable
     private void AcceptConnections(int slot)
     {
         var (listener, buffer) = (Raw(_tcp), new byte[LoadWire.BulkSize]);
-        var before = GC.GetAllocatedBytesForCurrentThread();
         while (!_isStopped)
         {
             var connection = listener.Accept();
@@ -147,14 +146,15 @@ internal sealed class LoadServer : IDisposable
 
             if (Track(slot, connection))
             {
+                // The count leaves out the lock, which allocates its wait handle when it is first contended.
+                var before = GC.GetAllocatedBytesForCurrentThread();
                 Serve(connection, buffer);
+                Interlocked.Add(ref _allocated, GC.GetAllocatedBytesForCurrentThread() - before);
             }
 
             Track(slot, null);
             connection.Dispose();
         }
-
-        Interlocked.Add(ref _allocated, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
     private bool Track(int slot, LoadSocket? connection)
