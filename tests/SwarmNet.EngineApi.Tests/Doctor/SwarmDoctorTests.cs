@@ -124,6 +124,22 @@ internal sealed class SwarmDoctorTests
     }
 
     [Test]
+    public async Task A_node_that_cannot_send_test_frames_is_reported_as_not_checked()
+    {
+        var swarm = new SimulatedSwarm(3)
+        {
+            Edit = (n, _, answer) =>
+            {
+                if (n == 2)
+                {
+                    (answer["InnerPort"], answer["ProbeFault"]) = (0, "VNI 0 is taken");
+                }
+            },
+        };
+        Expect(await swarm.ExamineAsync(), "warning overlay n2: n2: its overlay traffic was not checked: VNI 0 is taken");
+    }
+
+    [Test]
     public void A_slow_answer_is_no_wrong_clock()
     {
         var nodes = new SimulatedSwarm(3).Store.Nodes.Select((node, i) => new ExaminedNode(node, i) { Clock = (TimeSpan.FromSeconds(i / 2 * 5), TimeSpan.FromSeconds(i / 2 * 5)) });
@@ -166,6 +182,8 @@ internal sealed class SwarmDoctorTests
     [TestCase(2, "frames", 2, ExpectedResult = "warned")]
     [TestCase(2, "tunnel", 1, ExpectedResult = "admitted")]
     [TestCase(2, "tunnel", 2, ExpectedResult = "held")]
+    [TestCase(3, "probe", 1, ExpectedResult = "admitted")]
+    [TestCase(3, "probe", 3, ExpectedResult = "admitted")]
     [TestCase(3, "alone", 1, ExpectedResult = "admitted")]
     [TestCase(3, "alone", 3, ExpectedResult = "held")]
     [TestCase(3, "all alone", 0, ExpectedResult = "warned")]
@@ -183,6 +201,10 @@ internal sealed class SwarmDoctorTests
                 if ((fault, at) == ("tunnel", n))
                 {
                     (answer["InnerPort"], answer["Fault"]) = (0, "no VXLAN");
+                }
+                else if ((fault, at) == ("probe", n))
+                {
+                    (answer["InnerPort"], answer["ProbeFault"]) = (0, "VNI 0 is taken");
                 }
                 else if ((fault, at) == ("alone", n) || fault == "all alone")
                 {

@@ -35,6 +35,17 @@ public sealed class NodeProbesTests
     }
 
     [Test]
+    public void Another_device_with_the_vni_of_test_frames_is_named_and_is_no_fault_of_the_node()
+    {
+        using var host = NetworkNamespace.CreateUnpinned();
+        using var other = ProbeTunnel.Open(host, _address, 4789);
+        using var probes = new NodeProbes(_address, _address, () => null, new ManualTime(), host);
+        var end = probes.Open(1, 4789);
+        Assert.That((end.Fault, end.ProbeFault), Is.EqualTo(("", "another VXLAN device has VNI 0 on 4789/udp")));
+        Assert.That(probes.Collect(1).Heard, Is.Empty);
+    }
+
+    [Test]
     public void A_port_that_another_program_has_is_named_until_it_is_free()
     {
         using var host = NetworkNamespace.CreateUnpinned();

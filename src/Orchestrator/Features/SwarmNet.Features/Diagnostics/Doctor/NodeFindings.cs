@@ -57,6 +57,13 @@ internal static class NodeFindings
             yield return new(Finding.Error, "overlay", node.Name, end.Fault, end.Cure);
         }
 
+        if (node.End?.ProbeFault is { } cause)
+        {
+            yield return new(
+                Finding.Warning, "overlay", node.Name, $"its overlay traffic was not checked: {cause}",
+                "run one daemon per host; 'ip -d link show type vxlan' lists the devices of other programs");
+        }
+
         if (node.End is { Device: "" } && node.Node.Admission is not { LacksAddress: true })
         {
             yield return new(

@@ -82,6 +82,12 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
                 var lack = HostFacts.Lack(KernelFeature.Vxlan);
                 end = end with { Fault = lack.Text, Cure = lack.Cure };
             }
+            catch (IOException e)
+            {
+                // An error response would look like a silent node, whose join waits until the leader gives up.
+                var isTaken = e is NetlinkException { Errno: Errno.EEXIST };
+                end = end with { ProbeFault = isTaken ? $"another VXLAN device has VNI 0 on {port}/udp" : e.Message };
+            }
 
             _surveys[token] = (socket, time.GetTimestamp());
             return end;

@@ -20,6 +20,9 @@ public sealed record ProbeEnd(string Address, string Gossip, string Device, int 
 
     /// <summary>Why the node gossips with nobody; null when it does, and from an earlier release.</summary>
     public string? GossipFault { get; init; }
+
+    /// <summary>Why it has no tunnel for test frames although its networks may work; null when it has one or a <c>Fault</c>.</summary>
+    public string? ProbeFault { get; init; }
 }
 
 /// <summary>What a node is to send.</summary>

@@ -93,9 +93,10 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         {
             var remedy = $"allow {GossipOptions.DefaultPort}/tcp and /udp between the nodes, and stop other programs on that port";
             var gossip = Fail([new Finding(Finding.Error, "gossip", node.Name, fault, remedy)], isHeld: false).Fault;
-            verdict.Fault = hasPassed ? gossip : $"{verdict.Fault}; {gossip}";
+            var hasPaths = verdict.Fault.Length == 0;
+            verdict.Fault = hasPaths ? gossip : $"{verdict.Fault}; {gossip}";
             verdict.IsHeld |= hasPassed && survey.Nodes.Any(witness => witness is { Silence: null, End.GossipFault: null });
-            (verdict.LacksGossip, verdict.HasPaths) = (true, hasPassed);
+            (verdict.LacksGossip, verdict.HasPaths) = (true, hasPaths);
         }
 
         return verdict;
