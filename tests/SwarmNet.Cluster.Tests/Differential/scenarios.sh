@@ -95,6 +95,9 @@ health_checks_end_cleanly() {
   await shows hanging '{{.State.Health.Status}}' unhealthy
   show hanging '{{(index .State.Health.Log 0).Output}}'
   await eval '[ "$(zombies "tail|crun")" = 0 ]'
+  quiet docker kill forking
+  await shows forking '{{.State.Status}}' exited
+  show forking '{{.State.Health.Status}} {{gt (len .State.Health.Log) 0}}'
   quiet docker rm -f forking hanging
 }
 

@@ -204,7 +204,7 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
             Error = file.Error,
             IsOutOfMemory = file.IsOutOfMemory,
             Restarts = file.Restarts,
-            Health = isRunning ? Health?.Status ?? "" : "",
+            Health = Health is not { } health ? "" : isRunning ? health.Status : "unhealthy",
             HealthProbes = Health?.Probes ?? [],
             HealthFailures = Health?.Failures ?? 0,
             MountPoints = file.MountPoints,

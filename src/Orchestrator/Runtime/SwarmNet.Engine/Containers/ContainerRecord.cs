@@ -71,7 +71,7 @@ public sealed record ContainerRecord
     /// <summary>How often its restart policy has started it since somebody did.</summary>
     public int Restarts { get; init; }
 
-    /// <summary><c>starting</c>, <c>healthy</c> or <c>unhealthy</c>; empty without a health check.</summary>
+    /// <summary><c>starting</c>, <c>healthy</c> or <c>unhealthy</c>, which it also is once stopped; empty without a health check.</summary>
     public string Health { get; init; } = "";
 
     /// <summary>The last runs of its health check.</summary>
