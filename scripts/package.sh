@@ -35,7 +35,23 @@ shell fish usr/share/fish/vendor_completions.d/swarm.fish
 mkdir -p "$tree/usr/share/man/man1" "$tree/usr/share/doc/swarmnet"
 $swarm __man "$tree/usr/share/man/man1"
 gzip -9n "$tree"/usr/share/man/man1/*
-{ cat LICENSE; printf '\nThe page of "swarm ui" contains xterm.js:\n\n'; cat src/Cli/SwarmNet.Cli/Ui/Page/xterm/LICENSE*; } >"$tree/usr/share/doc/swarmnet/copyright"
+libraries() { # prints the name, licence and copyright of each library that was compiled in
+    local project=src/Cli/SwarmNet.Cli folder package
+    folder=$(sed -n 's/.*"packagesPath": "\(.*\)",/\1/p' $project/obj/project.assets.json)
+    field() { sed -n "s/.*<$1\( [^>]*\)\?>\([^<]*\)<.*/\2/p" "$folder/$package"/*.nuspec; }
+    echo ".NET and ASP.NET Core (MIT): Copyright (c) .NET Foundation and Contributors"
+    sed -n 's/.*"path": "\(.*\)",/\1/p' $project/bin/Release/net10.0/swarm.deps.json | while read -r package; do
+        echo "$(field id) ($(field license)): $(field copyright)"
+    done
+}
+{
+    cat LICENSE
+    printf '\nThe page of "swarm ui" contains xterm.js:\n\n'
+    cat src/Cli/SwarmNet.Cli/Ui/Page/xterm/LICENSE*
+    printf '\nThe program contains these libraries. The terms of Apache-2.0 and MIT are above,\n'
+    printf 'and those of BSD-3-Clause are in /usr/share/common-licenses/BSD.\n\n'
+    libraries
+} >"$tree/usr/share/doc/swarmnet/copyright"
 gzip -9nc CHANGELOG.md >"$tree/usr/share/doc/swarmnet/changelog.gz"
 
 mkdir "$tree/DEBIAN"
