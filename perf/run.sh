@@ -13,6 +13,7 @@ list() {
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network and Docker's; in the guest also Docker's VIP, mesh and encryption"
     echo "  bench           swarm bench on a lab of two hosts: the same paths as rates of separate threads"
+    echo "  calibration     [ROUNDS] the figures of swarm bench beside those of iperf3 and sockperf"
     echo "  growth          [WORD...] how costs grow from 10 to 100,000; words choose (services, tasks, peers, entries); rewrites its tables in perf/README.md and their pictures"
     echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
     echo "  page            the page of swarm ui in Chromium, on 100 simulated nodes with 5,000 tasks: time until it is shown, processor time while it is watched"
@@ -161,6 +162,15 @@ paths_guest() {
     [ -n "${SWARMNET_BINARY:-}" ] || scripts/publish.sh || exit 1
     SWARMNET_BINARY=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} SWARMNET_PERF_BUILT=1 SWARMNET_LABS=/run/perf/labs \
         tests/tools/vm-run.sh --newer-kernel --mem 3G --timeout 3600 -- sh -c 'mkdir /run/perf && mount -t tmpfs tmpfs /run/perf && TMPDIR=/run/perf exec perf/run.sh paths in-guest'
+}
+
+calibration() {
+    local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
+    packages iperf3 sockperf iproute2 util-linux jq
+    [ -n "${SWARMNET_BINARY:-}" ] || scripts/publish.sh || exit 1
+    echo "machine: $(nproc) processors, $(uname -r); $(iperf3 --version | head -1), $(sockperf --version | head -1)"
+    echo
+    unshare --net perf/calibration.sh "$swarm" "${1:-15}"
 }
 
 failover() {
@@ -316,6 +326,7 @@ case "${1:-}" in
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
     failover) shift; failover "$@" ;;
+    calibration) shift; calibration "$@" ;;
     observe) observe ;;
     paths)
         case "${2:-host}" in
