@@ -143,12 +143,12 @@ public sealed class LogBrokerTests
         await manager.CreateAsync(Task("t1", "node1"));
         var reading = ReadAsync(manager, new LogSubscriptionOptions(), cancellationToken);
         var told = (await one.Subscriptions.ReadAsync(cancellationToken))!;
-        var forged = await Assert.ThrowsAsync<RpcException>(() => one.PublishAsync(told.Id, ["a"], close: true, cancellationToken, node: "node2"));
+        var forged = await Assert.ThrowsAsync<RpcException>(() => one.SendLineAsync(told.Id, "node2", cancellationToken));
         Assert.That(forged!.StatusCode, Is.EqualTo(StatusCode.PermissionDenied));
         await Assert.ThrowsAsync<ControlException>(() => reading);
-        var unknown = await Assert.ThrowsAsync<RpcException>(() => one.PublishAsync("nothing", ["a"], close: true, cancellationToken));
+        var unknown = await Assert.ThrowsAsync<RpcException>(() => one.SendLineAsync("nothing", "node1", cancellationToken));
         Assert.That(unknown!.StatusCode, Is.EqualTo(StatusCode.NotFound));
-        var missing = await Assert.ThrowsAsync<RpcException>(() => one.PublishAsync("", ["a"], close: true, cancellationToken));
+        var missing = await Assert.ThrowsAsync<RpcException>(() => one.SendLineAsync("", "node1", cancellationToken));
         Assert.That(missing!.StatusCode, Is.EqualTo(StatusCode.InvalidArgument));
     }
 
@@ -192,17 +192,27 @@ public sealed class LogBrokerTests
             return publisher;
         }
 
-        public async Task PublishAsync(string id, string[] lines, bool close, CancellationToken cancellationToken, string? node = null)
+        public async Task PublishAsync(string id, string[] lines, bool close, CancellationToken cancellationToken)
         {
             using var call = new LogBrokerClient(_channel).PublishLogs(_headers, cancellationToken: cancellationToken);
             foreach (var line in lines)
             {
-                var message = new LogMessage { Context = new LogContext { NodeId = node ?? _nodeId }, Data = ByteString.CopyFromUtf8(line) };
+                var message = new LogMessage { Context = new LogContext { NodeId = _nodeId }, Data = ByteString.CopyFromUtf8(line) };
                 await call.RequestStream.WriteAsync(new PublishLogsMessage { SubscriptionId = id, Messages = { message } }, cancellationToken);
             }
 
             await call.RequestStream.WriteAsync(new PublishLogsMessage { SubscriptionId = id, Close = close }, cancellationToken);
             await call.RequestStream.CompleteAsync();
+            await call;
+        }
+
+        /// <summary>Sends one line and waits for its refusal. A second write could meet the refusal and report a cancellation.</summary>
+        public async Task SendLineAsync(string id, string node, CancellationToken cancellationToken)
+        {
+            using var call = new LogBrokerClient(_channel).PublishLogs(_headers, cancellationToken: cancellationToken);
+            var line = new LogMessage { Context = new LogContext { NodeId = node } };
+            var writing = call.RequestStream.WriteAsync(new() { SubscriptionId = id, Messages = { line } }, cancellationToken);
+            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await call;
         }
 
