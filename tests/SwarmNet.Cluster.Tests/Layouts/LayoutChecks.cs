@@ -54,6 +54,7 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
         await Swarm.ServeOutsideAsync((await File.ReadAllTextAsync(Path.Combine(Lab.Folder, "node1", "etc", "resolv.conf"))).Split()[1]);
         foreach (var host in Hosts)
         {
+            await VaryAsync(host);
             await PrepareHostAsync(host);
             _routesBefore[host.Name] = await RoutesAsync(host);
         }
@@ -61,6 +62,11 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
         await Lab.InitAsync(nodes, Hosts[0].Flags[2..], n => Hosts[n - 1].Flags, Hosts[0].AdvertiseAddr, Managers);
         await PrepareSwarmAsync();
         await Swarm.DeployAsync(nodes);
+        if (IsOff("SWARMNET_FAST_PATH"))
+        {
+            Assert.That((await Lab.SwarmAsync("node1", "info", "-f", "{{.Swarm.FastPath}}")).Ok().Text, Does.StartWith("off"));
+        }
+
         foreach (var host in Hosts)
         {
             await LabHarness.UntilAsync(
@@ -173,6 +179,27 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
 
     /// <summary>Runs when all hosts have joined, before the service is created.</summary>
     private protected virtual Task PrepareSwarmAsync() => Task.CompletedTask;
+
+    private static bool IsOff(string variable) => Environment.GetEnvironmentVariable(variable) == "0";
+
+    /// <summary>Turns off the fast path and the network cards' offloads, where the environment asks for that.</summary>
+    private async Task VaryAsync(LayoutHost host)
+    {
+        if (IsOff("SWARMNET_FAST_PATH"))
+        {
+            await File.WriteAllTextAsync(Path.Combine(Lab.Folder, host.Name, "etc", "daemon.json"), """{"overlay-fast-path": false}""");
+            await Lab.KillAsync(host.Name);
+            await Lab.StartAsync(host.Name);
+        }
+
+        if (IsOff("SWARMNET_OFFLOADS"))
+        {
+            (await Swarm.InNetworkAsync(host.Name, "sh", "-ec", """
+                for card in $(ip -brief link | grep -o '^eth[0-9]*'); do ethtool -K $card tx off rx off; done
+                ethtool -k eth0 | grep -x 'tx-checksumming: off'
+                """)).Ok();
+        }
+    }
 
     /// <summary>Requests of every size from outside are answered at an address, and every task sees the client's own address.</summary>
     private protected async Task AssertMeshAsync(string address)
