@@ -84,6 +84,7 @@ public sealed class AttackTests
             _net.Exec("host1", "nft flush chain inet swarmnet_tunnels input");
             Assert.That(await Hears("10.99.0.50"), Is.True);
             Assert.That(guard.Repair().Single().ToString(), Is.EqualTo("rules of chain input of table swarmnet_tunnels was altered"));
+            await Task.Delay(TestHost.FastPathLease * 2 ?? TimeSpan.Zero);
             Assert.That(await Hears("10.99.0.50"), Is.False);
             guard.SetPeers(4097, []);
             Assert.That(await Hears("10.99.0.2"), Is.False, "a host that has nothing left in the network");

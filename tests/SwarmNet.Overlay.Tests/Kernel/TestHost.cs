@@ -45,6 +45,11 @@ internal sealed class TestHost : IDisposable
             LocalSources = [Gateway.Subnet],
             IsolatesIngress = isolated,
         });
+        if (Environment.GetEnvironmentVariable("SWARMNET_OFFLOADS") == "0")
+        {
+            _net.Exec(Name, "ethtool -K eth0 tx off rx off");
+        }
+
         if (FastPathLease is { } lease)
         {
             UseFastPath(lease);
