@@ -101,6 +101,16 @@ health_checks_end_cleanly() {
   quiet docker rm -f forking hanging
 }
 
+paths_are_cleaned() {
+  quiet docker create --name slashes --network none -v /run/host//private/:/data/ box true
+  quiet docker create --name dots --network none --mount dst=/a/../kept/ box true
+  show slashes '{{range .Mounts}}{{.Destination}} {{.Source}}{{end}}'
+  show dots '{{range .Mounts}}{{.Destination}}{{end}}'
+  docker ps -a -f volume=/data -f name=slashes --format '{{.Names}}'
+  for path in . /./ /data/part/./ /data/part/; do api "/containers/dots/archive?path=$path" | tar t | sed -n 1p; done
+  quiet docker rm -v slashes dots
+}
+
 execs_have_their_user_and_events() {
   quiet docker run -d --name entered --network none --group-add audio box sleep 99
 

@@ -45,7 +45,7 @@ public sealed record EngineEvent(
         var networks = container.Endpoints.Select(end => OfEndpoint(isStart ? "connect" : "disconnect", container, end, time));
         var volumes = container.MountPoints.Where(mount => mount.Volume.Length > 0).Select(mount => isStart
             ? OfVolume("mount", mount.Volume, time).With(
-                ("container", container.Id), ("destination", mount.Destination), ("propagation", ""),
+                ("container", container.Id), ("destination", Runtime.ContainerJson.CleanPath(mount.Destination)), ("propagation", ""),
                 ("read/write", mount.IsReadOnly ? "false" : "true"))
             : OfVolume("unmount", mount.Volume, time).With(("container", container.Id)));
         var seconds = (long)(container.FinishedAt - container.StartedAt).GetValueOrDefault().TotalSeconds;

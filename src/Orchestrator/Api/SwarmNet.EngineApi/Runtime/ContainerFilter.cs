@@ -35,7 +35,8 @@ internal static class ContainerFilter
             && filters.Match("network", network => container.Endpoints.Any(
                 endpoint => endpoint.Network == network || endpoint.NetworkId.StartsWith(network, StringComparison.Ordinal)))
             && filters.Match("volume", volume => container.MountPoints.Any(
-                mount => mount.Destination == volume || (string.IsNullOrEmpty(mount.Volume) ? mount.Source : mount.Volume) == volume))
+                mount => ContainerJson.CleanPath(mount.Destination) == volume
+                    || (string.IsNullOrEmpty(mount.Volume) ? ContainerJson.CleanPath(mount.Source) : mount.Volume) == volume))
             && !(container.Created >= before) && !(container.Created <= since)
             && (codes.Count == 0 || (container.State == ContainerState.Exited && codes.Contains(container.ExitCode)))
             && (isTask is null || isTask == container.Config.Owner.Length > 0)

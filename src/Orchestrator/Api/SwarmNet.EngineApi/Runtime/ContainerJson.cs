@@ -248,6 +248,9 @@ internal static class ContainerJson
                 .Select(name => new ContainerEndpoint(name, container.Endpoints.FirstOrDefault(e => e.Network == name)?.NetworkId ?? "", []));
     }
 
+    /// <summary>A mount's path as Docker shows it: without dots, repeated slashes or a slash at the end.</summary>
+    public static string CleanPath(string path) => path.StartsWith('/') ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) : path;
+
     private static void WriteMounts(Utf8JsonWriter json, ContainerRecord container) =>
         json.List("Mounts", container.MountPoints.Where(mount => !container.Config.Host.Tmpfs.ContainsKey(mount.Destination)),
             (json, mount) =>
@@ -255,8 +258,8 @@ internal static class ContainerJson
             json.WriteStartObject();
             json.WriteString("Type", mount.Type);
             json.StringIfAny("Name", mount.Volume);
-            json.WriteString("Source", mount.Source);
-            json.WriteString("Destination", mount.Destination);
+            json.WriteString("Source", CleanPath(mount.Source));
+            json.WriteString("Destination", CleanPath(mount.Destination));
             if (mount.Type == "volume")
             {
                 json.WriteString("Driver", "local");

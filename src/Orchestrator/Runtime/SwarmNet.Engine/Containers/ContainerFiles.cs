@@ -133,14 +133,15 @@ public sealed class ContainerFiles : IDisposable
     private (ScopedTree Tree, string Path, string Name) Locate(string path)
     {
         var clean = Clean(path);
-        var isWhole = clean == "/" || path.EndsWith('/') || path.EndsWith("/.", StringComparison.Ordinal);
+        var isContents = Path.GetFileName(path.TrimEnd('/')) == ".";
+        var isWhole = clean == "/" || path.EndsWith('/') || isContents;
         using var folder = _root.Find(isWhole ? clean : Path.GetDirectoryName(clean)!);
         if (folder is not { IsFolder: true })
         {
             throw folder is null ? Missing(path) : new ContainerException($"lstat {path}: not a directory");
         }
 
-        var name = clean == "/" ? "/" : path.EndsWith("/.", StringComparison.Ordinal) ? "." : Path.GetFileName(clean);
+        var name = isContents ? "." : clean == "/" ? "/" : Path.GetFileName(clean);
         return (folder.ToTree(), isWhole ? "." : name, name);
     }
 
