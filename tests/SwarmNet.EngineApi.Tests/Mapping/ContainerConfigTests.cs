@@ -11,6 +11,15 @@ namespace SwarmNet.EngineApi.Tests.Mapping;
 [TestFixture]
 internal sealed class ContainerConfigTests
 {
+    [TestCase("/a//b/../c/", ExpectedResult = "/a/c")]
+    [TestCase("/", ExpectedResult = "/")]
+    [TestCase("", ExpectedResult = "")]
+    [TestCase("data/", ExpectedResult = "data/")]
+    public string A_mount_path_is_cleaned_if_it_is_absolute(string path) => ContainerJson.CleanPath(path);
+
+    [Test]
+    public void A_volume_path_with_a_zero_byte_is_shown_as_it_is() => Assert.That(ContainerJson.CleanPath("/a\0b"), Is.EqualTo("/a\0b"));
+
     [TestCase("""{"Image":"a","MacAddress":"02:42:AC:11:00:0A"}""", "bridge 02:42:ac:11:00:0a ")]
     [TestCase("""{"Image":"a","NetworkingConfig":{"EndpointsConfig":{"default":{"MacAddress":"02:42:ac:11:00:0a"}}}}""", "bridge 02:42:ac:11:00:0a ")]
     [TestCase("""{"Image":"a","HostConfig":{"Links":["/db:/web/store","cache"]}}""", "bridge  db=store cache=cache")]

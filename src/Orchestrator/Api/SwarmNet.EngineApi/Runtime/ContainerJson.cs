@@ -249,7 +249,10 @@ internal static class ContainerJson
     }
 
     /// <summary>A mount's path as Docker shows it: without dots, repeated slashes or a slash at the end.</summary>
-    public static string CleanPath(string path) => path.StartsWith('/') ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) : path;
+    /// <remarks>An image may name a volume with a zero byte, for which <see cref="Path.GetFullPath(string)"/> throws.</remarks>
+    public static string CleanPath(string path) => path.StartsWith('/') && !path.Contains('\0', StringComparison.Ordinal)
+        ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))
+        : path;
 
     private static void WriteMounts(Utf8JsonWriter json, ContainerRecord container) =>
         json.List("Mounts", container.MountPoints.Where(mount => !container.Config.Host.Tmpfs.ContainsKey(mount.Destination)),
