@@ -24,11 +24,14 @@ public static class FeatureLevel
     /// <summary>Connects tasks to swarm-scoped bridge networks.</summary>
     public const uint Bridges = 5;
 
+    /// <summary>Knows which nodes have which volumes, and keeps tasks with their data.</summary>
+    public const uint Volumes = 6;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => Bridges;
+    public static uint Current => Volumes;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch
