@@ -29,7 +29,8 @@ public sealed class RecordedReleaseTests
         Directory.GetFiles(Folder, "release-*.tar.xz").Select(file => Path.GetFileName(file)["release-".Length..^".tar.xz".Length]);
 
     [Test]
-    public void Every_release_has_a_recording() => Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a" }));
+    public void Every_release_has_a_recording() =>
+        Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a", "0-2-0", "4a0be1aa" }));
 
     [TestCaseSource(nameof(Releases))]
     public async Task The_state_folder_and_the_backup_open_with_all_their_content(string release)

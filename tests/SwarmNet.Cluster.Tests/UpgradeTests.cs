@@ -24,10 +24,11 @@ public sealed class UpgradeTests
             (await CommandResult.RunAsync("tar", ["xJf", Path.Combine(TestContext.CurrentContext.TestDirectory, "State", recording), "-C", state])).Ok();
             (await lab.LabAsync(30, "start", "node1")).Ok();
 
+            // The recorded tasks count as running before the node has a session again.
             await lab.ReplicasAsync("web", "2/2");
+            await lab.NodesAsync("node1", ["node1 Ready Leader"]);
             Assert.Multiple(async () =>
             {
-                Assert.That(await SaidAsync("node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.ManagerStatus}}"), Is.EqualTo("node1 Ready Leader"));
                 Assert.That(await SaidAsync("service", "inspect", "--format", "{{.Spec.Labels.recorded}} {{(index .Endpoint.VirtualIPs 1).Addr}}", "web"), Does.StartWith("yes 10."));
                 Assert.That(await SaidAsync("secret", "ls", "--format", "{{.Name}}"), Is.EqualTo("key"));
                 Assert.That(await SaidAsync("config", "inspect", "--pretty", "setting"), Does.Contain("a setting"));
