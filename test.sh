@@ -18,20 +18,24 @@ install_tools() {
     [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || lacks "virtiofsd is missing."
     tests/tools/vm-run.sh --prepare || lacks "There is no kernel for the virtual machine."
 }
-quick=0 long=0 installing=
+quick=0 long=0 installing= benchmarks=
 case "${1:-}" in --quick) quick=1; shift ;; --long) long=1; shift ;; esac
 case "${1:-}" in -*) sed -n '2,7p' "$0" | sed 's/^# \{0,1\}//'; exit 2 ;; esac
 
 dotnet --version >/dev/null 2>&1 || give_up "The .NET 10 SDK is missing (https://dotnet.microsoft.com/download)."
 filter=${SWARMNET_TEST_FILTER:-}
 build=()
+# Benchmarks are part of a whole run: the allocation check of each, and a start of every benchmark of a long one.
+if [ $quick = 0 ] && [ $# = 0 ] && [ -z "$filter" ]; then
+    [ $long = 1 ] && benchmarks=smoke || benchmarks=allocations
+fi
 if [ $long = 1 ]; then
     filter="TestCategory=Long${filter:+&($filter)}"
     export SWARMNET_LONG=1 SWARMNET_SEED=${SWARMNET_SEED:-random}
     mapfile -t slow < <(grep -rl --include='*.cs' 'Category("Long")' tests/*.Tests | cut -d/ -f2 | sort -u)
     [ $# != 0 ] || set -- "${slow[@]}"
 fi
-# Guest tests and benchmarks are part of a run that has no filter.
+# A run that has no filter shares one virtual machine among all guest tests.
 asked=$filter
 [ $long = 1 ] || filter="TestCategory!=Long${filter:+&($filter)}"
 if [ $quick = 1 ]; then
@@ -52,10 +56,12 @@ built=$?
 [ -z "$installing" ] || wait "$installing" || give_up "The tests' tools could not be installed."
 [ $built = 0 ] || give_up "The build failed."
 if [ $long = 1 ]; then
-    for release in a74896d 6700f8a 3f2d159; do tests/tools/build-release.sh $release || give_up "The release $release could not be built."; done
+    for release in a74896d 6700f8a 3f2d159 4a0be1aa; do tests/tools/build-release.sh $release || give_up "The release $release could not be built."; done
 fi
 
 results=$(mktemp -d)
+stage() { printf '%6d s  %s (ended at %d s)\n' $((SECONDS - $2)) "$1" $SECONDS >>"$results/stages"; } # stage NAME START
+stage "build and tools" 0
 # The labs of this run, and of no other, are in a folder of their own: whatever ends the run ends them.
 export SWARMNET_LABS=/var/lib/swarmnet-labs-$$
 # Whole swarms run the native file, which is what people install.
@@ -84,21 +90,48 @@ run() { # run PROJECT...: one after the other; each one's output comes when it h
     local name start
     for name in "$@"; do
         start=$SECONDS
-        dotnet test "tests/$name/bin/Release/net10.0/$name.dll" --nologo --logger "console;verbosity=minimal" --logger "trx;LogFileName=$results/$name.trx" \
+        # Tests send SIGHUP to programs, which would inherit from nohup that it is ignored.
+        env --default-signal=HUP dotnet test "tests/$name/bin/Release/net10.0/$name.dll" --nologo --logger "console;verbosity=minimal" --logger "trx;LogFileName=$results/$name.trx" \
             ${filter:+--filter "$filter"} >"$results/$name.log" 2>&1
         echo $? >"$results/$name.code"
+        stage "$name" $start
         { echo "== $name ($((SECONDS - start)) s, ended at $SECONDS s)"; cat "$results/$name.log"; } | flock "$results" cat
     done
 }
 
+benchmark() { # benchmark allocations|smoke: counts as one test
+    local start=$SECONDS
+    SWARMNET_PERF_BUILT=1 perf/run.sh "$1" >"$results/benchmarks.log" 2>&1
+    echo $? >"$results/benchmarks.code"
+    stage "perf/run.sh $1" $start
+    { echo "== perf/run.sh $1"; cat "$results/benchmarks.log"; } | flock "$results" cat
+}
+
+# A guest test counts with its time in the guest. On the host it only waits for that.
+slowest() {
+    find "$results" \( -name '*.ended' -o -name '*.trx' \) -exec awk '
+        FILENAME ~ /\.ended$/ && / \.\.\.$/ { name = substr($0, 1, length($0) - 4); sub(/^[^(]*\./, "", name) }
+        FILENAME ~ /\.ended$/ && /^    (passed|failed) after / { guest[name] = $3 }
+        /<UnitTestResult .* duration="/ {
+            name = $0; sub(/.* testName="/, "", name); sub(/".*/, "", name); gsub(/&quot;/, "\"", name)
+            time = $0; sub(/.* duration="/, "", time); sub(/".*/, "", time); split(time, part, ":")
+            names[++count] = name; seconds[count] = part[1] * 3600 + part[2] * 60 + part[3]
+        }
+        END {
+            for (i = 1; i <= count; i++) if (!(names[i] in guest)) printf "%6d s  %s\n", seconds[i], substr(names[i], 1, 160)
+            for (name in guest) printf "%6d s  %s (guest)\n", guest[name], substr(name, 1, 160)
+        }' {} + | sort -rn | sed -n 1,15p
+}
+
 guests() { # guests PROJECT...: the guest tests of all in one virtual machine; GuestRun waits for them
-    local name
+    local name start=$SECONDS
     tests/tools/vm-run.sh --timeout 2800 -- bash -c 'for name; do
         while [[ $name =~ Agent|Cluster && -n ${SWARMNET_SHIM:-} && ! -e $SWARMNET_SHIM ]]; do sleep 1; done
         DOTNET_TieredPGO=0 DOTNET_EnableDiagnostics=0 dotnet "tests/$name/bin/Release/net10.0/$name.dll" "$SWARMNET_GUEST_RESULTS/$name.jsonl" >"$SWARMNET_GUEST_RESULTS/$name.said" 2>&1
         echo "the guest tests ended with $?" >>"$SWARMNET_GUEST_RESULTS/$name.said"
         mv "$SWARMNET_GUEST_RESULTS/$name.said" "$SWARMNET_GUEST_RESULTS/$name.ended"
     done' guests "$@" >"$results/guest.log" 2>&1
+    stage "virtual machine" $start
     for name in "$@"; do [ -e "$results/$name.ended" ] || cat "$results/$name.said" "$results/guest.log" >"$results/$name.ended" 2>/dev/null; done
 }
 
@@ -120,11 +153,11 @@ for project in tests/*.Tests; do
         *) others+=("$name") ;;
     esac
 done
-publishing=
+publishing= lanes_start=$SECONDS
 if [ ${#swarms[@]} != 0 ]; then
     rm -f "$SWARMNET_BINARY"
     export SWARMNET_SHIM=$SWARMNET_BINARY
-    scripts/publish.sh --no-build </dev/null & # beside the first tests: it takes one processor
+    { scripts/publish.sh --no-build && stage "native file" $lanes_start; } </dev/null & # beside the first tests: it takes one processor
     publishing=$!
 fi
 if [ -z "$asked" ] && [ $((${#guests[@]} + ${#swarms[@]})) != 0 ]; then
@@ -133,23 +166,24 @@ if [ -z "$asked" ] && [ $((${#guests[@]} + ${#swarms[@]})) != 0 ]; then
 fi
 run "${kernel[@]}" "${guests[@]}" </dev/null &
 lanes=($!)
-run "${others[@]}" </dev/null &
+{ run "${others[@]}"; [ "$benchmarks" != allocations ] || benchmark allocations; } </dev/null &
 lanes+=($!)
 [ -z "$publishing" ] || wait $publishing || give_up "The native file could not be made."
 wait "${lanes[@]}"
-
-passed=0 failed=0 skipped=0
-if [ $quick = 0 ] && [ $# = 0 ] && [ -z "$asked" ]; then
-    # One test: every benchmark still starts, measures and ends. On the processor that the guest leaves free.
-    start=$SECONDS
-    perf/run.sh smoke --no-build </dev/null >"$results/benchmarks.log" 2>&1 &
-    if wait $!; then passed=1; else failed=1; fi
-    echo "== Benchmarks ($((SECONDS - start)) s)"
-    cat "$results/benchmarks.log"
-fi
+stage "both lanes" $lanes_start
+[ "$benchmarks" != smoke ] || benchmark smoke </dev/null &
 wait
 run "${swarms[@]}" </dev/null &
 wait
+
+echo "== Slowest tests"
+slowest
+echo "== Stages"
+cat "$results/stages"
+passed=0 failed=0 skipped=0
+if [ -n "$benchmarks" ]; then
+    if [ "$(cat "$results/benchmarks.code")" = 0 ]; then passed=1; else failed=1; echo "FAILED perf/run.sh $benchmarks"; fi
+fi
 for name in "${kernel[@]}" "${guests[@]}" "${others[@]}" "${swarms[@]}"; do
     code=$(cat "$results/$name.code") trx=$results/$name.trx
     if [ ! -s "$trx" ] && [ "$code" = 0 ] && [ -n "$asked" ]; then

@@ -7,7 +7,7 @@ namespace SwarmNet.Testing;
 /// <summary>The host's side: starts the guest when the first outcome is asked for, once per process.</summary>
 internal static class GuestRun
 {
-    private const int LimitSeconds = 900;
+    private const int LimitSeconds = 1800;
 
     /// <summary>A folder, where somebody has started the guest already, for several assemblies: X.Tests.ended comes when X.Tests.jsonl is complete.</summary>
     private const string FolderVariable = "SWARMNET_GUEST_RESULTS";

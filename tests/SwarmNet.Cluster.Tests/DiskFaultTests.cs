@@ -5,7 +5,7 @@ namespace SwarmNet.Cluster.Tests;
 /// everywhere, and when the disk is well again so is the manager, without a restart of anything.
 /// </summary>
 [Category("Kernel")]
-[Category("Slow")]
+[Category("Long")]
 [NonParallelizable]
 public sealed class DiskFaultTests
 {

@@ -2,7 +2,7 @@ namespace SwarmNet.Cluster.Tests;
 
 /// <summary>Real faults of managers while clients write: what was acknowledged stays, and the swarm goes on as long as a majority can.</summary>
 [Category("Kernel")]
-[Category("Slow")]
+[Category("Long")]
 [NonParallelizable]
 public sealed class ManagerFaultTests
 {

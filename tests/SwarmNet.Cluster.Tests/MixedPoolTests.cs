@@ -4,7 +4,7 @@ namespace SwarmNet.Cluster.Tests;
 
 /// <summary>Two stock Docker engines and two nodes of ours in one gossip pool. Names show a host's endpoint table, and traffic its table of peers.</summary>
 [Category("Peers")]
-[Category("Slow")]
+[Category("Long")]
 public sealed class MixedPoolTests
 {
     private delegate Task<string> Host(params string[] arguments);

@@ -5,6 +5,7 @@ namespace SwarmNet.Cluster.Tests;
 /// seconds there.
 /// </summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class UnifiedCgroupTests
 {
     [Test]
