@@ -152,6 +152,9 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
             }
 
             _overlays.JoinIngress(node.Attachments.FirstOrDefault(a => a.Network?.Spec?.Ingress == true));
+
+            // Also in a swarm without an ingress network, where this node may have no overlay network at all.
+            _security.GuardHostTraffic();
         }
         catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or Overlay.OverlayException or TaskException or IOException)
         {

@@ -16,10 +16,24 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
 
     private TunnelEncryption? _encryption;
     private TunnelGuard? _tunnels;
+    private HostTrafficGuard? _hostTraffic;
+    private ushort _guardedPort;
     private ulong _newestKey;
 
     /// <summary>UDP port of the tunnels; settled before the first network is made.</summary>
     public ushort Port { get; set; }
+
+    /// <summary>Keeps this host's containers off <see cref="Port"/>, the gossip's port and ESP. Costs nothing the second time.</summary>
+    public void GuardHostTraffic()
+    {
+        if (_hostTraffic is null || _guardedPort != Port)
+        {
+            edge.Watch();
+            var guard = HostTrafficGuard.Open(null, tunnelAddress, Port, Gossip.GossipOptions.DefaultPort, OverlayNetworks.IngressInterface);
+            _hostTraffic?.Dispose();
+            (_hostTraffic, _guardedPort) = (guard, Port);
+        }
+    }
 
     /// <summary>Puts the keys of encrypted networks into force. A list without a newer key changes nothing.</summary>
     public void UseKeys(IReadOnlyCollection<EncryptionKey> bootstrapKeys)
@@ -39,6 +53,7 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
     /// </summary>
     public void Secure(OverlayParameters parameters)
     {
+        GuardHostTraffic();
         foreach (var subnet in parameters.Subnets)
         {
             Tunnels().Protect(subnet.Vni);
@@ -107,6 +122,11 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
             examine("tunnels", () => tunnels.Repair(inspectOnly: !repair));
         }
 
+        if (_hostTraffic is { } hostTraffic && concerns(HostTrafficGuard.TableName))
+        {
+            examine("tunnels", () => hostTraffic.Repair(inspectOnly: !repair));
+        }
+
         if (_encryption is { } encryption && concerns(TunnelEncryption.TableName))
         {
             examine("encrypted networks", () => encryption.Repair(inspectOnly: !repair));
@@ -118,14 +138,16 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
     {
         Encryption().Delete();
         Tunnels().Delete();
+        HostTrafficGuard.Delete(null);
         Dispose();
-        (_encryption, _tunnels, _newestKey) = (null, null, 0);
+        (_encryption, _tunnels, _hostTraffic, _newestKey) = (null, null, null, 0);
     }
 
     public void Dispose()
     {
         _encryption?.Dispose();
         _tunnels?.Dispose();
+        _hostTraffic?.Dispose();
     }
 
     private TunnelEncryption Encryption()
