@@ -1,12 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Kernel;
 
 namespace SwarmNet.Overlay.Mesh;
 
-/// <summary>Answers find the host that was asked although the server's namespace tracks nothing; over IPv4 and over IPv6.</summary>
+/// <summary>Answers find the host that was asked by the marks of sockets; over IPv4 and over IPv6.</summary>
 [Category("Kernel")]
 [TestFixture(false)]
 [TestFixture(true)]
@@ -28,7 +27,7 @@ public sealed class SocketMarkTests(bool ipv6)
     public async Task Remove() => await _lab.DisposeAsync();
 
     [Test]
-    public async Task Clients_are_seen_by_either_host_and_nothing_is_tracked()
+    public async Task Clients_are_seen_by_either_host()
     {
         _lab.Net.ServeTcp(_lab.Task, 80, "task", MeshLab.Any(ipv6));
         _lab.Net.ServeUdp(_lab.Task, 53, "task", MeshLab.Any(ipv6));
@@ -39,8 +38,6 @@ public sealed class SocketMarkTests(bool ipv6)
             Assert.That(await TestNet.AskUdp(_lab.Net[client], MeshLab.AddressOf(host, ipv6), 5300), Is.EqualTo(seen));
         }
 
-        using ConntrackSocket flows = ConntrackSocket.Open(_lab.Task);
-        Assert.That(flows.GetCount(), Is.Zero);
         Assert.That(_lab.Net.Exec("task", "nft list ruleset"), Does.Contain($"{Stranger} . "), "the tool can show it");
         Assert.That(_lab.Path.Repair(), Is.Empty);
     }

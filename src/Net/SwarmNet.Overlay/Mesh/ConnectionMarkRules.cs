@@ -7,7 +7,7 @@ internal static class ConnectionMarkRules
 {
     private const byte UdpProtocol = 17;
 
-    public static void Define(NfTablesBatch batch, NfTable table, ReturnPathOptions options)
+    public static void Define(NfTablesBatch batch, NfTable table, ReturnPathOptions options, bool resolvesCollisions)
     {
         byte[] address = options.Address.GetAddressBytes();
         batch.AddChain(table, "entry")
@@ -26,7 +26,10 @@ internal static class ConnectionMarkRules
         batch.AddRule(table, "prerouting").FromIngress(options).FromHost()
             .Conntrack(NfCtKey.Direction, NfRegister.R0).Equal(NfRegister.R0, [0]).Verdict(NfVerdict.Jump, "entry").End();
         batch.AddRule(table, "entry").EntryHost(NfRegister.R0).SetConntrack(NfCtKey.Mark, NfRegister.R0).End();
-        batch.AddRule(table, "entry").L4ProtocolIs(UdpProtocol).Ipv4Source(NfRegister.R0).SourcePort(NfRegister.R1).DestinationPort(NfRegister.R2)
+        NfRule request = resolvesCollisions
+            ? CollisionRules.AddTranslatedRequests(batch, table, options)
+            : batch.AddRule(table, "entry").L4ProtocolIs(UdpProtocol);
+        request.Ipv4Source(NfRegister.R0).SourcePort(NfRegister.R1).DestinationPort(NfRegister.R2)
             .DynamicSet(NfDynamicSetOperation.Update, SocketMarkRules.UdpClients, NfRegister.R0).End();
 
         // Before connection tracking, which would take it for a flow of its own.

@@ -4,11 +4,11 @@ namespace SwarmNet.Overlay.Mesh;
 public enum ReturnMemory
 {
     /// <summary>
-    /// A TCP connection in the mark of its own socket, a UDP client in a map: nothing is tracked. Not for servers that give their listeners marks of their own (SO_MARK),
+    /// A TCP connection in the mark of its own socket, a UDP client in a map. Not for servers that give their listeners marks of their own (SO_MARK),
     /// or their packets by rules.
     /// </summary>
     Sockets,
 
-    /// <summary>In the marks of tracked flows, for which all traffic of the namespace is tracked. IPv4 only.</summary>
+    /// <summary>In the marks of tracked flows. IPv4 only.</summary>
     ConnectionMarks,
 }

@@ -19,6 +19,8 @@ namespace SwarmNet.Overlay.Mesh;
 /// the address that the client's question was translated to.</para>
 /// <para>With <see cref="ReturnMemory.Sockets"/> and the egress hook the interface also gets its <see cref="MeshAddress"/>, for the clients of an <see cref="IPv6Mesh"/>,
 /// unless IPv6 is turned off in the namespace.</para>
+/// <para>A flow gets another source port if its client already has one from that port through another entry host. For that the
+/// namespace's flows are tracked. A return path of an earlier release goes on without it.</para>
 /// <para>A client may have any address, also one of the ingress overlay or of the server itself, and an entry host may be in any subnet.
 /// Thread-safe.</para>
 /// </remarks>
@@ -180,12 +182,19 @@ public sealed class ReturnPath : IDisposable
 
     private List<Repair> RepairSettings(bool inspectOnly)
     {
-        List<string> wrong = Memory == ReturnMemory.Sockets ? [.. SocketMarkRules.Settings.Where(name => _options.Namespace.TryGetSysctl(name) == "0")] : [];
+        List<(string Name, string Value)> wrong =
+        [
+            .. Memory == ReturnMemory.Sockets ? SocketMarkRules.Settings.Select(static name => (name, "1")) : [],
+            .. _rules.ResolvesCollisions ? CollisionRules.Settings : [],
+        ];
+        wrong.RemoveAll(setting => _options.Namespace.TryGetSysctl(setting.Name) != Opposite(setting.Value));
         if (!inspectOnly)
         {
-            wrong.ForEach(name => _options.Namespace.SetSysctl(name, "1"));
+            wrong.ForEach(setting => _options.Namespace.SetSysctl(setting.Name, setting.Value));
         }
 
-        return wrong.ConvertAll(static name => new Repair($"setting {name}", "was 0 instead of 1"));
+        return wrong.ConvertAll(static each => new Repair($"setting {each.Name}", $"was {Opposite(each.Value)} instead of {each.Value}"));
+
+        static string Opposite(string value) => value == "1" ? "0" : "1";
     }
 }

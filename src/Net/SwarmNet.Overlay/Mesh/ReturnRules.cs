@@ -22,6 +22,9 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
 
     public bool HasIPv6 { get; private set; }
 
+    /// <summary>Whether the tables have <see cref="CollisionRules"/>.</summary>
+    public bool ResolvesCollisions { get; private set; }
+
     /// <summary>Makes the tables unless they are there.</summary>
     public void Build()
     {
@@ -30,8 +33,12 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         Memory = chains.Contains("entry") ? ReturnMemory.ConnectionMarks : chains.Contains("udp_question") ? ReturnMemory.Sockets : options.Memory;
         _redirects = chains.Contains(RedirectRules.Chain);
         Mode = options.Mode != ReturnPathMode.RoutingRules && TryMake(_device, isOptional: options.Mode is null) ? ReturnPathMode.EgressHook : ReturnPathMode.RoutingRules;
-        if (!chains.Contains(Version()))
+        // Tables of an earlier release stay without zones: an open connection would count as a new one that collides with itself.
+        ResolvesCollisions = !chains.Any(static chain => chain is ['v', '1' or '2', '_', ..]);
+        if (!chains.Contains(Version()) && !TryMake(_table, isOptional: ResolvesCollisions))
         {
+            // The kernel has no zones (CONFIG_NF_CONNTRACK_ZONES).
+            ResolvesCollisions = false;
             socket.Execute(Renew(_table));
         }
 
@@ -72,7 +79,7 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
             ports = (ports * 16_777_619) ^ ((uint)port.Protocol << 24) ^ ((uint)port.Published << 8) ^ port.Target;
         }
 
-        return $"v2_{options.InterfaceName}_{options.Address}_{Mode}_{ports:x8}";
+        return $"v{(ResolvesCollisions ? 3 : 2)}_{options.InterfaceName}_{options.Address}_{Mode}_{ports:x8}";
     }
 
     private bool TryMake(NfTable table, bool isOptional)
@@ -115,11 +122,16 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         batch.AddChain(table, Version());
         if (Memory == ReturnMemory.Sockets)
         {
-            new SocketMarkRules(table, options).Define(batch);
+            new SocketMarkRules(table, options, ResolvesCollisions).Define(batch);
         }
         else
         {
-            ConnectionMarkRules.Define(batch, table, options);
+            ConnectionMarkRules.Define(batch, table, options, ResolvesCollisions);
+        }
+
+        if (ResolvesCollisions)
+        {
+            CollisionRules.Define(batch, table, options);
         }
 
         if (_redirects && table == _table)

@@ -12,7 +12,7 @@ namespace SwarmNet.Overlay.Mesh;
 ///   set udp_hosts   { host . host }                             a rule cannot compare two registers, but it can look a pair up
 /// </code>
 /// </summary>
-internal sealed class SocketMarkRules(NfTable table, ReturnPathOptions options)
+internal sealed class SocketMarkRules(NfTable table, ReturnPathOptions options, bool resolvesCollisions)
 {
     public const string UdpClients = "udp_clients";
     public const int MaxUdpClients = 65_536;
@@ -52,9 +52,16 @@ internal sealed class SocketMarkRules(NfTable table, ReturnPathOptions options)
             // Before connection tracking, where somebody else has turned that on: it would take an answer from another address for a flow of its own.
             .AddBaseChain(table, "output", NfChainType.Route, NfHook.Output, NfPriority.Raw);
 
+        if (resolvesCollisions)
+        {
+            CollisionRules.AddTranslatedRequests(batch, table, options).Goto("udp_question");
+            batch.AddChain(table, "udp_arrived").AddRule(table, "udp_arrived").ConntrackDirection(NfCtDirection.Original).Accept();
+            batch.AddRule(table, "udp_arrived").Goto("udp_question");
+        }
+
         NfRule arrived = batch.AddRule(table, "prerouting").FromIngress(options);
         arrived = _isIPv6 ? arrived.Destination(MeshAddress.Of(options.Address)) : arrived;
-        arrived.FromHost().EntryHost(R0).SetMeta(NfMetaKey.Mark, R0).Udp.Goto("udp_question");
+        arrived.FromHost().EntryHost(R0).SetMeta(NfMetaKey.Mark, R0).Udp.Goto(resolvesCollisions ? "udp_arrived" : "udp_question");
         batch.AddRule(table, "output").Udp.Goto("udp_answer");
         DefineQuestions(batch);
         DefineAnswers(batch);
