@@ -107,6 +107,13 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
     }
 
     [Test]
+    public async Task A_published_tasks_host_name_has_only_its_overlay_address()
+    {
+        var tasks = await Swarm.InTaskAsync("node1", "resolve", "tasks.web");
+        Assert.That(await Swarm.InTaskAsync("node1", "resolve", "node1"), Has.Length.EqualTo(1).And.SubsetOf(tasks));
+    }
+
+    [Test]
     public async Task A_service_name_leads_to_its_VIP_and_the_VIP_to_every_task()
     {
         const string Format = "{{range .Endpoint.VirtualIPs}}{{.Addr}} {{end}}";

@@ -276,8 +276,14 @@ internal sealed class TaskSandboxes(
         }
 
         var members = lans.Of(sandbox).Select(lan => lan.Members[task.Id]).ToList();
-        List<IPAddress?> addresses =
-            [.. endpoints.Select(e => e.Address), .. members.Select(m => m.Address), .. endpoints.Select(e => e.Address6?.Address), .. members.Select(m => m.Address6), gateway];
+
+        // As in Docker (libnetwork, getEtcHostsAddrs), the host name has neither the ingress address nor the gateway's, which peers
+        // cannot reach. A task without another network keeps one of them, so that its name resolves.
+        var own = endpoints.Where(e => !overlays[e.NetworkId].Parameters.IsIngress).ToList();
+        List<IPAddress?> addresses = own.Count + members.Count == 0
+            ? [IngressOf(sandbox)?.Address ?? gateway]
+            : [.. own.Select(e => e.Address), .. members.Select(m => m.Address), .. own.Select(e => e.Address6?.Address),
+                .. members.Select(m => m.Address6)];
         return new TaskSandbox(PathOf(task.Id), [.. addresses.OfType<IPAddress>()], hasNetworks ? resolvConf.ForNamespace(ContainerResolver.Address) : resolvConf.ToText(), published)
         {
             HostAddress = gateway is null ? null : edge.Gateway.Gateway,
