@@ -31,7 +31,8 @@ public sealed class HostTrafficGuardTests
         Net.Script("host2", $"ip link add name br-0123456789ab up type veth peer name eth0 netns {Net.Folder}/docker; "
             + "ip address add 192.168.7.1/24 dev br-0123456789ab; sysctl -qw net.ipv4.conf.all.rp_filter=0");
         Net.Script("docker", "ip address add 192.168.7.2/24 dev eth0; ip link set eth0 up; ip route add default via 192.168.7.1");
-        Net.Exec("host2", "nft \"table ip docker { chain c { type nat hook postrouting priority 100; ip saddr 192.168.7.2 masquerade; }; }\"");
+        Net.Exec(
+            "host2", "nft \"table ip docker { chain c { type nat hook postrouting priority 100; ip saddr 192.168.7.2 masquerade; }; }\"");
         _lab.Publish(MeshLab.Backend);
     }
 

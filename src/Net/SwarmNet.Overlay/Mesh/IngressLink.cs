@@ -102,13 +102,27 @@ internal sealed class IngressLink(RoutingMeshOptions options, NfTablesSocket net
         return BinaryPrimitives.ReadUInt32BigEndian(bytes[2..]).ToIPAddress();
     }
 
-    private static Entries<RoutingEntry> Routing(State state) => state.Link == 0 ? [_closed] :
+    private static Entries<RoutingEntry> Routing(State state) => state.Link == 0 ? [_closed, .. NarrowRoutes(state)] :
     [
         _closed,
+        .. NarrowRoutes(state),
         new RouteEntry { Destination = _placeholder, Link = state.Link, Table = RoutingEntry.LocalTable },
         .. state.NeedsRule ? MarkRouting(state.Link) : [],
         .. state.Targets.Backends.Select(backend => Neighbour(state.Link, backend)),
     ];
+
+    private static IEnumerable<RoutingEntry> NarrowRoutes(State state)
+    {
+        foreach ((IPAddress placeholder, int mtu, _) in state.Targets.NarrowGroups)
+        {
+            var route = new RouteEntry { Destination = new IPNetwork(placeholder, 32), Table = RoutingEntry.LocalTable };
+            yield return _closed with { Destination = route.Destination };
+            if (state.Link != 0)
+            {
+                yield return route with { Link = state.Link, Metrics = RoutingEntry.Mtu(mtu) };
+            }
+        }
+    }
 
     private static RoutingEntry[] MarkRouting(int link) =>
         [new RouteEntry { Destination = _everywhere, Link = link, Table = ReturnRoutes.Table }, _markRule];
@@ -248,7 +262,8 @@ internal sealed class IngressLink(RoutingMeshOptions options, NfTablesSocket net
         Entries<RoutingEntry> ours =
         [
             .. _links.GetRules().Where(static rule => rule == _markRule),
-            .. _links.GetRoutes(RoutingEntry.LocalTable).Where(static route => route.Destination.Equals(_placeholder)),
+            .. _links.GetRoutes(RoutingEntry.LocalTable)
+                .Where(static route => IngressLinkRules.Placeholders.Contains(route.Destination.BaseAddress)),
             .. _links.GetRoutes(ReturnRoutes.Table).Where(route => route.Link == link),
         ];
         _links.Execute(RoutingEntry.Encode(ours.DifferencesFrom([])));
@@ -264,6 +279,7 @@ internal sealed class IngressLink(RoutingMeshOptions options, NfTablesSocket net
         public bool IsUsed => Link != 0 || Targets.Ports.Count > 0;
 
         public bool HasRulesOf(State other) => Link == other.Link && Equals(Address, other.Address) && NeedsRule == other.NeedsRule
-            && ForwardsIdentical == other.ForwardsIdentical && Targets.Identical.SetEquals(other.Targets.Identical);
+            && ForwardsIdentical == other.ForwardsIdentical && Targets.Identical.SetEquals(other.Targets.Identical)
+            && Targets.Narrow.SetEquals(other.Targets.Narrow);
     }
 }

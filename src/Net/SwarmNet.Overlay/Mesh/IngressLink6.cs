@@ -38,6 +38,7 @@ internal sealed class IngressLink6(RoutingMeshOptions options) : IDisposable
         Entries<RoutingEntry> Wanted() =>
         [
             new RouteEntry { Destination = MeshAddress.Prefix, Link = link.Index },
+            .. NarrowRoutes(ports, link.Index),
             .. Backends(ports).Select(backend => new NeighbourEntry { Link = link.Index, Address = MeshAddress.Of(backend), LinkLayerAddress = backend.ToMac() }),
         ];
 
@@ -46,8 +47,17 @@ internal sealed class IngressLink6(RoutingMeshOptions options) : IDisposable
         void Execute(RtnetlinkBatch batch)
         {
             IPv6Settings.TurnOn(options.Namespace, link.Name);
+            var narrow = NarrowRoutes(ports, link.Index).Select(static route => route.Destination).ToHashSet();
+            foreach (RouteEntry route in _links.GetRoutes().Where(route => route.Link == link.Index && IsNarrow(route)))
+            {
+                _ = narrow.Contains(route.Destination) ? batch : batch.DeleteRoute(route, ignoreMissing: true);
+            }
+
             _links.Execute(batch);
         }
+
+        static bool IsNarrow(RouteEntry route) =>
+            route.Destination.PrefixLength == 128 && MeshAddress.Prefix.Contains(route.Destination.BaseAddress);
     }
 
     /// <summary>Removes the neighbours that are no backends of these ports.</summary>
@@ -70,6 +80,16 @@ internal sealed class IngressLink6(RoutingMeshOptions options) : IDisposable
     public void Close() => IPv6Settings.TurnOff(options.Namespace, options.IngressInterface);
 
     public void Dispose() => _links.Dispose();
+
+    /// <summary>Forwarding heeds only a locked MTU (ip6_dst_mtu_maybe_forward).</summary>
+    private static IEnumerable<RouteEntry> NarrowRoutes(IReadOnlyList<PublishedPort> ports, int link) => ports
+        .SelectMany(static port => port.Backends).Where(static backend => backend.PathMtu >= Networks.OverlayNetworkOptions.MinimumMtu6)
+        .DistinctBy(static backend => backend.Ip).Select(backend => new RouteEntry
+        {
+            Destination = new IPNetwork(MeshAddress.Of(backend.Ip), 128),
+            Link = link,
+            Metrics = new RouteMetrics { MtuBytes = (uint)backend.PathMtu, Locked = 4 },
+        });
 
     private static IEnumerable<IPAddress> Backends(IReadOnlyList<PublishedPort> ports) => ports.SelectMany(static port => port.Backends).Select(static backend => backend.Ip).Distinct();
 

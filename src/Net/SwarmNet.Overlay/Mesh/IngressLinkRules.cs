@@ -28,8 +28,14 @@ internal sealed class IngressLinkRules(RoutingMeshOptions options, IPAddress? ad
 
     public const uint MarkMask = 0xff00_0000;
 
+    /// <summary>How many different MTUs of backends get a route of their own.</summary>
+    public const int MaxPathMtus = 16;
+
     /// <summary>Link-local, and reserved from autoconfiguration (RFC 3927 §2.1). It never appears on a wire.</summary>
     public static readonly IPAddress Placeholder = IPAddress.Parse("169.254.255.253");
+
+    /// <summary>The range of <see cref="Placeholder"/>. Its first addresses stand in for backends with a smaller MTU.</summary>
+    public static readonly IPNetwork Placeholders = IPNetwork.Parse("169.254.255.224/27");
 
     public static readonly NfTable Table = new(NfFamily.Ip, TableName);
 
@@ -156,13 +162,26 @@ internal sealed class IngressLinkRules(RoutingMeshOptions options, IPAddress? ad
         batch.AddRule(Table, chain).ConntrackDirection(NfCtDirection.Original);
 
     /// <summary>The chains that a request passes before and after its routing.</summary>
-    private static void DefineRequests(NfTablesBatch batch)
+    private void DefineRequests(NfTablesBatch batch)
     {
         batch.AddChain(Table, "hide").AddChain(Table, "restore");
+        foreach ((IPAddress placeholder, int mtu, uint[] backends) in targets.NarrowGroups)
+        {
+            string set = $"mtu_{mtu}";
+            NfElements elements = batch.AddSet(Table, new NfSet { Name = set, Key = NfType.Ipv4Address }).AddElements(Table, set);
+            foreach (uint backend in backends)
+            {
+                elements.Key(backend.ToIPAddress().GetAddressBytes());
+            }
+
+            elements.End().AddRule(Table, "hide").DestinationIn(set).Immediate(R0, placeholder.GetAddressBytes())
+                .SetPayload(R0, NfPayloadBase.Network, DestinationOffset, 4, NfChecksum.Ipv4Address).Accept();
+        }
+
         Hide(batch.AddRule(Table, "hide"), DestinationOffset).Accept();
 
         Restore(Request(batch, "restore"), DestinationOffset).End();
-        batch.AddRule(Table, "restore").Destination(Placeholder).Drop();
+        batch.AddRule(Table, "restore").DestinationIn(Placeholders).Drop();
         ClampSyn(batch.AddRule(Table, "restore")).End();
         batch.AddRule(Table, "restore").Accept();
     }
@@ -189,7 +208,7 @@ internal sealed class IngressLinkRules(RoutingMeshOptions options, IPAddress? ad
         // Nobody on the ingress overlay is a client.
         batch.AddRule(Table, "reply").Drop();
 
-        batch.AddRule(Table, "forward").Destination(Placeholder).Goto("restore");
+        batch.AddRule(Table, "forward").DestinationIn(Placeholders).Goto("restore");
         ClampSyn(Returning()).End();
         Restore(Returning(), SourceOffset).Accept();
         batch.AddRule(Table, "forward").OutInterface(options.IngressInterface).Drop();
@@ -227,6 +246,6 @@ internal sealed class IngressLinkRules(RoutingMeshOptions options, IPAddress? ad
         batch.AddRule(Table, "unmark").Source(Placeholder).Conntrack(NfCtKey.SourceIpv4, R0, NfCtDirection.Original)
             .SetPayload(R0, NfPayloadBase.Network, SourceOffset, 4, NfChecksum.Ipv4Address).End();
 
-        batch.AddRule(Table, "output_restore").Destination(Placeholder).Goto("restore");
+        batch.AddRule(Table, "output_restore").DestinationIn(Placeholders).Goto("restore");
     }
 }

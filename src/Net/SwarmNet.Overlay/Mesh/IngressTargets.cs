@@ -22,6 +22,20 @@ internal sealed class IngressTargets
     /// </summary>
     public HashSet<(uint Port, uint Backend)> Identical { get; private init; } = [];
 
+    /// <summary>Backends that have a <see cref="PortBackend.PathMtu"/>.</summary>
+    public HashSet<(uint Backend, int Mtu)> Narrow { get; private init; } = [];
+
+    /// <summary>
+    /// Those by the placeholder whose route has their MTU. When the placeholders run out, the last one takes all larger MTUs.
+    /// </summary>
+    public IEnumerable<(IPAddress Placeholder, int Mtu, uint[] Backends)> NarrowGroups => Narrow
+        .GroupBy(static narrow => narrow.Mtu, static narrow => narrow.Backend).OrderBy(static group => group.Key).Index()
+        .GroupBy(static group => Math.Min(group.Index, IngressLinkRules.MaxPathMtus - 1), static group => group.Item)
+        .Select(static groups => (
+            (IngressLinkRules.Placeholders.BaseAddress.ToUInt32() + (uint)groups.Key).ToIPAddress(),
+            groups.First().Key,
+            groups.SelectMany(static group => group).Distinct().ToArray()));
+
     public static IngressTargets Of(IReadOnlyList<PublishedPort> ports, IReadOnlySet<IPAddress> hostAddresses)
     {
         var targets = new IngressTargets();
@@ -34,6 +48,11 @@ internal sealed class IngressTargets
             {
                 uint address = backend.Ip.ToUInt32();
                 targets.Backends.Add(address);
+                if (backend.PathMtu > 0)
+                {
+                    targets.Narrow.Add((address, backend.PathMtu));
+                }
+
                 if (backend.TranslatesSource)
                 {
                     targets.Translated.Add(address);
@@ -56,5 +75,6 @@ internal sealed class IngressTargets
         Backends = [.. Backends, .. before.Backends],
         Translated = [.. Translated, .. before.Translated],
         Identical = [.. Identical, .. before.Identical],
+        Narrow = [.. Narrow, .. before.Narrow],
     };
 }

@@ -158,7 +158,8 @@ internal sealed class MeshWishes
         {
             PortBackend x = a.Backends[i];
             PortBackend y = b.Backends[i];
-            if (x.TargetPort != y.TargetPort || x.Weight != y.Weight || x.TranslatesSource != y.TranslatesSource || x.AcceptsIPv6 != y.AcceptsIPv6 || !x.Ip.Equals(y.Ip))
+            if (x.TargetPort != y.TargetPort || x.Weight != y.Weight || x.TranslatesSource != y.TranslatesSource || x.AcceptsIPv6 != y.AcceptsIPv6 || !x.Ip.Equals(y.Ip)
+                || x.PathMtu != y.PathMtu)
             {
                 return false;
             }

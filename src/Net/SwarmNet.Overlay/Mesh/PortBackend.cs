@@ -19,4 +19,10 @@ public sealed record PortBackend(IPAddress Ip, ushort TargetPort, int Weight = 1
 
     /// <summary>It answers on this port of its <see cref="MeshAddress"/> too (see <see cref="ReturnPath.FindIPv6Ports"/>), so that an <see cref="IPv6Mesh"/> can send clients there.</summary>
     public bool AcceptsIPv6 { get; init; }
+
+    /// <summary>
+    /// The MTU in bytes of its interface on the ingress overlay, where that is less than this host's; else 0. Over IPv4 it needs
+    /// <see cref="RoutingMeshOptions.IsolatesIngress"/>.
+    /// </summary>
+    public int PathMtu { get; init; }
 }

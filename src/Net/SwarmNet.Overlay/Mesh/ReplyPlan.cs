@@ -115,7 +115,7 @@ internal sealed class ReplyPlan
             batch.AddRule(table, "prerouting").InInterface(link).ConntrackDirection(NfCtDirection.Reply).Goto("set_mark");
         }
 
-        IPNetwork[] backends = _isIPv6 ? [MeshAddress.Prefix] : [new(IngressLinkRules.Placeholder, 32), .. containers];
+        IPNetwork[] backends = _isIPv6 ? [MeshAddress.Prefix] : [IngressLinkRules.Placeholders, .. containers];
         foreach (string link in Links)
         {
             foreach (IPNetwork subnet in backends)

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Networks;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Mesh;
@@ -70,13 +71,22 @@ public sealed class ReturnPath : IDisposable
     }
 
     /// <summary>The entry hosts' addresses on the ingress overlay, all of them. Needed only by <see cref="ReturnPathMode.RoutingRules"/>; ignored else.</summary>
-    public void SetEntries(IReadOnlyCollection<IPAddress> entries)
+    public void SetEntries(IReadOnlyCollection<IPAddress> entries) => SetEntries(entries, new Dictionary<IPAddress, int>());
+
+    /// <summary>The same where hosts have different MTUs: packets to each peer are kept within its own.</summary>
+    /// <param name="entries">The entry hosts' addresses on the ingress overlay, all of them.</param>
+    /// <param name="pathMtus">The MTU in bytes of each entry host and neighbour that has a smaller one than this interface.</param>
+    public void SetEntries(IReadOnlyCollection<IPAddress> entries, IReadOnlyDictionary<IPAddress, int> pathMtus)
     {
-        if (Mode == ReturnPathMode.RoutingRules)
+        lock (_lock)
         {
-            lock (_lock)
+            List<IPAddress> narrow = [.. entries.Where(pathMtus.ContainsKey)];
+            if (_routes.SetEntries(Mode == ReturnPathMode.RoutingRules ? entries : narrow, pathMtus) && _routes6 is not null)
             {
-                _routes.SetEntries(entries);
+                _routes6.NarrowEntries =
+                    [.. pathMtus.IntersectBy(narrow, static peer => peer.Key)
+                        .Where(static peer => peer.Value >= OverlayNetworkOptions.MinimumMtu6)];
+                _routes6.Repair(inspectOnly: false);
             }
         }
     }

@@ -22,7 +22,7 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links, i
     public const uint Table = 0x5357;
     public const uint UnmarkedPriority = 21_334;
     public const uint SourcePriority = 21_336;
-    private const uint MarkPriority = 21_335;
+    public const uint MarkPriority = 21_335;
     private const uint DirectTable = 0x5358;
 
     // RTPROT_* of the routes to neighbours, by which a later process knows them; unassigned in linux/rtnetlink.h.
@@ -32,6 +32,7 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links, i
     private static readonly IPNetwork _everywhere = new(IPAddress.Any, 0);
 
     private HashSet<IPAddress> _entries = [];
+    private IReadOnlyDictionary<IPAddress, int> _mtus = new Dictionary<IPAddress, int>();
 
     // Null = the interface's own subnet.
     private IReadOnlyList<IPNetwork>? _neighbours;
@@ -52,14 +53,20 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links, i
         RemoveReplaced();
     }
 
-    public void SetEntries(IReadOnlyCollection<IPAddress> entries)
+    /// <param name="entries">The entry hosts that get a routing table of their own.</param>
+    /// <param name="mtus">Of the entry hosts and neighbours whose MTU is less than the interface's.</param>
+    /// <returns>Whether anything has changed.</returns>
+    public bool SetEntries(IReadOnlyCollection<IPAddress> entries, IReadOnlyDictionary<IPAddress, int> mtus)
     {
-        if (!_entries.SetEquals(entries))
+        if (_entries.SetEquals(entries) && _mtus.Count == mtus.Count && _mtus.All(mtus.Contains))
         {
-            Entries<RoutingEntry> before = Wanted();
-            _entries = [.. entries];
-            Change(before, Wanted());
+            return false;
         }
+
+        Entries<RoutingEntry> before = Wanted();
+        (_entries, _mtus) = ([.. entries], mtus.ToDictionary());
+        Change(before, Wanted());
+        return true;
     }
 
     public void SetNeighbours(IReadOnlyList<IPNetwork> neighbours)
@@ -105,7 +112,7 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links, i
         (_entries, _neighbours) = ([], null);
     }
 
-    private static RuleEntry MarkRule(IPAddress entry) => new() { Priority = MarkPriority, Table = entry.ToUInt32(), Mark = Mark(entry) };
+    public static RuleEntry MarkRule(IPAddress entry) => new() { Priority = MarkPriority, Table = entry.ToUInt32(), Mark = Mark(entry) };
 
     /// <summary>The mark of an entry host's flows: the bytes of its address, as the rules copied them out of the Ethernet address.</summary>
     private static uint Mark(IPAddress entry) => MemoryMarshal.Read<uint>(entry.GetAddressBytes());
@@ -130,7 +137,7 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links, i
 
         bool IsReplaced(RouteEntry route) => route.Table switch
         {
-            Table => route.Destination.BaseAddress.AddressFamily == options.Address.AddressFamily,
+            Table or DirectTable => route.Destination.BaseAddress.AddressFamily == options.Address.AddressFamily,
             RoutingEntry.LocalTable => _neighbours is not null && route.Type == Broadcast,
             RouteEntry.MainTable =>
                 _neighbours is not null && (route.Protocol == NeighbourProtocol || RoutingEntry.IsOfAddress(route, link)),
@@ -141,6 +148,9 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links, i
     private Entries<RoutingEntry> Wanted()
     {
         var direct = new RouteEntry { Destination = _everywhere, Link = link, Table = DirectTable };
+        RouteEntry marked = mode == ReturnPathMode.EgressHook
+            ? direct with { Table = Table, Gateway = Asked, OnLink = true }
+            : direct with { Table = Table };
         var source = new RuleEntry { Priority = SourcePriority, Table = Table, From = new IPNetwork(options.Address, 32) };
         return
         [
@@ -148,17 +158,29 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links, i
             direct,
 
             // With routing rules, a mark that no rule knows is that of a neighbour which shows its own address.
-            mode == ReturnPathMode.EgressHook
-                ? direct with { Table = Table, Gateway = Asked, OnLink = true } : direct with { Table = Table },
+            marked,
+            .. NarrowRoutes(marked),
+            .. NarrowRoutes(direct),
             source with { Priority = UnmarkedPriority, Table = DirectTable, Mark = 0 },
             source,
             .. BypassesLocalTable ? LocalTableBypass.Rules(options.Address) : [],
-            .. _entries.Select(entry => direct with { Table = entry.ToUInt32(), Gateway = entry, OnLink = true }),
+            .. _entries.Select(entry =>
+                direct with { Table = entry.ToUInt32(), Gateway = marked.Gateway ?? entry, OnLink = true, Metrics = MtuOf(entry) }),
             .. _entries.Select(MarkRule),
             .. NeighbourRoutes(),
         ];
     }
 
-    private IEnumerable<RouteEntry> NeighbourRoutes() =>
-        _neighbours?.Select(prefix => new RouteEntry { Destination = prefix, Link = link, Protocol = NeighbourProtocol }) ?? [];
+    private RouteMetrics? MtuOf(IPAddress address) => RoutingEntry.Mtu(_mtus.GetValueOrDefault(address));
+
+    private IEnumerable<RouteEntry> NarrowRoutes(RouteEntry like) =>
+        _mtus.Keys.Select(address => like with { Destination = new IPNetwork(address, 32), Metrics = MtuOf(address) });
+
+    private IEnumerable<RouteEntry> NeighbourRoutes()
+    {
+        var route = new RouteEntry { Destination = _everywhere, Link = link, Protocol = NeighbourProtocol };
+        return _neighbours is not { } neighbours ? [] : NarrowRoutes(route)
+            .Where(narrow => neighbours.Any(prefix => prefix.Contains(narrow.Destination.BaseAddress)))
+            .UnionBy(neighbours.Select(prefix => route with { Destination = prefix }), static each => each.Destination);
+    }
 }

@@ -19,6 +19,9 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
 
     private readonly IPAddress _address = MeshAddress.Of(options.Address);
 
+    /// <summary>The entry hosts whose MTU is less than the interface's and enough for IPv6.</summary>
+    public IReadOnlyList<KeyValuePair<IPAddress, int>> NarrowEntries { get; set; } = [];
+
     /// <summary>Whether the interface has its address.</summary>
     public bool HasAddress => links.GetAddresses(link).Any(entry => entry.Address.Equals(_address));
 
@@ -44,6 +47,7 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
             [
                 .. links.GetRules(ipv6: true).Where(static rule => rule == LocalTableBypass.KernelRule(isIPv6: true)
                     || rule is { Priority: ReturnRoutes.SourcePriority, Table: ReturnRoutes.Table, MarkMask: not null }),
+                .. links.GetRules(ipv6: true).Where(rule => rule.Priority == ReturnRoutes.MarkPriority && !NarrowRules().Contains(rule)),
             ];
             links.Execute(RoutingEntry.Encode(replaced.DifferencesFrom([])));
         }
@@ -59,9 +63,17 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
         }
     }
 
-    private Entries<RoutingEntry> Wanted() => [Address, Neighbour, Route, .. Rules()];
+    private Entries<RoutingEntry> Wanted() =>
+    [
+        Address, Neighbour, Route, .. Rules(), .. NarrowRules(),
+        .. NarrowEntries.Select(entry => Route with { Table = entry.Key.ToUInt32(), Metrics = RoutingEntry.Mtu(entry.Value) }),
+    ];
 
-    private Entries<RoutingEntry> Observe() => [.. links.GetAddresses(link), .. links.GetNeighbours(link), .. links.GetRoutes(ReturnRoutes.Table), .. links.GetRules(ipv6: true)];
+    private IEnumerable<RuleEntry> NarrowRules() =>
+        NarrowEntries.Select(static entry => ReturnRoutes.MarkRule(entry.Key) with { IsIPv6 = true });
+
+    private Entries<RoutingEntry> Observe() =>
+        [.. links.GetAddresses(link), .. links.GetNeighbours(link), .. links.GetRoutes(0), .. links.GetRules(ipv6: true)];
 
     private void Execute(RtnetlinkBatch batch)
     {

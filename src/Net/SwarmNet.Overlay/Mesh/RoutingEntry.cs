@@ -38,6 +38,9 @@ internal readonly record struct RoutingEntry : IEntry<RoutingEntry>
     public static bool IsOfAddress(RouteEntry route, int link) =>
         route is { Protocol: KernelProtocol, Destination.BaseAddress.AddressFamily: AddressFamily.InterNetwork } && route.Link == link;
 
+    /// <summary>The metrics of a route with this MTU in bytes; none for 0.</summary>
+    public static RouteMetrics? Mtu(int bytes) => bytes == 0 ? null : new RouteMetrics { MtuBytes = (uint)bytes };
+
     /// <summary>Ours stand among those of others, so what is unexpected is left alone.</summary>
     public static ManagedEntries<RoutingEntry> Table(Func<Entries<RoutingEntry>> wanted, Func<Entries<RoutingEntry>> observe, Action<RtnetlinkBatch> execute) =>
         new(wanted, observe, differences => execute(Encode(differences))) { Ignores = static difference => difference.IsUnexpected };
@@ -55,7 +58,8 @@ internal readonly record struct RoutingEntry : IEntry<RoutingEntry>
     public bool Satisfies(RoutingEntry wanted) => (_value, wanted._value) switch
     {
         (NeighbourEntry found, NeighbourEntry neighbour) => found.LinkLayerAddress == neighbour.LinkLayerAddress && found.State == neighbour.State,
-        (RouteEntry found, RouteEntry route) => Equals(found.Gateway, route.Gateway) && found.Link == route.Link,
+        (RouteEntry found, RouteEntry route) => Equals(found.Gateway, route.Gateway) && found.Link == route.Link
+            && (found.Metrics?.MtuBytes ?? 0) == (route.Metrics?.MtuBytes ?? 0),
         _ => true,
     };
 

@@ -23,6 +23,7 @@ internal static class EndpointRecords
         TunnelEndpointIp = peer.TunnelEnd.ToString(),
         EndpointIp6 = peer.Address6?.ToString() ?? "",
         Mtu = (uint)peer.Mtu,
+        HasPathMtus = peer.HasPathMtus,
     }.ToByteArray();
 
     public static byte[] ToBytes(NetworkEndpoint endpoint)
@@ -75,6 +76,7 @@ internal static class EndpointRecords
                         Key = key,
                         Version = version,
                         Mtu = (int)Math.Min(record.Mtu, ushort.MaxValue),
+                        HasPathMtus = record.HasPathMtus,
                         Address6 = InterfaceAddress.TryParse6(record.EndpointIp6, out var address6) ? address6 : null,
                     }
                     : null;

@@ -56,6 +56,9 @@ internal sealed record PeerEntry(IPAddress Address, int PrefixLength, MacAddress
     /// <summary>The largest MTU that its host can give the network; 0 = not told.</summary>
     public int Mtu { get; init; }
 
+    /// <summary>Whether its host sizes packets for each path of the ingress network. Earlier releases take the smallest MTU.</summary>
+    public bool HasPathMtus { get; init; }
+
     /// <summary>Key of its record: endpoint and generation.</summary>
     public string Key { get; init; } = "";
 

@@ -51,8 +51,13 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
     /// <summary>Addresses that belong to nodes rather than tasks: those that are announced as peers and serve nothing.</summary>
     public IReadOnlyCollection<IPAddress> EntryNodes => _entryNodes;
 
-    /// <summary>The largest MTU that every host with an endpoint in the network can carry.</summary>
-    public int Mtu => _mtus.Keys.Append(parameters.Mtu).Min();
+    /// <inheritdoc cref="OverlayParameters.MtuAmong"/>
+    public int Mtu => _mtus.Keys.Append(parameters.Mtu).Min() is var least && parameters.IsIngress && least < parameters.Mtu
+        ? parameters.MtuAmong(Peers)
+        : least;
+
+    /// <summary>The peers whose MTU is less than <see cref="Mtu"/>, by address.</summary>
+    public IReadOnlyDictionary<IPAddress, int> PathMtus { get; private set; } = new Dictionary<IPAddress, int>();
 
     /// <summary>Whether a stock engine has an endpoint in it.</summary>
     public bool HasStockPeers => _stockPeers > 0;
@@ -86,6 +91,13 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
         _own = own;
         var change = new RecordsChange(isFirst) { IsEmpty = !isFirst && touched.Count == 0 };
         Settle(touched, own, change);
+        if (parameters.IsIngress && !change.IsEmpty)
+        {
+            var mtu = Mtu;
+            PathMtus = _mtus.Keys.Where(other => other < mtu).Order().SelectMany(other => _mtus[other])
+                .DistinctBy(peer => peer.Address).ToDictionary(peer => peer.Address, parameters.MtuWith);
+        }
+
         return change;
     }
 

@@ -215,7 +215,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 MoreSubnets = [.. parameters.Subnets.Skip(1)],
                 IPv6Subnet = parameters.Subnet6,
                 IsIngress = parameters.IsIngress,
-                Mtu = (remembered?.Peers ?? []).Select(parameters.MtuWith).Append(parameters.Mtu).Min(),
+                Mtu = parameters.MtuAmong(remembered?.Peers ?? []),
                 Port = _security.Port,
                 LocalVtep = _options.TunnelAddress,
                 OmitsUdpChecksum = parameters.IsEncrypted,
@@ -322,6 +322,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         {
             Address6 = endpoint.Address6,
             Mtu = network.Parameters.Mtu,
+            HasPathMtus = network.Parameters.IsIngress,
         };
         _tables.AnnouncePeer(id, endpoint.Id, peer);
         if (endpoint.Announced is { } service)
@@ -468,12 +469,22 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     private void RefreshMesh()
     {
         var ports = new Dictionary<(byte, ushort), MeshPort>();
-        foreach (var (key, port) in _networks.Values.Where(n => n.Parameters.IsIngress).SelectMany(n => n.Records.Names.PublishedPorts))
+        foreach (var (key, port) in _networks.Values.Where(n => n.Parameters.IsIngress).SelectMany(PortsOf))
         {
             ports.TryAdd((key.Protocol, key.Port), port);
         }
 
         _edge.SetMeshPorts([.. ports.Values]);
+    }
+
+    private static IEnumerable<KeyValuePair<(byte Protocol, ushort Port), MeshPort>> PortsOf(OverlayState ingress)
+    {
+        var mtus = ingress.Records.PathMtus;
+        foreach (var (key, port) in ingress.Records.Names.PublishedPorts)
+        {
+            yield return new((key.Protocol, key.Port), mtus.Count == 0 ? port
+                : port with { Backends = [.. port.Backends.Select(each => each with { PathMtu = mtus.GetValueOrDefault(each.Ip) })] });
+        }
     }
 
     /// <summary>The MTU of the link that has the tunnel's address; Ethernet's where no link has it.</summary>

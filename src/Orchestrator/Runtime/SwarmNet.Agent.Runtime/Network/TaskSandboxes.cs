@@ -389,7 +389,7 @@ internal sealed class TaskSandboxes(
             var endpoint = IngressOf(sandbox)!;
             var ingress = overlays[endpoint.NetworkId];
             var servesSctp = endpoint.Service?.Ports.Any(port => port.Protocol == LocalEndpoint.ProtocolNumber(PortProtocol.Sctp)) == true;
-            path.SetEntries([.. ingress.Records.EntryNodes]);
+            path.SetEntries([.. ingress.Records.EntryNodes], ingress.Records.PathMtus);
             path.SetNeighbours(servesSctp ? view.SctpRoutes : view.Routes);
             if (ingress.Records.HasStockPeers)
             {

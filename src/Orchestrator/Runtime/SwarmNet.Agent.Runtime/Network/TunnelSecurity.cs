@@ -29,7 +29,8 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
         if (_hostTraffic is null || _guardedPort != Port)
         {
             edge.Watch();
-            var guard = HostTrafficGuard.Open(null, tunnelAddress, Port, Gossip.GossipOptions.DefaultPort, OverlayNetworks.IngressInterface);
+            var guard = HostTrafficGuard.Open(
+                null, tunnelAddress, Port, Gossip.GossipOptions.DefaultPort, OverlayNetworks.IngressInterface);
             _hostTraffic?.Dispose();
             (_hostTraffic, _guardedPort) = (guard, Port);
         }
