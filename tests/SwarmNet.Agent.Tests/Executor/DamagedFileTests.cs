@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using SwarmNet.Engine.Tests;
+using SwarmNet.Engine.Volumes;
 using SwarmNet.Protocol;
 using MountType = SwarmNet.Protocol.Mount.Types.MountType;
 
@@ -60,6 +61,59 @@ public sealed class DamagedFileTests
 
         Assert.That(TestNode.Processes(mark), Is.Empty);
         await node.ReachesAsync(task, TaskState.Failed);
+    }
+
+    [Test]
+    public async Task A_container_with_an_unreadable_record_keeps_all_its_data([Values] bool isMissing)
+    {
+        await using var node = await TestNode.StartAsync();
+        var (_, folder, volume) = await RunWriterAsync(node, "true", TaskState.Complete);
+        var record = Path.Combine(folder, "container.json");
+        var sound = await File.ReadAllBytesAsync(record);
+        await node.RestartAsync(() => isMissing ? Task.Run(() => File.Delete(record)) : File.WriteAllTextAsync(record, ""));
+        await node.RestartAsync();
+        await node.Images.PruneAsync(_ => true, default);
+
+        Assert.That(node.Engine.UnreadableFolders.Single(), Is.EqualTo(folder));
+        Assert.That(File.Exists(record) ? new FileInfo(record).Length : -1, Is.EqualTo(isMissing ? -1 : 0), "the record is untouched");
+        Assert.That(File.Exists(Path.Combine(folder, "upper", "file")) && File.Exists(Path.Combine(volume.Path, "file")));
+        Assert.That((node.Images.List().Count, node.Engine.Volumes.IsProtected(volume.Name)), Is.EqualTo((1, true)));
+
+        await node.RestartAsync(() => File.WriteAllBytesAsync(record, sound));
+        Assert.That((node.Engine.List().Count, node.Engine.UnreadableFolders.Count), Is.EqualTo((1, 0)));
+    }
+
+    [Test]
+    public async Task An_interrupted_removal_is_finished()
+    {
+        await using var node = await TestNode.StartAsync();
+        var (_, folder, _) = await RunWriterAsync(node, "true", TaskState.Complete);
+        await node.RestartAsync(() => Task.Run(() => Directory.Move(folder, folder + ".removed")));
+        Assert.That(Directory.GetDirectories(Path.GetDirectoryName(folder)!), Is.Empty);
+        Assert.That(node.Engine.Volumes.List(), Is.Empty);
+    }
+
+    [Test]
+    public async Task After_damage_to_the_task_database_the_manager_decides_what_is_removed([Values] bool isAssigned)
+    {
+        await using var node = await TestNode.StartAsync();
+        var (task, _, _) = await RunWriterAsync(node, "trap exit TERM; sleep 999 & wait", TaskState.Running);
+        await node.RestartAsync(() => File.WriteAllTextAsync(Path.Combine(node.State, "worker", "tasks.log"), "damaged"));
+        await node.RestartAsync();
+        Assert.That((node.Engine.OwnedBy(task.Id)?.IsRunning, node.Engine.Volumes.List().Count), Is.EqualTo(((bool?)false, 1)));
+
+        task.Status.State = TaskState.Running;
+        await node.AssignOnlyAsync(isAssigned ? [task] : []);
+        Assert.That(node.Engine.Volumes.List(), Has.Count.EqualTo(isAssigned ? 1 : 0));
+    }
+
+    private static async Task<(SwarmTask Task, string Folder, VolumeRecord Volume)> RunWriterAsync(TestNode node, string then, TaskState state)
+    {
+        var task = TestNode.Shell(
+            $"touch /file /v/file; {then}", t => t.Spec.Container.Mounts.Add(new Mount { Type = MountType.Volume, Target = "/v" }));
+        await node.AssignAsync(task);
+        var id = (await node.ReachesAsync(task, state)).Container.ContainerId;
+        return (task, Path.Combine(node.State, "containers", id), node.Engine.Volumes.List().Single());
     }
 
     /// <summary>Not what is in images, volumes and containers.</summary>

@@ -12,7 +12,7 @@ namespace SwarmNet.Agent.Tests.Executor;
 public sealed class StartupCleanupTests
 {
     [Test]
-    public async Task The_node_starts_and_removes_the_container_when_it_has_ended([Values("container.json", "tasks.log")] string lost)
+    public async Task The_node_starts_although_a_leftover_container_does_not_end([Values("container.json", "tasks.log")] string lost)
     {
         await using var node = await TestNode.StartAsync();
         var task = TestNode.Shell("while true; do sleep 1; done");
@@ -34,6 +34,7 @@ public sealed class StartupCleanupTests
             await restart;
         }
 
-        await TestNode.UntilAsync(() => !Directory.Exists(folder) && node.Engine.Find(id) is null);
+        await TestNode.UntilAsync(() => !Directory.Exists($"/proc/{shim}") && node.Engine.Find(id) is null);
+        await TestNode.UntilAsync(() => Directory.Exists(folder) == (lost == "container.json"));
     }
 }

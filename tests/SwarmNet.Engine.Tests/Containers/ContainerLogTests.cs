@@ -196,4 +196,43 @@ public class ContainerLogTests
 
         Assert.That(File.ReadAllLines(folder["c/log/00000001.json"]), Has.Length.EqualTo(3));
     }
+
+    [Test]
+    public void Output_continues_at_the_start_of_a_truncated_file([Values] bool isRestarted)
+    {
+        using var folder = new TemporaryFolder();
+        var container = Make(folder);
+        using var first = new ContainerLog(container, Limits, TimeProvider.System);
+        File.AppendAllText(folder["c/io/stdout"], "old\n");
+        first.Drain(isLast: false);
+        using var follower = new ContainerLogReader(first);
+        Assert.That(follower.TryRead(out _));
+
+        File.WriteAllText(folder["c/log/00000001.json"], "");
+        using var second = isRestarted ? new ContainerLog(container, Limits, TimeProvider.System) : null;
+        File.AppendAllText(folder["c/io/stdout"], "new\nnewer\n");
+        (second ?? first).Drain(isLast: false);
+        Assert.That(File.ReadAllText(folder["c/log/00000001.json"]), Does.StartWith("{\"log\":\"new\\n"));
+        if (!isRestarted)
+        {
+            Assert.That(follower.TryRead(out var entry) ? Encoding.UTF8.GetString(entry.Line.Span) : null, Is.EqualTo("new\n"));
+        }
+    }
+
+    [Test]
+    public async Task A_damaged_position_costs_no_line()
+    {
+        using var folder = new TemporaryFolder();
+        var container = Make(folder);
+        using (var before = new ContainerLog(container, Limits, TimeProvider.System))
+        {
+            File.WriteAllText(folder["c/io/stdout"], "first run\n");
+            before.Drain(isLast: true);
+        }
+
+        File.WriteAllText(folder["c/log/position"], "");
+        File.WriteAllText(folder["c/io/stdout"], "second run\n");
+        using var log = new ContainerLog(container, Limits, TimeProvider.System);
+        Assert.That(await ReadAsync(log), Is.EqualTo("first run\nsecond run\n"));
+    }
 }

@@ -36,4 +36,18 @@ public sealed class VolumeStoreTests
         Assert.That(volumes.Ensure("data", labels, "", null, Options(":/a")).Path, Is.EqualTo(folder["data/_data"]));
         Assert.That(() => volumes.Create("data", labels, Options(":/b")), Throws.TypeOf<ContainerException>().With.Message.StartsWith("volume data exists on this node with other options"));
     }
+
+    [Test]
+    public void An_empty_folder_never_stands_in_for_a_volume_whose_options_are_lost()
+    {
+        using var folder = new TemporaryFolder();
+        var (volumes, none) = (new VolumeStore(folder.Path, TimeProvider.System, new LogText()), new Dictionary<string, string>());
+        volumes.Create("data", none, new Dictionary<string, string> { ["type"] = "nfs", ["o"] = "addr=10.0.0.5", ["device"] = ":/a" });
+        File.WriteAllText(folder["data/volume.json"], "");
+
+        Assert.That(() => volumes.Ensure("data", none, "", null), Throws.TypeOf<ContainerException>().With.Message.Contains("unreadable"));
+        Assert.That(volumes.IsProtected("data"));
+        volumes.Remove("data");
+        Assert.That(volumes.Create("data", none, none).Options, Is.Empty);
+    }
 }

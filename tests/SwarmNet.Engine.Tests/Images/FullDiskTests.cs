@@ -130,6 +130,33 @@ public sealed class FullDiskTests : IDisposable
         }
     }
 
+    [Test]
+    public async Task A_pull_that_lacks_room_has_unused_images_collected()
+    {
+        using var registry = new TestRegistry(_folder);
+        await new TestImage().Layer(_small).PushAsync(registry, "old", "1");
+        await new TestImage().Layer(_large).PushAsync(registry, "new", "1");
+        await PullAsync(registry.Name("old:1"));
+        var collector = new ImageCollector(_store, () => [], "service");
+        await collector.CollectAsync(DateTimeOffset.UnixEpoch, default);
+        _store.MakeRoom = collector.MakeRoomAsync;
+
+        var image = await PullAsync(registry.Name("new:1"));
+        Assert.That(_store.List().Single().Id, Is.EqualTo(image.Id));
+    }
+
+    [Test]
+    public void Inodes_count_as_usage()
+    {
+        MountTable.Mount("tmpfs", _disk, "tmpfs", MS_REMOUNT, "nr_inodes=100");
+        for (var free = DiskSpace.Of(_disk).FreeInodes; free > 10; free--)
+        {
+            File.Create($"{_disk}/{free}").Dispose();
+        }
+
+        Assert.That((DiskSpace.Of(_disk).UsedPercent, DiskSpace.Of(_disk).TotalBytes), Is.EqualTo((90.0, 8L << 20)));
+    }
+
     private static NUnit.Framework.Constraints.IResolveConstraint Fails() =>
         Throws.TypeOf<ImageException>().With.Property("Error").EqualTo(ImageError.NoSpace).And.Message.StartsWith("no space left on the disk of ");
 

@@ -68,12 +68,53 @@ public sealed class ImageCollectorTests : IDisposable
         Assert.That(Names, Is.EquivalentTo(new[] { "imported", "retagged", "mine", "second", "third", "fresh" }));
     }
 
+    [Test]
+    public async Task The_image_of_a_service_without_containers_is_the_last_to_go()
+    {
+        await PullAsync("idle");
+        Run("idle", "web");
+        await CollectAsync(0);
+        _containers.Clear();
+        await PullAsync("unused");
+        await CollectAsync(0);
+        await CollectAsync(81);
+        Assert.That(Names.Single(), Is.EqualTo("idle"), "at 84 %");
+        await CollectAsync(90);
+        Assert.That(Names, Is.Empty);
+    }
+
+    [Test]
+    public async Task Ended_tasks_give_their_images_up_and_stopped_standalone_containers_do_not()
+    {
+        _store.IsInUse = id => _containers.Exists(container => container.ImageId == id);
+        foreach (var name in new[] { "standalone", "first", "second", "third" })
+        {
+            await PullAsync(name);
+            Run(name, name == "standalone" ? null : "web");
+            _containers[^1] = _containers[^1] with
+            {
+                Config = new ContainerConfig { Spec = new(), Owner = name == "standalone" ? "" : name },
+                State = ContainerState.Exited,
+                Created = _now,
+                FinishedAt = _now,
+            };
+            await CollectAsync(0);
+        }
+
+        await CollectAsync(100);
+        Assert.That(string.Join(' ', Names.Order()), Is.EqualTo("second standalone third"));
+    }
+
     // Each image takes 3 % of the disk.
     private (ImageStore, ImageCollector) Open()
     {
         var store = new ImageStore(_folder.Path);
         return (store,
-            new ImageCollector(store, () => _containers, "service") { UsedPercent = _ => _otherPercent + (3 * store.List().Count) });
+            new ImageCollector(store, () => [.. _containers], "service")
+            {
+                UsedPercent = _ => _otherPercent + (3 * store.List().Count),
+                RemoveContainer = (id, _) => Task.FromResult(_containers.RemoveAll(container => container.Id == id)),
+            });
     }
 
     private Task CollectAsync(int otherPercent)

@@ -205,4 +205,29 @@ public class ImageStoreTests
         Assert.That(store.List(), Is.Empty);
         Assert.That(Directory.GetFileSystemEntries(folder["layers"]), Is.Empty);
     }
+
+    [Test]
+    public async Task An_unreadable_image_keeps_its_layers_and_names_through_later_changes_and_starts()
+    {
+        using var folder = new TemporaryFolder();
+        string config;
+        using (var store = new ImageStore(folder.Path))
+        {
+            var image = await store.ImportAsync(new MemoryStream(LayerTar), "app", "1", [], null, default);
+            config = folder[$"images/configs/{image.Id[7..]}.json"];
+        }
+
+        var sound = File.ReadAllBytes(config);
+        File.WriteAllText(config, "");
+        for (var start = 0; start < 2; start++)
+        {
+            using var store = new ImageStore(folder.Path);
+            await store.ImportAsync(new MemoryStream(LayerTar), "sharing", "1", [], "another", default);
+            await store.RemoveAsync("sharing:1", force: false, default);
+        }
+
+        File.WriteAllBytes(config, sound);
+        using var repaired = new ImageStore(folder.Path);
+        Assert.That(repaired.Inspect("app:1").SizeBytes, Is.EqualTo(5));
+    }
 }

@@ -23,4 +23,10 @@ public sealed class DiskWatchTests
         time.Advance(TimeSpan.FromMinutes(1));
         Assert.That(told.Select(problem => problem.Contains("is full", StringComparison.Ordinal)), Is.EqualTo(new[] { true, false }));
     }
+
+    [TestCase(999, 1_000_000, false, ExpectedResult = true)]
+    [TestCase(1000, 1_000_000, false, ExpectedResult = false)]
+    [TestCase(1999, 1_000_000, true, ExpectedResult = true)]
+    [TestCase(0, 0, true, ExpectedResult = false)]
+    public bool A_disk_without_inodes_is_full(long free, long total, bool wasFull) => DiskWatch.LacksInodes(free, total, wasFull);
 }

@@ -65,7 +65,7 @@ public static partial class DurableFile
         Damaged(logger, path, reason, loss);
         try
         {
-            File.Move(path, path + ".damaged", overwrite: true);
+            File.Move(path, DamagedName(path));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -74,6 +74,10 @@ public static partial class DurableFile
 
         return null;
     }
+
+    /// <summary>A free name for a damaged file: <c>NAME.damaged</c>, or <c>NAME.2.damaged</c> and so on beside earlier ones.</summary>
+    public static string DamagedName(string path) =>
+        Enumerable.Range(1, int.MaxValue).Select(n => n == 1 ? $"{path}.damaged" : $"{path}.{n}.damaged").First(name => !Path.Exists(name));
 
     /// <summary>Removes the file, if it is there, for good.</summary>
     public static void Delete(string path)

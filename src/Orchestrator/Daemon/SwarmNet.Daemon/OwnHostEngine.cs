@@ -70,7 +70,9 @@ internal sealed class OwnHostEngine : HostEngine
             {
                 HighPercent = options.ImageGc.High,
                 LowPercent = options.ImageGc.Low,
+                RemoveContainer = (id, token) => containers.RemoveAsync(id, force: false, withVolumes: false, token),
             };
+            images.MakeRoom = collector.MakeRoomAsync;
             var opened = new OwnHostEngine(edge, images, puller, networks, containers);
             opened._collecting = collector.RunAsync(opened._stopping.Token);
             return opened;

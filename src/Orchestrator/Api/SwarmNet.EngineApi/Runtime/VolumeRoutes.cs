@@ -86,6 +86,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? contain
         var isPrunable = filters.Prunable(default);
         var removed = Store.List()
             .Where(volume => (isWhole || IsAnonymous(volume.Name)) && isPrunable(volume.Labels, null) && User(volume.Name) is null)
+            .Where(volume => !Store.IsProtected(volume.Name))
             .Select(volume => (volume.Name, Bytes: Math.Max(DiskUsageRoutes.SizeOf(volume.Path), 0)))
             .Where(volume => Store.TryRemove(volume.Name, () => User(volume.Name) is not null)).ToList();
         events.Pruned("volume", removed.Sum(volume => volume.Bytes));

@@ -54,6 +54,9 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     /// <summary>Bytes that open found torn or damaged at the end of the log, and cut off.</summary>
     public long CutBytes { get; }
 
+    /// <summary>Whether the log has ever been cut, so that a task which it does not know may still be assigned.</summary>
+    internal bool MayLackTasks => CutBytes > 0 || File.Exists(Path.Combine(_folder, FileName + ".damaged"));
+
     /// <summary>Opens or creates the database in <paramref name="folder"/>; one process at a time.</summary>
     /// <param name="folder">Its folder.</param>
     /// <param name="logger">Where a torn or damaged end and failed writes are told; none when null.</param>
@@ -82,7 +85,7 @@ public sealed partial class TaskDatabase : IAsyncDisposable
         {
             try
             {
-                DurableFile.Replace(path + ".damaged", rest, DurableFile.Secret);
+                DurableFile.Replace(DurableFile.DamagedName(path), rest, DurableFile.Secret);
             }
             catch (IOException)
             {

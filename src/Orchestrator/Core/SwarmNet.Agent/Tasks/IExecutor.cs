@@ -13,8 +13,11 @@ public interface IExecutor
     /// <param name="dependencies">Secrets and configs by id, as assigned to this node.</param>
     ITaskController CreateController(SwarmTask task, IDependencies dependencies);
 
-    /// <summary>Called once at start, before any controller is made: removes what is left of every task not in <paramref name="taskIds"/>.</summary>
+    /// <summary>Called once: removes what is left of every task not in <paramref name="taskIds"/>.</summary>
     Task RemoveLeftoversAsync(IReadOnlySet<string> taskIds, CancellationToken cancellationToken);
+
+    /// <summary>Stops every task not in <paramref name="taskIds"/> and keeps its data, until a manager says which are assigned.</summary>
+    Task StopLeftoversAsync(IReadOnlySet<string> taskIds, CancellationToken cancellationToken) => Task.CompletedTask;
 }
 
 /// <summary>Secrets and configs that the manager assigned to this node; held in memory only.</summary>

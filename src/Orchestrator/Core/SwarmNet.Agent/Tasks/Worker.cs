@@ -24,6 +24,7 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
     private readonly SemaphoreSlim _applying = new(1);
     private readonly CancellationTokenSource _stopping = new();
     private bool _isStarted;
+    private bool _hasLeftovers;
 
     /// <summary>A worker that does nothing until <see cref="StartAsync"/>.</summary>
     /// <param name="executor">Runs the tasks.</param>
@@ -82,7 +83,10 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
                 await StoreOrDeferAsync(_database.RemoveAsync(stored.Id));
             }
 
-            await _executor.RemoveLeftoversAsync(_database.Tasks.Keys.ToHashSet(StringComparer.Ordinal), cancellationToken);
+            _hasLeftovers = true;
+            await (_database.MayLackTasks
+                ? _executor.StopLeftoversAsync(_database.Tasks.Keys.ToHashSet(StringComparer.Ordinal), cancellationToken)
+                : RemoveLeftoversAsync(cancellationToken));
             foreach (var stored in _database.Tasks.Values)
             {
                 StartManager(stored.Task!, stored.Status);
@@ -110,6 +114,10 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
             AssignmentsHandler?.Invoke(message);
             _dependencies.Apply(message);
             await ApplyTasksAsync(message);
+            if (message.Type == AssignmentsMessage.Types.Type.Complete)
+            {
+                await RemoveLeftoversAsync(cancellationToken);
+            }
         }
         finally
         {
@@ -166,10 +174,20 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
             }
 
             await Task.WhenAll(_removals.Values).WaitAsync(cancellationToken);
+            await RemoveLeftoversAsync(cancellationToken);
         }
         finally
         {
             _applying.Release();
+        }
+    }
+
+    private async Task RemoveLeftoversAsync(CancellationToken cancellationToken)
+    {
+        if (_hasLeftovers)
+        {
+            await _executor.RemoveLeftoversAsync(_database.Tasks.Keys.ToHashSet(StringComparer.Ordinal), cancellationToken);
+            _hasLeftovers = false;
         }
     }
 

@@ -1,3 +1,5 @@
+using SwarmNet.Engine;
+
 namespace SwarmNet.Features.Conditions;
 
 /// <summary>Notices when the disk of the node's state is full, and when it has room again.</summary>
@@ -7,14 +9,19 @@ namespace SwarmNet.Features.Conditions;
 internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<string> changed)
 {
     private const long LeastFreeBytes = 16 << 20;
+    private const long LeastFreeInodes = 1000;
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(3);
 
-    private bool _isFull;
+    private string _problem = "";
 
     /// <summary>A disk that is full needs twice the room to recover, so the condition does not flap.</summary>
     public static bool IsFull(long freeBytes, long totalBytes, bool wasFull) =>
         freeBytes < Math.Min(LeastFreeBytes, totalBytes / 20) * (wasFull ? 2 : 1);
+
+    /// <summary>As <see cref="IsFull"/>, for inodes. A file system without a fixed number of them never lacks any.</summary>
+    public static bool LacksInodes(long free, long total, bool wasFull) =>
+        total > 0 && free < Math.Min(LeastFreeInodes, total / 20) * (wasFull ? 2 : 1);
 
     /// <summary>Looks now, and then until the result is disposed.</summary>
     public ITimer Start(TimeProvider time)
@@ -25,20 +32,26 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
 
     private void Look()
     {
-        bool isFull;
+        var cause = FindCause(wasFull: _problem.Length > 0);
+        var problem = cause is null ? "" : $"the disk of {folder} {cause}; make room there, such as with `swarm image prune`";
+        if (Interlocked.Exchange(ref _problem, problem) != problem)
+        {
+            changed(problem);
+        }
+    }
+
+    private string? FindCause(bool wasFull)
+    {
+        const string Full = "is full or cannot be written";
         try
         {
-            var disk = new DriveInfo(folder);
-            isFull = isFailing() || IsFull(disk.TotalFreeSpace, disk.TotalSize, _isFull);
+            var disk = DiskSpace.Of(folder);
+            return LacksInodes(disk.FreeInodes, disk.TotalInodes, wasFull) ? "has run out of inodes"
+                : isFailing() || IsFull(disk.FreeBytes, disk.TotalBytes, wasFull) ? Full : null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (IOException)
         {
-            isFull = true;
-        }
-
-        if (Interlocked.Exchange(ref _isFull, isFull) != isFull)
-        {
-            changed(isFull ? $"the disk of {folder} is full or cannot be written; make room there, such as with `swarm image prune`" : "");
+            return Full;
         }
     }
 }

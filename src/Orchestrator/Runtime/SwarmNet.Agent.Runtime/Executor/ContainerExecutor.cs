@@ -89,6 +89,14 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
         }
     }
 
+    /// <inheritdoc />
+    public Task StopLeftoversAsync(IReadOnlySet<string> taskIds, CancellationToken cancellationToken) => StartupCleanup.WaitAsync(
+        Engine.List().Where(c => c.IsRunning && c.Config.Owner.Length > 0 && !taskIds.Contains(c.Config.Owner))
+            .Select(c => (c.Id, Engine.StopAsync(c.Id, null, cancellationToken))),
+        Time,
+        Options.Logger,
+        cancellationToken);
+
     /// <summary>Lets go of the secrets' folder; containers go on running.</summary>
     public ValueTask DisposeAsync()
     {

@@ -40,13 +40,16 @@ public static partial class Format1Migration
                 LogConverted(logger, file.Id, file.Config.Owner);
             }
 
-            File.Delete(Path.Combine(folder, TaskFile));
+            if (Container.Open(folder, logger) is not null)
+            {
+                File.Delete(Path.Combine(folder, TaskFile));
+            }
         }
 
         dependencies?.Close();
     }
 
-    /// <summary>Null for a container that is converted already, and for a damaged one, which the engine removes.</summary>
+    /// <summary>Null for a container that is converted already, and for a damaged one, which stays as it is.</summary>
     private static ContainerFile? Read(
         string folder, ContainerEngineOptions options, ImageStore images, DependencyFiles dependencies, ILogger logger)
     {

@@ -6,7 +6,7 @@ using SwarmNet.Linux;
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>A container's folder, stored state, and what of it runs in this process.</summary>
-internal sealed class Container(string folder, ContainerFile file) : IDisposable
+internal sealed partial class Container(string folder, ContainerFile file) : IDisposable
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode OwnerWrites = (UnixFileMode)0x1ED;
@@ -53,6 +53,9 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
 
     public bool IsPaused { get; set; }
 
+    /// <summary>Its record is unreadable. <see cref="File"/> is a stand-in that must never be written over the record.</summary>
+    public bool IsOrphan { get; init; }
+
     /// <summary>The disk has refused its latest state.</summary>
     public bool IsUnsaved { get; private set; }
 
@@ -97,12 +100,22 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
         return container;
     }
 
-    /// <summary>Reads the folder; null when it holds no whole container. The file is not flushed, so a power cut may have left an empty one.</summary>
-    public static Container? Open(string folder, ILogger logger) => DurableFile.Read(
-        Path.Combine(folder, "container.json"),
-        json => JsonSerializer.Deserialize(json, ContainerFileJson.Default.ContainerFile),
-        logger,
-        "The container is removed; if it was a task's, that fails and is replaced.") is { } file ? new Container(folder, file) : null;
+    /// <summary>Reads the folder; null when its record is missing or unreadable. The record stays in place for the next attempt.</summary>
+    public static Container? Open(string folder, ILogger logger)
+    {
+        try
+        {
+            var json = System.IO.File.ReadAllBytes(Path.Combine(folder, "container.json"));
+            var file = JsonSerializer.Deserialize(json, ContainerFileJson.Default.ContainerFile);
+            return new Container(folder, file ?? throw new JsonException("The record is null."));
+        }
+        catch (Exception e)
+        {
+            // Damaged bytes can cause any exception.
+            LogUnreadable(logger, folder, e.Message);
+            return null;
+        }
+    }
 
     /// <summary>Changes what is stored; nobody's change is lost.</summary>
     public void Change(Func<ContainerFile, ContainerFile> change)
@@ -110,7 +123,15 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
         lock (_saving)
         {
             var file = change(_file);
-            Write(Path.Combine(Folder, "container.json"), JsonSerializer.SerializeToUtf8Bytes(file, ContainerFileJson.Default.ContainerFile));
+            if (!IsOrphan)
+            {
+                // Synced before the rename, so a power cut leaves the old record or the new one.
+                var path = Path.Combine(Folder, "container.json");
+                var json = JsonSerializer.SerializeToUtf8Bytes(file, ContainerFileJson.Default.ContainerFile);
+                DurableFile.WriteAside(path + ".new", json, DurableFile.Public);
+                System.IO.File.Move(path + ".new", path, overwrite: true);
+            }
+
             (_file, IsUnsaved) = (file, false);
         }
     }
@@ -223,6 +244,9 @@ internal sealed class Container(string folder, ContainerFile file) : IDisposable
         Health?.Dispose();
         Log?.Dispose();
     }
+
+    [LoggerMessage(4242, LogLevel.Error, "The record of the container in {Folder} cannot be read; its data is kept: {Error}")]
+    private static partial void LogUnreadable(ILogger logger, string folder, string error);
 
     private static TaskCompletionSource<int> NewEnd() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 

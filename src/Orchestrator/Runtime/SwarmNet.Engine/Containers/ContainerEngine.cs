@@ -29,6 +29,8 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     private readonly ContainerRemoval _removal;
     private readonly ContainerLifecycle _lifecycle;
     private readonly ContainerFileAccess _files;
+    private readonly List<string> _leftovers = [];
+    private readonly List<string> _unreadable = [];
     private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>Takes up the containers that run.</summary>
@@ -67,15 +69,27 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         images.IsInUse = id => _containers.All.Any(c => c.File.ImageId == id);
         foreach (var folder in Directory.GetDirectories(_maker.Folder))
         {
-            if (Container.Open(folder, log) is { } container)
+            if (ContainerRemoval.IsLeftover(folder))
+            {
+                _leftovers.Add(folder);
+            }
+            else if (Container.Open(folder, log) is { } container)
             {
                 _containers.Add("", () => container);
                 volumes.Adopt(container);
             }
-            else if (_supervisor.OpenOrphan(folder) is { } lost)
+            else
             {
-                _removal.Orphans.Add(lost);
+                _unreadable.Add(folder);
             }
+        }
+
+        _removal.Orphans.AddRange(_unreadable.Select(_supervisor.OpenOrphan).OfType<Container>());
+        if (_unreadable.Count > 0)
+        {
+            // Only the record says what a container uses, so it may be anything that is here now.
+            var present = images.List().Select(image => image.Id).Concat(Volumes.List().Select(volume => volume.Name)).ToHashSet();
+            images.IsProtected = Volumes.MayBeInUse = name => present.Contains(name) && _unreadable.Exists(Directory.Exists);
         }
 
         // Only now: one that has ended must not take a volume from one that is not read yet.
@@ -101,16 +115,19 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     /// <summary>The volumes of this host.</summary>
     public VolumeStore Volumes { get; }
 
+    /// <summary>Folders of containers whose records could not be read. They are kept until an operator repairs or deletes them.</summary>
+    public IReadOnlyList<string> UnreadableFolders => _unreadable.FindAll(Directory.Exists);
+
     /// <inheritdoc />
     public Task Changed => _containers.Changed;
 
     /// <summary>
-    /// To be called once, when what containers need is there: removes what is left of those of which nothing is known any more, and starts standalone ones whose policy
-    /// says so.
+    /// To be called once, when what containers need is there: finishes interrupted removals, stops containers without a readable
+    /// record, and starts standalone ones whose policy says so.
     /// </summary>
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
-        await _removal.RemoveLeftoversAsync(_maker.Folder, cancellationToken);
+        await _removal.RemoveLeftoversAsync(_leftovers, cancellationToken);
         await _lifecycle.ResumeAsync(cancellationToken);
     }
 

@@ -36,6 +36,7 @@ internal sealed class ContainerLog : IDisposable
     private SafeFileHandle? _file;
     private int _number = 1;
     private long _length;
+    private volatile LogTruncation? _truncation;
     private int _pending;
     private bool _isDisposed;
 
@@ -55,6 +56,9 @@ internal sealed class ContainerLog : IDisposable
     public string Attributes { get; init; } = "";
 
     internal LogFiles Numbered { get; }
+
+    /// <summary>The latest truncation by another program; a new object each time.</summary>
+    internal LogTruncation? Truncation => _truncation;
 
     /// <summary>Files that are kept.</summary>
     internal int Files => _limits.Files;
@@ -394,6 +398,11 @@ internal sealed class ContainerLog : IDisposable
 
     private void Append(ReadOnlySpan<byte> lines)
     {
+        if (_file is not null)
+        {
+            FollowTruncation(_file);
+        }
+
         if (_file is not null && _length >= _limits.FileBytes)
         {
             _file.Dispose();
@@ -414,6 +423,16 @@ internal sealed class ContainerLog : IDisposable
 
         RandomAccess.Write(_file, lines, _length);
         _length += lines.Length;
+    }
+
+    /// <summary>Another program, such as logrotate with copytruncate, may have shortened the file. Output continues at its end.</summary>
+    private void FollowTruncation(SafeFileHandle file)
+    {
+        if (RandomAccess.GetLength(file) is var length && length < _length)
+        {
+            _length = length;
+            _truncation = new LogTruncation(_number, length);
+        }
     }
 
     /// <summary>A hard link, because shippers skip symbolic ones. As with Docker, the name gets a new file at each rotation.</summary>
@@ -445,6 +464,7 @@ internal sealed class ContainerLog : IDisposable
         var file = File.OpenHandle(Numbered.PathOf(_number), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
 
         // What a daemon wrote without storing its position is written again.
+        FollowTruncation(file);
         RandomAccess.SetLength(file, _length);
         return file;
     }
@@ -470,6 +490,8 @@ internal sealed class ContainerLog : IDisposable
         Span<byte> bytes = stackalloc byte[PositionBytes];
         if (RandomAccess.Read(_position, bytes, 0) != PositionBytes || BinaryPrimitives.ReadInt64LittleEndian(bytes[28..]) != Sum(bytes))
         {
+            // Without a position, output goes behind the newest file. Lines may be repeated, but none is overwritten.
+            (_number, _length) = Numbered.End();
             return;
         }
 
@@ -489,6 +511,8 @@ internal sealed class ContainerLog : IDisposable
             return (_number, _length);
         }
     }
+
+    internal sealed record LogTruncation(int Number, long Length);
 
     private sealed class RawStream(string name, string path)
     {

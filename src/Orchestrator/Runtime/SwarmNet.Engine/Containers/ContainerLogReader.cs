@@ -4,6 +4,7 @@ namespace SwarmNet.Engine.Containers;
 internal sealed class ContainerLogReader : IDisposable
 {
     private readonly ContainerLog _log;
+    private ContainerLog.LogTruncation? _truncation;
     private int _number;
     private long _offset;
     private Stream? _file;
@@ -14,9 +15,11 @@ internal sealed class ContainerLogReader : IDisposable
     /// <summary>Reads from the given place on, or from what has become the oldest line since.</summary>
     public ContainerLogReader(ContainerLog log, int number = 1, long offset = 0)
     {
-        _log = log;
+        (_log, _truncation) = (log, log.Truncation);
         _number = Math.Max(number, log.End().Number - log.Files + 1);
-        _offset = _number == number ? offset : 0;
+
+        // An offset beyond the end is from before a truncation.
+        _offset = _number == number && !(log.End() is var end && end.Number == number && end.Length < offset) ? offset : 0;
         Skipped = number > 1 || offset > 0 ? _number - number : 0;
     }
 
@@ -56,6 +59,16 @@ internal sealed class ContainerLogReader : IDisposable
     private bool Fill()
     {
         var (number, length) = _log.End();
+        if (_log.Truncation is { } cut && !ReferenceEquals(cut, _truncation))
+        {
+            _truncation = cut;
+            if (cut.Number == _number && cut.Length < _offset)
+            {
+                _file?.Dispose();
+                (_file, _offset, _count) = (null, cut.Length, 0);
+            }
+        }
+
         if (_file is null && !TryOpen(number))
         {
             return false;

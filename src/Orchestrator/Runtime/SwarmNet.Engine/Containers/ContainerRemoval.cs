@@ -4,7 +4,7 @@ using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers;
 
-/// <summary>Removes containers, and what earlier processes left of containers whose records are lost.</summary>
+/// <summary>Removes containers, finishes interrupted removals, and stops containers whose records are lost.</summary>
 internal sealed class ContainerRemoval(
     ContainerTable containers,
     ContainerVolumes volumes,
@@ -13,21 +13,26 @@ internal sealed class ContainerRemoval(
     TimeProvider time,
     ILogger logger)
 {
-    /// <summary>Containers that were started and have no record any more, until they are removed.</summary>
+    private const string RemovedSuffix = ".removed";
+
+    /// <summary>Containers that were started and have no readable record, until they are stopped.</summary>
     public List<Container> Orphans { get; } = [];
 
-    public async Task RemoveLeftoversAsync(string containersFolder, CancellationToken cancellationToken)
+    /// <summary>Whether the folder is certain to be of no use: its removal was begun, or its creation ended before it held anything.</summary>
+    public static bool IsLeftover(string folder) => folder.EndsWith(RemovedSuffix, StringComparison.Ordinal)
+        || Directory.EnumerateFileSystemEntries(folder).All(entry => Path.GetFileName(entry) == "container.json.new"
+            || (Directory.Exists(entry) && !Directory.EnumerateFileSystemEntries(entry).Any()));
+
+    public async Task RemoveLeftoversAsync(IEnumerable<string> folders, CancellationToken cancellationToken)
     {
-        await StartupCleanup.WaitAsync(Orphans.Select(lost => (lost.Id, DeleteAsync(lost))), time, logger, cancellationToken);
+        // An orphan may be a task that is about to be replaced, so it must not go on writing. Its files stay.
+        await StartupCleanup.WaitAsync(Orphans.Select(lost => (lost.Id, StopOrphanAsync(lost))), time, logger, cancellationToken);
         Orphans.RemoveAll(lost => lost.Removal.Task.IsCompleted);
         volumes.UnmountUnused();
-        var known = containers.All.Concat(Orphans).Select(c => c.Id).ToHashSet(StringComparer.Ordinal);
-        foreach (var folder in Directory.GetDirectories(containersFolder).Where(f => !known.Contains(Path.GetFileName(f))))
+        foreach (var folder in folders)
         {
-            volumes.TryRemove(() => FileTree.Remove(folder));
+            RemoveFiles(folder, Path.GetFileNameWithoutExtension(folder));
         }
-
-        volumes.RemoveAnonymous(id => !known.Contains(id));
     }
 
     public async Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken)
@@ -57,6 +62,60 @@ internal sealed class ContainerRemoval(
     /// <summary>Kills and removes the container with its folder, cgroups, network and anonymous volumes.</summary>
     public async Task DeleteAsync(Container container)
     {
+        await KillAsync(container);
+        await networking.LeaveAsync(container);
+        await Task.Run(() => Delete(container));
+    }
+
+    public void Delete(Container container)
+    {
+        container.IsLeaving = true;
+        container.Dispose();
+        Cgroups.RemoveOf(container.File.Cgroup);
+        RemoveFiles(MarkRemoved(container.Folder), container.Id);
+        containers.Remove(container.Id);
+        container.Removal.TrySetResult(container.File.ExitCode);
+        containers.Publish("destroy", container);
+    }
+
+    /// <summary>The name tells the next start that an interrupted removal may be finished.</summary>
+    private static string MarkRemoved(string folder)
+    {
+        try
+        {
+            Directory.Move(folder, folder + RemovedSuffix);
+            return folder + RemovedSuffix;
+        }
+        catch (IOException)
+        {
+            // A removal must work on a full disk too.
+            return folder;
+        }
+    }
+
+    private void RemoveFiles(string folder, string id) => volumes.TryRemove(() =>
+    {
+        // The folder stays as long as a volume does, so that the next start tries again.
+        if (volumes.RemoveAnonymous(id))
+        {
+            FileTree.Remove(folder);
+        }
+        else
+        {
+            Array.ForEach(Directory.GetFileSystemEntries(folder), FileTree.Remove);
+        }
+    });
+
+    private async Task StopOrphanAsync(Container orphan)
+    {
+        await KillAsync(orphan);
+        orphan.Dispose();
+        Cgroups.RemoveOf(orphan.File.Cgroup);
+        orphan.Removal.TrySetResult(orphan.File.ExitCode);
+    }
+
+    private async Task KillAsync(Container container)
+    {
         if (container is { Process: { } process, Supervision: { } supervision })
         {
             await Task.WhenAny(container.Launched, supervision);
@@ -70,20 +129,5 @@ internal sealed class ContainerRemoval(
             await delivery.FinishAsync();
             await delivery.DisposeAsync();
         }
-
-        await networking.LeaveAsync(container);
-        await Task.Run(() => Delete(container));
-    }
-
-    public void Delete(Container container)
-    {
-        container.IsLeaving = true;
-        container.Dispose();
-        Cgroups.RemoveOf(container.File.Cgroup);
-        volumes.TryRemove(() => FileTree.Remove(container.Folder));
-        volumes.RemoveAnonymous(id => id == container.Id);
-        containers.Remove(container.Id);
-        container.Removal.TrySetResult(container.File.ExitCode);
-        containers.Publish("destroy", container);
     }
 }

@@ -127,7 +127,10 @@ internal sealed partial class ContainerSupervisor(
 
             // The script's lock is a folder.
             IsFromFormat1 = Directory.Exists(Path.Combine(folder, "io", "lock")),
-        });
+        })
+        {
+            IsOrphan = true,
+        };
     }
 
     public ContainerLog LogOf(Container container)

@@ -27,9 +27,13 @@ internal sealed partial class ContainerVolumes(VolumeStore store, ContainerTable
     public void Keep(Container container) =>
         store.List().Where(volume => volume.ContainerId == container.Id).ToList().ForEach(volume => store.Keep(volume.Name));
 
-    /// <summary>Removes the anonymous volumes of containers that are gone, unless another container uses them.</summary>
-    public void RemoveAnonymous(Func<string, bool> isGone) =>
-        store.List().Where(volume => volume.ContainerId.Length > 0 && isGone(volume.ContainerId)).ToList().ForEach(RemoveUnlessShared);
+    /// <summary>Removes a container's anonymous volumes, unless another container may use them. False if a removal failed.</summary>
+    public bool RemoveAnonymous(string id)
+    {
+        var own = store.List().Where(volume => volume.ContainerId == id).ToList();
+        own.ForEach(RemoveUnlessShared);
+        return !own.Exists(volume => store.Find(volume.Name)?.ContainerId == id);
+    }
 
     /// <summary>What cannot be removed stays, and is tried again when the engine starts: no container keeps its host from working by what it leaves behind.</summary>
     public void TryRemove(Action remove)
@@ -46,7 +50,8 @@ internal sealed partial class ContainerVolumes(VolumeStore store, ContainerTable
 
     private void RemoveUnlessShared(VolumeRecord volume) => TryRemove(() =>
     {
-        if (!store.TryRemove(volume.Name, () => containers.All.Any(other => other.Id != volume.ContainerId && other.File.MountPoints.Any(mount => mount.Volume == volume.Name))))
+        if (!store.TryRemove(volume.Name, () => store.IsProtected(volume.Name) || containers.All.Any(
+            other => other.Id != volume.ContainerId && other.File.MountPoints.Any(mount => mount.Volume == volume.Name))))
         {
             store.Keep(volume.Name);
         }

@@ -59,6 +59,15 @@ internal sealed class LogFiles(string folder) : IDisposable
         }
     }
 
+    /// <summary>The place behind all lines in the files.</summary>
+    public (int Number, long Length) End()
+    {
+        var last = Directory.GetFiles(folder, "*.json*")
+            .Select(path => int.TryParse(Path.GetFileName(path).Split('.')[0], CultureInfo.InvariantCulture, out var number) ? number : 0)
+            .DefaultIfEmpty().Max();
+        return File.Exists(PathOf(last)) ? (last, new FileInfo(PathOf(last)).Length) : (last + 1, 0);
+    }
+
     public void Delete(int number)
     {
         lock (_lock)

@@ -9,6 +9,9 @@ namespace SwarmNet.Engine.Images;
 internal sealed partial class ImageCatalog
 {
     private readonly ILogger _logger;
+
+    // Listed images that could not be loaded at the start, with their layers where those are known. Never changed afterwards.
+    private readonly Dictionary<string, (RepositoryEntry Names, IReadOnlyList<string>? Layers)> _unreadable = [];
     private Snapshot _images;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -21,7 +24,7 @@ internal sealed partial class ImageCatalog
         Layers = new LayerStore(Path.Combine(stateFolder, "layers"));
         _images = Read();
         Manifests = new ManifestStore(Path.Combine(Folder, "manifests"));
-        Manifests.RemoveOthers(_images.Keys);
+        Manifests.RemoveOthers(_images.Keys.Concat(_unreadable.Keys));
     }
 
     public string Folder { get; }
@@ -33,6 +36,8 @@ internal sealed partial class ImageCatalog
     public Snapshot Images => _images;
 
     public Task Changed => Volatile.Read(ref _changed).Task;
+
+    public IReadOnlyList<string> Incomplete => [.. Unreadable(_images).Select(ConfigPath).Where(File.Exists)];
 
     private string ConfigFolder => Path.Combine(Folder, "configs");
 
@@ -103,7 +108,7 @@ internal sealed partial class ImageCatalog
     /// <summary>Deletes an image, and returns the layers that went with it.</summary>
     public List<string> Delete(ImageRecord image)
     {
-        Save(_images.Remove(image.Id));
+        Save(_images.Remove(image.Id), deleted: image.Id);
         File.Delete(ConfigPath(image.Id));
         Manifests.Remove(image.Id);
         return [.. RemoveUnused(image.MountedLayers).Intersect(image.Config.RootFs.DiffIds)];
@@ -112,7 +117,8 @@ internal sealed partial class ImageCatalog
     /// <summary>Deletes and returns those of the layers that no image has.</summary>
     public List<string> RemoveUnused(IEnumerable<string> layers)
     {
-        var unused = layers.Except(_images.Values.SelectMany(image => image.MountedLayers)).ToList();
+        var unused = layers.Except(_images.Values.SelectMany(image => image.MountedLayers))
+            .Where(layer => Unreadable(_images).All(id => _unreadable[id].Layers?.Contains(layer) == false)).ToList();
         unused.ForEach(Layers.Remove);
         return unused;
     }
@@ -159,6 +165,7 @@ internal sealed partial class ImageCatalog
             }
             else
             {
+                _unreadable[id] = (names, json is null ? null : ImageStore.ParseConfig(json).RootFs.DiffIds);
                 LogIncomplete(id, string.Join(", ", names.RepoTags));
             }
         }
@@ -175,8 +182,13 @@ internal sealed partial class ImageCatalog
     /// <summary>All images whose configurations are there, for want of a list; none in a new store.</summary>
     private RepositoryFile Nameless() => new()
     {
-        Images = Directory.GetFiles(ConfigFolder, "*.json").ToDictionary(path => "sha256:" + Path.GetFileNameWithoutExtension(path), _ => new RepositoryEntry()),
+        Images = Directory.GetFiles(ConfigFolder, "*.json").Concat(Directory.GetFiles(ConfigFolder, "*.json.damaged"))
+            .Select(path => "sha256:" + Path.GetFileName(path).Split('.')[0]).Distinct().ToDictionary(id => id, _ => new RepositoryEntry()),
     };
+
+    /// <summary>An unreadable image stays listed and keeps its layers until it is loaded again or its configuration file is deleted.</summary>
+    private IEnumerable<string> Unreadable(Snapshot images) =>
+        _unreadable.Keys.Where(id => !images.ContainsKey(id) && (File.Exists(ConfigPath(id)) || File.Exists(ConfigPath(id) + ".damaged")));
 
     private ImageRecord Record(string id, byte[] json, RepositoryEntry names)
     {
@@ -191,8 +203,12 @@ internal sealed partial class ImageCatalog
         };
     }
 
-    private void Save(Snapshot images)
+    private void Save(Snapshot images, string deleted = "")
     {
+        var kept = Unreadable(images).Where(id => id != deleted).Select(id => KeyValuePair.Create(id, _unreadable[id].Names with
+        {
+            RepoTags = [.. _unreadable[id].Names.RepoTags.Except(images.Values.SelectMany(image => image.RepoTags))],
+        }));
         var file = new RepositoryFile
         {
             Images = images.ToDictionary(i => i.Key, i => new RepositoryEntry
@@ -201,7 +217,7 @@ internal sealed partial class ImageCatalog
                 RepoDigests = i.Value.RepoDigests,
                 Parent = i.Value.Parent,
                 CanBePulled = i.Value.CanBePulled,
-            }),
+            }).Concat(kept).ToDictionary(),
         };
         DurableFile.Replace(RepositoryPath, JsonSerializer.SerializeToUtf8Bytes(file, ImageJson.Default.RepositoryFile), DurableFile.Public);
         _images = images;

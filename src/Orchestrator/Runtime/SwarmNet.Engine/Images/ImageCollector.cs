@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Registry;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Images;
@@ -17,12 +18,16 @@ namespace SwarmNet.Engine.Images;
 public sealed partial class ImageCollector(
     ImageStore store, Func<IReadOnlyList<ContainerRecord>> containers, string groupLabel, ILogger? logger = null)
 {
+    // The history's name for groups without containers. No escaped name equals it.
+    private const string IdleGroup = "%";
+
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(30);
 
     // An image that was just pulled has no container yet.
     private static readonly TimeSpan s_minAge = TimeSpan.FromMinutes(2);
 
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
+    private readonly KeyedLock _collecting = new();
     private Dictionary<string, DateTimeOffset> _lastUsed = [];
     private string[]? _history;
 
@@ -32,8 +37,10 @@ public sealed partial class ImageCollector(
     /// <summary>The disk usage in percent at which the removal stops.</summary>
     public int LowPercent { get; init; } = 80;
 
-    internal Func<string, double> UsedPercent { get; init; } = folder =>
-        new DriveInfo(folder) is { TotalSize: > 0 } disk ? 100 - (100.0 * disk.AvailableFreeSpace / disk.TotalSize) : 0;
+    /// <summary>Removes an ended container that has an owner, so that its image can go. If null, such containers keep their images.</summary>
+    public Func<string, CancellationToken, Task>? RemoveContainer { get; init; }
+
+    internal Func<string, double> UsedPercent { get; init; } = folder => DiskSpace.Of(folder).UsedPercent;
 
     /// <summary>One line for each group: its name, the image of its latest container, and the image before that one.</summary>
     private string HistoryPath => Path.Combine(store.Folder, "rollback");
@@ -50,7 +57,7 @@ public sealed partial class ImageCollector(
                 {
                     await CollectAsync(TimeProvider.System.GetUtcNow(), cancellationToken);
                 }
-                catch (Exception e) when (e is IOException or UnauthorizedAccessException or ImageException)
+                catch (Exception e) when (e is IOException or UnauthorizedAccessException or ImageException or ContainerException)
                 {
                     LogFailed(e.Message);
                 }
@@ -62,35 +69,74 @@ public sealed partial class ImageCollector(
         }
     }
 
-    internal async Task CollectAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    /// <summary>
+    /// Removes every image that can go, for a pull that did not fit. True if there was one. Does nothing while collection is off.
+    /// </summary>
+    public async Task<bool> MakeRoomAsync(CancellationToken cancellationToken) =>
+        HighPercent < 100 && await CollectAsync(TimeProvider.System.GetUtcNow(), isUrgent: true, cancellationToken);
+
+    internal Task CollectAsync(DateTimeOffset now, CancellationToken cancellationToken) =>
+        CollectAsync(now, isUrgent: false, cancellationToken);
+
+    private async Task<bool> CollectAsync(DateTimeOffset now, bool isUrgent, CancellationToken cancellationToken)
     {
-        var users = containers();
-        var kept = users.Select(user => user.ImageId).Concat(Remember(users)).ToHashSet();
-        var images = store.List();
+        using var turn = await _collecting.EnterAsync("", cancellationToken);
+        var (users, images) = (containers(), store.List());
+        var history = Remember(users, images);
+        var kept = users.Where(user => !HasEnded(user, now)).Select(user => user.ImageId).Concat(history[false]).ToHashSet();
         _lastUsed = images.ToDictionary(
             image => image.Id, image => kept.Contains(image.Id) ? now : _lastUsed.GetValueOrDefault(image.Id, now));
-        if (UsedPercent(store.Folder) <= HighPercent)
+        if (!isUrgent && UsedPercent(store.Folder) <= HighPercent)
         {
-            return;
+            return false;
         }
 
-        foreach (var image in images.Reverse().Where(one => now - _lastUsed[one.Id] >= s_minAge).OrderBy(one => _lastUsed[one.Id]))
+        var (idle, hasRemoved) = (history[true].ToHashSet(), false);
+        var candidates = images.Reverse().Where(one => one.CanBePulled && now - _lastUsed[one.Id] >= s_minAge && !store.IsProtected(one.Id))
+            .OrderBy(one => idle.Contains(one.Id)).ThenBy(one => users.Any(user => user.ImageId == one.Id)).ThenBy(one => _lastUsed[one.Id]);
+        foreach (var image in candidates)
         {
-            if (UsedPercent(store.Folder) <= LowPercent)
+            // The image of an idle group goes only as a last resort: when the disk is still above the high mark, or a pull needs its room.
+            if (isUrgent ? hasRemoved && idle.Contains(image.Id)
+                : UsedPercent(store.Folder) <= (idle.Contains(image.Id) ? HighPercent : LowPercent))
             {
                 break;
+            }
+
+            foreach (var user in users.Where(user => user.ImageId == image.Id))
+            {
+                await RemoveEndedAsync(user, cancellationToken);
             }
 
             var pruned = await store.PruneAsync(one => one.Id == image.Id && one.CanBePulled, cancellationToken);
             if (pruned.Removed.Count > 0)
             {
-                LogRemoved(image.RepoTags.Concat(image.RepoDigests).FirstOrDefault(image.Id), pruned.Bytes, HighPercent);
+                hasRemoved = true;
+                LogRemoved(image.RepoTags.Concat(image.RepoDigests).FirstOrDefault(image.Id), pruned.Bytes);
             }
+        }
+
+        return hasRemoved;
+    }
+
+    /// <summary>An owner never starts a container twice. The delay lets it read the exit status first.</summary>
+    private bool HasEnded(ContainerRecord user, DateTimeOffset now) =>
+        RemoveContainer is not null && user is { Config.Owner.Length: > 0, State: ContainerState.Exited } && now - user.FinishedAt >= s_minAge;
+
+    private async Task RemoveEndedAsync(ContainerRecord user, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await RemoveContainer!(user.Id, cancellationToken);
+        }
+        catch (ContainerException e) when (e.Error == ContainerError.NotFound)
+        {
+            // Its owner has removed it meanwhile.
         }
     }
 
-    /// <summary>Updates the history, and returns the images in it. A group is forgotten with its last container.</summary>
-    private IEnumerable<string> Remember(IReadOnlyList<ContainerRecord> users)
+    /// <summary>Updates the history, and returns the images in it by whether their group is idle, which is without containers.</summary>
+    private ILookup<bool, string> Remember(IReadOnlyList<ContainerRecord> users, IReadOnlyList<ImageRecord> images)
     {
         _history ??= File.Exists(HistoryPath) ? File.ReadAllLines(HistoryPath) : [];
         var known = _history.Select(line => line.Split(' ')).ToLookup(words => words[0], words => words[1..]);
@@ -104,6 +150,11 @@ public sealed partial class ImageCollector(
                orderby members.Key
                select $"{members.Key} {string.Join(' ', latest)}",
         ];
+
+        // The node cannot tell a service that is scaled to 0 from one that was removed.
+        var active = history.Select(line => line.Split(' ')[0]).ToHashSet();
+        var idle = known.Where(group => !active.Contains(group.Key)).SelectMany(group => group.SelectMany(ids => ids.Take(1)));
+        history = [.. history, .. idle.Intersect(images.Select(image => image.Id)).Order().Select(id => $"{IdleGroup} {id}")];
         try
         {
             if (!history.SequenceEqual(_history))
@@ -117,12 +168,13 @@ public sealed partial class ImageCollector(
             // The history in memory is enough for making room.
         }
 
-        return history.SelectMany(line => line.Split(' ').Skip(1));
+        return history.Select(line => line.Split(' '))
+            .SelectMany(words => words.Skip(1), (words, id) => (IsIdle: words[0] == IdleGroup, Id: id))
+            .ToLookup(entry => entry.IsIdle, entry => entry.Id);
     }
 
-    [LoggerMessage(4131, LogLevel.Information,
-        "Removed the unused image {Name} ({Bytes} bytes), because the disk was more than {Percent} % full")]
-    private partial void LogRemoved(string name, long bytes, int percent);
+    [LoggerMessage(4131, LogLevel.Information, "Removed the unused image {Name} ({Bytes} bytes), because the disk was nearly full")]
+    private partial void LogRemoved(string name, long bytes);
 
     [LoggerMessage(4132, LogLevel.Warning, "Unused images could not be removed: {Reason}")]
     private partial void LogFailed(string reason);

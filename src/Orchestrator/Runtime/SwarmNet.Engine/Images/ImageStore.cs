@@ -26,8 +26,17 @@ public sealed class ImageStore : IImageStore, IDisposable
     /// <summary>Whether a container uses the image of that id; the executor sets it. Such an image is not deleted.</summary>
     public Func<string, bool> IsInUse { get; set; } = _ => false;
 
+    /// <summary>Called when a pull has run out of space. It returns true if it has made room.</summary>
+    public Func<CancellationToken, Task<bool>> MakeRoom { get; set; } = _ => Task.FromResult(false);
+
     /// <summary>An image came, went or changed its names. Handlers must not block.</summary>
     public event Action<ImageEvent>? Happened;
+
+    /// <summary>Whether a container with an unreadable record may use the image. Only a removal by name deletes it then.</summary>
+    internal Func<string, bool> IsProtected { get; set; } = _ => false;
+
+    /// <summary>Configuration files of the images that are left out because a layer is missing or damaged.</summary>
+    public IReadOnlyList<string> IncompleteImages => _catalog.Incomplete;
 
     internal string Folder => _catalog.Folder;
 

@@ -72,6 +72,9 @@ public sealed class ImageExchange(ImageStore store)
         catch (IOException e) when (ImageException.IsNoSpace(e))
         {
             await store.TakeBackAsync(brought);
+
+            // For the next attempt.
+            await store.MakeRoom(cancellationToken);
             throw ImageException.NoSpace(store.Layers.Folder, e);
         }
     }

@@ -87,10 +87,24 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         ImageReference name, RegistryCredentials? credentials, string? platform, Action<TransferProgress>? progress, CancellationToken cancellationToken)
     {
         var wanted = string.IsNullOrEmpty(platform) ? null : Platform.Parse(platform);
-        var (repository, image) = await RegistryRepository.AskAsync(
-            name, credentials, Options, source => PullFromAsync(source, name, wanted, progress ?? (static _ => { }), cancellationToken));
-        repository.Dispose();
-        return image;
+        while (true)
+        {
+            try
+            {
+                var (repository, image) = await RegistryRepository.AskAsync(
+                    name, credentials, Options,
+                    source => PullFromAsync(source, name, wanted, progress ?? (static _ => { }), cancellationToken));
+                repository.Dispose();
+                return image;
+            }
+            catch (ImageException e) when (e.Error == ImageError.NoSpace)
+            {
+                if (!await store.MakeRoom(cancellationToken))
+                {
+                    throw;
+                }
+            }
+        }
     }
 
     private async Task<ImageRecord> PullFromAsync(

@@ -41,6 +41,12 @@ public sealed partial class VolumeStore
     /// <summary>A volume was created or destroyed: Docker's word for that, and its name. Handlers must not block.</summary>
     public event Action<string, string>? Happened;
 
+    /// <summary>Whether a container with an unreadable record may use the volume of that name.</summary>
+    internal Func<string, bool> MayBeInUse { get; set; } = _ => false;
+
+    /// <summary>Whether only a removal by name may delete the volume, because its record or that of a possible user is unreadable.</summary>
+    public bool IsProtected(string name) => MayBeInUse(name) || IsDamaged(name);
+
     /// <summary>All volumes by name.</summary>
     public IReadOnlyList<VolumeRecord> List() =>
         [.. Directory.GetDirectories(_folder).Order(StringComparer.Ordinal).Select(f => Find(Path.GetFileName(f))).OfType<VolumeRecord>()];
@@ -49,14 +55,14 @@ public sealed partial class VolumeStore
     public VolumeRecord? Find(string name)
     {
         var own = Path.Combine(_folder, name, "_data");
-        if (!Name().IsMatch(name) || !(Directory.Exists(own) || File.Exists(FileOf(name))))
+        if (!Name().IsMatch(name) || !(Directory.Exists(own) || File.Exists(FileOf(name)) || IsDamaged(name)))
         {
             return null;
         }
 
         // The data is the volume; what is said of it can be gone without.
         var file = Read(name);
-        return file is null && !Directory.Exists(own) ? null : new VolumeRecord(
+        return file is null && !Directory.Exists(own) && !IsDamaged(name) ? null : new VolumeRecord(
             name,
             file is { Device.Length: > 0 } ? file.Device : own,
             file?.Created ?? Directory.GetCreationTimeUtc(own),
@@ -120,6 +126,13 @@ public sealed partial class VolumeStore
         {
             var present = Find(name);
             var own = Path.Combine(_folder, name, "_data");
+            if (IsDamaged(name) && !(Directory.Exists(own) && Directory.EnumerateFileSystemEntries(own).Any()))
+            {
+                // Its data may be on a server or in another folder, and an empty folder must not stand in for that.
+                throw new ContainerException(
+                    $"volume {name} has no local data and its record is unreadable: restore {FileOf(name)}, or remove the volume and create it again");
+            }
+
             var data = asked is { IsFolder: true } ? asked.Device : present?.Path ?? own;
             if (present is not null && present.Path != data)
             {
@@ -257,6 +270,8 @@ public sealed partial class VolumeStore
 
     private void Write(string name, VolumeFile file) =>
         DurableFile.Replace(FileOf(name), JsonSerializer.SerializeToUtf8Bytes(file, VolumeFileJson.Default.VolumeFile), DurableFile.Secret);
+
+    private bool IsDamaged(string name) => File.Exists(FileOf(name) + ".damaged") && !File.Exists(FileOf(name));
 
     private string FileOf(string name) => Path.Combine(_folder, name, "volume.json");
 
