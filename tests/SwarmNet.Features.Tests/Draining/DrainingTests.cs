@@ -61,7 +61,7 @@ public sealed class DrainingTests
     }
 
     [Test]
-    public void A_replacement_waits_for_drain_time_and_hooks_beside_its_minute()
+    public void A_replacement_waits_for_drain_time_hooks_and_grace_period_beside_its_minute()
     {
         var node = _cluster.AddNode("a");
         var spec = Specs.Replicated("web", 1);
@@ -70,7 +70,7 @@ public sealed class DrainingTests
         _cluster.AddNode("b");
         node.Speed = 0;
         _cluster.UpdateNode("a", stuck => stuck.Spec.Availability = NodeAvailability.Drain);
-        _cluster.Advance(TimeSpan.FromSeconds(185));
+        _cluster.Advance(TimeSpan.FromSeconds(195));
         Assert.That(_cluster.View.TasksOfNode("b").Single().DesiredState, Is.EqualTo(TaskState.Ready));
         _cluster.Advance(TimeSpan.FromSeconds(10));
         Assert.That(_cluster.Running(id).Select(task => task.NodeId), Does.Contain("b"));

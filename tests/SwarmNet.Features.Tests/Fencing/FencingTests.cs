@@ -1,3 +1,5 @@
+using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.Fencing;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Simulation;
 using SwarmNet.Manager.Tests.Upgrades;
@@ -22,7 +24,8 @@ public sealed class FencingTests
     public async Task TearDown() => await _cluster.DisposeAsync();
 
     [Test]
-    public void The_replacement_waits_until_the_lost_node_must_have_stopped_the_task([Values("", "election", "scale")] string meanwhile)
+    public void The_replacement_waits_until_the_lost_node_must_have_stopped_the_task(
+        [Values("", "election", "scale", "recreate")] string meanwhile)
     {
         var (id, old) = Start();
         _cluster.Nodes.Single(node => node.Id == old.NodeId).Kill();
@@ -37,10 +40,24 @@ public sealed class FencingTests
             _cluster.Advance(TimeSpan.FromSeconds(1));
             _cluster.UpdateService(id, spec => spec.Replicated.Replicas = 1);
         }
+        else if (meanwhile == "recreate")
+        {
+            var spec = _cluster.View.Services.Get(id)!.Spec.Clone();
+            _cluster.RemoveService(id);
+            var service = new Service { Id = id = _cluster.NewId(), Spec = spec };
+            _cluster.Commit(transaction =>
+            {
+                new FencingFeature().Revise(transaction, service);
+                transaction.Create(service);
+            });
+        }
 
         // The label's 30 s, the stop grace period and the margin.
         _cluster.Advance(TimeSpan.FromSeconds(47));
         Assert.That(Successors(old), Is.Zero);
+        Assert.That(
+            new Explainer(_cluster.View, _cluster.Now).Of(_cluster.View.Services.Get(id)!).Reasons.Select(reason => reason.Text),
+            Has.Some.Match(@"is held by swarmnet\.fence-after for another \d"));
         _cluster.Advance(TimeSpan.FromSeconds(6));
         Assert.That(Successors(old), Is.EqualTo(1));
     }
@@ -68,7 +85,7 @@ public sealed class FencingTests
     }
 
     private int Successors(SwarmTask old) =>
-        _cluster.View.TasksOfService(old.ServiceId).Count(task => task.Id != old.Id && task.Status.State == TaskState.Running);
+        _cluster.View.Tasks.All.Count(task => task.Id != old.Id && task.Status.State == TaskState.Running);
 
     private (string Id, SwarmTask Task) Start()
     {

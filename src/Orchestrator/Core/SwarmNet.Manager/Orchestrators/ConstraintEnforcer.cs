@@ -13,6 +13,10 @@ namespace SwarmNet.Manager.Orchestrators;
 /// </summary>
 internal sealed class ConstraintEnforcer : QueueReconciler
 {
+    private const string RejectedMessage = "task rejected by constraint enforcer";
+
+    public static bool HasRejected(SwarmTask task) => task.Status is { State: TaskState.Rejected, Message: RejectedMessage };
+
     public override bool Wants(in StoreEvent change) => change is { Before: Node before, After: Node after }
         && (!Equals(before.Spec, after.Spec) || !Equals(before.Description, after.Description)
             || before.Role != after.Role || before.Status?.Addr != after.Status?.Addr
@@ -73,10 +77,10 @@ internal sealed class ConstraintEnforcer : QueueReconciler
     private static void Reject(SwarmTask task, StoreTransaction transaction)
     {
         task.Status.State = TaskState.Rejected;
-        task.Status.Message = "task rejected by constraint enforcer";
+        task.Status.Message = RejectedMessage;
         task.Status.Err = transaction.View.Nodes.Get(task.NodeId) is { } node && IsStranded(task, node)
             ? "assigned node has lost its address"
             : "assigned node no longer meets constraints";
-        task.Status.Timestamp = transaction.Now;
+        task.Status.Timestamp = task.Status.AppliedAt = transaction.Now;
     }
 }

@@ -83,7 +83,8 @@ internal static class GlobalPlanner
             return true;
         }
 
-        plan.Create(TaskFactory.Create(view, service, slot ?? new Slot(0, node.Id, []), TaskState.Running, now));
+        slot ??= new Slot(0, node.Id, []);
+        plan.Create(TaskFactory.Create(view, service, slot, SlotRestarter.FirstState(view, service, slot, plan, now), now));
         return false;
     }
 

@@ -74,13 +74,7 @@ internal static class ReplicatedPlanner
             while (used.Contains(number));
 
             var slot = former.GetValueOrDefault(number) ?? new Slot(number, string.Empty, []);
-            var isHeld = slot.Tasks.Count > 0 && SlotRestarter.HeldUntil(view, slot, now) > now;
-            plan.Create(TaskFactory.Create(view, service, slot, isHeld ? TaskState.Ready : TaskState.Running, now));
-            if (isHeld)
-            {
-                plan.LookAgain(now);
-            }
-
+            plan.Create(TaskFactory.Create(view, service, slot, SlotRestarter.FirstState(view, service, slot, plan, now), now));
             filled.Add(number);
         }
 

@@ -12,8 +12,12 @@ namespace SwarmNet.Manager.Orchestrators;
 /// </summary>
 internal static class SlotRestarter
 {
-    /// <summary>So long a replacement waits for the old task to stop, beside the time that this may take before its signal.</summary>
+    private const long DefaultGraceSeconds = 10;
+
+    /// <summary>So long a replacement waits for the old task to stop, beyond the time before its signal and its grace period.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan s_poll = TimeSpan.FromSeconds(2);
 
     /// <summary>Desired state of a task that is to run: COMPLETE for jobs.</summary>
     public static TaskState RunState(SwarmTask task) => task.JobIteration is null ? TaskState.Running : TaskState.Complete;
@@ -97,10 +101,22 @@ internal static class SlotRestarter
         }
     }
 
-    /// <summary>The end of what features say about the slot's tasks that were told to stop; null when they say nothing.</summary>
-    public static DateTimeOffset? HeldUntil(StoreView view, Slot slot, DateTimeOffset now) => slot.Tasks
-        .Where(task => task.DesiredState > RunState(task) && !task.IsFinished() && task.Status.State >= TaskState.Assigned)
-        .SelectMany(task => view.Features, (task, feature) => feature.HoldsSlotUntil(view, task, now)).Max();
+    /// <summary>The desired state for the task that fills an empty slot: READY while an earlier task may still run.</summary>
+    public static TaskState FirstState(StoreView view, Service service, Slot slot, ServicePlan plan, DateTimeOffset now)
+    {
+        if (!Predecessors(view, service, slot).Any(task => StoppedBy(view, task, now, now) > now))
+        {
+            return TaskState.Running;
+        }
+
+        plan.LookAgain(now);
+        return TaskState.Ready;
+    }
+
+    /// <summary>The slot's tasks that were told to stop, and those that removed services of the same name have left in it.</summary>
+    public static IEnumerable<SwarmTask> Predecessors(StoreView view, Service? service, Slot slot) => slot.Tasks
+        .Where(task => task.DesiredState > RunState(task))
+        .Concat((service?.Predecessors ?? []).SelectMany(id => view.TasksOfSlot(new SlotKey(id, slot.Number, slot.NodeId))));
 
     /// <summary>The task that takes over from one that ended: after the policy's delay, but at once when its node was drained, or is down and no delay is named.</summary>
     private static SwarmTask Replacement(StoreView view, Service service, Slot slot, SwarmTask ended, DateTimeOffset now)
@@ -123,22 +139,38 @@ internal static class SlotRestarter
     {
         var created = task.CreatedAt();
         var due = task.Lineage?.StartAfter?.ToDateTimeOffset() ?? created;
-        due = HeldUntil(view, slot, now) is { } held && held > due ? held : due;
-
-        // An event tells when they have stopped; else the time is up.
-        foreach (var other in slot.Tasks)
+        foreach (var other in Predecessors(view, view.Services.Get(task.ServiceId), slot).Where(other => other.Id != task.Id))
         {
-            if (other.Id != task.Id && other.DesiredState > RunState(other) && IsStopping(view, other))
-            {
-                // A node that reports that it cannot stop the task knows that it still runs.
-                var limit = other.Status is { State: TaskState.Running, Details.Obstacle.Length: > 0 } ? now + StopTimeout
-                    : created + StopTimeout + new TimeSpan(view.Features.Sum(feature => feature.TimeBeforeSignal(other).Ticks));
-                due = limit > due ? limit : due;
-            }
+            // An event tells when it has stopped, but only to its own service.
+            var limit = StoppedBy(view, other, created, now);
+            limit = other.ServiceId != task.ServiceId && limit > now + s_poll ? now + s_poll : limit;
+            due = limit > due ? limit.Value : due;
         }
 
         return due;
     }
+
+    /// <summary>Until when a successor waits for a task that was told to stop at <paramref name="since"/>; null if it need not.</summary>
+    private static DateTimeOffset? StoppedBy(StoreView view, SwarmTask task, DateTimeOffset since, DateTimeOffset now)
+    {
+        if (task.IsFinished() || task.Status.State < TaskState.Assigned)
+        {
+            // The leader has declared this task ended, so its node's report is ignored. It may write for as long as it may take to stop.
+            return ConstraintEnforcer.HasRejected(task) && task is { Lineage.RunningSince: not null, Spec.Container.Mounts.Count: > 0 }
+                ? task.StateTime() + StopTime(view, task) + s_poll : null;
+        }
+
+        // A node that reports that it cannot stop the task knows that it still runs.
+        DateTimeOffset? limit = !IsStopping(view, task) ? null
+            : task.Status is { State: TaskState.Running, Details.Obstacle.Length: > 0 } ? now + StopTimeout
+            : since + StopTimeout + StopTime(view, task);
+        return view.Features.Select(feature => feature.HoldsSlotUntil(view, task, now)).Append(limit).Max();
+    }
+
+    /// <summary>The time before its signal and its stop grace period.</summary>
+    private static TimeSpan StopTime(StoreView view, SwarmTask task) =>
+        new TimeSpan(view.Features.Sum(feature => feature.TimeBeforeSignal(task).Ticks))
+        + TimeSpan.FromSeconds(Math.Min(task.Spec.Container?.StopGracePeriod?.Seconds ?? DefaultGraceSeconds, int.MaxValue));
 
     private static bool IsStopping(StoreView view, SwarmTask task) =>
         !task.IsFinished() && task.Status.State >= TaskState.Assigned

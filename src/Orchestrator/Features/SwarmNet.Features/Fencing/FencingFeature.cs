@@ -1,13 +1,50 @@
+using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Orchestrators;
+
 namespace SwarmNet.Features.Fencing;
 
 /// <summary>The leader's half of <c>swarmnet.fence-after</c>: no replacement starts while the task may still run.</summary>
-internal sealed class FencingFeature : ManagerFeature
+internal sealed class FencingFeature : ExplainingFeature
 {
     // For the node's timer, the default drain, and a deposed leader that still answered heartbeats.
     private static readonly TimeSpan s_margin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_defaultGrace = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_defaultHeartbeat = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_lookAgain = TimeSpan.FromMinutes(1);
+
+    /// <summary>A new service inherits the wait for the tasks of a removed one of the same name.</summary>
+    public override void Revise(StoreTransaction transaction, Service service)
+    {
+        var view = transaction.View;
+        if (view.Services.Get(service.Id) is null)
+        {
+            // Such a task's node is gone or slow, which is rare, but only a look at all tasks finds it.
+            service.Predecessors.AddRange(view.Tasks.All
+                .Where(task => string.Equals(task.ServiceAnnotations?.Name, service.Spec.Annotations.Name, StringComparison.OrdinalIgnoreCase)
+                    && !task.IsFinished() && Fence.Of(task, s_defaultHeartbeat) is not null)
+                .Select(task => task.ServiceId).Distinct());
+        }
+    }
+
+    public override IEnumerable<Reason> ExplainWait(StoreView view, SwarmTask task, DateTimeOffset now)
+    {
+        var slot = Slot.Of(SlotKey.Of(task), view.TasksOfSlot(SlotKey.Of(task)));
+        foreach (var old in SlotRestarter.Predecessors(view, view.Services.Get(task.ServiceId), slot).Where(old => !old.IsFinished()))
+        {
+            if (HoldsSlotUntil(view, old, now) is { } until && until > now)
+            {
+                var (subject, node) = (Wording.Name(view, task), Wording.NodeName(view, old.NodeId));
+                var held = $"is held by {KnownLabels.FenceAfter.Name}";
+                yield return view.Nodes.Get(old.NodeId)?.Status?.State != NodeState.Down
+                    ? new(subject, $"{held} until {node} reports that task {old.Id} has stopped") { IsNote = true }
+                    : new(
+                        subject,
+                        $"{held} for another {Wording.Span(until - now)}: task {old.Id} may still run on {node}, which is down",
+                        $"wait, or if {node} is certainly off for good, remove it (`swarm node rm {node}`)");
+            }
+        }
+    }
 
     public override DateTimeOffset? HoldsSlotUntil(StoreView view, SwarmTask task, DateTimeOffset now)
     {

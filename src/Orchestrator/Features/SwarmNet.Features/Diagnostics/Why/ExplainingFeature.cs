@@ -10,6 +10,9 @@ internal abstract class ExplainingFeature : ManagerFeature
 
     public virtual IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => [];
 
+    /// <summary>Why a task that is ready is not started.</summary>
+    public virtual IEnumerable<Reason> ExplainWait(StoreView view, SwarmTask task, DateTimeOffset now) => [];
+
     /// <summary>The network's creator also gets these as a warning.</summary>
     public virtual IEnumerable<Reason> Explain(StoreView view, Network network) => [];
 }

@@ -127,6 +127,9 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             { Details.Obstacle: { Length: > 0 } obstacle } => new(Subject(tasks),
                 $"{node} has been retrying for {Wording.Span(age)}: {obstacle}", $"fix that on {node}, and the task continues"),
             { State: TaskState.Running } => null,
+            { State: TaskState.Ready } when task.DesiredState == TaskState.Ready
+                && tasks.SelectMany(one => ExplainingFeature.Collect(view, feature => feature.ExplainWait(view, one, now))).ToList()
+                    is [var held, ..] all => held with { Subject = Wording.List(all.Select(one => one.Subject).Distinct()) },
             { State: TaskState.Ready } when task.DesiredState == TaskState.Ready => new(
                 Subject(tasks),
                 task.Lineage?.StartAfter?.ToDateTimeOffset() is { } due && due > now ? $"starts in {Wording.Span(due - now)}, after its restart delay" : "starts when the task before it has stopped")
