@@ -191,6 +191,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. new EventRoutes(options.Events, options.Time).All,
             .. new ScheduleRoutes(cluster).All,
             .. ApiRoute.OfSwarm(new RebalanceRoutes(cluster, options.Time).All),
+            .. ApiRoute.OfSwarm(new ClusterVolumeRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new InvitationRoutes(cluster, options.Time).All),
         ];
     }

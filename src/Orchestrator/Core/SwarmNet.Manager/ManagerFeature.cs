@@ -57,6 +57,14 @@ public abstract class ManagerFeature
     /// </summary>
     public virtual DateTimeOffset? HoldsSlotUntil(StoreView view, SwarmTask task, DateTimeOffset now) => null;
 
+    /// <summary>The nodes that a pending task should run on; null if any will do. The first feature with an answer decides.</summary>
+    public virtual Scheduler.TaskRoute? Route(StoreView view, SwarmTask task) => null;
+
+    /// <summary>Called in the transaction that removes a node.</summary>
+    public virtual void Remove(StoreTransaction transaction, Node node)
+    {
+    }
+
     /// <summary>What the allocator must mind when it chooses a subnet now.</summary>
     public virtual SubnetLimits? LimitSubnets(StoreView view) => null;
 

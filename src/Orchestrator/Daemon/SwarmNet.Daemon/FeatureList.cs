@@ -12,6 +12,7 @@ using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Schedules;
 using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Subnets;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Manager;
 
 namespace SwarmNet.Daemon;
@@ -35,5 +36,6 @@ internal static class FeatureList
         new ImageRelayFeature(),
         new RemoteAccessFeature(),
         new BenchFeature(),
+        new VolumesFeature(),
     ];
 }

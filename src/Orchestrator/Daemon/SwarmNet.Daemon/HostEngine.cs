@@ -37,6 +37,9 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
     /// <summary>Its images, for and from other nodes; null for an engine that cannot prove or verify them.</summary>
     public virtual ImageExchange? Images => null;
 
+    /// <summary>Its local volumes; null for an engine that keeps them itself.</summary>
+    public virtual Engine.Volumes.VolumeStore? Volumes => null;
+
     /// <summary>Opens the engine that the options name, and takes up the containers that run. Throws <see cref="FormatException"/> when it cannot be used.</summary>
     public static async Task<HostEngine> OpenAsync(CurrentOptions current, ILoggerFactory loggers, CancellationToken cancellationToken) =>
         current.AtStart.Engine == EngineKind.Docker ? await DockerHostEngine.OpenAsync(current.AtStart, loggers, cancellationToken) : OwnHostEngine.Open(current, loggers);

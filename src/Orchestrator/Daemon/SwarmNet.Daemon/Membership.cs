@@ -15,6 +15,7 @@ using SwarmNet.Features.Draining;
 using SwarmNet.Features.Fencing;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Daemon;
 
@@ -129,6 +130,7 @@ internal sealed class Membership : IAsyncDisposable
             engine.ContainerNetworks.Swarm = executor.Attachments;
             await worker.StartAsync(cancellationToken);
             var tunnels = new TunnelOpener(EngineApiServer.TunnelSocketBeside(current.AtStart.Socket), loggers.CreateLogger<TunnelOpener>());
+            ISessionFeature[] volumes = engine.Volumes is { } store ? [new VolumeReporter(store, TimeProvider.System)] : [];
             var session = Own(AgentSession.Start(new AgentSessionOptions
             {
                 StateDirectory = current.AtStart.SwarmState,
@@ -141,7 +143,7 @@ internal sealed class Membership : IAsyncDisposable
                 LostHosts = new GossipWitness(() => gossip).Lost,
                 LostHostsChanged = () => gossip.MembersChanged,
                 Logs = new TaskLogs(engine.Containers),
-                Features = images is null ? [tunnels] : [images, tunnels],
+                Features = images is null ? [tunnels, .. volumes] : [images, tunnels, .. volumes],
                 Digests = gossip.Digests,
                 IsJoining = isJoining,
                 Loggers = loggers,

@@ -34,6 +34,8 @@ internal sealed class OwnHostEngine : HostEngine
 
     public override ImageExchange Images => new(_images);
 
+    public override Engine.Volumes.VolumeStore Volumes => _containers.Volumes;
+
     /// <summary>Opens what is in the daemon's folders.</summary>
     public static OwnHostEngine Open(CurrentOptions current, ILoggerFactory loggers)
     {

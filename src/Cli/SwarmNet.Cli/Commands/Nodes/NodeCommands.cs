@@ -195,6 +195,11 @@ internal static class NodeCommands
     private static int Update(Invocation invocation)
     {
         var flags = invocation.Flags;
+        if (flags.Text("availability").Equals("drain", StringComparison.OrdinalIgnoreCase))
+        {
+            Features.Volumes.ClusterVolumeCommands.WarnOfDrain(invocation.Context, invocation.Args[0]);
+        }
+
         var drain = flags.Text("availability").Equals("drain", StringComparison.OrdinalIgnoreCase) && !flags.IsSet("detach") ? new DrainProgress(invocation.Context, invocation.Args[0]) : null;
         Change(invocation, invocation.Args[0], spec =>
         {

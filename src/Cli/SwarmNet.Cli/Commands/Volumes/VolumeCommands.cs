@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Features.Volumes;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -63,6 +64,7 @@ internal static class VolumeCommands
 
     private static void ListFlags(FlagSet flags)
     {
+        flags.Bool("cluster", "", "Show the volumes of all nodes");
         flags.AddFilter("Provide filter values (e.g. \"dangling=true\")");
         flags.AddText("format", FlagTexts.ListFormat);
         flags.Bool("quiet", "q", "Only display volume names");
@@ -103,6 +105,11 @@ internal static class VolumeCommands
     private static int List(Invocation invocation)
     {
         var flags = invocation.Flags;
+        if (flags.IsSet("cluster"))
+        {
+            return ClusterVolumeCommands.List(invocation);
+        }
+
         var headers = ListFormat.Titles("Name=VOLUME NAME,Driver,Scope,Mountpoint,Labels");
         var volumes = invocation.Context.Client.Get(Filters.FromFlag(flags).AppendTo("/volumes")).Items("Volumes")
             .OrderBy(volume => volume.Text("Name"), NaturalOrder.Instance);

@@ -31,7 +31,13 @@ internal sealed class StoreEventPump(Func<ClusterStore?> store, Func<Task> store
             await foreach (var change in watcher.Events.ReadAllAsync(cancellationToken))
             {
                 var now = time.GetUtcNow();
-                if (troubles.Explain(SwarmEvents.Of(change, now), change, current.View, now) is { } happened)
+                foreach (var ofVolume in VolumeEvents.Of(change, now))
+                {
+                    log.Add(ofVolume);
+                }
+
+                if (!VolumeEvents.IsOnlyChange(change)
+                    && troubles.Explain(SwarmEvents.Of(change, now), change, current.View, now) is { } happened)
                 {
                     log.Add(happened);
                 }

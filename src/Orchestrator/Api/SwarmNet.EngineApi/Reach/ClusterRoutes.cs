@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
 
@@ -21,6 +22,7 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
     [
         new("GET", "/swarmnet/cluster/containers", request => ListAsync(request, "/containers/json")),
         new("GET", "/swarmnet/cluster/images", request => ListAsync(request, "/images/json")),
+        new("GET", "/swarmnet/cluster/volumes", VolumesAsync),
         new("POST", "/swarmnet/cluster/prune", PruneAsync),
         new("GET", "/swarmnet/services/{id}/stats", StatsAsync),
     ];
@@ -31,6 +33,28 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
         return GatherAsync(request, ReachLevel.Read, s_listPatience, OfEachNode(
             node => async (items, token) => items.AddRange(NodeAnswer.Objects(await askNode(node, "GET", target, null, token)))));
     }
+
+    /// <summary>The store's volumes come first, so that those of a node that is down are listed too, without their sizes.</summary>
+    private Task VolumesAsync(ApiRequest request) => GatherAsync(request, ReachLevel.Read, s_listPatience, OfEachNode(node => async (items, token) =>
+    {
+        var known = VolumeCopy.In(cluster().View.Nodes.Get(node)).ToDictionary(copy => copy.Volume.Name, copy => new JsonObject
+        {
+            ["Name"] = copy.Volume.Name,
+            ["Users"] = new JsonArray([.. copy.Volume.Users.Concat(copy.Volume.LeftBy).Select(slot => JsonValue.Create(slot))]),
+            ["Status"] = copy.Status,
+        });
+        items.AddRange(known.Values);
+        foreach (var volume in NodeAnswer.Objects(NodeAnswer.At(await askNode(node, "GET", "/system/df?type=volume", null, token), "Volumes")))
+        {
+            var name = NodeAnswer.Text(volume["Name"]);
+            if (!known.TryGetValue(name, out var item))
+            {
+                items.Add(item = new JsonObject { ["Name"] = name, ["Users"] = new JsonArray(), ["Status"] = "" });
+            }
+
+            item["Size"] = NodeAnswer.At(volume["UsageData"], "Size")?.DeepClone();
+        }
+    }));
 
     private Task PruneAsync(ApiRequest request)
     {

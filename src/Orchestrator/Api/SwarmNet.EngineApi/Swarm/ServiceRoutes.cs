@@ -3,6 +3,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -63,7 +64,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         {
             json.WriteStartObject();
             json.WriteString("ID", service.Id);
-            json.StringListIfAny("Warnings", ServiceWarnings.Of(spec, access.View.Nodes.All));
+            json.StringListIfAny("Warnings", Warnings(access.View, spec));
             json.WriteEndObject();
         });
     }
@@ -93,7 +94,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            if (ServiceWarnings.Of(spec, access.View.Nodes.All) is { Count: > 0 } warnings)
+            if (Warnings(access.View, spec) is { Count: > 0 } warnings)
             {
                 json.StringList("Warnings", warnings);
             }
@@ -139,6 +140,9 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
                 + "such as those created with the overlay driver.");
         }
     }
+
+    private static List<string> Warnings(StoreView view, ServiceSpec spec) =>
+        [.. ServiceWarnings.Of(spec, view.Nodes.All), .. VolumeWarnings.Of(view, spec)];
 
     // Names become ids: the store and the allocator know networks by id only.
     private void ResolveNetworks(StoreView view, ServiceSpec spec)

@@ -147,6 +147,17 @@ public static class KnownLabels
         SetBy = "`service stop`, `service start`",
     };
 
+    /// <summary><c>swarmnet.volume-policy</c>.</summary>
+    public static WordLabel VolumePolicy { get; } = new("swarmnet.volume-policy", "anywhere", "stay")
+    {
+        Targets = Service | Swarm,
+        Level = 6,
+        Help = "Whether a task starts elsewhere or waits when the node with its volume cannot take it",
+        Default = "anywhere",
+        HasFlag = true,
+        HasComposeKey = true,
+    };
+
     /// <summary>All of them, related ones together.</summary>
     public static IReadOnlyList<LabelDefinition> All { get; } =
     [
@@ -213,6 +224,7 @@ public static class KnownLabels
             HasComposeKey = true,
         },
         MoveTimeout,
+        VolumePolicy,
         new WordLabel("swarmnet.rebalance", "on-join", "off")
         {
             Targets = Service | Swarm,

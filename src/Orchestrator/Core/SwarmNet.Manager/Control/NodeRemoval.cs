@@ -17,6 +17,7 @@ internal static class NodeRemoval
     /// <summary>Blocks its certificate and removes it. Of its tasks, those beyond <see cref="MaxOrphansPerTransaction"/> are left to <see cref="Orphan"/>.</summary>
     public static void Remove(StoreTransaction transaction, Node node)
     {
+        Refuse.ByFeatures(transaction.View.Features, feature => feature.Remove(transaction, node));
         BlockCertificate(transaction, node);
         Orphan(transaction, node.Id);
         transaction.Remove(node);

@@ -55,6 +55,7 @@ internal sealed class SessionMessages
         stable.Status = null;
         stable.Description = null;
         stable.Outages.Clear();
+        stable.Volumes.Clear();
         return stable;
     }
 

@@ -22,6 +22,9 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     private readonly WaitingTasks _waiting = new();
     private readonly HashSet<string> _changedNodes = new(StringComparer.Ordinal);
     private readonly HashSet<WaitingTasks.Group> _unexplained = [];
+
+    // Tasks that wait for the nodes of their route. They are routed again after every change.
+    private readonly SortedDictionary<string, SwarmTask> _parked = new(StringComparer.Ordinal);
     private DateTimeOffset? _firstEvent;
     private DateTimeOffset _lastEvent;
     private DateTimeOffset _explained;
@@ -31,7 +34,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         : _unexplained.Count > 0 ? _explained + ExplainInterval : null;
 
     /// <inheritdoc/>
-    public bool Wants(in StoreEvent change) => change.Subject is Node
+    public bool Wants(in StoreEvent change) => change.Subject is Node or Service or Cluster
         || (change.Subject is SwarmTask task && task.Status.State >= TaskState.Pending);
 
     /// <inheritdoc/>
@@ -39,6 +42,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     {
         _nodes.Clear();
         _waiting.Clear();
+        _parked.Clear();
         _changedNodes.Clear();
         _unexplained.Clear();
         _firstEvent = null;
@@ -56,6 +60,17 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     /// <inheritdoc/>
     public void Observe(in StoreEvent change, DateTimeOffset now)
     {
+        if (_parked.Count > 0)
+        {
+            foreach (var parked in _parked.Values)
+            {
+                _waiting.Add(parked);
+            }
+
+            _parked.Clear();
+            Touch(now);
+        }
+
         switch (change.Subject)
         {
             case Node node:
@@ -82,7 +97,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         var batch = new WriteBatch();
         while (batch.Count < WriteBatch.Enough && _waiting.Next is { } group)
         {
-            Place(batch, group, StrategyLabel.Of(view, group.Key.ServiceId), now);
+            Place(batch, view, group, StrategyLabel.Of(view, group.Key.ServiceId), now);
         }
 
         if (_waiting.Next is null)
@@ -209,10 +224,16 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     }
 
     /// <summary>Deals equal tasks to the nodes, or to the one node that they are bound to.</summary>
-    private void Place(WriteBatch batch, WaitingTasks.Group group, Strategy strategy, DateTimeOffset now)
+    private void Place(WriteBatch batch, StoreView view, WaitingTasks.Group group, Strategy strategy, DateTimeOffset now)
     {
         var tasks = group.Tasks.Values.ToList();
         var filters = new FilterRun(tasks[0]);
+        tasks.RemoveAll(task => TryRoute(batch, view, task, strategy, filters, now));
+        if (tasks.Count == 0)
+        {
+            return;
+        }
+
         var isBound = group.Key.NodeId.Length > 0;
         var nodes = !isBound ? _nodes.Values : _nodes.TryGetValue(group.Key.NodeId, out var bound) ? [bound] : (IEnumerable<NodeInfo>)[];
         var tree = SpreadTree.Build(nodes, tasks[0], strategy, filters, now);
@@ -232,6 +253,48 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
             }
         }
     }
+
+    /// <summary>Places or parks a task that a feature wants on certain nodes. False when it is to be placed like any other.</summary>
+    private bool TryRoute(WriteBatch batch, StoreView view, SwarmTask task, Strategy strategy, FilterRun filters, DateTimeOffset now)
+    {
+        TaskRoute? route = null;
+        for (var i = 0; route is null && i < view.Features.Count; i++)
+        {
+            route = view.Features[i].Route(view, task);
+        }
+
+        if (route is null)
+        {
+            return false;
+        }
+
+        // The view may be ahead of the events. A node that has changed meanwhile is judged when its event has arrived.
+        var isBehind = route.NodeIds.Any(id => IsBehind(view, id));
+        var nodes = route.NodeIds.Select(id => _nodes.GetValueOrDefault(id)).OfType<NodeInfo>();
+        if (SpreadTree.Build(nodes, task, strategy, filters, now)
+            .TryPlace(task, node => Assign(batch, task, node, "scheduler assigned task to node", now), filters, now))
+        {
+            return true;
+        }
+
+        if (!route.IsRequired && !isBehind)
+        {
+            return false;
+        }
+
+        _waiting.Remove(task.Id);
+        _parked[task.Id] = task;
+        if (task.Status.Err != route.Error)
+        {
+            batch.ChangeTask(task.Id, IsSchedulable, (waiting, _) => waiting.Status.Err = route.Error);
+        }
+
+        return true;
+    }
+
+    private bool IsBehind(StoreView view, string nodeId) => view.Nodes.Get(nodeId) is { } stored
+        && (!_nodes.TryGetValue(nodeId, out var node) || node.Node.Meta.Version.Index < stored.Meta.Version.Index
+            || node.Tasks.Any(task => view.Tasks.Get(task.Id)?.IsFinished() != false));
 
     private void Assign(WriteBatch batch, SwarmTask pending, NodeInfo node, string message, DateTimeOffset now)
     {

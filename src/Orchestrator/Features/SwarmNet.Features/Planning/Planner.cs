@@ -162,6 +162,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         if (draft.View.Services.FindByName(step.Name) is { } planned)
         {
             step.Warnings.AddRange(PortScopesFeature.WithoutAddress(draft.View, planned).Select(note => $"{note.Subject} is {note.Text}"));
+            step.Warnings.AddRange(Volumes.VolumeWarnings.Of(draft.View, planned.Spec));
         }
 
         await draft.SettleAsync(cancellationToken);

@@ -44,6 +44,9 @@ internal static class RebalanceRules
         ?? (service.JobStatus is not null ? "it runs as a job"
         : service.IsStopped() ? "it is stopped"
         : StrategyLabel.Of(view, service.Id) == Strategy.Random ? "its strategy is random, for which any node is as good as another"
+        : Volumes.VolumePolicy.Stays(view, service.Spec)
+            && Volumes.VolumeUse.Of(new SwarmTask { Slot = 1, Spec = service.Spec.Task, ServiceAnnotations = service.Spec.Annotations }).Count > 0
+            ? "its volume policy is stay"
         : !isNamed && LocalData(service.Spec) is { } data ? $"{data} would stay behind; name the service to move its tasks all the same"
         : null);
 

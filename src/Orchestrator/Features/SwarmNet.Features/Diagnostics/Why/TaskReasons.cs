@@ -70,6 +70,11 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             return [new(subject, error, $"{first}, or start without it ({Wording.Update(task, $"--label-rm {ServiceDependency.Label}")})")];
         }
 
+        if (Volumes.VolumesFeature.ExplainWait(view, subject, task, placement) is { Count: > 0 } volumes)
+        {
+            return volumes;
+        }
+
         var nodes = task.NodeId.Length == 0 ? view.Nodes.All : tasks.Select(bound => view.Nodes.Get(bound.NodeId)).OfType<Node>();
         return placement.Of(subject, task, nodes) is { Count: > 0 } refusals ? refusals : [new(subject, error,
             "run this command again: no placement rule blocks the task any more")];

@@ -1,0 +1,55 @@
+using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi.Events;
+
+/// <summary>The swarm's events <c>volume left-behind</c> and <c>volume release</c>, which Docker does not have.</summary>
+internal static class VolumeEvents
+{
+    public static IEnumerable<EngineEvent> Of(StoreEvent change, DateTimeOffset now)
+    {
+        if (change.After is not (Node or Cluster))
+        {
+            yield break;
+        }
+
+        var before = VolumeCopy.In(change.Before).ToLookup(copy => (copy.NodeId, copy.Volume.Name), copy => copy.Volume);
+        foreach (var copy in VolumeCopy.In(change.After))
+        {
+            foreach (var old in before[(copy.NodeId, copy.Volume.Name)])
+            {
+                var slots = string.Join(',', copy.Volume.LeftBy.Except(old.LeftBy));
+                if (slots.Length > 0)
+                {
+                    yield return Event("left-behind", copy, new() { ["task"] = slots });
+                }
+                else if (copy.Volume.IsReleased && !old.IsReleased)
+                {
+                    yield return Event("release", copy, []);
+                }
+            }
+        }
+
+        EngineEvent Event(string action, VolumeCopy copy, Dictionary<string, string> attributes)
+        {
+            attributes["node"] = copy.NodeName;
+            return new("volume", action, copy.Volume.Name, attributes, "swarm", now.ToTimestamp());
+        }
+    }
+
+    /// <summary>Whether a node has changed in nothing but its volumes. Docker has no <c>node update</c> event for that.</summary>
+    public static bool IsOnlyChange(in StoreEvent change)
+    {
+        if (change is not { Before: Node before, After: Node after } || before.Volumes.Equals(after.Volumes))
+        {
+            return false;
+        }
+
+        var rest = new Node(after) { Meta = before.Meta };
+        rest.Volumes.Clear();
+        rest.Volumes.AddRange(before.Volumes);
+        return rest.Equals(before);
+    }
+}

@@ -1,0 +1,98 @@
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>
+/// Records on a node that a slot has written to its volume there, once for each task. It needs only the task's status, so it also
+/// covers Docker Engines, and nodes that fail before they report their volumes.
+/// </summary>
+internal sealed class VolumeRecorder : QueueReconciler
+{
+    /// <summary>Most slots that one copy remembers.</summary>
+    public const int MaxSlots = 200;
+
+    /// <summary>Nothing is added to a node's object beyond this size.</summary>
+    public const int MaxNodeBytes = 512 << 10;
+
+    public override bool Wants(in StoreEvent change) =>
+        change.After is SwarmTask { AreVolumesRecorded: false, Status.State: >= TaskState.Starting, Spec.Container.Mounts.Count: > 0 };
+
+    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(((SwarmTask)change.After!).Id, now);
+
+    /// <summary>Whether the task has started with a volume, and that is not recorded yet.</summary>
+    public static bool IsDue(SwarmTask task) => !task.AreVolumesRecorded
+        && (task.Status.State is TaskState.Starting or TaskState.Running or TaskState.Complete or TaskState.Failed
+            || task.Lineage?.RunningSince is not null)
+        && VolumeUse.Of(task).Exists(use => use.IsWritable);
+
+    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) => view.Tasks.All.Where(IsDue).Select(task => task.Id);
+
+    protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
+    {
+        if (view.Tasks.Get(id) is not { } due || !IsDue(due))
+        {
+            return;
+        }
+
+        // Oldest first, so that the slot's latest node comes out on top.
+        var key = SlotKey.Of(due);
+        foreach (var started in Manager.Orchestrators.Slot.Of(key, view.TasksOfSlot(key).Where(IsDue)).Tasks)
+        {
+            batch.ChangeTask(started.Id, IsDue, (task, transaction) =>
+            {
+                task.AreVolumesRecorded = true;
+                var spec = transaction.View.Services.Get(task.ServiceId)?.Spec;
+                if (spec?.GlobalJob is null && !IsSuperseded(transaction.View, task))
+                {
+                    VolumeUse.Of(task).FindAll(use => use.IsWritable).ForEach(use => Record(transaction, spec, task, use));
+                }
+            });
+        }
+    }
+
+    // A node that was cut off reports late that a task started. The slot has gone on elsewhere since.
+    private static bool IsSuperseded(StoreView view, SwarmTask task) => task.DesiredState > TaskState.Running
+        && view.TasksOfSlot(SlotKey.Of(task)).Any(other => other.AreVolumesRecorded && other.Lineage?.Generation > task.Lineage?.Generation);
+
+    private static void Record(StoreTransaction transaction, ServiceSpec? spec, SwarmTask task, VolumeUse use)
+    {
+        var stored = transaction.View.Nodes.Get(task.NodeId);
+        if (stored is null || stored.Volumes.Any(volume => volume.Name == use.Name && volume.IsRemote) || stored.CalculateSize() > MaxNodeBytes)
+        {
+            return;
+        }
+
+        var homes = VolumeCopy.Homes(transaction.View, spec, use);
+        foreach (var home in homes.Exists(home => home.NodeId == task.NodeId) ? [] : homes)
+        {
+            home.Change(transaction, left =>
+            {
+                // Replicas that share a copy keep it in use.
+                left.Users.Remove(use.Slot);
+                if (!left.Users.Any(slot => VolumeUse.IsSlotOf(slot, Wording.ServiceOf(task))))
+                {
+                    Add(left.LeftBy, use.Slot);
+                }
+            });
+        }
+
+        var node = stored.Clone();
+        if (node.Volumes.FirstOrDefault(volume => volume.Name == use.Name) is not { } own)
+        {
+            node.Volumes.Add(own = new NodeVolume { Name = use.Name });
+        }
+
+        (own.IsBlank, own.IsReleased, own.Index) = (false, false, transaction.View.Index);
+        own.LeftBy.Remove(use.Slot);
+        Add(own.Users, use.Slot);
+        transaction.Update(node);
+    }
+
+    private static void Add(Google.Protobuf.Collections.RepeatedField<string> slots, string slot)
+    {
+        slots.Remove(slot);
+        slots.Add(slot);
+        if (slots.Count > MaxSlots)
+        {
+            slots.RemoveAt(0);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+using System.Text.RegularExpressions;
+using SwarmNet.Protocol.Templates;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>A named local volume that a slot mounts, whichever node it runs on.</summary>
+/// <param name="Name">The volume, with its template expanded.</param>
+/// <param name="Slot">The slot, such as <c>db.1</c>.</param>
+/// <param name="IsWritable">Whether the slot's tasks can change it.</param>
+/// <param name="IsPerSlot">Whether other slots of the service get other volumes.</param>
+internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritable, bool IsPerSlot)
+{
+    /// <summary>The volumes of a task. Those of global tasks, and those named after a node or task, belong to no slot.</summary>
+    public static List<VolumeUse> Of(SwarmTask task)
+    {
+        List<VolumeUse> uses = [];
+        foreach (var mount in task.Slot > 0 || task.JobIteration is not null ? task.Spec?.Container?.Mounts ?? [] : [])
+        {
+            if (IsLocal(mount) && Expand(mount, task, "a", task.Slot) is var name && IsName(name)
+                && name == Expand(mount, task, "b", task.Slot))
+            {
+                var isPerSlot = name != Expand(mount, task, "a", task.Slot + 1);
+                uses.Add(new(name, $"{Wording.ServiceOf(task)}.{task.Slot}", !mount.Readonly, isPerSlot));
+            }
+        }
+
+        return uses;
+    }
+
+    public static bool IsName(string name) => NamePattern().IsMatch(name);
+
+    /// <summary>Whether the local driver's options put the data on a server or in memory.</summary>
+    public static bool IsRemote(IReadOnlyDictionary<string, string> options) =>
+        options.GetValueOrDefault("type") is "nfs" or "nfs4" or "cifs" or "tmpfs";
+
+    public static bool IsSlotOf(string slot, string service) => slot.AsSpan(0, Math.Max(slot.LastIndexOf('.'), 0)).SequenceEqual(service);
+
+    private static bool IsLocal(Mount mount) => mount.Type == Mount.Types.MountType.Volume
+        && (mount.VolumeOptions?.DriverConfig is not { } driver || (driver.Name is "" or "local" && !IsRemote(driver.Options)));
+
+    private static string Expand(Mount mount, SwarmTask task, string id, ulong slot)
+    {
+        if (!mount.Source.Contains("{{", StringComparison.Ordinal))
+        {
+            return mount.Source;
+        }
+
+        try
+        {
+            var sample = new SwarmTask
+            {
+                Id = id,
+                NodeId = id,
+                Slot = slot,
+                ServiceId = task.ServiceId,
+                ServiceAnnotations = task.ServiceAnnotations,
+            };
+            var node = new NodeDescription { Hostname = id, Platform = new Platform { Os = id, Architecture = id } };
+            return new TaskTemplate(sample, node).Expand(mount.Source);
+        }
+        catch (TemplateException)
+        {
+            // The node rejects the task with the reason.
+            return "";
+        }
+    }
+
+    [GeneratedRegex(@"\A[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}\z")]
+    private static partial Regex NamePattern();
+}
