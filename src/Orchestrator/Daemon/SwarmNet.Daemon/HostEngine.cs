@@ -19,6 +19,9 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
     /// <summary>The way out of containers, and the host's published ports.</summary>
     public HostEdge Edge { get; } = edge;
 
+    /// <summary>What this host cannot apply or read.</summary>
+    public NodeProblems Problems => Edge.Problems;
+
     /// <summary>Runs the swarm's tasks.</summary>
     public abstract IOwnedContainers Containers { get; }
 

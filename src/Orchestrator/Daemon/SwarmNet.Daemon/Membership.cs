@@ -145,6 +145,7 @@ internal sealed class Membership : IAsyncDisposable
                 Logs = new TaskLogs(engine.Containers),
                 Features = images is null ? [tunnels, .. volumes] : [images, tunnels, .. volumes],
                 Digests = gossip.Digests,
+                Problems = engine.Problems,
                 IsJoining = isJoining,
                 Loggers = loggers,
             }));

@@ -29,6 +29,7 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("swarm_manager_leader", "1 on the leader, else 0", () => [new(node.Manager is { IsLeader: true } ? 1 : 0)]);
         OfStore("swarm_manager_nodes", "Nodes", view => ByState(Enum.GetValues<NodeState>(), view.Nodes.All.Select(other => other.Status?.State ?? default)));
         Gauge("swarmnet.nodes.unfit", "Nodes by condition", () => node.Manager is { } manager ? ByCondition(manager.Store.View) : []);
+        Gauge("swarmnet.nodes.problems", "Problems that nodes report", () => node.Manager is { } manager ? ByKind(manager.Store.View) : []);
         OfStore("swarm_manager_tasks_total", "Tasks", view => ByState(Enum.GetValues<TaskState>(), view.Tasks.All.Select(task => task.Status?.State ?? default)));
         OfStore("swarm_manager_services_total", "Services", view => [new(view.Services.Count)]);
         OfStore("swarm_manager_networks_total", "Networks", view => [new(view.Networks.Count)]);
@@ -55,6 +56,13 @@ internal sealed class NodeMetrics : IDisposable
 
     private static IEnumerable<Measurement<int>> ByCondition(StoreView view) => NodeConditions.All.Select(name => new Measurement<int>(
         view.Nodes.All.Count(node => NodeConditions.Of(node).Contains(name)), new KeyValuePair<string, object?>("condition", name)));
+
+    private static IEnumerable<Measurement<int>> ByKind(StoreView view)
+    {
+        var counts = view.Nodes.All.SelectMany(NodeProblems.Of).CountBy(problem => problem.Kind).ToDictionary();
+        return Enum.GetValues<NodeProblem.Types.Area>().Select(kind => new Measurement<int>(
+            counts.GetValueOrDefault(kind), new KeyValuePair<string, object?>("kind", $"{kind}".ToLowerInvariant())));
+    }
 
     private void Gauge(string name, string description, Func<IEnumerable<Measurement<int>>> observe) => _meter.CreateObservableGauge(name, observe, description: description);
 

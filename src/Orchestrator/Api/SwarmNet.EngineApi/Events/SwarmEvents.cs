@@ -89,12 +89,15 @@ internal static class SwarmEvents
         Changed(attributes, "role", Words.Of(before.Spec.DesiredRole), Words.Of(after.Spec.DesiredRole));
         Changed(attributes, "state", Words.Of(before.Status?.State ?? default), Words.Of(after.Status?.State ?? default));
         Changed(attributes, "conditions", string.Join(',', NodeConditions.Of(before)), string.Join(',', NodeConditions.Of(after)));
+        Changed(attributes, "problems", Problems(before), Problems(after));
         if (before.ManagerStatus is { } old && after.ManagerStatus is { } young)
         {
             Changed(attributes, "leader", old.Leader ? "true" : "false", young.Leader ? "true" : "false");
             Changed(attributes, "reachability", Words.Of(old.Reachability), Words.Of(young.Reachability));
         }
     }
+
+    private static string Problems(Node node) => string.Join(", ", NodeProblems.Of(node).Select(problem => problem.Subject).Distinct());
 
     private static void Changed(Dictionary<string, string> attributes, string name, string before, string after)
     {

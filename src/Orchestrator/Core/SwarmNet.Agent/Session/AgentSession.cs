@@ -181,6 +181,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
             {
                 Digests = _options.Digests,
                 Contact = Contact,
+                Problems = _options.Problems,
             };
             var session = connection.RunAsync(_sessionId, ending.Token);
             var lost = _watch.UntilLostAsync(peer, connection.AnswersAsync, ending.Token);

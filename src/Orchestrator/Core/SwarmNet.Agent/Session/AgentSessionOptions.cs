@@ -17,6 +17,9 @@ public sealed class AgentSessionOptions
     /// <summary>The worker.</summary>
     public required IAgentHost Host { get; init; }
 
+    /// <summary>What the node cannot apply or read. The managers are told of every change.</summary>
+    public Protocol.NodeProblems Problems { get; init; } = new();
+
     /// <summary>Addresses of managers to begin with, <c>host:port</c>, beside those in <c>state.json</c>. A manager's own agent names its own.</summary>
     public IReadOnlyList<string> Managers { get; init; } = [];
 

@@ -53,6 +53,9 @@ internal sealed partial class SessionConnection : IDisposable
 
     public required ManagerContact Contact { get; init; }
 
+    /// <inheritdoc cref="AgentSessionOptions.Problems"/>
+    public required NodeProblems Problems { get; init; }
+
     /// <summary>The id that the manager gave, or the previous one until it has.</summary>
     public string SessionId { get; private set; } = "";
 
@@ -64,8 +67,10 @@ internal sealed partial class SessionConnection : IDisposable
         SessionId = previousSessionId;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var description = Describe();
+        var registered = description.Clone();
+        registered.Problems.Add(Problems.Current);
         using var session = _dispatcher.Session(
-            new SessionRequest { Description = description, SessionId = previousSessionId }, cancellationToken: ending.Token);
+            new SessionRequest { Description = registered, SessionId = previousSessionId }, cancellationToken: ending.Token);
         var messages = session.ResponseStream;
         var first = await FirstMessageAsync(messages, ending.Token);
         SessionId = first.SessionId;
@@ -85,6 +90,7 @@ internal sealed partial class SessionConnection : IDisposable
             ReportAsync(ending.Token),
             _logs.RunAsync(ending.Token),
             WatchDescriptionAsync(description, ending.Token),
+            ProblemReporter.RunAsync(Problems, registered.Problems, list => ReportAsync(list, ending.Token), _time, ending.Token),
         ];
         var ended = await Task.WhenAny(parts);
         await ending.CancelAsync();
@@ -255,6 +261,9 @@ internal sealed partial class SessionConnection : IDisposable
             }
         }
     }
+
+    private Task<HeartbeatResponse> ReportAsync(NodeProblemList problems, CancellationToken cancellationToken) => _dispatcher.HeartbeatAsync(
+        new HeartbeatRequest { SessionId = SessionId, BeatsOnRequest = true, Problems = problems }, Options(cancellationToken)).ResponseAsync;
 
     private async Task WatchDescriptionAsync(NodeDescription registered, CancellationToken cancellationToken)
     {

@@ -124,7 +124,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     }
 
     /// <inheritdoc/>
-    public override Task<HeartbeatResponse> Heartbeat(HeartbeatRequest request, ServerCallContext call)
+    public override async Task<HeartbeatResponse> Heartbeat(HeartbeatRequest request, ServerCallContext call)
     {
         var session = _sessions.Get(call.CallerNode(), request.SessionId);
         var period = Spread(_liveness.Period);
@@ -143,7 +143,12 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
             response.NetworkDigests[networkId] = _digests.Of(networkId, _store.View, _liveness.Now);
         }
 
-        return Task.FromResult(response);
+        if (request.Problems is { } reported)
+        {
+            await _liveness.SetProblemsAsync(call.CallerNode(), reported.Problems, call.CancellationToken);
+        }
+
+        return response;
     }
 
     /// <inheritdoc/>

@@ -188,6 +188,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             var node = stored.Clone();
             node.Description = description ?? node.Description;
             NodeRoutes.Bound(node.Description);
+            SetProblems(node, node.Description?.Problems ?? []);
             node.Admission = AdmissionRules.AtSession(transaction.View, stored, node.Description, address);
             node.Status = new NodeStatus { State = NodeState.Ready, Addr = address, Message = NodeConditions.Message(node) };
             node.Certificate?.PreviousDigest = Google.Protobuf.ByteString.Empty;
@@ -198,6 +199,28 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             }
         },
         cancellationToken);
+
+    public Task SetProblemsAsync(string nodeId, IReadOnlyList<NodeProblem> problems, CancellationToken cancellationToken) => store.UpdateAsync(
+        transaction =>
+        {
+            if (transaction.View.Nodes.Get(nodeId) is { } stored)
+            {
+                var node = stored.Clone();
+                SetProblems(node, problems);
+                if (!node.Equals(stored))
+                {
+                    transaction.Update(node);
+                }
+            }
+        },
+        cancellationToken);
+
+    private static void SetProblems(Node node, IEnumerable<NodeProblem> problems)
+    {
+        var limited = NodeProblems.Limit(problems);
+        node.Description?.Problems.Clear();
+        node.Description?.Problems.Add(limited);
+    }
 
     private static void SetState(StoreTransaction transaction, string nodeId, NodeState state, string message, NodeOutage? outage = null)
     {

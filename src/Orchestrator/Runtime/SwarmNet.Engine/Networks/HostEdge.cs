@@ -62,6 +62,9 @@ public sealed partial class HostEdge : IAsyncDisposable
     /// <summary>False in a user namespace whose kernel forbids rewriting packets there. Ports in host mode do not need that.</summary>
     internal static bool CanRunMesh => !IsInUserNamespace || NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null;
 
+    /// <inheritdoc cref="HostEdgeOptions.Problems"/>
+    public Protocol.NodeProblems Problems => _options.Problems;
+
     internal HostResolver Resolver { get; }
 
     /// <inheritdoc cref="HostEdgeOptions.Dns"/>

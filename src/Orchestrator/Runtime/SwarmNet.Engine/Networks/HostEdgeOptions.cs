@@ -21,6 +21,9 @@ public sealed record HostEdgeOptions
     /// <summary>The process that answers containers' DNS questions; null = a thread of this one, so that answers end with it.</summary>
     public ResolverOptions? Resolver { get; init; }
 
+    /// <summary>Gets what cannot be applied on this host.</summary>
+    public NodeProblems Problems { get; init; } = new();
+
     /// <summary>MTU in bytes; null = that of the link with the host's default route, or 1500 without one.</summary>
     public int? Mtu { get; init; }
 

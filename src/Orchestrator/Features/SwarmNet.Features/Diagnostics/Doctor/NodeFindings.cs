@@ -29,6 +29,12 @@ internal static class NodeFindings
             yield break;
         }
 
+        foreach (var problem in NodeProblems.Of(node.Node))
+        {
+            var (severity, check) = (problem.IsWarning ? Finding.Warning : Finding.Error, $"{problem.Kind}".ToLowerInvariant());
+            yield return new(severity, check, node.Name, $"{problem.Subject}: {problem.Text}", problem.Remedy);
+        }
+
         if (node.Silence is { } silence)
         {
             yield return node.Node.Description is { AnswersProbes: false }

@@ -6,6 +6,8 @@ namespace SwarmNet.Features.Diagnostics.Why;
 /// <summary>How a service stands: its update, the newest task of each slot, and the nodes that a global one leaves out.</summary>
 internal sealed class ServiceReasons(StoreView view, PlacementReasons placement, TaskReasons tasks, DateTimeOffset now)
 {
+    private readonly ProblemReasons _problems = new(view);
+
     public Explanation Explain(Service service)
     {
         var name = service.Spec.Annotations.Name;
@@ -25,6 +27,7 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
             .Select(group => Slot.Of(group.Key, group)).Select(slot => slot.Live.LastOrDefault() ?? slot.Newest).ToList();
         List<Reason> reasons =
             [.. EmptyFiles.Of(view, service), .. OfUpdate(service), .. tasks.Of(newest, Stoppers(service).LastOrDefault()?.Failure)];
+        reasons.AddRange(_problems.Of(service));
         if (isGlobal)
         {
             // Of its rules only the constraints decide where it has tasks.
