@@ -94,12 +94,42 @@ public sealed class HostTrafficGuardTests
     }
 
     [Test]
+    public async Task A_bridge_of_the_hosts_owner_is_left_alone()
+    {
+        Net.Switch("office", "br-lan", ("host2", "10.88.0.2/24"), ("peer", "10.88.0.9/24"));
+        using HostTrafficGuard guard = Guard();
+        using Socket sender = Bind("peer", ipv6: false, 0), receiver = Bind("host2", ipv6: false, Gossip);
+        await sender.SendToAsync(new byte[1], new IPEndPoint(IPAddress.Parse("10.88.0.2"), Gossip));
+        Assert.That((await ReceiveAsync(receiver)).ReceivedBytes, Is.EqualTo(1));
+    }
+
+    [Test]
+    public async Task No_connection_reaches_the_gossip_port([Values(1, 2)] int host)
+    {
+        using Socket listener = _lab.Open($"host{host}", SocketType.Stream, ipv6: false);
+        listener.Bind(new IPEndPoint(IPAddress.Any, Gossip));
+        listener.Listen();
+        using HostTrafficGuard guard = Guard();
+        using Socket refused = _lab.Open("task", SocketType.Stream, ipv6: false);
+        refused.Blocking = false;
+        Assert.Throws<SocketException>(() => refused.Connect(Address(host, ipv6: false, Gossip)));
+        string counter = $"nft list counter ip {HostTrafficGuard.TableName} dropped";
+        await TestNet.Until(() => !Net.Exec("host2", counter).Contains("packets 0 ", StringComparison.Ordinal), TestNet.Patience, "a drop");
+        Assert.That(listener.Poll(0, SelectMode.SelectRead), Is.False);
+    }
+
+    [Test]
     public async Task Other_traffic_passes_and_the_rules_are_repaired()
     {
         using HostTrafficGuard guard = Guard();
         Net.Exec("host2", $"nft delete table ip {HostTrafficGuard.TableName}");
         Assert.That(guard.Repair(), Has.Count.EqualTo(1));
         Assert.That(guard.Repair(), Is.Empty);
+
+        // An owner who saves the rules can load them again.
+        string saved = Path.Combine(Net.Folder, "rules");
+        Net.Script("host2", $"for family in ip ip6; do nft list table $family {HostTrafficGuard.TableName}; done >{saved}; "
+            + $"trap 'rm {saved}' EXIT;  nft -c -f {saved}");
 
         Net.ServeTcp(Net["host1"], Gossip, "host1");
         Net.ServeTcp(Net["host1"], Other, "host1");

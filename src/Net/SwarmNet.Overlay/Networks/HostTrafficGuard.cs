@@ -35,9 +35,18 @@ public sealed class HostTrafficGuard : IDisposable
         NetworkNamespace? host, IPAddress localVtep, ushort tunnelPort, ushort gossipPort, string ingressInterface)
     {
         using var links = Rtnetlink.Open(host);
-        string? uplink = links.GetAddresses().Where(entry => entry.Address.Equals(localVtep))
-            .Select(entry => links.FindLink(entry.Link)?.Name).FirstOrDefault();
-        var guard = new HostTrafficGuard(NfTablesSocket.Open(host), new HostTrafficRules(tunnelPort, gossipPort, ingressInterface, uplink));
+        var uplinks = links.GetAddresses().Where(entry => entry.Address.Equals(localVtep)).Select(static entry => entry.Link).ToHashSet();
+
+        // Docker names a bridge br- and twelve digits of its network's ID. Others, such as br-ex, are the host's own.
+        List<string> own =
+        [
+            .. from link in links.GetLinks()
+               where uplinks.Contains(link.Index)
+                   || (link.Name is ['b', 'r', '-', .. var id] && !(id.Length == 12 && id.All(char.IsAsciiHexDigitLower)))
+               orderby link.Index
+               select link.Name,
+        ];
+        var guard = new HostTrafficGuard(NfTablesSocket.Open(host), new HostTrafficRules(tunnelPort, gossipPort, ingressInterface, own));
         try
         {
             guard.Repair();

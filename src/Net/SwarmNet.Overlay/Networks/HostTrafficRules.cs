@@ -9,8 +9,9 @@ namespace SwarmNet.Overlay.Networks;
 /// <summary>The table of a <see cref="HostTrafficGuard"/>. Pure.</summary>
 /// <remarks>
 /// No rule looks at a payload, such as a VNI: with UDP_SEGMENT one buffer holds many datagrams, and rules see only the first.
+/// The own links are those that lead to no container although their names say so.
 /// </remarks>
-internal sealed class HostTrafficRules(ushort tunnelPort, ushort gossipPort, string ingressInterface, string? uplink)
+internal sealed class HostTrafficRules(ushort tunnelPort, ushort gossipPort, string ingressInterface, IReadOnlyList<string> ownLinks)
 {
     private const string Gateway = HostGateway.PortPrefix + "*";
     private const string Dropped = "dropped";
@@ -60,6 +61,8 @@ internal sealed class HostTrafficRules(ushort tunnelPort, ushort gossipPort, str
             .Goto("refuse");
 
         // What is delivered to this host, and what is forwarded with any source address.
+        Rule("input").Tcp.Not.DestinationPort(gossipPort).Accept();
+        Rule("forward").Tcp.Not.DestinationPort(gossipPort).Accept();
         ForContainers("input", outgoing: false, "to_host");
         ForContainers("forward", outgoing: false, "leaving");
         Rule("to_host").Protocol(Esp).Goto("refuse");
@@ -102,6 +105,8 @@ internal sealed class HostTrafficRules(ushort tunnelPort, ushort gossipPort, str
 
         // The kernel may also choose such a port itself. A first packet that is dropped here leaves no flow behind.
         Rule("postrouting").Not.ConntrackStatus(ConntrackStatus.SourceNat | ConntrackStatus.DestinationNat).Accept();
+        Rule("postrouting").Tcp.Not.SourcePort(gossipPort).Conntrack(NfCtKey.DestinationPort, R0, NfCtDirection.Original)
+            .Compare(R0, NfCompare.NotEqual, [(byte)(gossipPort >> 8), (byte)gossipPort]).Accept();
         Rule("postrouting").ConntrackStatus(ConntrackStatus.DestinationNat).Goto("published");
         Rule("postrouting").ConntrackDirection(NfCtDirection.Reply).Accept();
         AddContainers(batch, table, "postrouting", outgoing: false, "translated");
@@ -119,15 +124,12 @@ internal sealed class HostTrafficRules(ushort tunnelPort, ushort gossipPort, str
         {
             NfRule rule = batch.AddRule(table, chain);
             rule = outgoing ? rule.OutInterface(name) : rule.InInterface(name);
-            if (name == "br-*")
+            foreach (string own in ownLinks.Where(link => link.StartsWith(name.TrimEnd('*'), StringComparison.Ordinal)))
             {
-                // Docker appends twelve digits of the network's ID. Shorter names, such as br-ex, are the host's own.
-                byte[] last = new byte[16];
-                last[14] = 0xff;
-                rule = rule.Meta(key, R0).Bitwise(R0, R0, last, new byte[16]).Compare(R0, NfCompare.NotEqual, new byte[16]);
+                rule = rule.InterfaceName(key, NfCompare.NotEqual, own);
             }
 
-            (uplink is null ? rule : rule.InterfaceName(key, NfCompare.NotEqual, uplink)).Goto(target);
+            rule.Goto(target);
         }
     }
 }
