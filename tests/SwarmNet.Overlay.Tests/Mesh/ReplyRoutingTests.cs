@@ -76,6 +76,29 @@ public sealed class ReplyRoutingTests
         Assert.That(await TestNet.AskTcp(Net["neighbour"], "10.88.0.1", 8080), Does.StartWith("server"));
     }
 
+    /// <summary>The owner's rule selects these clients by their own address, and its table has no route to containers.</summary>
+    [TestCase("client", "10.88.0.1", "10.88.0.9")]
+    [TestCase("host1", "10.88.0.1", "10.88.0.1")]
+    [TestCase("client", "fd88::1", "fd88::9")]
+    [TestCase("client", "fd88::1", "fd30::5")]
+    [TestCase("host1", "fd88::1", "fd88::1")]
+    public async Task A_container_answers_the_cards_neighbours_and_the_host_itself(string client, string card, string source)
+    {
+        Net.Script("host1", OwnRules + "; ip -6 rule add from fd88::/64 table 100 priority 101");
+        var gateway = Net.Own(Gateway.HostGateway.Open(new() { Namespace = Host.Namespace, IPv6Subnet = IPNetwork.Parse("fd77::/64") }));
+        PublishedPort[] ports = [new(ProtocolType.Tcp, 8080, [new PortBackend(gateway.AttachDualStack(Net.Add("server"), "eth0"), 80)])];
+        Net.ServeTcp(Net["server"], 80, "server", MeshLab.Any(card.Contains(':')));
+        Host.Mesh.SetPorts(ports);
+        _lab.Meshes6[0].SetPorts(ports);
+        gateway.SetIPv6Ports(ports);
+
+        Assert.That(await TestNet.AskTcp(Net[client], card, 8080, source), Is.EqualTo($"server {source}"));
+        Assert.That(Host.Mesh.Repair().Concat(_lab.Meshes6[0].Repair()), Is.Empty);
+        Host.Mesh.Delete();
+        _lab.Meshes6[0].Delete();
+        Assert.That(Net.Script("host1", "ip rule; ip -6 rule"), Does.Not.Contain("fwmark"));
+    }
+
     [Test]
     public async Task The_owners_rules_are_followed_and_nothing_remains_without_them([Values(0, 1)] int validMark)
     {
@@ -101,7 +124,8 @@ public sealed class ReplyRoutingTests
         Host.Mesh.SetPorts([]);
         Assert.That(Rules(), Is.EqualTo(owners));
 
-        string Rules() => Net.Exec("host1", "ip rule") + Net.Exec("host1", "nft list tables").Contains(RoutingMesh.RepliesTableName)
+        string Rules() => Net.Script("host1", "ip rule | sort")
+            +  Net.Exec("host1", "nft list tables").Contains(RoutingMesh.RepliesTableName)
             + Net.Exec("host1", "sysctl net.ipv4.conf.eth1.src_valid_mark");
     }
 }

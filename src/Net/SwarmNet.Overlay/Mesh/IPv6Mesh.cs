@@ -87,7 +87,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
                     .. scopes, .. _engine.Repair(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip6, inspectOnly),
                     .. _link.Repair(_translated, inspectOnly), .. _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly),
                 ]
-                : scopes;
+                : [.. scopes, .. _replies.Repair(inspectOnly)];
         }
     }
 
@@ -103,11 +103,11 @@ public sealed class IPv6Mesh : IAsyncDisposable
             {
                 _link.Close();
                 _offload.SetPorts([]);
-                _replies.SetPublishing(false);
                 _engine.Delete();
                 UserRules.DeleteUnused(_engine.Socket, NfFamily.Ip6);
             }
 
+            _replies.SetPublishing(false);
             _screen.Delete();
         }
     }
@@ -137,6 +137,9 @@ public sealed class IPv6Mesh : IAsyncDisposable
     {
         List<GuardedPort> taken = [.. _proxy.SetPorts(ports)];
         List<PublishedPort> wanted = Translatable(ports);
+
+        // Also for the ports that a gateway translates to its dual-stack containers.
+        _replies.SetPublishing(ports.Count > 0);
         if (!Prepare(isNeeded: wanted.Count > 0))
         {
             return taken;
@@ -181,7 +184,6 @@ public sealed class IPv6Mesh : IAsyncDisposable
     {
         // A backend can be reached before a client is sent to it, and for as long.
         _link.Repair([.. _translated, .. ports], inspectOnly: false);
-        _replies.SetPublishing(ports.Count > 0);
         BalancePlan plan = _engine.Apply(MeshWishes.Of(_link.IsOn ? ports : []).Frontends, isComplete: true);
         _translated = ports;
         _offload.SetPorts(ports);

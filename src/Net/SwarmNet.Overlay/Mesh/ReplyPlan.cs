@@ -21,6 +21,7 @@ internal sealed class ReplyPlan
     private readonly RoutingMeshOptions _options;
     private readonly bool _isIPv6;
     private readonly List<Card> _cards;
+    private readonly IPNetwork[] _containers;
     private readonly List<(int Link, IPNetwork Subnet)> _bridges;
 
     /// <param name="options">The mesh's.</param>
@@ -37,13 +38,19 @@ internal sealed class ReplyPlan
     {
         (_options, _isIPv6) = (options, isIPv6);
         AddressFamily family = isIPv6 ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
+        // Each port of a dual-stack container has the gateway's IPv6 address.
+        _containers = !isIPv6 ? [.. options.LocalSources.Select(static source => new IPNetwork(source.Network, source.Length))] :
+        [
+            .. addresses.Where(entry => entry.Scope == 0 && entry.Address.AddressFamily == family && IsGatewayPort(findLink(entry.Link)))
+                .Select(SubnetOf).Distinct(),
+        ];
         List<(AddressEntry Entry, LinkEntry Link)> own =
         [
             .. from entry in addresses
                where entry.Scope == 0 && entry.Address.AddressFamily == family
                let link = findLink(entry.Link)
                where link is not null && link.Name != options.IngressInterface
-               where !link.Name.StartsWith(HostGateway.PortPrefix, StringComparison.Ordinal)
+               where !IsGatewayPort(link)
                select (entry, link),
         ];
         _cards =
@@ -73,7 +80,8 @@ internal sealed class ReplyPlan
 
     /// <summary>
     /// For each mark, the owner's rules with the mark in place of the source. The rule before them keeps a marked request on its way to
-    /// the backend; the reverse path check of that request has another input link and skips it.
+    /// the backend; the reverse path check of that request has another input link and skips it. Unmarked packets to containers take the
+    /// main table too: those of the host itself, and the reverse path check of a reply to a client that the owner's rules select.
     /// </summary>
     public IEnumerable<RuleEntry> Rules => _cards.SelectMany(card => card.Rules
         .Prepend(new RuleEntry
@@ -83,7 +91,8 @@ internal sealed class ReplyPlan
             InInterface = card.Name,
             Protocol = RoutingEntry.KernelProtocol, // systemd-networkd removes the rules of all other owners
         })
-        .Select(rule => rule with { Mark = card.Mark, MarkMask = MarkMask }));
+        .Select(rule => rule with { Mark = card.Mark, MarkMask = MarkMask })
+        .Concat(_containers.Select(subnet => ContainerRule(card, subnet))));
 
     /// <summary>Whether a rule is one of the owner's that send what comes from certain addresses to a table.</summary>
     public static bool SelectsBySource(RuleEntry rule) => rule is
@@ -94,7 +103,8 @@ internal sealed class ReplyPlan
 
     /// <summary>Whether some plan has made a rule.</summary>
     public static bool IsOurs(RuleEntry rule) =>
-        rule is { Protocol: RoutingEntry.KernelProtocol, MarkMask: MarkMask, Mark: >= FirstMark and < FirstMark + (MaxCards * MarkStep) };
+        rule is { Protocol: RoutingEntry.KernelProtocol, MarkMask: MarkMask }
+            and ({ Mark: >= FirstMark and < FirstMark + (MaxCards * MarkStep) } or { Mark: 0, To: not null });
 
     /// <summary>The transaction that makes the whole table, or removes it from a host that does not need it.</summary>
     public NfTablesBatch Define(NfTable table)
@@ -108,14 +118,12 @@ internal sealed class ReplyPlan
         // After DNAT, and after an ingress backend's address has been replaced by the placeholder.
         batch.ReplaceTable(table).AddChain(table, "set_mark")
             .AddBaseChain(table, "prerouting", NfChainType.Filter, NfHook.Prerouting, NfPriority.DestinationNat + 2);
-        IPNetwork[] containers =
-            _isIPv6 ? [] : [.. _options.LocalSources.Select(static source => new IPNetwork(source.Network, source.Length))];
         foreach (string link in (string[])[_options.IngressInterface, HostGateway.PortPrefix + "*"])
         {
             batch.AddRule(table, "prerouting").InInterface(link).ConntrackDirection(NfCtDirection.Reply).Goto("set_mark");
         }
 
-        IPNetwork[] backends = _isIPv6 ? [MeshAddress.Prefix] : [IngressLinkRules.Placeholders, .. containers];
+        IPNetwork[] backends = _isIPv6 ? [MeshAddress.Prefix, .. _containers] : [IngressLinkRules.Placeholders, .. _containers];
         foreach (string link in Links)
         {
             foreach (IPNetwork subnet in backends)
@@ -127,7 +135,7 @@ internal sealed class ReplyPlan
 
         // Only the main table leads to clients in the host's own containers and virtual machines.
         foreach (IPNetwork subnet in _bridges.Where(bridge => !_cards.Exists(card => card.Link == bridge.Link))
-            .Select(static bridge => bridge.Subnet).Concat(containers))
+            .Select(static bridge => bridge.Subnet).Concat(_containers))
         {
             Original(batch.AddRule(table, "set_mark"), _isIPv6 ? NfCtKey.SourceIpv6 : NfCtKey.SourceIpv4, subnet).Return();
         }
@@ -144,6 +152,18 @@ internal sealed class ReplyPlan
 
         return batch;
     }
+
+    private static bool IsGatewayPort(LinkEntry? link) => link?.Name.StartsWith(HostGateway.PortPrefix, StringComparison.Ordinal) == true;
+
+    private RuleEntry ContainerRule(Card card, IPNetwork subnet) => new()
+    {
+        IsIPv6 = _isIPv6,
+        Priority = card.Rules[0].Priority - 1,
+        To = subnet,
+        Mark = 0,
+        MarkMask = MarkMask,
+        Protocol = RoutingEntry.KernelProtocol,
+    };
 
     /// <summary>Matches when an address of the flow's first packet is in a subnet.</summary>
     private static NfRule Original(NfRule rule, NfCtKey key, IPNetwork subnet)
