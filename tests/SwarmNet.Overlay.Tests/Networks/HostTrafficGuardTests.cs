@@ -119,6 +119,16 @@ public sealed class HostTrafficGuardTests
     }
 
     [Test]
+    public async Task A_published_port_answers_in_fragments([Values] bool ipv6)
+    {
+        using HostTrafficGuard guard = Guard();
+        using Socket server = Bind("task", ipv6, 53), client = Bind("stranger", ipv6, 0);
+        await client.SendToAsync(new byte[1], Address(2, ipv6, 5300));
+        await server.SendToAsync(new byte[5000], (await ReceiveAsync(server)).RemoteEndPoint);
+        Assert.That((await ReceiveAsync(client)).ReceivedBytes, Is.EqualTo(5000));
+    }
+
+    [Test]
     public async Task Other_traffic_passes_and_the_rules_are_repaired()
     {
         using HostTrafficGuard guard = Guard();

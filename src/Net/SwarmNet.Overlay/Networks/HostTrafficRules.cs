@@ -57,6 +57,9 @@ internal sealed class HostTrafficRules(ushort tunnelPort, ushort gossipPort, str
         }
 
         ForContainers("prerouting", outgoing: false, "fragment");
+
+        // No route leads to the ingress overlay, so sources cannot be checked there.
+        Rule("fragment").InInterface(ingressInterface).Accept();
         Rule("fragment").Fib(NfFibResult.OutInterface, NfFibFlags.SourceAddress | NfFibFlags.InInterface, R0).Equal(R0, [0, 0, 0, 0])
             .Goto("refuse");
 
