@@ -130,7 +130,10 @@ public sealed class EngineApiServer : IAsyncDisposable
 
         var stopping = new CancellationTokenSource();
         var pump = new StoreEventPump(() => Quietly(cluster)?.Store, () => options.Node.ManagerChanged, options.Events, options.Time);
-        return new EngineApiServer(application, pump.RunAsync(stopping.Token), stopping, sockets, tunnel)
+        var mover =
+            new VolumeMover(() => Quietly(cluster), () => options.Node.ManagerChanged, new NodeClient(options, cluster), options.Time);
+        return new EngineApiServer(application, Task.WhenAll(pump.RunAsync(stopping.Token), mover.RunAsync(stopping.Token)), stopping,
+            sockets, tunnel)
         {
             DrainTimeout = options.DrainTimeout,
         };
@@ -191,7 +194,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. new EventRoutes(options.Events, options.Time).All,
             .. new ScheduleRoutes(cluster).All,
             .. ApiRoute.OfSwarm(new RebalanceRoutes(cluster, options.Time).All),
-            .. ApiRoute.OfSwarm(new ClusterVolumeRoutes(cluster).All),
+            .. ApiRoute.OfSwarm(new ClusterVolumeRoutes(cluster, askNode).All),
             .. ApiRoute.OfSwarm(new InvitationRoutes(cluster, options.Time).All),
         ];
     }
@@ -204,6 +207,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         [
             .. images.All,
             .. builds.All,
+            .. new VolumeTransferRoutes(options).All,
             .. new RegistryRoutes(options.Puller, images).All,
             .. new ContainerRoutes(options.Containers, name => (options.Images
                 ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,

@@ -10,7 +10,8 @@ public sealed class VolumePolicyTests
         await using var lab = await LabHarness.SwarmAsync(2, "volumes");
         async Task<CommandResult> RunAsync(params string[] arguments) => (await lab.SwarmAsync("node1", arguments)).Ok();
         Task WhyAsync(string text) => LabHarness.UntilAsync(
-            async () => string.Join(' ', (await lab.SwarmAsync("node1", "why", "db")).Text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))
+            async () => string.Join(' ',
+                (await lab.SwarmAsync("node1", "why", "db")).Text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries))
                 .Contains(text, StringComparison.Ordinal),
             $"why says {text}",
             everyMs: 1000);

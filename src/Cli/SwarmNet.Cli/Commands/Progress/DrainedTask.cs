@@ -47,6 +47,12 @@ internal sealed class DrainedTask(Json first, long since)
         {
             ([var runs, ..], _, _) => ($"the new task runs on {names.Node(runs.Text("NodeID"))}", true),
             (_, _, [var ended, ..]) => ($"the new task has ended on {names.Node(ended.Text("NodeID"))}: {Reason(ended)}", true),
+            (_, [var moves, ..], _) when moves.Text("Status", "Message").StartsWith("moving volume ", StringComparison.Ordinal)
+                && moves.Text("Status", "Err").Length == 0 => (moves.Text("Status", "Message"), false),
+
+            // The task waits for a moment before its volume starts to move.
+            (_, [var parked, ..], _) when parked.Text("Status", "Err").EndsWith(" to move", StringComparison.Ordinal) =>
+                (Reason(parked), false),
             (_, [var waits, ..], _) when waits.Text("Status", "Err").Length > 0 => ($"the new task is {waits.Text("Status", "State")}: {Reason(waits)}", true),
 
             // With a short history of tasks a failure may never be seen.

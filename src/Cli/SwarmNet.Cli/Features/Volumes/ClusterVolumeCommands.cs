@@ -65,5 +65,6 @@ internal sealed class ClusterVolumeCommands : CliFeature
         }
     }
 
-    protected override Command Amend(string path, Command command) => path == "volume" ? command.With(Release) : command;
+    protected override Command Amend(string path, Command command) =>
+        path == "volume" ? command.With([Release, .. VolumeTransferCommands.All]) : command;
 }

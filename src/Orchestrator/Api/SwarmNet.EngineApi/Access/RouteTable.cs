@@ -51,6 +51,7 @@ internal static class RouteTable
         .. For(Everybody | Quiet, "GET /swarmnet/services/{id}/runs", "GET /swarmnet/rebalance", "GET /swarmnet/services/{id}/rebalance"),
         .. For(Deploy | Operate, "POST /swarmnet/services/{id}/rebalance"),
         .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes", "GET /swarmnet/nodes/{id}/drain-warnings"),
+        .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes/{name}", "GET /swarmnet/cluster/volumes/{name}/move"),
         .. For(Admin | Quiet, "GET /swarmnet/invitations"),
         .. For(Admin | Quiet, "OPTIONS /", "OPTIONS /{path*}"),
     ];

@@ -17,7 +17,9 @@ internal sealed class AuditEntry(HttpRequest http, string[] path, (string Origin
 
     // Others may hold secrets: build arguments, URLs with passwords.
     private static readonly string[] s_parameters =
-        ["name", "path", "container", "fromImage", "tag", "signal", "force", "rollback", "all", "volumes", "dry-run", "rotateWorkerToken", "rotateManagerToken", "rotateManagerUnlockKey"];
+        ["node", "to", "live",
+        "name", "path", "container", "fromImage", "tag", "signal", "force", "rollback", "all", "volumes", "dry-run", "rotateWorkerToken",
+            "rotateManagerToken", "rotateManagerUnlockKey"];
 
     private string? _id;
     private DateTimeOffset? _at;

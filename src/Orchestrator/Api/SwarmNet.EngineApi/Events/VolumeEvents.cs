@@ -5,7 +5,7 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Events;
 
-/// <summary>The swarm's events <c>volume left-behind</c> and <c>volume release</c>, which Docker does not have.</summary>
+/// <summary>The swarm's events about volumes that are left behind, moved or released, which Docker does not have.</summary>
 internal static class VolumeEvents
 {
     public static IEnumerable<EngineEvent> Of(StoreEvent change, DateTimeOffset now)
@@ -13,6 +13,19 @@ internal static class VolumeEvents
         if (change.After is not (Node or Cluster))
         {
             yield break;
+        }
+
+        if (change is { Before: Node was, After: Node node })
+        {
+            foreach (var move in node.VolumeMoves.Where(move =>
+                !was.VolumeMoves.Any(old => old.Id == move.Id && old.Failure == move.Failure)))
+            {
+                foreach (var copy in VolumeCopy.In(node).Where(copy => move.Names.Contains(copy.Volume.Name)))
+                {
+                    yield return move.Failure.Length == 0 ? Event("move", copy, new() { ["target"] = move.TargetId })
+                        : Event("move-failed", copy, new() { ["target"] = move.TargetId, ["reason"] = move.Failure });
+                }
+            }
         }
 
         var before = VolumeCopy.In(change.Before).ToLookup(copy => (copy.NodeId, copy.Volume.Name), copy => copy.Volume);
@@ -42,7 +55,8 @@ internal static class VolumeEvents
     /// <summary>Whether a node has changed in nothing but its volumes. Docker has no <c>node update</c> event for that.</summary>
     public static bool IsOnlyChange(in StoreEvent change)
     {
-        if (change is not { Before: Node before, After: Node after } || before.Volumes.Equals(after.Volumes))
+        if (change is not { Before: Node before, After: Node after }
+            || (before.Volumes.Equals(after.Volumes) && before.VolumeMoves.Count + after.VolumeMoves.Count == 0))
         {
             return false;
         }
@@ -50,6 +64,8 @@ internal static class VolumeEvents
         var rest = new Node(after) { Meta = before.Meta };
         rest.Volumes.Clear();
         rest.Volumes.AddRange(before.Volumes);
+        rest.VolumeMoves.Clear();
+        rest.VolumeMoves.AddRange(before.VolumeMoves);
         return rest.Equals(before);
     }
 }

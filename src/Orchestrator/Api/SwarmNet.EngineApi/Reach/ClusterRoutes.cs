@@ -35,7 +35,8 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
     }
 
     /// <summary>The store's volumes come first, so that those of a node that is down are listed too, without their sizes.</summary>
-    private Task VolumesAsync(ApiRequest request) => GatherAsync(request, ReachLevel.Read, s_listPatience, OfEachNode(node => async (items, token) =>
+    private Task VolumesAsync(ApiRequest request) =>
+        GatherAsync(request, ReachLevel.Read, s_listPatience, OfEachNode(node => async (items, token) =>
     {
         var known = VolumeCopy.In(cluster().View.Nodes.Get(node)).ToDictionary(copy => copy.Volume.Name, copy => new JsonObject
         {
@@ -44,7 +45,8 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
             ["Status"] = copy.Status,
         });
         items.AddRange(known.Values);
-        foreach (var volume in NodeAnswer.Objects(NodeAnswer.At(await askNode(node, "GET", "/system/df?type=volume", null, token), "Volumes")))
+        foreach (var volume in NodeAnswer.Objects(
+            NodeAnswer.At(await askNode(node, "GET", "/system/df?type=volume", null, token), "Volumes")))
         {
             var name = NodeAnswer.Text(volume["Name"]);
             if (!known.TryGetValue(name, out var item))

@@ -96,7 +96,7 @@ internal sealed class NodeClient(EngineApiOptions options, Func<ClusterAccess> c
         }
     }
 
-    private static async Task<JsonNode?> ReadAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
+    public static async Task<JsonNode?> ReadAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
     {
         await answer.Content.LoadIntoBufferAsync(MaxAnswerBytes, cancellationToken);
         return await answer.Content.ReadAsByteArrayAsync(cancellationToken) is { Length: > 0 } bytes ? NodeAnswer.Parse(bytes) : null;

@@ -22,6 +22,7 @@ internal static class ReachTable
         // Reading files is no mere reading: a task's secrets are among them.
         ("GET" or "HEAD" or "PUT", ["containers", _, "archive"]) or ("GET", ["containers", _, "export"]) => ReachLevel.All,
         ("POST", ["containers", _, "exec" or "attach" or "resize" or "kill" or "stop"] or ["exec", _, "start" or "resize"]) => ReachLevel.All,
+        ("GET" or "PUT", ["swarmnet", "volumes", _, "archive"]) or ("POST", ["swarmnet", "volumes", _, "install"]) => ReachLevel.All,
         ("DELETE", ["containers" or "volumes", _] or ["images", _, ..]) => ReachLevel.All,
         _ => null,
     };

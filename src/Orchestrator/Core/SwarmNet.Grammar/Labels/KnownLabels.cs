@@ -148,11 +148,11 @@ public static class KnownLabels
     };
 
     /// <summary><c>swarmnet.volume-policy</c>.</summary>
-    public static WordLabel VolumePolicy { get; } = new("swarmnet.volume-policy", "anywhere", "stay")
+    public static WordLabel VolumePolicy { get; } = new("swarmnet.volume-policy", "anywhere", "stay", "follow")
     {
         Targets = Service | Swarm,
         Level = 6,
-        Help = "Whether a task starts elsewhere or waits when the node with its volume cannot take it",
+        Help = "What a task does when the node with its volume cannot take it",
         Default = "anywhere",
         HasFlag = true,
         HasComposeKey = true,

@@ -56,6 +56,7 @@ internal sealed class SessionMessages
         stable.Description = null;
         stable.Outages.Clear();
         stable.Volumes.Clear();
+        stable.VolumeMoves.Clear();
         return stable;
     }
 

@@ -257,13 +257,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     /// <summary>Places or parks a task that a feature wants on certain nodes. False when it is to be placed like any other.</summary>
     private bool TryRoute(WriteBatch batch, StoreView view, SwarmTask task, Strategy strategy, FilterRun filters, DateTimeOffset now)
     {
-        TaskRoute? route = null;
-        for (var i = 0; route is null && i < view.Features.Count; i++)
-        {
-            route = view.Features[i].Route(view, task);
-        }
-
-        if (route is null)
+        if (RouteOf(view, task) is not { } route)
         {
             return false;
         }
@@ -284,12 +278,24 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
 
         _waiting.Remove(task.Id);
         _parked[task.Id] = task;
-        if (task.Status.Err != route.Error)
+        var status = (route.Error, route.Message ?? task.Status.Message);
+        if ((task.Status.Err, task.Status.Message) != status)
         {
-            batch.ChangeTask(task.Id, IsSchedulable, (waiting, _) => waiting.Status.Err = route.Error);
+            batch.ChangeTask(task.Id, IsSchedulable, (waiting, _) => (waiting.Status.Err, waiting.Status.Message) = status);
         }
 
         return true;
+    }
+
+    private static TaskRoute? RouteOf(StoreView view, SwarmTask task)
+    {
+        TaskRoute? route = null;
+        for (var i = 0; route is null && i < view.Features.Count; i++)
+        {
+            route = view.Features[i].Route(view, task);
+        }
+
+        return route;
     }
 
     private bool IsBehind(StoreView view, string nodeId) => view.Nodes.Get(nodeId) is { } stored
@@ -328,7 +334,8 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
             return false;
         }
 
-        if (transaction.View.Nodes.Get(assigned.NodeId) is not { } node || !Filter.IsReady(node))
+        if (transaction.View.Nodes.Get(assigned.NodeId) is not { } node || !Filter.IsReady(node)
+            || (RouteOf(transaction.View, current) is { IsRequired: true } route && !route.NodeIds.Contains(node.Id)))
         {
             return false;
         }

@@ -71,7 +71,8 @@ public static class Rebalance
 
         foreach (var forecast in all)
         {
-            if (forecast.Moves.Count > 0 && RebalanceRules.LocalData(forecast.Service.Spec) is { } data)
+            if (forecast.Moves.Count > 0 && !RebalanceRules.Follows(view, forecast.Service.Spec)
+                && RebalanceRules.LocalData(forecast.Service.Spec) is { } data)
             {
                 forecast.Notes.Add($"{data} stays behind");
             }

@@ -44,11 +44,15 @@ internal static class RebalanceRules
         ?? (service.JobStatus is not null ? "it runs as a job"
         : service.IsStopped() ? "it is stopped"
         : StrategyLabel.Of(view, service.Id) == Strategy.Random ? "its strategy is random, for which any node is as good as another"
-        : Volumes.VolumePolicy.Stays(view, service.Spec)
-            && Volumes.VolumeUse.Of(new SwarmTask { Slot = 1, Spec = service.Spec.Task, ServiceAnnotations = service.Spec.Annotations }).Count > 0
-            ? "its volume policy is stay"
+        : Follows(view, service.Spec) && !service.Spec.Task.Container.Mounts.Any(mount => mount.Type == Mount.Types.MountType.Bind) ? null
+        : !Follows(view, service.Spec) && Volumes.VolumePolicy.Stays(view, service.Spec) && Volumes.VolumeUse.Of(service.Spec).Count > 0
+            ? "its volume policy keeps its tasks on their nodes"
         : !isNamed && LocalData(service.Spec) is { } data ? $"{data} would stay behind; name the service to move its tasks all the same"
         : null);
+
+    /// <summary>Whether a task stops first, and takes its volumes along.</summary>
+    public static bool Follows(StoreView view, ServiceSpec spec) => Volumes.VolumePolicy.Follows(view, spec)
+        && Volumes.VolumeUse.Of(spec).Count > 0;
 
     /// <summary>The first mount whose content is one node's; null when there is none.</summary>
     public static string? LocalData(ServiceSpec spec) => spec.Task.Container?.Mounts.FirstOrDefault(IsLocal) is { } mount ? $"the data in {mount.Target}" : null;

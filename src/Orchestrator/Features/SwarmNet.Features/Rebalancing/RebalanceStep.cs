@@ -80,6 +80,11 @@ internal sealed class RebalanceStep(StoreView view, Service service, RebalanceSt
         {
             if (successor.Lineage.RunningSince is not { } since)
             {
+                if (RebalanceRules.Follows(view, service.Spec))
+                {
+                    return false;
+                }
+
                 // The old one has ended by itself, and the slot is like any that is restarted.
                 status.TaskId = string.Empty;
                 return true;
@@ -99,6 +104,11 @@ internal sealed class RebalanceStep(StoreView view, Service service, RebalanceSt
 
     private string? Failure(Slot slot, SwarmTask? old)
     {
+        if (Volumes.VolumeMoves.All(view).FirstOrDefault(one => one.Move.Id == status.TaskId) is ({ } source, { Failure.Length: > 0 } move))
+        {
+            return $"stays on {Wording.Name(source)}: {move.Failure}";
+        }
+
         if (old is not null && old.IsRunnable())
         {
             return old.Lineage?.Move is { Failure: { Length: > 0 } reason } ? $"stays on {Wording.NodeName(view, old.NodeId)}: {reason}" : null;

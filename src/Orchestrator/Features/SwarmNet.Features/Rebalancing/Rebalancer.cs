@@ -124,9 +124,24 @@ internal sealed class Rebalancer : IReconciler
                 return false;
             }
 
-            var task = current.Clone();
-            (task.Lineage ??= new TaskLineage()).Move = new TaskMove { NodeId = move.NodeId, Since = transaction.Now };
-            transaction.Update(task);
+            if (RebalanceRules.Follows(transaction.View, service.Spec) && Volumes.VolumeUse.Of(current) is [var first, ..])
+            {
+                try
+                {
+                    var (source, target) = (transaction.View.Nodes.Get(current.NodeId)!, transaction.View.Nodes.Get(move.NodeId)!);
+                    Volumes.VolumeMoves.Request(transaction, current.Id, first.Name, source, target);
+                }
+                catch (ControlException refusal)
+                {
+                    status = new RebalanceStatus(status) { State = State.Stopped, Message = refusal.Message, TaskId = "" };
+                }
+            }
+            else
+            {
+                var task = current.Clone();
+                (task.Lineage ??= new TaskLineage()).Move = new TaskMove { NodeId = move.NodeId, Since = transaction.Now };
+                transaction.Update(task);
+            }
         }
 
         transaction.Update(new Service(service) { Rebalance = status });

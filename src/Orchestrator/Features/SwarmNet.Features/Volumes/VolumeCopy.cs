@@ -36,7 +36,8 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
     {
         var isAlone = use.IsPerSlot || spec is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 };
         var ranks = Where(view, volume => volume.Name == use.Name && volume is { IsReleased: false, IsBlank: false, IsRemote: false })
-            .GroupBy(copy => copy.Volume.Users.Contains(use.Slot) ? 0 : copy.Volume.Users.Count > 0 ? 1 : copy.Volume.LeftBy.Count == 0 ? 2 : 3);
+            .GroupBy(copy => copy.Volume.Users.Contains(use.Slot) ? 0 : copy.Volume.Users.Count > 0 ? 1 : copy.Volume.LeftBy.Count == 0 ? 2
+                : 3);
         return [.. ranks.Where(rank => rank.Key == 0 || isAlone).MinBy(rank => rank.Key) ?? Enumerable.Empty<VolumeCopy>()];
     }
 

@@ -50,12 +50,14 @@ internal sealed class VolumeRecorder : QueueReconciler
 
     // A node that was cut off reports late that a task started. The slot has gone on elsewhere since.
     private static bool IsSuperseded(StoreView view, SwarmTask task) => task.DesiredState > TaskState.Running
-        && view.TasksOfSlot(SlotKey.Of(task)).Any(other => other.AreVolumesRecorded && other.Lineage?.Generation > task.Lineage?.Generation);
+        && view.TasksOfSlot(SlotKey.Of(task))
+            .Any(other => other.AreVolumesRecorded && other.Lineage?.Generation > task.Lineage?.Generation);
 
     private static void Record(StoreTransaction transaction, ServiceSpec? spec, SwarmTask task, VolumeUse use)
     {
         var stored = transaction.View.Nodes.Get(task.NodeId);
-        if (stored is null || stored.Volumes.Any(volume => volume.Name == use.Name && volume.IsRemote) || stored.CalculateSize() > MaxNodeBytes)
+        if (stored is null || stored.Volumes.Any(volume => volume.Name == use.Name && volume.IsRemote)
+            || stored.CalculateSize() > MaxNodeBytes)
         {
             return;
         }

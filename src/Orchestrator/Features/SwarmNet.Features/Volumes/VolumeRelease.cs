@@ -3,7 +3,8 @@ namespace SwarmNet.Features.Volumes;
 /// <summary>Gives up a node's copy of a volume: no task waits for it or prefers it any more. Its files stay on the node.</summary>
 internal static class VolumeRelease
 {
-    public static Task ReleaseAsync(ControlApi control, string name, string node, CancellationToken cancellationToken) => control.WriteAsync(
+    public static Task ReleaseAsync(ControlApi control, string name, string node, CancellationToken cancellationToken) =>
+        control.WriteAsync(
         transaction =>
         {
             var view = transaction.View;
@@ -12,7 +13,8 @@ internal static class VolumeRelease
             if (matches is not [var copy])
             {
                 throw matches.Count > 1
-                    ? Refuse.Invalid($"several nodes are named {node}: use one of the IDs {string.Join(", ", matches.Select(one => one.NodeId))}")
+                    ? Refuse.Invalid(
+                        $"several nodes are named {node}: use one of the IDs {string.Join(", ", matches.Select(one => one.NodeId))}")
                     : Refuse.NotFound($"node {node} has no volume {name} to release: see `swarm volume ls --cluster`");
             }
 
@@ -20,16 +22,24 @@ internal static class VolumeRelease
                 task.DesiredState <= TaskState.Complete && !task.IsFinished() && VolumeUse.Of(task).Exists(use => use.Name == name));
             if (user is not null)
             {
-                throw Refuse.Precondition($"{Wording.Name(view, user)} uses volume {name} on {copy.NodeName}: stop the service, or drain the node");
+                throw Refuse.Precondition(
+                    $"{Wording.Name(view, user)} uses volume {name} on {copy.NodeName}: stop the service, or drain the node");
             }
 
-            copy.Change(transaction, volume =>
+            if (VolumeMoves.Active(view).Any(one => one.Move.Names.Contains(name)))
             {
-                volume.IsReleased = true;
-                volume.Users.Clear();
-                volume.LeftBy.Clear();
-            });
+                throw Refuse.Precondition($"volume {name} is being moved: wait until that has ended");
+            }
+
+            copy.Change(transaction, Release);
             return transaction.View.Cluster!;
         },
         cancellationToken);
+
+    public static void Release(NodeVolume volume)
+    {
+        volume.IsReleased = true;
+        volume.Users.Clear();
+        volume.LeftBy.Clear();
+    }
 }

@@ -11,6 +11,8 @@ internal sealed class VolumeReporter(VolumeStore store, TimeProvider time) : ISe
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
 
+    public void Describe(NodeDescription description) => description.MovesVolumes = true;
+
     public async Task RunSessionAsync(ChannelBase control, ChannelBase bulk, CancellationToken cancellationToken)
     {
         var due = Channel.CreateBounded<bool>(1);
@@ -28,7 +30,8 @@ internal sealed class VolumeReporter(VolumeStore store, TimeProvider time) : ISe
                     seenIndex = response.Index;
                     _ = response.IsOutdated && due.Writer.TryWrite(true);
                 }
-                catch (Exception e) when (e is IOException or UnauthorizedAccessException or RpcException { StatusCode: StatusCode.Unavailable })
+                catch (Exception e) when (e is IOException or UnauthorizedAccessException
+                    or RpcException { StatusCode: StatusCode.Unavailable })
                 {
                     // The managers keep the earlier list until the next report. A full disk must not end the session.
                 }
@@ -45,7 +48,8 @@ internal sealed class VolumeReporter(VolumeStore store, TimeProvider time) : ISe
 
     private ReportVolumesRequest List(ulong seenIndex)
     {
-        var named = store.List().Where(volume => VolumeUse.IsName(volume.Name) && !volume.Labels.ContainsKey("com.docker.volume.anonymous")).ToList();
+        var named = store.List().Where(volume => VolumeUse.IsName(volume.Name) && !volume.Labels.ContainsKey("com.docker.volume.anonymous"))
+            .ToList();
         var report = new ReportVolumesRequest { SeenIndex = seenIndex, IsPartial = named.Count > VolumeCatalogService.MaxVolumes };
         foreach (var volume in named.Take(VolumeCatalogService.MaxVolumes))
         {

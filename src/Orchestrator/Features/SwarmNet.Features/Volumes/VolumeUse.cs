@@ -27,6 +27,10 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
         return uses;
     }
 
+    /// <summary>The volumes of a service's first slot.</summary>
+    public static List<VolumeUse> Of(ServiceSpec spec) =>
+        Of(new SwarmTask { Slot = 1, Spec = spec.Task, ServiceAnnotations = spec.Annotations });
+
     public static bool IsName(string name) => NamePattern().IsMatch(name);
 
     /// <summary>Whether the local driver's options put the data on a server or in memory.</summary>

@@ -8,7 +8,7 @@ internal static class VolumeWarnings
     /// <summary>For a service that is created, updated or planned.</summary>
     public static IEnumerable<string> Of(StoreView view, ServiceSpec spec)
     {
-        var uses = VolumeUse.Of(new SwarmTask { Slot = 1, Spec = spec.Task, ServiceAnnotations = spec.Annotations });
+        var uses = VolumeUse.Of(spec);
         if (spec.Replicated is null || VolumePolicy.Named(view, spec) is not null || AtRisk(view, uses) is not { Length: > 0 } names
             || Eligible(view, spec).Count() < 2)
         {
@@ -16,7 +16,7 @@ internal static class VolumeWarnings
         }
 
         return [$"volume {names} is local to one node, and a task that starts on another node does not get its data: "
-            + "set the volume policy (--volume-policy, or deploy.x-volume-policy) to stay, or to anywhere to accept that"];
+            + "set the volume policy (--volume-policy, or deploy.x-volume-policy) to stay or follow, or to anywhere to accept that"];
     }
 
     /// <summary>For a node that is about to be drained.</summary>
@@ -27,8 +27,8 @@ internal static class VolumeWarnings
         where spec?.Replicated is not null && VolumePolicy.Named(view, spec) is null
         let names = AtRisk(view, VolumeUse.Of(task))
         where names.Length > 0 && Eligible(view, spec).Any(other => other.Id != node.Id)
-        select $"{Wording.Name(view, task)} will start on another node without the data in volume {names}, which stays on {Wording.Name(node)}: "
-            + $"to keep tasks with their data, run {Wording.Update(task, "--volume-policy stay")}";
+        select $"{Wording.Name(view, task)} will start on another node without the data in volume {names}, "
+            + $"which stays on {Wording.Name(node)}: to keep tasks with their data, run {Wording.Update(task, "--volume-policy follow")}";
 
     private static string AtRisk(StoreView view, List<VolumeUse> uses) => Wording.List(uses
         .Where(use => use.IsWritable && !VolumeCopy.Where(view, volume => volume.IsRemote && volume.Name == use.Name).Any())

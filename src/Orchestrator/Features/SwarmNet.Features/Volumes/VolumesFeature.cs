@@ -11,7 +11,7 @@ internal sealed class VolumesFeature : ExplainingFeature
 {
     private const int MaxRemovedBytes = 128 << 10;
 
-    public override IEnumerable<IReconciler> Reconcilers() => [new VolumeRecorder()];
+    public override IEnumerable<IReconciler> Reconcilers() => [new VolumeRecorder(), new VolumeFollower()];
 
     public override TaskRoute? Route(StoreView view, SwarmTask task) => VolumeRouter.Route(view, task);
 
@@ -25,6 +25,12 @@ internal sealed class VolumesFeature : ExplainingFeature
         if (KnownLabels.VolumePolicy.TextIn(spec.Annotations.Labels) is not null && (spec.Global is not null || spec.GlobalJob is not null))
         {
             throw new FormatException($"the label {KnownLabels.VolumePolicy} is for replicated services: global tasks never change nodes");
+        }
+
+        if (KnownLabels.VolumePolicy.TextIn(spec.Annotations.Labels) == "follow" && VolumePolicy.SharedVolume(spec) is { } shared)
+        {
+            throw new FormatException(
+                $"the volume policy follow needs a volume for each replica, but all mount {shared}: name it {shared}-{{{{.Task.Slot}}}}");
         }
     }
 
@@ -56,10 +62,14 @@ internal sealed class VolumesFeature : ExplainingFeature
             .Select(copy => new Reason(
                 Wording.List(copy.Volume.LeftBy.Where(IsOwn)),
                 $"started on another node without its earlier data, which is in volume {copy.Volume.Name} on {copy.NodeName}",
-                $"go back to that data ({Wording.Update(name, $"--constraint-add node.id=={copy.NodeId}")}), or give it up ({copy.ReleaseCommand})")
+                $"move it to the task's node (`swarm volume move --from {copy.NodeName} {copy.Volume.Name} NODE`), "
+                    + $"or give it up ({copy.ReleaseCommand})")
             {
                 IsNote = VolumePolicy.Named(view, service.Spec) == "anywhere",
-            });
+            })
+            .Concat(view.TasksOfService(service.Id).Where(task => task.Status.State == TaskState.Pending)
+                .Select(task => VolumeRouter.Route(view, task)?.Message is { } move ? new Reason(Wording.Name(view, task), move) : null)
+                .OfType<Reason>());
     }
 
     /// <summary>Why a pending task waits for its volumes; nothing if it does not.</summary>
@@ -70,11 +80,17 @@ internal sealed class VolumesFeature : ExplainingFeature
             return [];
         }
 
-        var homes = VolumeRouter.Homes(view, view.Services.Get(task.ServiceId)!.Spec, VolumeUse.Of(task)).SelectMany(copies => copies);
-        var remedy = $"make that node available, or start without the data ({string.Join(", ", homes.Take(3).Select(copy => copy.ReleaseCommand))})";
+        var spec = view.Services.Get(task.ServiceId)!.Spec;
+        var homes = VolumeRouter.Homes(view, spec, VolumeUse.Of(task)).SelectMany(copies => copies);
+        var remedy =
+            $"make that node available, or start without the data ({string.Join(", ", homes.Take(3).Select(copy => copy.ReleaseCommand))})";
         return
         [
-            new(subject, $"is {route.Error}, because its volume policy is stay", remedy),
+            new(subject, $"is {route.Error}, because its volume policy is {VolumePolicy.Named(view, spec)}", remedy),
+            .. VolumeMoves.All(view)
+                .Where(one => homes.Any(copy => copy.NodeId == one.Source.Id && one.Move.Names.Contains(copy.Volume.Name)))
+                .Select(one =>
+                    new Reason(subject, $"the last move to {Wording.NodeName(view, one.Move.TargetId)} failed: {one.Move.Failure}")),
             .. placement.Of(subject, task, route.NodeIds.Select(view.Nodes.Get).OfType<Node>()),
         ];
     }

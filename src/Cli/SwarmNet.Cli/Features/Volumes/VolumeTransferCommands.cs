@@ -1,0 +1,142 @@
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Commands.Reach;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Features.Volumes;
+
+/// <summary><c>volume move</c>, <c>volume export</c> and <c>volume import</c>.</summary>
+internal static class VolumeTransferCommands
+{
+    private const string NodeHelp = "Node of the volume (default: the one with its current copy)";
+
+    public static Command[] All =>
+    [
+        new()
+        {
+            Use = "move [OPTIONS] VOLUME NODE",
+            Short = "Move a volume to another node, with the tasks that use it",
+            Example = "{0} volume move data node2",
+            Flags = flags =>
+            {
+                flags.Bool("detach", "d", "Exit immediately instead of waiting for the move");
+                flags.AddText("from", NodeHelp);
+            },
+            Run = Move,
+        },
+        new()
+        {
+            Use = "export [OPTIONS] VOLUME",
+            Short = "Write a volume's files to standard output as a tar archive",
+            Example = "{0} volume export data >data.tar",
+            Flags = flags =>
+            {
+                flags.Bool("live", "", "Export a volume that is in use, although the copy may be inconsistent");
+                flags.AddText("node", NodeHelp);
+            },
+            Run = Export,
+        },
+        new()
+        {
+            Use = "import [OPTIONS] VOLUME",
+            Short = "Create or replace a volume from a tar archive on standard input",
+            Example = "{0} volume import --node node2 data <data.tar",
+            Flags = flags => flags.AddText("node", NodeHelp),
+            Run = Import,
+        },
+    ];
+
+    private static string PathOf(Invocation invocation) => $"/swarmnet/cluster/volumes/{Query.Escape(invocation.Args[0])}";
+
+    private static int Move(Invocation invocation)
+    {
+        var (client, name) = (invocation.Context.Client, invocation.Args[0]);
+        var query = $"?to={Query.Escape(invocation.Args[1])}&node={Query.Escape(invocation.Flags.Text("from"))}";
+        var begun = ClusterList.Ask(() => client.Post($"{PathOf(invocation)}/move{query}"));
+        var shown = 0L;
+        var isOver = invocation.Flags.IsSet("detach") || Convergence.Wait(invocation.Context, () =>
+        {
+            var state = client.Get($"{PathOf(invocation)}/move?id={Query.Escape(begun.Text("ID"))}&to={Query.Escape(invocation.Args[1])}");
+            if (state.Text("Error") is { Length: > 0 } error)
+            {
+                throw new CliException($"volume {name} was not moved: {error}");
+            }
+
+            if (state.Number("Bytes") > shown)
+            {
+                invocation.Error.WriteLine($"{name}: {Humanize.Size(shown = state.Number("Bytes"))} copied");
+            }
+
+            return state.IsTrue("Done");
+        });
+        invocation.Out.WriteLine(isOver ? name : "Operation continuing in background.");
+        return 0;
+    }
+
+    private static int Export(Invocation invocation)
+    {
+        if (invocation.Context.OutputIsTerminal)
+        {
+            throw new CliException("refusing to write an archive to a terminal: redirect the output");
+        }
+
+        var path = ArchivePath(invocation, NodeOf(invocation)) + (invocation.Flags.IsSet("live") ? "?live=1" : "");
+        using var response = invocation.Context.Client.Send(HttpMethod.Get, path);
+        try
+        {
+            using var output = invocation.Context.OpenOutput(false);
+            Copy(invocation, response.Content.ReadAsStream(), output);
+        }
+        catch (Exception e) when (e is IOException or HttpRequestException)
+        {
+            throw new CliException($"the archive is incomplete: {e.Message}");
+        }
+
+        return 0;
+    }
+
+    private static int Import(Invocation invocation)
+    {
+        var (client, node) = (invocation.Context.Client, NodeOf(invocation));
+        var install = $"{PathOf(invocation)}/import?node={Query.Escape(node)}";
+
+        // Without an ID the manager only checks, so that a refusal comes before the upload.
+        client.Post(install);
+        using var input = invocation.Context.OpenInput();
+        using var archive = new ArchiveContent(target => Copy(invocation, input, target));
+        using var response = client.Send(HttpMethod.Put, ArchivePath(invocation, node), archive);
+        using var answer = new StreamReader(response.Content.ReadAsStream());
+        if (client.Post($"{install}&id={Query.Escape(Json.Parse(answer.ReadToEnd()).Text("ID"))}").Text("Replaced") is { Length: > 0 } old)
+        {
+            invocation.Error.WriteLine($"The earlier data is now in the volume {old}.");
+        }
+
+        invocation.Out.WriteLine(invocation.Args[0]);
+        return 0;
+    }
+
+    private static string NodeOf(Invocation invocation) => invocation.Flags.Text("node") is { Length: > 0 } node ? node
+        : ClusterList.Ask(() => invocation.Context.Client.Get(PathOf(invocation))).Text("NodeID");
+
+    private static string ArchivePath(Invocation invocation, string node) =>
+        $"/swarmnet/nodes/{Query.Escape(node)}/api/swarmnet/volumes/{Query.Escape(invocation.Args[0])}/archive";
+
+    private static void Copy(Invocation invocation, Stream source, Stream target)
+    {
+        var (buffer, total, time) = (new byte[256 << 10], 0L, invocation.Context.Time);
+        for (var shownAt = time.GetTimestamp(); source.Read(buffer) is > 0 and var count;)
+        {
+            target.Write(buffer, 0, count);
+            total += count;
+            if (time.GetElapsedTime(shownAt) > TimeSpan.FromSeconds(2))
+            {
+                shownAt = time.GetTimestamp();
+                invocation.Error.WriteLine($"{invocation.Args[0]}: {Humanize.Size(total)} copied");
+                invocation.Error.Flush();
+            }
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Volumes;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>
+/// A node's end of moves, exports and imports. An incoming volume is staged under an ID, and gets its name in a second request.
+/// Staging a volume again discards the earlier copy, so a deposed leader cannot install an outdated one.
+/// </summary>
+internal sealed class VolumeTransfers
+{
+    private readonly VolumeStore _store;
+    private readonly IContainerEngine _containers;
+    private readonly Lazy<VolumeStore> _incoming;
+    private readonly Lock _lock = new();
+
+    // The ID of each volume's latest copy, and whether that copy is complete.
+    private readonly Dictionary<string, (string Id, bool IsComplete)> _staged = new(StringComparer.Ordinal);
+
+    public VolumeTransfers(VolumeStore store, IContainerEngine containers)
+    {
+        (_store, _containers) = (store, containers);
+        _incoming = new(OpenIncoming, LazyThreadSafetyMode.PublicationOnly);
+        if (store.HasIncoming)
+        {
+            _ = Task.Run(() =>
+            {
+                // If it fails, the next transfer tries again and reports why.
+                lock (_lock)
+                {
+                    _ = _incoming.Value;
+                }
+            });
+        }
+    }
+
+    /// <summary>Checks that the volume can be exported, and only then asks for the stream to write to.</summary>
+    public async Task ExportAsync(string name, bool isLive, Func<Task<Stream>> open, CancellationToken cancellationToken)
+    {
+        var volume = _store.Find(name) ?? throw new ApiException(404, $"get {name}: no such volume");
+        CheckOwnFolder(name, volume.Options);
+        if (!isLive)
+        {
+            CheckUnused(name, "stop it, or export with --live and accept a copy that may be inconsistent");
+        }
+
+        await VolumeArchive.WriteAsync(volume.Path, await open(), isLive, cancellationToken);
+    }
+
+    /// <summary>
+    /// Unpacks an archive and returns the copy's ID. Without <paramref name="like"/>, the volume keeps its labels and options.
+    /// </summary>
+    public async Task<string> StageAsync(string name, VolumeRecord? like, Stream archive, CancellationToken cancellationToken)
+    {
+        if (!VolumeUse.IsName(name))
+        {
+            throw new ApiException(400, "a volume's name has 2 to 255 letters, digits and _.- and starts with a letter or digit");
+        }
+
+        var (id, none, model) = (Identifiers.New(), new Dictionary<string, string>(), like ?? _store.Find(name));
+        CheckOwnFolder(name, model?.Options ?? none);
+        CheckReplaceable(name);
+        VolumeRecord copy;
+        lock (_lock)
+        {
+            if (_staged.Remove(name, out var earlier) && earlier.IsComplete)
+            {
+                _incoming.Value.Remove(earlier.Id);
+            }
+
+            copy = _incoming.Value.Create(id, model?.Labels ?? none, model?.Options ?? none);
+            _staged[name] = (id, false);
+        }
+
+        try
+        {
+            await VolumeArchive.ReadAsync(archive, copy.Path, needsChecksum: like is not null, cancellationToken);
+            lock (_lock)
+            {
+                _staged[name] = _staged.GetValueOrDefault(name).Id == id ? (id, true) : throw Superseded(name);
+            }
+
+            return id;
+        }
+        catch
+        {
+            _incoming.Value.Remove(id);
+            throw;
+        }
+    }
+
+    /// <summary>Gives a staged copy its name. Returns the new name of the volume that it replaced, or an empty text.</summary>
+    public string Install(string name, string id)
+    {
+        lock (_lock)
+        {
+            if (_staged.GetValueOrDefault(name) != (id, true))
+            {
+                throw Superseded(name);
+            }
+
+            _staged.Remove(name);
+            try
+            {
+                return _store.Install(_incoming.Value, id, name, () => CheckReplaceable(name));
+            }
+            finally
+            {
+                _incoming.Value.Remove(id);
+            }
+        }
+    }
+
+    private static ApiException Superseded(string name) =>
+        new(409, $"the copy of volume {name} was discarded by a newer transfer or a restart of the daemon: try again");
+
+    private static void CheckOwnFolder(string name, IReadOnlyDictionary<string, string> options)
+    {
+        if (options.Keys.Any(key => key != "size"))
+        {
+            throw new ApiException(400, $"volume {name} has driver options: only volumes in the daemon's own folder are copied");
+        }
+    }
+
+    /// <summary>What an earlier daemon was receiving is incomplete, and its source still has the data.</summary>
+    private VolumeStore OpenIncoming()
+    {
+        var incoming = _store.OpenIncoming();
+        incoming.List().ToList().ForEach(leftover => incoming.Remove(leftover.Name));
+        return incoming;
+    }
+
+    private void CheckReplaceable(string name)
+    {
+        CheckOwnFolder(name, _store.Find(name)?.Options ?? new Dictionary<string, string>());
+        CheckUnused(name, "stop it first");
+    }
+
+    private void CheckUnused(string name, string remedy)
+    {
+        if (_containers.List().FirstOrDefault(one => one.IsRunning && one.MountPoints.Any(mount => mount.Volume == name)) is { } user)
+        {
+            throw new ApiException(409, $"volume {name} is in use by the container {user.Name}: {remedy}");
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using SwarmNet.Linux;
+using static Tmds.Linux.LibC;
+
+namespace SwarmNet.Engine.Volumes;
+
+public sealed partial class VolumeStore
+{
+    // linux/fs.h
+    private const uint RenameExchange = 2;
+
+    internal bool HasIncoming => Directory.Exists(Path.Combine(_folder, ".incoming"));
+
+    /// <summary>A store on the same file system for volumes that are still being copied. This store does not list them.</summary>
+    internal VolumeStore OpenIncoming() => new(Path.Combine(_folder, ".incoming"), _time, _logger);
+
+    /// <summary>
+    /// Gives a complete volume of <paramref name="incoming"/> its name in this store. A volume that has the name is renamed, never
+    /// deleted, and a crash at any point leaves the name with either the old or the new data.
+    /// </summary>
+    /// <returns>The new name of the volume that was replaced; empty if there was none.</returns>
+    internal string Install(VolumeStore incoming, string id, string name, Action check)
+    {
+        var (folder, aside) = (Path.Combine(_folder, name), "");
+        lock (LockOf(name))
+        {
+            check();
+            if (Directory.Exists(folder))
+            {
+                var time = _time.GetUtcNow().ToString("yyyyMMdd-HHmmss-fff", CultureInfo.InvariantCulture);
+                aside = $"{name[..Math.Min(name.Length, 200)]}.replaced-{time}";
+            }
+
+            var arrived = aside.Length > 0 ? Path.Combine(_folder, aside) : folder;
+            Directory.Move(Path.Combine(incoming._folder, id), arrived);
+            DurableFile.SyncFolder(incoming._folder);
+            if (aside.Length > 0 && RenameAt2(AT_FDCWD, arrived, AT_FDCWD, folder, RenameExchange) != 0)
+            {
+                LinuxException.ThrowLast($"exchange {arrived} and {folder}");
+            }
+
+            DurableFile.SyncFolder(_folder);
+        }
+
+        Happened?.Invoke("create", name);
+        return aside;
+    }
+
+    [LibraryImport("libc", EntryPoint = "renameat2", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int RenameAt2(int oldFolder, string oldPath, int newFolder, string newPath, uint flags);
+}

@@ -1,0 +1,47 @@
+namespace SwarmNet.Cluster.Tests.Extensions.Volumes;
+
+[Category("Kernel")]
+[Category("Long")]
+public sealed class VolumeMoveTests
+{
+    // Prints each record's number once it is on disk.
+    private const string Writer =
+        "touch /data/log; n=$(wc -l </data/log); while :; do n=$((n+1)); echo $n >>/data/log; sync /data/log; echo $n; sleep 0.2; done";
+
+    [Test]
+    public async Task A_volume_follows_two_drains_and_a_move_and_is_restored_from_its_export()
+    {
+        await using var lab = await LabHarness.SwarmAsync(2, "follow");
+        async Task<CommandResult> RunAsync(params string[] arguments) => (await lab.SwarmAsync("node1", arguments)).Ok();
+        Task<CommandResult> ShellAsync(string script) => CommandResult.RunAsync(
+            "sh", ["-c", $"cd {lab.Folder}; swarm() {{ {LabHarness.Binary} -H unix://{lab.Socket("node1")} \"$@\"; }}; {script}"]);
+        async Task<string> NodeAsync() =>
+            (await RunAsync("service", "ps", "-f", "desired-state=running", "--format", "{{.Node}}", "db")).Text;
+
+        (await lab.SwarmAsync("node2", "volume", "create", "data")).Ok();
+        await lab.ServeAsync(
+            "node1", "db", "1/1", "--volume-policy", "follow", "--stop-signal", "KILL", "--mount", "source=data,target=/data",
+            "busybox", "sh", "-c", Writer);
+        for (var drains = 0; drains < 2; drains++)
+        {
+            var node = await NodeAsync();
+            Assert.That((await RunAsync("node", "update", "--availability", "drain", node)).Error, Does.Contain("the new task runs on"));
+            await RunAsync("node", "update", "--availability", "active", node);
+        }
+
+        var target = await NodeAsync() == "node1" ? "node2" : "node1";
+        await RunAsync("volume", "move", "data", target);
+        await lab.ReplicasAsync("db", "1/1");
+        Assert.That(await NodeAsync(), Is.EqualTo(target));
+        Assert.That((await ShellAsync("swarm volume export data")).Error, Does.Contain("is in use"));
+        await RunAsync("service", "stop", "db");
+        var acknowledged = (await RunAsync("service", "logs", "--raw", "db")).Lines;
+        var stored = (await ShellAsync("swarm volume export data >data.tar && tar -xOf data.tar ./log")).Ok().Lines;
+        Assert.That(stored, Is.EqualTo(Enumerable.Range(1, stored.Length).Select(number => $"{number}")));
+        Assert.That(acknowledged, Is.Not.Empty.And.Unique.And.SubsetOf(stored));
+
+        Assert.That((await ShellAsync("head -c 1536 data.tar | swarm volume import data")).ExitCode, Is.Not.Zero);
+        Assert.That((await ShellAsync("swarm volume import data <data.tar")).Ok().Error, Does.Contain("data.replaced-"));
+        Assert.That((await ShellAsync("swarm volume export data | tar -xO ./log")).Ok().Lines, Is.EqualTo(stored));
+    }
+}

@@ -1,0 +1,66 @@
+using System.Diagnostics;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Linux;
+
+namespace SwarmNet.Features.Tests.Volumes;
+
+[TestFixture]
+public sealed class VolumeArchiveTests
+{
+    private DirectoryInfo _root = null!;
+    private byte[] _archive = null!;
+
+    [OneTimeSetUp]
+    public async Task SetUp()
+    {
+        _root = Directory.CreateTempSubdirectory();
+        Shell("mkdir -m 750 source; cd source; seq 9999 >a; ln a hard; ln -s /nowhere link; mkfifo fifo; truncate -s 1G holes; "
+            + "echo end >>holes; [ $(id -u) != 0 ] || chown 999:998 . a; chmod 4710 a");
+        FileNodes.SetAttribute(Path.Combine(_root.FullName, "source/a"), "user.note", "kept"u8);
+        using var archive = new MemoryStream();
+        await VolumeArchive.WriteAsync(Path.Combine(_root.FullName, "source"), archive, isLive: false, CancellationToken.None);
+        _archive = archive.ToArray();
+    }
+
+    [OneTimeTearDown]
+    public void TearDown() => FileTree.Remove(_root.FullName);
+
+    [Test]
+    public async Task A_copy_keeps_owners_attributes_links_and_holes()
+    {
+        await UnpackAsync(_archive, "copy", needsChecksum: true);
+        const string List =
+            "find . -printf '%p %y %m %U:%G %n %T@ %l\\n' | sort; cksum a; tail -c 4 holes; [ $(du -k holes | cut -f1) -lt 999 ]";
+        Assert.That(Shell($"cd copy; {List}"), Is.EqualTo(Shell($"cd source; {List}")));
+        Assert.That(FileNodes.TryGetAttribute(Path.Combine(_root.FullName, "copy/a"), "user.note"), Is.EqualTo("kept"u8.ToArray()));
+    }
+
+    [Test]
+    public void A_changed_byte_is_refused()
+    {
+        var damaged = _archive.ToArray();
+        damaged[damaged.AsSpan().IndexOf("5000\n"u8)] ^= 1;
+        Assert.That(() => UnpackAsync(damaged, "damaged", needsChecksum: false),
+            Throws.TypeOf<ApiException>().With.Message.Contains("checksum"));
+    }
+
+    [Test]
+    public void A_move_refuses_an_archive_that_is_cut_off([Values(1, 512, 1024, 30_000)] int missing) =>
+        Assert.That(() => UnpackAsync(_archive[..^missing], $"cut{missing}", needsChecksum: true), Throws.TypeOf<ApiException>());
+
+    private async Task UnpackAsync(byte[] archive, string folder, bool needsChecksum)
+    {
+        using var source = new MemoryStream(archive);
+        await VolumeArchive.ReadAsync(source, _root.CreateSubdirectory(folder).FullName, needsChecksum, CancellationToken.None);
+    }
+
+    private string Shell(string script)
+    {
+        using var shell = Process.Start(
+            new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = _root.FullName, RedirectStandardOutput = true })!;
+        var output = shell.StandardOutput.ReadToEnd();
+        shell.WaitForExit();
+        Assert.That(shell.ExitCode, Is.Zero, script);
+        return output;
+    }
+}
