@@ -29,6 +29,8 @@ internal sealed class TestNode : IAsyncDisposable
 
     public string State => _folder["state"];
 
+    public string Plugins => _folder["p"];
+
     public EmptyNodeNetwork Network { get; private set; } = null!;
 
     public ContainerEngine Engine { get; private set; } = null!;
@@ -215,6 +217,8 @@ internal sealed class TestNode : IAsyncDisposable
             CgroupParent = _cgroup,
             Hostname = "node-one",
             Shim = [TestShim.Program],
+            PluginSocketFolder = Plugins,
+            PluginSpecFolders = [Plugins],
         };
         Format1Migration.Run(options, _images, NullLogger.Instance);
         Engine = new ContainerEngine(change?.Invoke(options) ?? options, _images);

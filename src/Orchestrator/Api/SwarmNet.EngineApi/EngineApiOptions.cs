@@ -83,4 +83,7 @@ public sealed record EngineApiOptions
 
     /// <summary>The Docker version that has <see cref="MaxVersion"/>. Tools compare it with the oldest version that they support.</summary>
     internal string DockerVersion => OtherEngine is { } other && MaxVersion < ApiVersion.Max ? other.Version : ProductVersion.Docker;
+
+    /// <summary>The volumes of volume plugins; null for an engine without them.</summary>
+    public SwarmNet.Engine.Volumes.Plugins.PluginVolumes? PluginVolumes { get; init; }
 }

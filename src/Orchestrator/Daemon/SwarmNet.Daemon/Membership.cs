@@ -226,7 +226,7 @@ internal sealed class Membership : IAsyncDisposable
             Routes = new RouteReport(RouteReport.ReadHost, TimeProvider.System).Current,
             EngineVersion = engine.Version,
             DaemonVersion = EngineApi.ProductVersion.Current.Version,
-            Plugins = engine.Plugins,
+            CurrentPlugins = () => engine.Plugins,
             ImageFallback = images is null ? null : images.TakeAsync,
             OtherController = bench.ControllerFor,
             BeforeSignal = TaskDrain.BeforeSignalAsync,

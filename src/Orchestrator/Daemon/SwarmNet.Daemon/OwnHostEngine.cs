@@ -28,7 +28,8 @@ internal sealed class OwnHostEngine : HostEngine
 
     public override string Version => ProductVersion.Current.EngineVersion;
 
-    public override IReadOnlyList<PluginDescription> Plugins => Describe(LogDriverOptions.Drivers, ["bridge", "host", "ipvlan", "macvlan", "null", "overlay"], ["local"]);
+    public override IReadOnlyList<PluginDescription> Plugins => Describe(
+        LogDriverOptions.Drivers, ["bridge", "host", "ipvlan", "macvlan", "null", "overlay"], ["local", .. _containers.PluginVolumes.Drivers]);
 
     public override IEnumerable<LocalNetwork> Networks => ContainerNetworks.Local.List();
 
@@ -91,12 +92,21 @@ internal sealed class OwnHostEngine : HostEngine
         _images.Happened += happened => events.Add(EngineEvent.Of(happened, TimeProvider.System.GetUtcNow()));
         _containers.Happened += happened => EngineEvent.AllOf(happened, TimeProvider.System.GetUtcNow()).ToList().ForEach(events.Add);
         _containers.Volumes.Happened += (action, name) => events.Add(EngineEvent.OfVolume(action, name, TimeProvider.System.GetUtcNow()));
+        _containers.PluginVolumes.Happened += (action, volume) =>
+            events.Add(EngineEvent.OfVolume(action, volume.Name, volume.Driver, TimeProvider.System.GetUtcNow()));
         ContainerNetworks.Local.LeaseRevoked += _containers.ForgetLease;
         return _containers.ResumeAsync(cancellationToken);
     }
 
-    public override EngineApiOptions Serve(EngineApiOptions options) =>
-        options with { Images = _images, Puller = _puller, Volumes = _containers.Volumes, Containers = _containers, Networks = ContainerNetworks.Local };
+    public override EngineApiOptions Serve(EngineApiOptions options) => options with
+    {
+        Images = _images,
+        Puller = _puller,
+        Volumes = _containers.Volumes,
+        PluginVolumes = _containers.PluginVolumes,
+        Containers = _containers,
+        Networks = ContainerNetworks.Local,
+    };
 
     public override async ValueTask DisposeAsync()
     {

@@ -52,6 +52,10 @@ public sealed record EngineEvent(
         return [.. networks, .. volumes, isStart ? own : own.With(("execDuration", $"{seconds}"))];
     }
 
+    /// <summary>A plugin's volume's.</summary>
+    public static EngineEvent OfVolume(string action, string name, string driver, DateTimeOffset time) =>
+        Local("volume", action, name, time).With(("driver", driver));
+
     /// <summary>A local volume's.</summary>
     public static EngineEvent OfVolume(string action, string name, DateTimeOffset time) =>
         Local("volume", action, name, time).With(("driver", "local"));

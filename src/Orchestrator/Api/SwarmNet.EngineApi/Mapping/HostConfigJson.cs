@@ -89,6 +89,7 @@ internal static class HostConfigJson
                 : throw new ConversionException("invalid Annotations: the empty string is not permitted as an annotation key"),
             ConsoleSize = body.Size("ConsoleSize"),
             CgroupParent = body.String("CgroupParent"),
+            VolumeDriver = body.String("VolumeDriver"),
             CgroupnsMode = Mode(body.String("CgroupnsMode"), "cgroup namespace", "host", "private"),
             NetworkMode = body.String("NetworkMode") is { Length: > 0 } mode ? mode : "default",
             Ports = ReadPorts(body),
@@ -185,10 +186,9 @@ internal static class HostConfigJson
 
     private static void Refuse(GoObject body)
     {
-        if (body.Bool("OomKillDisable") || body.String("VolumeDriver") is not ("" or "local"))
+        if (body.Bool("OomKillDisable"))
         {
-            throw new ConversionException(
-                $"{(body.Bool("OomKillDisable") ? "OomKillDisable" : "VolumeDriver")} is not supported by this engine");
+            throw new ConversionException("OomKillDisable is not supported by this engine");
         }
 
         if (body.String("Isolation") is not ("" or "default"))

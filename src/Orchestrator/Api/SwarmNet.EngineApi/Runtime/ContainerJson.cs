@@ -265,7 +265,7 @@ internal static class ContainerJson
             json.WriteString("Destination", CleanPath(mount.Destination));
             if (mount.Type == "volume")
             {
-                json.WriteString("Driver", "local");
+                json.WriteString("Driver", mount.Driver ?? "local");
             }
 
             json.WriteString("Mode", ModeOf(container, mount));

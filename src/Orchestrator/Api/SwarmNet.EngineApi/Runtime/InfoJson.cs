@@ -32,7 +32,7 @@ internal static class InfoJson
         json.WriteString("Driver", "overlayfs");
         json.WriteStartArray("DriverStatus");
         json.WriteEndArray();
-        WritePlugins(json, engine);
+        WritePlugins(json, engine, options.PluginVolumes?.Drivers ?? []);
         WriteKernel(json);
         json.WriteBoolean("Debug", engine.IsDebug());
         json.WriteNumber("NFd", MachineFacts.OpenFiles);
@@ -156,10 +156,10 @@ internal static class InfoJson
 
     private static long ManagersOf(StoreView view) => view.Nodes.All.Count(member => member.ManagerStatus is not null);
 
-    private static void WritePlugins(Utf8JsonWriter json, EngineInfo engine)
+    private static void WritePlugins(Utf8JsonWriter json, EngineInfo engine, IReadOnlyList<string> volumeDrivers)
     {
         json.WriteStartObject("Plugins");
-        json.StringList("Volume", ["local"]);
+        json.StringList("Volume", ["local", .. volumeDrivers]);
         json.StringList("Network", ["bridge", "host", "ipvlan", "macvlan", "null", "overlay"]);
         json.WriteNull("Authorization");
         json.StringList("Log", engine.LogDrivers);

@@ -1,14 +1,15 @@
 using System.Text.Json;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Engine.Volumes.Plugins;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 
 namespace SwarmNet.EngineApi.Runtime;
 
-/// <summary>The routes under <c>/volumes</c>: the local volumes of this node.</summary>
-internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? containers, LocalEvents events)
+/// <summary>The routes under <c>/volumes</c>: the volumes of this node and of its plugins.</summary>
+internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, IContainerEngine? containers, LocalEvents events)
 {
     public IEnumerable<ApiRoute> All =>
     [
@@ -21,29 +22,58 @@ internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? contain
 
     private VolumeStore Store => store ?? throw new ApiException(501, "this engine keeps no volumes");
 
-    private Task ListAsync(ApiRequest request)
+    private async Task ListAsync(ApiRequest request)
     {
         var filters = request.Filters().Allow("name", "label", "driver", "dangling");
         var dangling = filters.Flag("dangling");
-        var volumes = (store?.List() ?? []).Where(volume =>
-            filters.IsMatch("name", volume.Name)
-            && filters.Is("driver", "local")
-            && (dangling is null || dangling == (User(volume.Name) is null))
-            && filters.HasLabels("label", volume.Labels));
-        return request.WriteJsonAsync(200, json =>
+        var (others, warnings) = plugins is null ? ([], []) : await plugins.ListAsync(request.Aborted);
+        var volumes = (store?.List() ?? []).Select(volume => (Volume: volume, Driver: "local"))
+            .Concat(others.Select(volume => (Volume: RecordOf(volume, ""), volume.Driver)))
+            .Where(one => filters.IsMatch("name", one.Volume.Name)
+                && filters.Is("driver", one.Driver)
+                && (dangling is null || dangling == (User(one.Volume.Name) is null))
+                && filters.HasLabels("label", one.Volume.Labels));
+        await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            json.List("Volumes", volumes, (json, volume) => Write(json, volume));
-            json.WriteNull("Warnings");
+            json.List("Volumes", volumes, (json, one) => Write(json, one.Volume, driver: one.Driver));
+            if (warnings.Count == 0)
+            {
+                json.WriteNull("Warnings");
+            }
+            else
+            {
+                json.StringList("Warnings", warnings);
+            }
+
             json.WriteEndObject();
         });
     }
 
-    private Task InspectAsync(ApiRequest request)
+    private async Task InspectAsync(ApiRequest request)
     {
+        if (await FindInPluginsAsync(request) is { } other)
+        {
+            await DescribeAsync(request, 200, other);
+            return;
+        }
+
         var volume = Find(request["name"]);
-        return request.WriteJsonAsync(200, json => Write(json, volume));
+        await request.WriteJsonAsync(200, json => Write(json, volume));
     }
+
+    private async Task<PluginVolume?> FindInPluginsAsync(ApiRequest request) =>
+        plugins is null || store?.Find(request["name"]) is not null ? null
+        : plugins.Find(request["name"]) ?? (await plugins.ListAsync(request.Aborted)).Volumes.FirstOrDefault(one => one.Name == request["name"]);
+
+    private async Task DescribeAsync(ApiRequest request, int status, PluginVolume volume)
+    {
+        var (path, scope) = await plugins!.DescribeAsync(volume, request.Aborted);
+        await request.WriteJsonAsync(status, json => Write(json, RecordOf(volume, path), driver: volume.Driver, scope: scope));
+    }
+
+    private static VolumeRecord RecordOf(PluginVolume volume, string path) =>
+        new(volume.Name, path, volume.Created, volume.Labels, volume.ContainerId) { Options = volume.Options };
 
     private async Task CreateAsync(ApiRequest request)
     {
@@ -53,9 +83,15 @@ internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? contain
             throw new ApiException(501, Protocol.PluginRefusals.ClusterVolumes);
         }
 
-        if (body.String("Driver") is not ("" or "local") and var driver)
+        var known = plugins?.Find(body.String("Name"))?.Driver;
+        var driver = body.String("Driver") is { Length: > 0 } named ? named : known ?? "local";
+        if (driver != "local" || known is not null)
         {
-            throw new ApiException(404, $"error looking up volume plugin {driver}: plugin \"{driver}\" not found");
+            var created = plugins is null
+                ? throw new ApiException(404, $"error looking up volume plugin {driver}: plugin \"{driver}\" not found")
+                : await plugins.CreateAsync(body.String("Name"), driver, body.Map("Labels"), body.Map("DriverOpts"), "", request.Aborted);
+            await DescribeAsync(request, 201, created);
+            return;
         }
 
         var volume = Store.Create(body.String("Name"), body.Map("Labels"), body.Map("DriverOpts"));
@@ -64,13 +100,22 @@ internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? contain
 
     private async Task RemoveAsync(ApiRequest request)
     {
+        ContainerRecord? user = null;
+        if (await FindInPluginsAsync(request) is { } other)
+        {
+            var isRemoved = await plugins!.TryRemoveAsync(
+                other, request.QueryFlag("force"), () => (user = User(other.Name)) is not null, request.Aborted);
+            await request.WriteEmptyAsync(
+                isRemoved ? 204 : throw new ApiException(409, $"remove {other.Name}: volume is in use - [{user!.Id}]"));
+            return;
+        }
+
         if (Store.Find(request["name"]) is not { } volume)
         {
             await request.WriteEmptyAsync(request.QueryFlag("force") ? 204 : throw new ApiException(404, $"get {request["name"]}: no such volume"));
             return;
         }
 
-        ContainerRecord? user = null;
         if (!Store.TryRemove(volume.Name, () => (user = User(volume.Name)) is not null))
         {
             throw new ApiException(409, $"remove {volume.Name}: volume is in use - [{user!.Id}]");
@@ -108,16 +153,17 @@ internal sealed class VolumeRoutes(VolumeStore? store, IContainerEngine? contain
         (containers?.List() ?? []).FirstOrDefault(container => container.MountPoints.Any(mount => mount.Volume == name));
 
     /// <summary>A volume; with its bytes and its containers where somebody asked for them.</summary>
-    internal static void Write(Utf8JsonWriter json, VolumeRecord volume, (long Bytes, int Users)? usage = null)
+    internal static void Write(
+        Utf8JsonWriter json, VolumeRecord volume, (long Bytes, int Users)? usage = null, string driver = "local", string scope = "local")
     {
         json.WriteStartObject();
         json.WriteString("CreatedAt", GoTime.Format(volume.Created));
-        json.WriteString("Driver", "local");
+        json.WriteString("Driver", driver);
         json.MapOrNull("Labels", volume.Labels);
         json.WriteString("Mountpoint", volume.Path);
         json.WriteString("Name", volume.Name);
         json.MapOrNull("Options", volume.Options);
-        json.WriteString("Scope", "local");
+        json.WriteString("Scope", scope);
         if (usage is { } known)
         {
             json.WriteStartObject("UsageData");

@@ -62,7 +62,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
             Engine = new EngineDescription { EngineVersion = Options.EngineVersion, Labels = { (IDictionary<string, string>)new Dictionary<string, string>(Options.Labels()) } },
         };
         description.Resources.Generic.AddRange(Options.GenericResources);
-        description.Engine.Plugins.Add(Options.Plugins);
+        description.Engine.Plugins.Add(Options.CurrentPlugins?.Invoke() ?? Options.Plugins);
         return description;
     }
 

@@ -40,6 +40,9 @@ public sealed record ContainerExecutorOptions
     /// <summary>The engine's drivers, which services may ask for.</summary>
     public IReadOnlyList<PluginDescription> Plugins { get; init; } = [];
 
+    /// <summary>Replaces <see cref="Plugins"/> for an engine whose plugins come and go.</summary>
+    public Func<IReadOnlyList<PluginDescription>>? CurrentPlugins { get; init; }
+
     /// <summary>What this node has beside processors and memory.</summary>
     public IReadOnlyList<GenericResource> GenericResources { get; init; } = [];
 

@@ -4,6 +4,7 @@ using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Engine.Volumes.Plugins;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Containers;
@@ -29,6 +30,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     private readonly ContainerRemoval _removal;
     private readonly ContainerLifecycle _lifecycle;
     private readonly ContainerFileAccess _files;
+    private readonly PluginMounts _plugins;
     private readonly List<string> _leftovers = [];
     private readonly List<string> _unreadable = [];
     private readonly CancellationTokenSource _stopping = new();
@@ -53,8 +55,10 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         Volumes = new VolumeStore(Path.Combine(options.StateFolder, "volumes"), clock, log);
 
         var runtime = new OciRuntimes(options);
-        var volumes = new ContainerVolumes(Volumes, _containers, log);
-        _maker = new(options, images, Volumes, _containers, runtime, clock);
+        PluginVolumes = new PluginVolumes(options, Volumes, clock);
+        _plugins = new(PluginVolumes, _containers, log, _stopping.Token);
+        var volumes = new ContainerVolumes(Volumes, _plugins, _containers, log);
+        _maker = new(options, images, Volumes, PluginVolumes, _containers, runtime, clock);
         _execs = new(options, runtime);
         _supervisor = new(options, _containers, images, volumes, runtime, _execs, clock, log);
         _networking = new(_containers, _maker, networks ?? new PlainNetworks(options.RunFolder));
@@ -115,6 +119,9 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     /// <summary>The volumes of this host.</summary>
     public VolumeStore Volumes { get; }
 
+    /// <summary>The volumes of this host's volume plugins.</summary>
+    public PluginVolumes PluginVolumes { get; }
+
     /// <summary>Folders of containers whose records could not be read. They are kept until an operator repairs or deletes them.</summary>
     public IReadOnlyList<string> UnreadableFolders => _unreadable.FindAll(Directory.Exists);
 
@@ -128,7 +135,19 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
         await _removal.RemoveLeftoversAsync(_leftovers, cancellationToken);
+        foreach (var container in _containers.All.Where(c => c.Process is null && PluginMounts.Of(c).Any()))
+        {
+            // Not awaited: a plugin that hangs must not keep the daemon from starting.
+            _ = ReleaseAsync(container);
+        }
+
         await _lifecycle.ResumeAsync(cancellationToken);
+
+        async Task ReleaseAsync(Container container)
+        {
+            using var held = await container.HoldAsync(CancellationToken.None);
+            await (container.Process is null ? _plugins.ReleaseAsync(container) : Task.CompletedTask);
+        }
     }
 
     /// <inheritdoc />
@@ -152,6 +171,16 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     public async Task<ContainerRecord> CreateAsync(ContainerConfig config, string image, CancellationToken cancellationToken)
     {
         var container = await Task.Run(() => _maker.Make(config, _images.Inspect(image), _removal.Delete), cancellationToken);
+        try
+        {
+            await _plugins.CreateAsync(container, cancellationToken);
+        }
+        catch
+        {
+            _removal.Delete(container);
+            throw;
+        }
+
         _containers.Publish("create", container);
         return container.Record();
     }

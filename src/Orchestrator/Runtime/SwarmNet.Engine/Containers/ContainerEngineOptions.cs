@@ -65,4 +65,10 @@ public sealed record ContainerEngineOptions
 
     /// <summary>Folders of Container Device Interface (CDI) specifications. A later folder overrides an earlier one.</summary>
     public IReadOnlyList<string> CdiFolders { get; init; } = ["/etc/cdi", "/var/run/cdi"];
+
+    /// <summary>Where volume plugins put their sockets.</summary>
+    public string PluginSocketFolder { get; init; } = "/run/docker/plugins";
+
+    /// <summary>Folders of the files that give volume plugins' addresses.</summary>
+    public IReadOnlyList<string> PluginSpecFolders { get; init; } = ["/etc/docker/plugins", "/usr/lib/docker/plugins"];
 }

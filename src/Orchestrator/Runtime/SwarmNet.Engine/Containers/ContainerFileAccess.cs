@@ -12,7 +12,7 @@ internal sealed class ContainerFileAccess(
     public async Task<ContainerFiles> OpenFilesAsync(string id, FileAccess access, CancellationToken cancellationToken)
     {
         var (container, held) = await HoldAsync(id, cancellationToken);
-        var user = new object();
+        var (user, hasPlugins) = (new object(), false);
         try
         {
             if (container.Process?.OpenRoot() is { } running)
@@ -23,8 +23,10 @@ internal sealed class ContainerFileAccess(
 
             await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
             volumes.Hold(user, container);
+            hasPlugins = PluginMounts.Of(container).Any();
+            await volumes.Plugins.MountAsync(container, () => maker.ViewOf(container), cancellationToken);
             var (root, mounts) = await ImageStore.OnThread(() => StoppedRoot.Mount(container, images.Layers.Folder, access));
-            if (access == FileAccess.Read)
+            if (access == FileAccess.Read && !hasPlugins)
             {
                 // However long that takes, nobody waits for it.
                 held.Dispose();
@@ -33,15 +35,22 @@ internal sealed class ContainerFileAccess(
             return new ContainerFiles(container, root, User, Tell, () =>
             {
                 mounts.Dispose();
-                volumes.Release(user);
-                held.Dispose();
+                _ = ReleaseAsync();
             });
         }
         catch
         {
-            volumes.Release(user);
-            held.Dispose();
+            await ReleaseAsync();
             throw;
+        }
+
+        async Task ReleaseAsync()
+        {
+            using (held)
+            {
+                volumes.Release(user);
+                await (hasPlugins ? volumes.Plugins.ReleaseAsync(container) : Task.CompletedTask);
+            }
         }
 
         void Tell(string action) => containers.Publish(action, container);

@@ -211,6 +211,7 @@ internal sealed partial class ContainerLifecycle(
         await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
         try
         {
+            await volumes.Plugins.MountAsync(container, () => maker.ViewOf(container), cancellationToken);
             await networking.JoinAsync(container, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
             if (container.IsToBeRemoved)
@@ -225,6 +226,7 @@ internal sealed partial class ContainerLifecycle(
         {
             // There will be no exit at which it gives these back.
             volumes.Release(container);
+            await volumes.Plugins.ReleaseAsync(container);
             await networking.LeaveAsync(container);
             throw;
         }

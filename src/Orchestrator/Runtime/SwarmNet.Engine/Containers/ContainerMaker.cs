@@ -4,6 +4,7 @@ using SwarmNet.Engine.Containers.Cdi;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Engine.Volumes.Plugins;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
 using static Tmds.Linux.LibC;
@@ -15,6 +16,7 @@ internal sealed class ContainerMaker(
     ContainerEngineOptions options,
     ImageStore images,
     VolumeStore volumes,
+    PluginVolumes plugins,
     ContainerTable containers,
     OciRuntimes runtimes,
     TimeProvider time)
@@ -232,7 +234,7 @@ internal sealed class ContainerMaker(
     {
         var (config, file) = (container.File.Config, container.File);
         var features = runtimes.Of(container).Features();
-        var plan = MountPlan.Make(container, defaults, view, volumes, features, options);
+        var plan = MountPlan.Make(container, defaults, view, volumes, plugins, features, options);
         container.Change(file => file with { Subpaths = plan.Subpaths, MountPoints = plan.Points });
         var mounts = plan.Mounts;
         var user = ContainerUser.Resolve(view, file.User, config.Spec.Groups);

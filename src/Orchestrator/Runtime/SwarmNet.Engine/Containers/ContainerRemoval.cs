@@ -55,14 +55,20 @@ internal sealed class ContainerRemoval(
         using var held = await container.HoldForRemovalAsync(cancellationToken);
         if (containers.All.Contains(container))
         {
-            await DeleteAsync(container);
+            await DeleteAsync(container, withVolumes);
         }
     }
 
     /// <summary>Kills and removes the container with its folder, cgroups, network and anonymous volumes.</summary>
-    public async Task DeleteAsync(Container container)
+    public async Task DeleteAsync(Container container, bool withVolumes = true)
     {
         await KillAsync(container);
+        await volumes.Plugins.ReleaseAsync(container);
+        if (withVolumes)
+        {
+            await volumes.Plugins.RemoveAnonymousAsync(container);
+        }
+
         await networking.LeaveAsync(container);
         await Task.Run(() => Delete(container));
     }

@@ -297,6 +297,7 @@ internal sealed partial class ContainerSupervisor(
 
         await ForgetRunAsync(container);
         volumes.Release(container);
+        await volumes.Plugins.ReleaseAsync(container);
         Record(container, exitCode);
         process.Dispose();
         Cgroups.RemoveOf(container.File.Cgroup);

@@ -6,9 +6,11 @@ using SwarmNet.Linux;
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>Keeps volumes mounted while containers use them, and removes anonymous volumes with their containers.</summary>
-internal sealed partial class ContainerVolumes(VolumeStore store, ContainerTable containers, ILogger logger)
+internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts plugins, ContainerTable containers, ILogger logger)
 {
     private readonly MemoryVolumes _memory = new(store);
+
+    public PluginMounts Plugins => plugins;
 
     public void Adopt(Container container) => _memory.Adopt(container, container.File.MountPoints);
 

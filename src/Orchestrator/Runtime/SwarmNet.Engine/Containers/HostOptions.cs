@@ -81,6 +81,9 @@ public sealed record HostOptions
     /// <summary>Its parent cgroup, which under systemd is a slice; empty for the engine's.</summary>
     public string CgroupParent { get => field ?? ""; init; }
 
+    /// <summary>The driver of new volumes whose mounts name none; empty for <c>local</c>.</summary>
+    public string VolumeDriver { get => field ?? ""; init; }
+
     /// <summary><c>host</c> or <c>private</c>; empty for <see cref="DefaultCgroupnsMode"/>.</summary>
     public string CgroupnsMode { get => field ?? ""; init; }
 

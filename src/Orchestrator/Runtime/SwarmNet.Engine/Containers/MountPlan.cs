@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Engine.Volumes.Plugins;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
 using static Tmds.Linux.LibC;
@@ -18,13 +19,16 @@ internal sealed class MountPlan
     private readonly List<MountPoint> _points = [];
     private readonly Container _container;
     private readonly VolumeStore _volumes;
+    private readonly PluginVolumes _plugins;
     private readonly LayerView _image;
     private readonly RuntimeFeatures _runtime;
     private readonly ContainerEngineOptions _options;
     private readonly List<string> _subpaths = [];
 
-    private MountPlan(Container container, VolumeStore volumes, LayerView image, RuntimeFeatures runtime, ContainerEngineOptions options) =>
-        (_container, _volumes, _image, _runtime, _options) = (container, volumes, image, runtime, options);
+    private MountPlan(
+        Container container, VolumeStore volumes, PluginVolumes plugins, LayerView image, RuntimeFeatures runtime,
+        ContainerEngineOptions options) =>
+        (_container, _volumes, _plugins, _image, _runtime, _options) = (container, volumes, plugins, image, runtime, options);
 
     /// <summary>All mounts, parents before children.</summary>
     public IReadOnlyList<OciMount> Mounts =>
@@ -72,10 +76,10 @@ internal sealed class MountPlan
     /// <summary>Plans the mounts and makes the volumes, empty ones with what the image has in their place.</summary>
     /// <exception cref="ContainerException">A mount that cannot be made.</exception>
     public static MountPlan Make(
-        Container container, ImageConfig? config, LayerView image, VolumeStore volumes, RuntimeFeatures runtime,
+        Container container, ImageConfig? config, LayerView image, VolumeStore volumes, PluginVolumes plugins, RuntimeFeatures runtime,
         ContainerEngineOptions options)
     {
-        var plan = new MountPlan(container, volumes, image, runtime, options);
+        var plan = new MountPlan(container, volumes, plugins, image, runtime, options);
         var spec = container.File.Config.Spec;
         foreach (var mount in spec.Mounts)
         {
@@ -206,9 +210,22 @@ internal sealed class MountPlan
             name = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(_container.Id + target)));
         }
 
-        if (options.DriverConfig is { Name: not ("" or "local") and var driver })
+        // As in Docker, a volume that exists keeps its driver unless the mount names one.
+        var known = _plugins.Find(name)?.Driver;
+        var driver = options.DriverConfig?.Name is { Length: > 0 } named ? named
+            : known ?? (_volumes.Find(name) is null ? _container.File.Config.Host.VolumeDriver : "");
+        if (driver is not ("" or "local"))
         {
-            throw new ContainerException($"error looking up volume plugin {driver}: plugin \"{driver}\" not found");
+            var link = PluginMounts.LinkOf(_container, name);
+            var bound = Part(link, options.Subpath);
+            _mounts.Add(new OciMount(target, "bind", bound, ["rbind", "rprivate", .. mount.Readonly ? ReadOnly(mount, "/") : []]));
+            _points.Add(new MountPoint("volume", target, link, name) { IsReadOnly = mount.Readonly, Propagation = "rprivate", Driver = driver });
+            return;
+        }
+
+        if (known is not null)
+        {
+            throw PluginVolumes.Taken(name, known);
         }
 
         var folder = options.Nocopy ? null : _image.FindFolder(target);
@@ -224,20 +241,20 @@ internal sealed class MountPlan
             : LocalVolumeOptions.Parse(volume.Options) is { IsMounted: true } own
                 ? [.. own.MountOptions.Split(',').Intersect(TmpfsDefaults)]
             : RestrictionsOf(volume.Path);
-        _mounts.Add(new OciMount(target, "bind", Part(volume, options.Subpath), ["rbind", "rprivate", .. flags]));
+        _mounts.Add(new OciMount(target, "bind", Part(volume.Path, options.Subpath), ["rbind", "rprivate", .. flags]));
         _points.Add(new MountPoint("volume", target, volume.Path, name) { IsReadOnly = mount.Readonly, Propagation = "rprivate" });
     }
 
     /// <summary>The volume's folder, or where the shim will have bound the part of it: only the shim sees that a container's links do not lead out of the volume.</summary>
-    private string Part(VolumeRecord volume, string path)
+    private string Part(string volume, string path)
     {
         if (path.Length == 0)
         {
-            return volume.Path;
+            return volume;
         }
 
         var folder = Path.Combine(_container.Folder, "subpath" + (_subpaths.Count / 3));
-        _subpaths.AddRange([folder, volume.Path, path]);
+        _subpaths.AddRange([folder, volume, path]);
         return folder;
     }
 

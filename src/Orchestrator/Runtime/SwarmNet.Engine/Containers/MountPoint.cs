@@ -12,4 +12,7 @@ public sealed record MountPoint(string Type, string Destination, string Source =
 
     /// <summary>How mounts made below it later spread: <c>rprivate</c>, <c>rslave</c> …; empty for a tmpfs.</summary>
     public string Propagation { get; init; } = "";
+
+    /// <summary>The plugin that has the volume; null for any other mount.</summary>
+    public string? Driver { get; init; }
 }

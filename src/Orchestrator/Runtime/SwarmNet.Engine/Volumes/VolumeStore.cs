@@ -233,6 +233,8 @@ public sealed partial class VolumeStore
         Happened?.Invoke("destroy", name);
     }
 
+    internal static bool IsName(string name) => Name().IsMatch(name);
+
     /// <summary>Held by whoever changes a volume's folders.</summary>
     internal Lock LockOf(string name) => s_changing.GetOrAdd(Path.Combine(_folder, name), _ => new Lock());
 
