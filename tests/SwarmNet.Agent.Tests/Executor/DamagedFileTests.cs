@@ -107,7 +107,8 @@ public sealed class DamagedFileTests
         Assert.That(node.Engine.Volumes.List(), Has.Count.EqualTo(isAssigned ? 1 : 0));
     }
 
-    private static async Task<(SwarmTask Task, string Folder, VolumeRecord Volume)> RunWriterAsync(TestNode node, string then, TaskState state)
+    private static async Task<(SwarmTask Task, string Folder, VolumeRecord Volume)> RunWriterAsync(
+        TestNode node, string then, TaskState state)
     {
         var task = TestNode.Shell(
             $"touch /file /v/file; {then}", t => t.Spec.Container.Mounts.Add(new Mount { Type = MountType.Volume, Target = "/v" }));

@@ -56,7 +56,8 @@ public sealed class StopGracePeriodTests
             }
             else if (cause != "update")
             {
-                cluster.UpdateNode(node.Id, stored => stored.Spec.Availability = isUndone ? NodeAvailability.Active : NodeAvailability.Drain);
+                cluster.UpdateNode(
+                    node.Id, stored => stored.Spec.Availability = isUndone ? NodeAvailability.Active : NodeAvailability.Drain);
             }
         }
     }

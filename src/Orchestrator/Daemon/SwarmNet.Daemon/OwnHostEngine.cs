@@ -20,6 +20,7 @@ internal sealed class OwnHostEngine : HostEngine
     private readonly ContainerEngine _containers;
     private readonly CancellationTokenSource _stopping = new();
     private Task _collecting = Task.CompletedTask;
+    private ITimer? _reporting;
 
     private OwnHostEngine(HostEdge edge, ImageStore images, ImagePuller puller, ContainerNetworks networks, ContainerEngine containers)
         : base(edge, networks) => (_images, _puller, _containers) = (images, puller, containers);
@@ -29,7 +30,8 @@ internal sealed class OwnHostEngine : HostEngine
     public override string Version => ProductVersion.Current.EngineVersion;
 
     public override IReadOnlyList<PluginDescription> Plugins => Describe(
-        LogDriverOptions.Drivers, ["bridge", "host", "ipvlan", "macvlan", "null", "overlay"], ["local", .. _containers.PluginVolumes.Drivers]);
+        LogDriverOptions.Drivers, ["bridge", "host", "ipvlan", "macvlan", "null", "overlay"],
+        ["local", .. _containers.PluginVolumes.Drivers]);
 
     public override IEnumerable<LocalNetwork> Networks => ContainerNetworks.Local.List();
 
@@ -78,6 +80,7 @@ internal sealed class OwnHostEngine : HostEngine
             images.MakeRoom = collector.MakeRoomAsync;
             var opened = new OwnHostEngine(edge, images, puller, networks, containers);
             opened._collecting = collector.RunAsync(opened._stopping.Token);
+            opened._reporting = new UnreadableFiles(options.DataRoot, containers, images, opened.Problems).Start(TimeProvider.System);
             return opened;
         }
         catch
@@ -112,6 +115,7 @@ internal sealed class OwnHostEngine : HostEngine
     {
         await _stopping.CancelAsync();
         await _collecting;
+        _reporting?.Dispose();
         _stopping.Dispose();
         await _containers.DisposeAsync();
         await base.DisposeAsync();

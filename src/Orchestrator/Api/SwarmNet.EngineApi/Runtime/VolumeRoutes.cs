@@ -64,7 +64,8 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
 
     private async Task<PluginVolume?> FindInPluginsAsync(ApiRequest request) =>
         plugins is null || store?.Find(request["name"]) is not null ? null
-        : plugins.Find(request["name"]) ?? (await plugins.ListAsync(request.Aborted)).Volumes.FirstOrDefault(one => one.Name == request["name"]);
+        : plugins.Find(request["name"])
+            ?? (await plugins.ListAsync(request.Aborted)).Volumes.FirstOrDefault(one => one.Name == request["name"]);
 
     private async Task DescribeAsync(ApiRequest request, int status, PluginVolume volume)
     {

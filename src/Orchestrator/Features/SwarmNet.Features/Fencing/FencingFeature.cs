@@ -16,12 +16,12 @@ internal sealed class FencingFeature : ExplainingFeature
     /// <summary>A new service inherits the wait for the tasks of a removed one of the same name.</summary>
     public override void Revise(StoreTransaction transaction, Service service)
     {
-        var view = transaction.View;
+        var (view, name) = (transaction.View, service.Spec.Annotations.Name);
         if (view.Services.Get(service.Id) is null)
         {
             // Such a task's node is gone or slow, which is rare, but only a look at all tasks finds it.
             service.Predecessors.AddRange(view.Tasks.All
-                .Where(task => string.Equals(task.ServiceAnnotations?.Name, service.Spec.Annotations.Name, StringComparison.OrdinalIgnoreCase)
+                .Where(task => string.Equals(task.ServiceAnnotations?.Name, name, StringComparison.OrdinalIgnoreCase)
                     && !task.IsFinished() && Fence.Of(task, s_defaultHeartbeat) is not null)
                 .Select(task => task.ServiceId).Distinct());
         }

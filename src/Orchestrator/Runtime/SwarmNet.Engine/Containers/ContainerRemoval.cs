@@ -18,7 +18,7 @@ internal sealed class ContainerRemoval(
     /// <summary>Containers that were started and have no readable record, until they are stopped.</summary>
     public List<Container> Orphans { get; } = [];
 
-    /// <summary>Whether the folder is certain to be of no use: its removal was begun, or its creation ended before it held anything.</summary>
+    /// <summary>Whether the folder is of no use: its removal was begun, or its creation ended before it held anything.</summary>
     public static bool IsLeftover(string folder) => folder.EndsWith(RemovedSuffix, StringComparison.Ordinal)
         || Directory.EnumerateFileSystemEntries(folder).All(entry => Path.GetFileName(entry) == "container.json.new"
             || (Directory.Exists(entry) && !Directory.EnumerateFileSystemEntries(entry).Any()));

@@ -219,7 +219,7 @@ internal sealed class MountPlan
             var link = PluginMounts.LinkOf(_container, name);
             var bound = Part(link, options.Subpath);
             _mounts.Add(new OciMount(target, "bind", bound, ["rbind", "rprivate", .. mount.Readonly ? ReadOnly(mount, "/") : []]));
-            _points.Add(new MountPoint("volume", target, link, name) { IsReadOnly = mount.Readonly, Propagation = "rprivate", Driver = driver });
+            _points.Add(new MountPoint("volume", target, link, name) { IsReadOnly = mount.Readonly, Driver = driver });
             return;
         }
 

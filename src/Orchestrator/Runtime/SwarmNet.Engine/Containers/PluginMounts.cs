@@ -29,11 +29,12 @@ internal sealed partial class PluginMounts(PluginVolumes volumes, ContainerTable
             var asked = Asked(container, mount);
             await volumes.CreateAsync(
                 mount.Volume, mount.Driver!, asked.VolumeOptions?.Labels.ToDictionary() ?? [],
-                asked.VolumeOptions?.DriverConfig?.Options.ToDictionary() ?? [], asked.Source.Length == 0 ? container.Id : "", cancellationToken);
+                asked.VolumeOptions?.DriverConfig?.Options.ToDictionary() ?? [], asked.Source.Length == 0 ? container.Id : "",
+                cancellationToken);
         }
     }
 
-    /// <summary>Mounts them, and before the first start fills empty ones from the image. The caller releases them after a failure too.</summary>
+    /// <summary>Mounts them, and before the first start fills empty ones from the image. Release them after a failure too.</summary>
     public async Task MountAsync(Container container, Func<LayerView> image, CancellationToken cancellationToken)
     {
         await ReleaseAsync(container);
@@ -43,7 +44,8 @@ internal sealed partial class PluginMounts(PluginVolumes volumes, ContainerTable
             var path = PluginClient.Text((await CallAsync("Mount", container, mount, cancellationToken))["Mountpoint"]);
             Link(mount.Source, path.StartsWith('/') ? path : throw new ContainerException(
                 $"volume plugin {mount.Driver} gave no absolute path for volume {mount.Volume}", ContainerError.NotStarted));
-            if (container.File.StartedAt is null && Asked(container, mount).VolumeOptions is not ({ Nocopy: true } or { Subpath.Length: > 0 })
+            if (container.File.StartedAt is null
+                && Asked(container, mount).VolumeOptions is not ({ Nocopy: true } or { Subpath.Length: > 0 })
                 && image() is var view && view.FindFolder(mount.Destination) is { } folder)
             {
                 // A remote file system may block.
@@ -123,7 +125,8 @@ internal sealed partial class PluginMounts(PluginVolumes volumes, ContainerTable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or Linux.LinuxException)
         {
             throw new ContainerException(
-                $"copying the image's {folder} into the volume failed, which volume-nocopy skips: {e.Message}", ContainerError.NotStarted, e);
+                $"copying the image's {folder} into the volume failed, which volume-nocopy skips: {e.Message}",
+                ContainerError.NotStarted, e);
         }
     }
 

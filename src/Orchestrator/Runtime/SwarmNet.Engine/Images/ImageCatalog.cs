@@ -186,7 +186,7 @@ internal sealed partial class ImageCatalog
             .Select(path => "sha256:" + Path.GetFileName(path).Split('.')[0]).Distinct().ToDictionary(id => id, _ => new RepositoryEntry()),
     };
 
-    /// <summary>An unreadable image stays listed and keeps its layers until it is loaded again or its configuration file is deleted.</summary>
+    /// <summary>An unreadable image stays listed and keeps its layers until it is loaded again or its file is deleted.</summary>
     private IEnumerable<string> Unreadable(Snapshot images) =>
         _unreadable.Keys.Where(id => !images.ContainsKey(id) && (File.Exists(ConfigPath(id)) || File.Exists(ConfigPath(id) + ".damaged")));
 

@@ -37,7 +37,7 @@ public sealed partial class ImageCollector(
     /// <summary>The disk usage in percent at which the removal stops.</summary>
     public int LowPercent { get; init; } = 80;
 
-    /// <summary>Removes an ended container that has an owner, so that its image can go. If null, such containers keep their images.</summary>
+    /// <summary>Removes an ended container that has an owner, so that its image can go. If null, none is removed.</summary>
     public Func<string, CancellationToken, Task>? RemoveContainer { get; init; }
 
     internal Func<string, double> UsedPercent { get; init; } = folder => DiskSpace.Of(folder).UsedPercent;
@@ -93,7 +93,8 @@ public sealed partial class ImageCollector(
 
         var (idle, hasRemoved) = (history[true].ToHashSet(), false);
         var candidates = images.Reverse().Where(one => one.CanBePulled && now - _lastUsed[one.Id] >= s_minAge && !store.IsProtected(one.Id))
-            .OrderBy(one => idle.Contains(one.Id)).ThenBy(one => users.Any(user => user.ImageId == one.Id)).ThenBy(one => _lastUsed[one.Id]);
+            .OrderBy(one => idle.Contains(one.Id)).ThenBy(one => users.Any(user => user.ImageId == one.Id))
+                .ThenBy(one => _lastUsed[one.Id]);
         foreach (var image in candidates)
         {
             // The image of an idle group goes only as a last resort: when the disk is still above the high mark, or a pull needs its room.
@@ -121,7 +122,8 @@ public sealed partial class ImageCollector(
 
     /// <summary>An owner never starts a container twice. The delay lets it read the exit status first.</summary>
     private bool HasEnded(ContainerRecord user, DateTimeOffset now) =>
-        RemoveContainer is not null && user is { Config.Owner.Length: > 0, State: ContainerState.Exited } && now - user.FinishedAt >= s_minAge;
+        RemoveContainer is not null && user is { Config.Owner.Length: > 0, State: ContainerState.Exited }
+            && now - user.FinishedAt >= s_minAge;
 
     private async Task RemoveEndedAsync(ContainerRecord user, CancellationToken cancellationToken)
     {

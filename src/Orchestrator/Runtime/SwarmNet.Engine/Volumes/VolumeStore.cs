@@ -44,7 +44,7 @@ public sealed partial class VolumeStore
     /// <summary>Whether a container with an unreadable record may use the volume of that name.</summary>
     internal Func<string, bool> MayBeInUse { get; set; } = _ => false;
 
-    /// <summary>Whether only a removal by name may delete the volume, because its record or that of a possible user is unreadable.</summary>
+    /// <summary>Whether only a removal by name may delete the volume, because its record or a possible user's is unreadable.</summary>
     public bool IsProtected(string name) => MayBeInUse(name) || IsDamaged(name);
 
     /// <summary>All volumes by name.</summary>
@@ -130,7 +130,8 @@ public sealed partial class VolumeStore
             {
                 // Its data may be on a server or in another folder, and an empty folder must not stand in for that.
                 throw new ContainerException(
-                    $"volume {name} has no local data and its record is unreadable: restore {FileOf(name)}, or remove the volume and create it again");
+                    $"volume {name} has no local data and its record is unreadable: "
+                    + $"restore {FileOf(name)}, or remove the volume and create it again");
             }
 
             var data = asked is { IsFolder: true } ? asked.Device : present?.Path ?? own;

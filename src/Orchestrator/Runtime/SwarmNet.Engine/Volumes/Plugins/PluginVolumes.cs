@@ -9,7 +9,8 @@ namespace SwarmNet.Engine.Volumes.Plugins;
 
 /// <summary>
 /// The volumes of Docker's volume plugins. A record for each volume that this node has used says which plugin has it, so that no name
-/// is looked up by asking plugins, and none becomes a local volume while its plugin is away. Methods throw <see cref="ContainerException"/>.
+/// is looked up by asking plugins, and none becomes a local volume while its plugin is away.
+/// Methods throw <see cref="ContainerException"/>.
 /// </summary>
 public sealed class PluginVolumes
 {
@@ -41,7 +42,8 @@ public sealed class PluginVolumes
         try
         {
             return VolumeStore.IsName(name) && File.Exists(FileOf(name))
-                ? JsonSerializer.Deserialize(File.ReadAllBytes(FileOf(name)), PluginVolumeJson.Default.PluginVolume) ?? throw new JsonException()
+                ? JsonSerializer.Deserialize(File.ReadAllBytes(FileOf(name)), PluginVolumeJson.Default.PluginVolume)
+                    ?? throw new JsonException()
                 : null;
         }
         catch (FileNotFoundException)
@@ -80,7 +82,8 @@ public sealed class PluginVolumes
     {
         var (path, features) = (TryAsync("Path", new() { ["Name"] = volume.Name }), TryAsync("Capabilities", []));
         var scope = PluginClient.Text(((await features)?["Capabilities"] as JsonObject)?["Scope"]);
-        return (PluginClient.Text((await path)?["Mountpoint"]), scope.Equals("global", StringComparison.OrdinalIgnoreCase) ? "global" : "local");
+        return (PluginClient.Text((await path)?["Mountpoint"]),
+            scope.Equals("global", StringComparison.OrdinalIgnoreCase) ? "global" : "local");
 
         async Task<JsonNode?> TryAsync(string method, JsonObject request)
         {
@@ -104,7 +107,8 @@ public sealed class PluginVolumes
         name = name.Length > 0 ? name : Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
         if (!VolumeStore.IsName(name) || name.Length > 240)
         {
-            throw new ContainerException($"create {name}: a volume's name must match [a-zA-Z0-9][a-zA-Z0-9_.-]+ and have at most 240 characters");
+            throw new ContainerException(
+                $"create {name}: a volume's name must match [a-zA-Z0-9][a-zA-Z0-9_.-]+ and have at most 240 characters");
         }
 
         using var turn = await _changing.EnterAsync(name, cancellationToken);
@@ -117,7 +121,8 @@ public sealed class PluginVolumes
         if (!await ExistsAsync(driver, name, cancellationToken))
         {
             // A mount by name alone has no options, so the recorded ones apply.
-            var asked = (options.Count > 0 ? options : known?.Options ?? s_none).Select(one => KeyValuePair.Create(one.Key, (JsonNode?)one.Value));
+            var asked = (options.Count > 0 ? options : known?.Options ?? s_none)
+                .Select(one => KeyValuePair.Create(one.Key, (JsonNode?)one.Value));
             await Client.CallAsync(driver, "Create", new() { ["Name"] = name, ["Opts"] = new JsonObject(asked) }, cancellationToken);
         }
 
@@ -175,7 +180,8 @@ public sealed class PluginVolumes
 
     private async Task<List<PluginVolume>> AskAsync(string driver, CancellationToken cancellationToken) =>
     [
-        .. ((await Client.CallAsync(driver, "List", [], cancellationToken, s_queryTimeout))["Volumes"] as JsonArray ?? []).OfType<JsonObject>()
+        .. ((await Client.CallAsync(driver, "List", [], cancellationToken, s_queryTimeout))["Volumes"] as JsonArray ?? [])
+            .OfType<JsonObject>()
             .Select(volume => PluginClient.Text(volume["Name"])).Where(VolumeStore.IsName)
             .Select(name => new PluginVolume(name, driver, DateTimeOffset.UnixEpoch, s_none, s_none, "")),
     ];
@@ -183,7 +189,8 @@ public sealed class PluginVolumes
     private void Write(PluginVolume volume)
     {
         Directory.CreateDirectory(_folder, Images.LayerStore.OwnerOnly);
-        DurableFile.Replace(FileOf(volume.Name), JsonSerializer.SerializeToUtf8Bytes(volume, PluginVolumeJson.Default.PluginVolume), DurableFile.Secret);
+        DurableFile.Replace(
+            FileOf(volume.Name), JsonSerializer.SerializeToUtf8Bytes(volume, PluginVolumeJson.Default.PluginVolume), DurableFile.Secret);
     }
 
     private string FileOf(string name) => Path.Combine(_folder, name + ".json");
