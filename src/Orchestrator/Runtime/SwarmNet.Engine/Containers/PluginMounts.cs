@@ -27,10 +27,18 @@ internal sealed partial class PluginMounts(PluginVolumes volumes, ContainerTable
         foreach (var mount in Of(container))
         {
             var asked = Asked(container, mount);
-            await volumes.CreateAsync(
-                mount.Volume, mount.Driver!, asked.VolumeOptions?.Labels.ToDictionary() ?? [],
-                asked.VolumeOptions?.DriverConfig?.Options.ToDictionary() ?? [], asked.Source.Length == 0 ? container.Id : "",
-                cancellationToken);
+            try
+            {
+                await volumes.CreateAsync(
+                    mount.Volume, mount.Driver!, asked.VolumeOptions?.Labels.ToDictionary() ?? [],
+                    asked.VolumeOptions?.DriverConfig?.Options.ToDictionary() ?? [], asked.Source.Length == 0 ? container.Id : "",
+                    cancellationToken);
+            }
+            catch (ContainerException e) when (e.Error == ContainerError.NotFound)
+            {
+                // Clients take a 404 to mean that the image is missing, and pull it.
+                throw new ContainerException(e.Message, inner: e);
+            }
         }
     }
 
