@@ -1,6 +1,7 @@
 using System.Net;
 using Google.Protobuf;
 using SwarmNet.Agent.Network;
+using SwarmNet.Agent.Network.Ports;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Mesh;
@@ -65,12 +66,15 @@ public sealed class NetworkNamesTests
         Assert.That(names.Names["tasks.web"], Is.EqualTo(new[] { Address(1) }));
     }
 
+    private static Overlay.Mesh.PublishedPort PortOf(NetworkNames names, int number) =>
+        ServiceClaims.Of(names.Endpoints).Single(claim => claim.Port.Port == number).Port;
+
     [Test]
     public void Published_ports_lead_to_target_ports()
     {
         var names = NetworkNames.Of([Task(1) with { Ports = [new PublishedPort(6, 8080, 80)] }, Task(2) with { Ports = [new PublishedPort(6, 8080, 80), new PublishedPort(17, 53, 53)] }]);
-        Assert.That(names.PublishedPorts[new PublishedPortKey(6, 8080)].Backends, Is.EqualTo(new[] { Stock(Address(1), 80), Stock(Address(2), 80) }));
-        Assert.That(names.PublishedPorts[new PublishedPortKey(17, 53)].Backends, Is.EqualTo(new[] { Stock(Address(2), 53) }));
+        Assert.That(PortOf(names, 8080).Backends, Is.EqualTo(new[] { Stock(Address(1), 80), Stock(Address(2), 80) }));
+        Assert.That(PortOf(names, 53).Backends, Is.EqualTo(new[] { Stock(Address(2), 53) }));
 
         static PortBackend Stock(IPAddress address, ushort port) => new(address, port) { TranslatesSource = true };
     }
@@ -87,7 +91,7 @@ public sealed class NetworkNamesTests
         };
         var names = NetworkNames.Of([Task(1) with { Policy = policy, Ports = [new PublishedPort(6, 8080, 80)] }]);
         var service = names.VirtualServices[Vip];
-        var port = names.PublishedPorts[new PublishedPortKey(6, 8080)];
+        var port = PortOf(names, 8080);
         Assert.That((service.Backends[0].Weight, service.Affinity, service.Timeouts), Is.EqualTo((3, policy.Affinity, policy.Timeouts)));
         Assert.That((port.Backends[0], port.Affinity, port.Timeouts), Is.EqualTo((new PortBackend(Address(1), 80, 3), policy.Affinity, policy.Timeouts)));
     }
@@ -96,8 +100,8 @@ public sealed class NetworkNamesTests
     public void That_a_port_takes_ipv6_travels_to_the_mesh_of_other_nodes()
     {
         var told = Task(1) with { Ports = [new PublishedPort(6, 8080, 80) { AcceptsIPv6 = true }, new PublishedPort(6, 8081, 81)] };
-        var ports = NetworkNames.Of([EndpointRecords.ParseEndpoint(told.Id, EndpointRecords.ToBytes(told))!]).PublishedPorts;
-        Assert.That(ports.Where(port => port.Value.Backends[0].AcceptsIPv6).Select(port => port.Key.Port), Is.EqualTo(new[] { 8080 }));
+        var ports = ServiceClaims.Of([EndpointRecords.ParseEndpoint(told.Id, EndpointRecords.ToBytes(told))!]);
+        Assert.That(ports.Where(port => port.Port.Backends[0].AcceptsIPv6).Select(port => port.Key.Port), Is.EqualTo(new[] { 8080 }));
     }
 
     [Test]

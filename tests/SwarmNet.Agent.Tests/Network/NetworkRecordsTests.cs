@@ -1,6 +1,7 @@
 using System.Net;
 using Google.Protobuf;
 using SwarmNet.Agent.Network;
+using SwarmNet.Agent.Network.Ports;
 using SwarmNet.Engine.Names;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Networks;
@@ -104,7 +105,8 @@ public sealed class NetworkRecordsTests
 
         static IEnumerable<string> NamesOf(NetworkNames names) => names.Names.Select(name => $"{name.Key} {string.Join(',', name.Value)}");
 
-        static IEnumerable<string> PortsOf(NetworkNames names) => names.PublishedPorts.Select(p => $"{p.Key} {string.Join(',', p.Value.Backends)} {p.Value.Affinity} {p.Value.Timeouts}");
+        static IEnumerable<string> PortsOf(NetworkNames names) => ServiceClaims.Of(names.Endpoints)
+            .Select(p => $"{p.Key} {string.Join(',', p.Port.Backends)} {p.Port.Affinity} {p.Port.Timeouts}");
     }
 
     private static OverlayParameters ParametersOf()

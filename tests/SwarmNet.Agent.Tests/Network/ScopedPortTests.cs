@@ -1,6 +1,7 @@
 using System.Net;
 using Google.Protobuf;
 using SwarmNet.Agent.Network;
+using SwarmNet.Agent.Network.Ports;
 using SwarmNet.Gossip.Tables;
 using PortScope = SwarmNet.Overlay.Mesh.PortScope;
 
@@ -38,7 +39,7 @@ public sealed class ScopedPortTests
     public void A_task_of_before_an_update_does_not_keep_the_port_open()
     {
         var names = NetworkNames.Of([Endpoint(2, new PublishedPort(6, 8080, 80)), Endpoint(3, new PublishedPort(6, 8080, 80) { Scope = s_scope }), Endpoint(4, new PublishedPort(6, 8080, 80))]);
-        Assert.That(names.PublishedPorts.Values.Single().Scope, Is.EqualTo(s_scope));
+        Assert.That(ServiceClaims.Of(names.Endpoints).Single().Port.Scope, Is.EqualTo(s_scope));
     }
 
     private static NetworkEndpoint Endpoint(int number, params PublishedPort[] ports) =>

@@ -296,6 +296,49 @@ public sealed class RoutingMeshTests
     }
 
     [Test]
+    public async Task A_port_that_is_taken_on_one_address_answers_on_the_others(
+        [Values("127.0.0.53", "172.20.0.1")] string held, [Values] bool isScoped)
+    {
+        _net.ServeTcp(_net["node"], 9090, "host", held);
+        _net.ServeUdp(_net["node"], 5353, "host", held);
+        var probe = new PortProbe(_net["node"]);
+        PublishedPort[] ports = [.. new[] { Tcp(9090, 11), Udp(5353, 11) }.Select(port => port with
+        {
+            Except = probe.Check(new GuardedPort(port.Protocol, port.Port))!.Addresses,
+            Scope = isScoped ? new PortScope([IPNetwork.Parse($"{NodeIp}/32")], null) : null,
+        })];
+        Assert.That(ports.Select(port => port.Except), Is.All.EqualTo(new[] { IPAddress.Parse(held) }));
+        _mesh.SetPorts(ports);
+        Assert.That(_mesh.Repair(inspectOnly: true), Is.Empty);
+        _net.Exec("node", "nft flush chain ip swarmnet_mesh exempt");
+        Assert.That(_mesh.Repair(), Is.Not.Empty);
+
+        string client = held.StartsWith("127.", StringComparison.Ordinal) ? "node" : "t2";
+        Assert.That(await TestNet.AskTcp(_net["stranger"], NodeIp, 9090), Does.StartWith("t1"));
+        Assert.That(await TestNet.AskUdp(_net["stranger"], NodeIp, 5353), Does.StartWith("t1"));
+        Assert.That(await TestNet.AskTcp(_net[client], held, 9090), Does.StartWith("host"));
+        Assert.That(await TestNet.AskUdp(_net[client], held, 5353), Does.StartWith("host"));
+    }
+
+    [Test]
+    public async Task An_address_that_one_port_leaves_out_can_be_published_by_another()
+    {
+        _mesh.SetPorts([Tcp(8080, 11) with { Except = [IPAddress.Parse(NodeIp)] }, Tcp(8080, 12) with { HostIp = IPAddress.Parse(NodeIp) }]);
+        Assert.That(await TestNet.AskTcp(_net["stranger"], NodeIp, 8080), Does.StartWith("t2"));
+        Assert.That(await TestNet.AskTcp(_net["node"], "127.0.0.1", 8080), Does.StartWith("t1"));
+    }
+
+    [Test]
+    public void A_probe_tells_free_ports_from_taken_ones_and_from_missing_addresses()
+    {
+        _net.ServeTcp(_net["node"], 9090, "host");
+        var probe = new PortProbe(_net["node"]);
+        Assert.That(probe.Check(new GuardedPort(ProtocolType.Udp, 9090)), Is.Null);
+        Assert.That(probe.Check(new GuardedPort(ProtocolType.Tcp, 9090))!.Addresses, Is.Empty);
+        Assert.That(probe.Check(new GuardedPort(ProtocolType.Tcp, 1, IPAddress.Parse("192.0.2.200")))!.Reason, Does.Contain("no address"));
+    }
+
+    [Test]
     public void A_published_port_is_held_against_other_processes()
     {
         _mesh.SetPorts([Tcp(8080, 11), Udp(5300, 11)]);

@@ -129,7 +129,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
             {
                 // Another engine's backends get their share by the proxy alone. Ours are drained then, so that their connections go on.
                 bool isProxied = port.Protocol == ProtocolType.Tcp && port.Backends.Any(static backend => backend is { TranslatesSource: true, Weight: > 0 });
-                return port with { Backends = [.. port.Backends.Where(static backend => backend.AcceptsIPv6).Select(backend => isProxied ? backend with { Weight = 0 } : backend)] };
+                return port with { Except = [], Backends = [.. port.Backends.Where(static backend => backend.AcceptsIPv6).Select(backend => isProxied ? backend with { Weight = 0 } : backend)] };
             }),
     ];
 

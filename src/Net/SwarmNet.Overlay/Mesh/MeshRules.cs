@@ -25,6 +25,7 @@ internal static class MeshRules
         // A published port without backend: what was not translated ends here. From outside it never becomes a confirmed flow, as a tunnel's packets are.
         batch.AddRule(table, "input").Jump("unanswered");
         batch.AddRule(table, "unanswered").ConntrackStatus(ConntrackStatus.Confirmed).Not.InInterface("lo").Return();
+        batch.AddRule(table, "unanswered").Not.InInterface(options.IngressInterface).Jump(ExemptPorts.Chain);
         foreach (int way in codec.WaysInOrder)
         {
             sets.AddMembership(batch, "unanswered", way).Goto("refuse");
@@ -121,6 +122,13 @@ internal static class MeshRules
             .AddBaseChain(table, "prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
             .AddBaseChain(table, "output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat)
             .AddBaseChain(table, "input", NfChainType.Filter, NfHook.Input, NfPriority.Filter);
+
+        if (table.Family == NfFamily.Ip)
+        {
+            batch.AddChain(table, ExemptPorts.Chain);
+            batch.AddRule(table, "prerouting").Jump(ExemptPorts.Chain);
+            batch.AddRule(table, "output").Jump(ExemptPorts.Chain);
+        }
 
         // Chains of this type see a flow's first packet only, before the flow is confirmed: that is also when it can be given timeouts.
         // Whoever routes 127.0.0.1 to this host is no client: the kernel refuses that address only if it is still there after the translation.

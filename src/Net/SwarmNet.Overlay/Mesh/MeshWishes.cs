@@ -66,7 +66,7 @@ internal sealed class MeshWishes
         for (int i = 0; i < a.Count; i++)
         {
             if (a[i].Protocol != b[i].Protocol || a[i].Port != b[i].Port || a[i].LastPort != b[i].LastPort || !Equals(a[i].HostIp, b[i].HostIp)
-                || a[i].Scope != b[i].Scope || !AreTreatedAlike(a[i], b[i]))
+                || a[i].Scope != b[i].Scope || !AreSame(a[i].Except, b[i].Except) || !AreTreatedAlike(a[i], b[i]))
             {
                 return false;
             }
@@ -78,8 +78,16 @@ internal sealed class MeshWishes
     /// <summary>The IP protocol number.</summary>
     public static byte Number(ProtocolType protocol) => (byte)protocol;
 
+    private static bool AreSame(IReadOnlyList<IPAddress> a, IReadOnlyList<IPAddress> b) =>
+        a.Count == b.Count && (a.Count == 0 || a.SequenceEqual(b));
+
     private static void Check(PublishedPort port)
     {
+        if (port.Except.Count > 0 && (port.HostIp is not null || port.Except.Any(static other => other.ToUInt32() == 0)))
+        {
+            throw new ArgumentException($"Port {port.Port} can leave out only single addresses, and only if it names none itself.");
+        }
+
         if (port.Protocol is not (ProtocolType.Tcp or ProtocolType.Udp or PublishedPort.Sctp) || port.Port == 0)
         {
             throw new ArgumentException($"Port {port.Port}/{port.Protocol} cannot be published: only TCP, UDP and SCTP ports from 1 on can.");
@@ -171,23 +179,30 @@ internal sealed class MeshWishes
     private void Guard(IReadOnlyList<PublishedPort> ports)
     {
         var twice = new List<GuardedPort>();
-        var anywhere = new HashSet<(ProtocolType, int)>();
-        var somewhere = new HashSet<(ProtocolType, int)>();
+        var anywhere = new Dictionary<(ProtocolType, int), IReadOnlyList<IPAddress>>();
         var seen = new HashSet<GuardedPort>();
-        foreach (PublishedPort port in ports)
+
+        // Those on all addresses come first, so that each of the others is compared with them.
+        foreach (PublishedPort port in ports.OrderBy(static port => port.HostIp is not null))
         {
             for (int number = port.Port; number <= port.LastPort; number++)
             {
                 var guarded = new GuardedPort(port.Protocol, (ushort)number, port.HostIp);
-                bool isAnywhere = port.HostIp is null;
-                if (!seen.Add(guarded) || anywhere.Contains((port.Protocol, number)) || (isAnywhere && somewhere.Contains((port.Protocol, number))))
+                if (!seen.Add(guarded)
+                    || (anywhere.TryGetValue((port.Protocol, number), out IReadOnlyList<IPAddress>? except) && !except.Contains(port.HostIp)))
                 {
                     twice.Add(guarded);
+                    continue;
                 }
-                else
+
+                if (port.HostIp is null)
+                {
+                    anywhere.Add((port.Protocol, number), port.Except);
+                }
+
+                if (port.Except.Count == 0)
                 {
                     Guarded.Add(guarded);
-                    (isAnywhere ? anywhere : somewhere).Add((port.Protocol, number));
                 }
             }
         }

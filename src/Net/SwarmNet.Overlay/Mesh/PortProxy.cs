@@ -47,7 +47,8 @@ public sealed class PortProxy : IAsyncDisposable
         var wanted = new HashSet<ushort>();
         foreach (PublishedPort port in ports)
         {
-            if (port.Protocol == ProtocolType.Tcp && port.HostIp is null)
+            // Where 127.0.0.1 is another program's, the proxy would lead the world to that program.
+            if (port.Protocol == ProtocolType.Tcp && port.HostIp is null && !port.Except.Contains(IPAddress.Loopback))
             {
                 wanted.UnionWith(Enumerable.Range(port.Port, port.LastPort - port.Port + 1).Select(static number => (ushort)number));
             }

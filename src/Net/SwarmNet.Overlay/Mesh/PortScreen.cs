@@ -23,6 +23,9 @@ internal sealed class PortScreen(NfTablesSocket socket, NfFamily family)
 
     private List<Scoped> _inForce = [];
 
+    // The addresses on which a scoped port is somebody else's.
+    private List<GuardedPort> _exempt = [];
+
     // False while the kernel may have more: of an earlier process, or of a change that failed.
     private bool _isSettled;
 
@@ -30,12 +33,17 @@ internal sealed class PortScreen(NfTablesSocket socket, NfFamily family)
     public T Around<T>(IReadOnlyList<PublishedPort> ports, Func<T> publish)
     {
         List<Scoped> wanted = [.. ports.Where(static port => port.Scope is not null).Select(static port => new Scoped(port.Protocol, port.Port, port.LastPort, port.Scope!))];
-        if (_isSettled && _inForce.SequenceEqual(wanted))
+        List<GuardedPort> exempt = family != NfFamily.Ip ? [] :
+        [
+            .. ports.Where(static port => port.Scope is not null)
+                .SelectMany(static port => port.Except.SelectMany(address => ExemptPorts.Each(port with { HostIp = address }))),
+        ];
+        if (_isSettled && _inForce.SequenceEqual(wanted) && _exempt.SequenceEqual(exempt))
         {
             return publish();
         }
 
-        _isSettled = false;
+        (_isSettled, _exempt) = (false, exempt);
         if (wanted.Count > 0)
         {
             Managed(_next, wanted).Write();
@@ -97,8 +105,9 @@ internal sealed class PortScreen(NfTablesSocket socket, NfFamily family)
                 }
             }
 
-            elements.End().AddBaseChain(table, chain, NfChainType.Nat, hook, NfPriority.DestinationNat - 10)
-                .AddRule(table, chain).Meta(NfMetaKey.L4Protocol, NfRegister.R0).DestinationPort(NfRegister.R1).Lookup(map, NfRegister.R0, NfRegister.Verdict).End();
+            elements.End().AddBaseChain(table, chain, NfChainType.Nat, hook, NfPriority.DestinationNat - 10);
+            ExemptPorts.Append(batch, table, chain, _exempt);
+            batch.AddRule(table, chain).Meta(NfMetaKey.L4Protocol, NfRegister.R0).DestinationPort(NfRegister.R1).Lookup(map, NfRegister.R0, NfRegister.Verdict).End();
         }
 
         return batch;

@@ -26,6 +26,12 @@ public sealed record PublishedPort(ProtocolType Protocol, ushort Port, IReadOnly
     public IPAddress? HostIp { get; init; }
 
     /// <summary>
+    /// IPv4 addresses on which the port is left to another program, or to another published port with that <see cref="HostIp"/>. See
+    /// <see cref="PortProbe"/>. With any, no socket holds the port, and there must be no <see cref="HostIp"/>.
+    /// </summary>
+    public IReadOnlyList<IPAddress> Except { get; init; } = [];
+
+    /// <summary>
     /// To which addresses and clients it is confined, of both families; null = to none. New flows beyond it are refused. The port is held on every address all the same, so this does not
     /// go with <see cref="HostIp"/>.
     /// </summary>

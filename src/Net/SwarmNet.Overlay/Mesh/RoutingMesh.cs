@@ -58,13 +58,17 @@ public sealed class RoutingMesh : IDisposable
     private readonly ReplyRouting _replies;
     private readonly IngressLink? _link;
     private PublishedPort[]? _ports;
+    private List<GuardedPort> _guarded = [];
+
+    // Null while the kernel's are unknown.
+    private List<GuardedPort>? _exempt;
     private bool _isIsolated;
 
     private RoutingMesh(RoutingMeshOptions options)
     {
         _options = options;
         _guard = new PortGuard(options.Namespace);
-        string version = string.Join('_', ["v8", options.IngressInterface, .. options.LocalSources.Select(static source => $"{source.NetworkValue:x8}{source.Length}")]);
+        string version = string.Join('_', ["v9", options.IngressInterface, .. options.LocalSources.Select(static source => $"{source.NetworkValue:x8}{source.Length}")]);
         var codec = new PortCodec();
         _engine = new BalancerEngine(options.Namespace, _table, codec, version, (batch, sets) => MeshRules.Define(batch, _table, sets, codec, options))
         {
@@ -157,14 +161,14 @@ public sealed class RoutingMesh : IDisposable
     {
         lock (_lock)
         {
-            _ports = null;
+            (_ports, _exempt) = (null, null);
             _offload.SetPorts([]);
             _engine.Delete();
             _link?.Delete();
             _replies.SetPublishing(false);
             _screen.Delete();
             UserRules.DeleteUnused(_engine.Socket, NfFamily.Ip);
-            _guard.Keep([]);
+            _guard.Keep(_guarded = []);
         }
     }
 
@@ -179,13 +183,12 @@ public sealed class RoutingMesh : IDisposable
     private int Change(IReadOnlyList<PublishedPort> ports)
     {
         MeshWishes wishes = MeshWishes.Of(ports);
-        PublishedPort[] copy = [.. ports.Select(static port => port with { Backends = [.. port.Backends] })];
+        PublishedPort[] copy = [.. ports.Select(static port => port with { Backends = [.. port.Backends], Except = [.. port.Except] })];
         if (_guard.Reserve(wishes.Guarded) is { Count: > 0 } taken)
         {
             throw PortConflictException.InUse(taken, PortHolder.Find(_options.Namespace, taken[0]));
         }
 
-        PublishedPort[]? before = _ports;
         _ports = null;
         int changed;
         try
@@ -194,11 +197,11 @@ public sealed class RoutingMesh : IDisposable
         }
         catch
         {
-            _guard.Keep(before is null ? [] : MeshWishes.Of(before).Guarded);
+            _guard.Keep(_guarded);
             throw;
         }
 
-        _guard.Keep(wishes.Guarded);
+        _guard.Keep(_guarded = wishes.Guarded);
         _ports = copy;
         return changed;
     }
@@ -207,6 +210,7 @@ public sealed class RoutingMesh : IDisposable
     {
         if (!_engine.IsKnown)
         {
+            _exempt = null;
             _engine.Prepare();
             _translated.Commit(TranslatedBackends.List(_engine.Socket, _table));
         }
@@ -229,8 +233,16 @@ public sealed class RoutingMesh : IDisposable
         }
 
         int differences = 0;
-        BalancePlan plan = _engine.Apply(
-            wishes.Frontends, isComplete: true, batch => differences = _translated.Append(batch, _translated.Addresses, wishes.Translated));
+        List<GuardedPort> exempt = ExemptPorts.Of(ports);
+        BalancePlan plan = _engine.Apply(wishes.Frontends, isComplete: true, batch =>
+        {
+            differences = _translated.Append(batch, _translated.Addresses, wishes.Translated);
+            if (_exempt?.SequenceEqual(exempt) != true)
+            {
+                ExemptPorts.Append(batch.FlushChain(_table, ExemptPorts.Chain), _table, ExemptPorts.Chain, exempt);
+            }
+        });
+        _exempt = exempt;
         _translated.Commit(wishes.Translated);
         _offload.SetPorts(ports);
         _offload.Forget(new MeshFlows(plan, _engine.Current, AddressFamily.InterNetwork).Find(_engine.Socket.Conntrack));
@@ -244,7 +256,11 @@ public sealed class RoutingMesh : IDisposable
             return [];
         }
 
-        List<Repair> repairs = _engine.Repair(inspectOnly, batch => _translated.Append(batch, [], _translated.Addresses));
+        List<Repair> repairs = _engine.Repair(inspectOnly, batch =>
+        {
+            _translated.Append(batch, [], _translated.Addresses);
+            ExemptPorts.Append(batch, _table, ExemptPorts.Chain, _exempt ?? []);
+        });
         if (inspectOnly || repairs.Count == 0)
         {
             return repairs;

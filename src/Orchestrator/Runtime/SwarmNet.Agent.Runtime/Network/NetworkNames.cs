@@ -1,14 +1,11 @@
 using System.Net;
-using System.Net.Sockets;
 using SwarmNet.Overlay.Balancing;
-using SwarmNet.Overlay.Mesh;
-using MeshPort = SwarmNet.Overlay.Mesh.PublishedPort;
 
 namespace SwarmNet.Agent.Network;
 
 /// <summary>
-/// What the endpoints of one network mean: names and their addresses, virtual addresses and who answers them, published ports and who serves
-/// them. A pure function of the endpoint records; every node that has the same records computes the same, in whatever order they came. Not thread-safe.
+/// What the endpoints of one network mean: names and their addresses, and virtual addresses and who answers them.
+/// A pure function of the endpoint records; every node that has the same records computes the same, in whatever order they came. Not thread-safe.
 /// </summary>
 public sealed class NetworkNames
 {
@@ -18,7 +15,6 @@ public sealed class NetworkNames
 
     // Null until they are asked for.
     private Dictionary<string, List<IPAddress>>? _names;
-    private Dictionary<PublishedPortKey, MeshPort>? _published;
 
     private NetworkNames()
     {
@@ -33,8 +29,8 @@ public sealed class NetworkNames
     /// <summary>Virtual addresses and the endpoints that answer them; those that are stopping are drained.</summary>
     public IReadOnlyDictionary<IPAddress, VirtualService> VirtualServices => _virtual;
 
-    /// <summary>Published ports and the endpoints (with target port) that serve them; those that are stopping are drained.</summary>
-    public IReadOnlyDictionary<PublishedPortKey, MeshPort> PublishedPorts => _published ??= PortsOf(ServingFirst(_endpoints.Where(e => e.Ports.Count > 0)));
+    /// <summary>The endpoints that count.</summary>
+    internal IEnumerable<NetworkEndpoint> Endpoints => _endpoints;
 
     /// <summary>Computes the meaning of <paramref name="endpoints"/>. Two records of one address (an owner that restarted) count once.</summary>
     public static NetworkNames Of(IEnumerable<NetworkEndpoint> endpoints)
@@ -51,7 +47,7 @@ public sealed class NetworkNames
         foreach (var (endpoint, hasCome) in gone.Select(e => (e, false)).Concat(come.Select(e => (e, true))))
         {
             _ = hasCome ? _endpoints.Add(endpoint) : _endpoints.Remove(endpoint);
-            (_names, _published) = (null, endpoint.Ports.Count > 0 ? null : _published);
+            _names = null;
             foreach (var vip in new[] { endpoint.VirtualIp, endpoint.VirtualIp6 }.OfType<IPAddress>())
             {
                 _ = hasCome ? _behind.Add(vip, endpoint) : _behind.Remove(vip, endpoint);
@@ -81,7 +77,7 @@ public sealed class NetworkNames
         endpoints.OrderBy(e => e.Address, AddressComparer.Instance).ThenBy(e => e.Id, StringComparer.Ordinal);
 
     /// <summary>Of services, those that serve before those that only finish what they have: of two records of one address the first counts.</summary>
-    private static IEnumerable<NetworkEndpoint> ServingFirst(IEnumerable<NetworkEndpoint> endpoints) => InOrder(endpoints.Where(e => e.ServiceId.Length > 0)).OrderBy(e => e.IsDisabled);
+    internal static IEnumerable<NetworkEndpoint> ServingFirst(IEnumerable<NetworkEndpoint> endpoints) => InOrder(endpoints.Where(e => e.ServiceId.Length > 0)).OrderBy(e => e.IsDisabled);
 
     private static Dictionary<string, List<IPAddress>> NamesOf(IEnumerable<NetworkEndpoint> endpoints)
     {
@@ -124,24 +120,6 @@ public sealed class NetworkNames
         }
     }
 
-    private static Dictionary<PublishedPortKey, MeshPort> PortsOf(IEnumerable<NetworkEndpoint> endpoints)
-    {
-        Dictionary<PublishedPortKey, MeshPort> published = [];
-        foreach (var port in endpoints.SelectMany(e => e.Ports.Select(p => (Port: p, Endpoint: e))).GroupBy(p => new PublishedPortKey(p.Port.Protocol, p.Port.Published)))
-        {
-            var backends = port.DistinctBy(p => (p.Endpoint.Address, p.Port.Target))
-                .Select(p => new PortBackend(p.Endpoint.Address, p.Port.Target, WeightOf(p.Endpoint)) { TranslatesSource = !p.Endpoint.Policy.ShowsSource, AcceptsIPv6 = p.Port.AcceptsIPv6 });
-            published.Add(port.Key, new MeshPort((ProtocolType)port.Key.Protocol, port.Key.Port, [.. backends])
-            {
-                Affinity = AffinityOf(port.Select(p => p.Endpoint)),
-                Timeouts = TimeoutsOf(port.Select(p => p.Endpoint)),
-                Scope = ScopeCodec.Narrowest(port.Select(p => p.Port.Scope)),
-            });
-        }
-
-        return published;
-    }
-
     private static VirtualService? ServiceOf(IPAddress vip, List<NetworkEndpoint> endpoints, Func<NetworkEndpoint, IPAddress> addressOf) => endpoints.Count == 0 ? null
         : new VirtualService(vip, [.. endpoints.DistinctBy(addressOf).Select(e => new Backend(addressOf(e), WeightOf(e)))])
         {
@@ -150,12 +128,12 @@ public sealed class NetworkNames
         };
 
     /// <summary>While a task is left, even one that is stopping, its service keeps its place: connections are refused, not lost.</summary>
-    private static int WeightOf(NetworkEndpoint endpoint) => endpoint.IsDisabled ? 0 : endpoint.Policy.Weight;
+    internal static int WeightOf(NetworkEndpoint endpoint) => endpoint.IsDisabled ? 0 : endpoint.Policy.Weight;
 
     // Tasks of one service say the same, save while it is updated.
-    private static ClientAffinity? AffinityOf(IEnumerable<NetworkEndpoint> endpoints) => endpoints.Select(e => e.Policy.Affinity).FirstOrDefault(a => a is not null);
+    internal static ClientAffinity? AffinityOf(IEnumerable<NetworkEndpoint> endpoints) => endpoints.Select(e => e.Policy.Affinity).FirstOrDefault(a => a is not null);
 
-    private static FlowTimeouts? TimeoutsOf(IEnumerable<NetworkEndpoint> endpoints) => endpoints.Select(e => e.Policy.Timeouts).FirstOrDefault(t => t is not null);
+    internal static FlowTimeouts? TimeoutsOf(IEnumerable<NetworkEndpoint> endpoints) => endpoints.Select(e => e.Policy.Timeouts).FirstOrDefault(t => t is not null);
 
     private static void AddName(Dictionary<string, List<IPAddress>> names, string name, IPAddress? address)
     {
@@ -175,11 +153,6 @@ public sealed class NetworkNames
         }
     }
 }
-
-/// <summary>A published port of the mesh.</summary>
-/// <param name="Protocol">IP protocol number.</param>
-/// <param name="Port">Port on every node.</param>
-public readonly record struct PublishedPortKey(byte Protocol, ushort Port);
 
 internal sealed class AddressComparer : IComparer<IPAddress>
 {

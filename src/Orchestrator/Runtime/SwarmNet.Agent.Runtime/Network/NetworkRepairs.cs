@@ -10,6 +10,9 @@ namespace SwarmNet.Agent.Network;
 /// <summary>Wanted against actual: each pass compares every network, sandbox and table with the kernel. Takes the gate.</summary>
 internal sealed partial class NetworkRepairs : IAsyncDisposable
 {
+    // The subject of a finding about a part that could not be compared or repaired.
+    private const string Whole = "it";
+
     private readonly NetworkGate _gate;
     private readonly OverlayNetworks _overlays;
     private readonly TaskSandboxes _sandboxes;
@@ -30,7 +33,11 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
         _fastPath = fastPath;
         _edge.TablesChanged += RepairHostAsync;
         _reconciler = new Reconciler(ReconcileAsync, options.ReconcilePeriod, options.ReconcileJitter, time, Random.Shared.Next());
-        _reconciler.Failed += LogReconcileFailed;
+        _reconciler.Failed += error =>
+        {
+            LogReconcileFailed(error);
+            _edge.Problems.Report("repairs", $"the network could not be compared with the kernel: {error.Message}");
+        };
         _reconciler.Start();
     }
 
@@ -68,6 +75,12 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
         foreach (var id in repair ? networkIds : [])
         {
             await _gate.RunAsync(() => _overlays.Rebuild(id), cancellationToken).ConfigureAwait(false);
+        }
+
+        if (repair)
+        {
+            _edge.Problems.Set(NetworkProblems.Prefix + "repairs", findings.Where(f => f.Repair.Subject == Whole)
+                .Select(f => NetworkProblems.Of(f.Scope, f.Repair.Difference)));
         }
 
         Report(findings);
@@ -164,7 +177,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
                 var repairs = network.Overlay.RepairHost(home, own.InterfaceName, own.Address, inspectOnly: !repair);
                 if (repair && repairs.Count > 0)
                 {
-                    _edge.UseIngressInterface();
+                    _edge.PortKernel.UseIngressInterface();
                 }
 
                 return repairs;
@@ -216,7 +229,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
         catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or Overlay.OverlayException)
         {
             LogNotRepaired(scope, e.Message);
-            findings.Add(new NetworkFinding(scope, new Repair("it", $"cannot be compared or repaired: {e.Message}"), false));
+            findings.Add(new NetworkFinding(scope, new Repair(Whole, $"cannot be compared or repaired: {e.Message}"), false));
         }
     }
 

@@ -152,6 +152,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             }
 
             _startFailure = "";
+            network.Problems.Report("gossip", null);
             Join(_managers, isFirst);
         }
         catch (GossipException e)
@@ -159,6 +160,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             if (e.Message != _startFailure)
             {
                 LogNotStarted(_startFailure = e.Message);
+                network.Problems.Report("gossip", $"it does not run, so tasks on other nodes cannot be reached: {e.Message}");
             }
         }
     }
@@ -272,6 +274,10 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                     db.Resync(networkId);
                 }
 
+                network.Problems.Report(
+                    "service discovery",
+                    audit.HasLastingDifference ? "this node's gossip tables keep differing from the tasks that the managers know" : null,
+                    $"check that port {GossipOptions.DefaultPort} is open for TCP and UDP between all nodes");
                 var members = OthersOf(node).ToHashSet();
                 if (members.Count > 0)
                 {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Network.Ports;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
@@ -14,6 +15,8 @@ namespace SwarmNet.Agent.Network;
 /// </summary>
 public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
 {
+    private const string KeysProblem = "encrypted networks";
+
     private readonly NodeNetworkOptions _options;
     private readonly HostEdge _edge;
     private readonly ILogger _logger;
@@ -25,7 +28,9 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     private readonly LanNetworks _lans;
     private readonly TaskBalancers _balancers;
     private readonly TaskSandboxes _sandboxes;
+    private readonly TaskPorts _ports;
     private readonly IPv6PortWatch _ipv6Ports;
+    private readonly ListenerWatch _listeners;
     private readonly NetworkRepairs _repairs;
     private readonly TrafficMetrics _metrics;
     private readonly TrafficSampler _traffic;
@@ -52,7 +57,9 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _metrics = new TrafficMetrics(options.CountsPortBytes, time, logger);
         _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);
         _balancers = new TaskBalancers(options, logger);
-        _sandboxes = new TaskSandboxes(options, _overlays, _lans, new TaskPorts(edge, logger), _balancers, edge, _metrics);
+        _ports = new TaskPorts(edge, logger);
+        _sandboxes = new TaskSandboxes(options, _overlays, _lans, _ports, _balancers, edge, _metrics);
+        _listeners = new ListenerWatch(_gate, _sandboxes, edge.Problems, time, logger);
         _ipv6Ports = new IPv6PortWatch(_gate, _sandboxes, _overlays, time, logger);
         _overlays.Changed += _sandboxes.Update;
         _overlays.MtuChanged += _sandboxes.FollowMtu;
@@ -62,11 +69,27 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _repairs.Repaired += finding => Repaired?.Invoke(finding);
     }
 
+    /// <summary>
+    /// For <see cref="HostEdgeOptions.PortOwners"/>: the tasks whose namespaces are in a folder, and the services if the host is on an
+    /// ingress network.
+    /// </summary>
+    public static IEnumerable<string> PortOwnersIn(string namespaceDirectory)
+    {
+        using var links = Netlink.Route.Rtnetlink.Open();
+        return
+        [
+            .. Directory.Exists(namespaceDirectory) ? Directory.GetFiles(namespaceDirectory, TaskSandboxes.Prefix + "*") : [],
+            .. links.FindLink(OverlayNetworks.IngressInterface) is null ? [] : new[] { Engine.Ports.HostPorts.SharedOwners },
+        ];
+    }
+
     /// <summary>Raised (on any thread) for every difference that a pass or <see cref="ExamineAsync"/> put right.</summary>
     public event Action<NetworkFinding>? Repaired;
 
     /// <summary>Whether the overlay networks use the fast path.</summary>
     public FastPathStatus FastPath => _fastPath.Status;
+
+    internal NodeProblems Problems => _edge.Problems;
 
     /// <summary>What is left to do after a restart of the daemon.</summary>
     internal NetworkResumption Resumption { get; }
@@ -80,12 +103,12 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     {
         // First: a task that was adopted must not be announced with less than before, or its connections would be forgotten.
         await _gate.RunAsync(() => _ipv6Ports.Look(taskId), cancellationToken).ConfigureAwait(false);
-        await ChangeServiceAsync(taskId, static endpoint => endpoint.IsEnabled = true, cancellationToken).ConfigureAwait(false);
+        await ChangeServiceAsync(taskId, static endpoint => endpoint.IsEnabled = true, _listeners.Add, cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
     public Task DisableServiceAsync(string taskId, CancellationToken cancellationToken) =>
-        ChangeServiceAsync(taskId, static endpoint => endpoint.IsDisabled = true, cancellationToken);
+        ChangeServiceAsync(taskId, static endpoint => endpoint.IsDisabled = true, _listeners.Remove, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<bool> ConfirmDisabledAsync(string taskId, CancellationToken patience)
@@ -112,6 +135,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     public async Task RemoveSandboxAsync(string taskId, CancellationToken cancellationToken)
     {
         using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        _listeners.Remove(taskId);
         _sandboxes.Remove(taskId);
         Resumption.TakenUp(taskId);
     }
@@ -130,6 +154,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     public async Task RemoveLeftoversAsync(IReadOnlyCollection<StoredTask> tasks, CancellationToken cancellationToken)
     {
         using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        _ports.Remember(tasks);
         _sandboxes.RemoveOthers(tasks.Select(task => task.Id).ToHashSet(StringComparer.Ordinal));
         _overlays.RemoveUnused();
         _lans.RemoveUnused();
@@ -159,6 +184,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or Overlay.OverlayException or TaskException or IOException)
         {
             LogIngressFailed(e);
+            Problems.Report(OverlayNetworks.IngressProblem, $"the node cannot join the ingress network, and serves no published port: {e.Message}");
         }
     }
 
@@ -169,10 +195,12 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         try
         {
             _security.UseKeys(bootstrapKeys);
+            Problems.Report(KeysProblem, null);
         }
         catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or ArgumentException)
         {
             LogKeysRefused(e.Message);
+            Problems.Report(KeysProblem, $"the swarm's new keys are not in force: {e.Message}");
             _overlays.RebuildSoon(""); // what the kernel refused is tried again with the networks' peers
         }
     }
@@ -225,6 +253,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     {
         _metrics.Dispose();
         await _ipv6Ports.DisposeAsync().ConfigureAwait(false);
+        await _listeners.DisposeAsync().ConfigureAwait(false);
         await _repairs.DisposeAsync().ConfigureAwait(false);
         await _fastPath.DisposeAsync().ConfigureAwait(false);
         await _overlays.DisposeAsync().ConfigureAwait(false);
@@ -234,6 +263,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _lans.Release();
         _security.Dispose();
         _gate.Close();
+        Problems.Clear(NetworkProblems.Prefix);
     }
 
     /// <summary>As <see cref="CreateSandboxAsync"/> for an attachment, in the namespace that its container has.</summary>
@@ -324,12 +354,13 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         }
     }
 
-    private async Task ChangeServiceAsync(string taskId, Action<LocalEndpoint> change, CancellationToken cancellationToken)
+    private async Task ChangeServiceAsync(string taskId, Action<LocalEndpoint> change, Action<string> watch, CancellationToken cancellationToken)
     {
         using (await _gate.EnterAsync(cancellationToken).ConfigureAwait(false))
         {
             if (_sandboxes.ChangeService(taskId, change))
             {
+                watch(taskId);
                 Resumption.TakenUp(taskId);
             }
         }

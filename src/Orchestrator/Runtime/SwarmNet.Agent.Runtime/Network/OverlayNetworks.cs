@@ -2,13 +2,14 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Network.Ports;
 using SwarmNet.Engine.Networks;
+using SwarmNet.Engine.Ports;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Networks;
 using SwarmNet.Protocol;
-using MeshPort = SwarmNet.Overlay.Mesh.PublishedPort;
 
 namespace SwarmNet.Agent.Network;
 
@@ -20,6 +21,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 {
     /// <summary>The node's own interface on the ingress network.</summary>
     public const string IngressInterface = "swarm_ingress";
+
+    /// <summary>The subject of the problem that joining the ingress network has failed.</summary>
+    public const string IngressProblem = "the routing mesh";
 
     private const string NetworkPrefix = "net-";
 
@@ -182,7 +186,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     /// <summary>Removes all of them, whoever uses them.</summary>
     public void RemoveAll()
     {
-        _edge.SetMeshPorts([]);
+        _edge.Ports.SetShared([]);
         foreach (var network in _networks.Values.ToList())
         {
             network.Users.Clear();
@@ -251,6 +255,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
             return;
         }
 
+        _edge.Problems.Report($"network {network.Parameters.Name}", null);
         _tables?.Leave(network.Parameters.Id);
         _edge.Resolver.Clear(network.Parameters.Id);
         network.Overlay.Delete();
@@ -281,6 +286,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         }
 
         PendingIngress = null;
+        _edge.Problems.Report(IngressProblem, null);
     }
 
     private void AttachHost(NetworkAttachment attachment, IPAddress address, int prefix)
@@ -302,7 +308,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
         using var home = NetworkNamespace.OpenCurrent();
         network.Overlay.AttachHost(home, IngressInterface, address);
-        _edge.UseIngressInterface();
+        _edge.PortKernel.UseIngressInterface();
         var endpoint = new LocalEndpoint(id, network.Parameters.Id, IngressInterface, address, prefix);
         network.Local.Add(id, endpoint);
         Announce(network, endpoint);
@@ -384,9 +390,12 @@ internal sealed class OverlayNetworks : IAsyncDisposable
             var change = records.Update(heard, network.Local.Values);
             network.Records = records;
             PutInForce(network, change);
+            _edge.Problems.Report($"network {network.Parameters.Name}", null);
         }
-        catch
+        catch (Exception e)
         {
+            _edge.Problems.Report($"network {network.Parameters.Name}", $"changes of its endpoints are not in force: {e.Message}");
+
             // A change is told once, and somebody has missed this one.
             network.IsInDoubt = true;
             throw;
@@ -466,26 +475,8 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
     private NetworkEndpoint WithStockPorts(NetworkEndpoint e) => e is { Ports: [], ServicePorts: [] } && _stockPorts.TryGetValue(e.ServiceId, out var ports) ? e with { ServicePorts = ports } : e;
 
-    private void RefreshMesh()
-    {
-        var ports = new Dictionary<(byte, ushort), MeshPort>();
-        foreach (var (key, port) in _networks.Values.Where(n => n.Parameters.IsIngress).SelectMany(PortsOf))
-        {
-            ports.TryAdd((key.Protocol, key.Port), port);
-        }
-
-        _edge.SetMeshPorts([.. ports.Values]);
-    }
-
-    private static IEnumerable<KeyValuePair<(byte Protocol, ushort Port), MeshPort>> PortsOf(OverlayState ingress)
-    {
-        var mtus = ingress.Records.PathMtus;
-        foreach (var (key, port) in ingress.Records.Names.PublishedPorts)
-        {
-            yield return new((key.Protocol, key.Port), mtus.Count == 0 ? port
-                : port with { Backends = [.. port.Backends.Select(each => each with { PathMtu = mtus.GetValueOrDefault(each.Ip) })] });
-        }
-    }
+    private void RefreshMesh() => _edge.Ports.SetShared(_networks.Values.Where(n => n.Parameters.IsIngress && PortKernel.CanReachOverlay)
+        .SelectMany(ingress => ServiceClaims.Of(ingress.Records.Names.Endpoints, ingress.Records.PathMtus)).DistinctBy(claim => claim.Key));
 
     /// <summary>The MTU of the link that has the tunnel's address; Ethernet's where no link has it.</summary>
     private int UnderlayMtu()

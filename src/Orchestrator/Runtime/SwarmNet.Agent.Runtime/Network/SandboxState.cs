@@ -46,6 +46,9 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Null for a task that is not on the ingress network.</summary>
     public ReturnPath? ReturnPath { get; set; }
 
+    /// <inheritdoc cref="TaskPorts.TargetsOf"/>
+    public IReadOnlyList<GuardedPort> Targets { get; set; } = [];
+
     /// <summary>What its container was told.</summary>
     public TaskSandbox Result { get; set; } = null!;
 

@@ -17,6 +17,9 @@ internal sealed partial class TableAudit(Func<string, (ulong Endpoints, ulong Pe
 
     private Dictionary<(string NetworkId, ulong Endpoints, ulong Peers), int> _seen = [];
 
+    /// <summary>Whether a difference has outlasted its repair.</summary>
+    public bool HasLastingDifference => _seen.Values.Any(times => times > Persistent + 1);
+
     /// <summary>The ids of the networks to repair now.</summary>
     public List<string> Compare(IReadOnlyDictionary<string, ulong> truth)
     {

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine.Networks;
+using SwarmNet.Engine.Ports;
 using SwarmNet.Netlink;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Mesh;
@@ -14,6 +16,8 @@ namespace SwarmNet.Agent.Network;
 /// <summary>How clients reach a task: through the routing mesh, and at ports that it publishes on its own node (mode=host).</summary>
 internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
 {
+    private Dictionary<string, PortStatus> _earlier = [];
+
     /// <summary>Lets a task see its clients' own addresses: what it answers goes back through the node that was asked.</summary>
     public void ShowSources(SandboxState sandbox, SwarmTask task, OverlayState ingress, LocalEndpoint endpoint)
     {
@@ -43,38 +47,61 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
             ? ReturnMemory.ConnectionMarks
             : ReturnMemory.Sockets;
 
+    /// <summary>Notes the ports that the tasks of an earlier start had, so that a port which was chosen for one stays the same.</summary>
+    public void Remember(IEnumerable<StoredTask> tasks) =>
+        _earlier = tasks.Where(task => task.Status?.PortStatus is not null).ToDictionary(task => task.Id, task => task.Status!.PortStatus);
+
     /// <summary>Publishes a task's host-mode ports on this node; null when it has none.</summary>
-    public PortStatus? PublishHostPorts(SwarmTask task, string taskName, IPAddress backend)
+    public PortStatus? PublishHostPorts(SwarmTask task, SandboxState sandbox, string ownerId)
     {
-        var wanted = task.Endpoint?.Ports.Where(p => p.PublishMode == PublishMode.Host && p.Protocol is PortProtocol.Tcp or PortProtocol.Udp or PortProtocol.Sctp).ToList() ?? [];
-        if (wanted.Count == 0)
+        var wanted = task.Endpoint?.Ports.Where(p => p.PublishMode == PublishMode.Host && IsKnown(p.Protocol)).ToList() ?? [];
+        _earlier.Remove(task.Id, out var earlier);
+        if (wanted.Count == 0 || sandbox.GatewayAddress is not { } backend)
         {
+            edge.Ports.Release(ownerId);
             return null;
         }
 
         var status = new PortStatus();
-        var ports = new List<MeshPort>();
-        foreach (var port in wanted)
-        {
-            var protocol = (ProtocolType)LocalEndpoint.ProtocolNumber(port.Protocol);
-            var published = port.PublishedPort != 0 ? (ushort)port.PublishedPort : edge.FreePort(protocol, ports);
-            ports.Add(new MeshPort(protocol, published, [new PortBackend(backend, (ushort)port.TargetPort)]) { Scope = ScopeCodec.Of(port) });
-            var bound = port.Clone();
-            bound.PublishedPort = published;
-            status.Ports.Add(bound);
-        }
-
         try
         {
-            edge.Publish(task.Id, ports);
+            edge.Ports.Claim(new PortOwner(ownerId, $"task {sandbox.Name}", ClaimKind.Succeeding, task.ServiceId), free =>
+            {
+                foreach (var (index, port) in wanted.Index())
+                {
+                    var bound = port.Clone();
+                    bound.PublishedPort = port.PublishedPort != 0 ? port.PublishedPort
+                        : earlier?.Ports.ElementAtOrDefault(index)?.PublishedPort ?? free(ProtocolOf(port));
+                    status.Ports.Add(bound);
+                }
+
+                return status.Ports.Select(port =>
+                    new MeshPort(ProtocolOf(port), (ushort)port.PublishedPort, [new PortBackend(backend, (ushort)port.TargetPort)])
+                    {
+                        Scope = ScopeCodec.Of(port),
+                    });
+            });
         }
         catch (OverlayException e)
         {
-            throw new TaskException($"driver failed programming external connectivity on endpoint {taskName}: {e.Message}", inner: e);
+            throw new TaskException($"driver failed programming external connectivity on endpoint {sandbox.Name}: {e.Message}", inner: e);
         }
 
         return status;
     }
+
+    /// <summary>Where clients of its published TCP and UDP ports arrive in a task. One that may route them elsewhere has none.</summary>
+    public static List<GuardedPort> TargetsOf(SwarmTask task, IPAddress? ingress, IPAddress? gateway) =>
+        task.Spec?.Container is not { } container || !TaskBalancers.HasOnlySockets(container) ? [] :
+        [
+            .. (task.Endpoint?.Ports ?? []).Where(port => port.Protocol is PortProtocol.Tcp or PortProtocol.Udp)
+                .Select(port => new GuardedPort(ProtocolOf(port), (ushort)port.TargetPort, port.PublishMode == PublishMode.Host ? gateway : ingress))
+                .Where(target => target.HostIp is not null).Distinct(),
+        ];
+
+    private static bool IsKnown(PortProtocol protocol) => protocol is PortProtocol.Tcp or PortProtocol.Udp or PortProtocol.Sctp;
+
+    private static ProtocolType ProtocolOf(PortConfig port) => (ProtocolType)LocalEndpoint.ProtocolNumber(port.Protocol);
 
     [LoggerMessage(3009, LogLevel.Warning, "Task {TaskId} sees nodes' addresses instead of its clients': {Reason}")]
     private partial void LogSourceHidden(string taskId, string reason);

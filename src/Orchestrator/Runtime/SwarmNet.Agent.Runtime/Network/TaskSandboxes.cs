@@ -151,6 +151,7 @@ internal sealed class TaskSandboxes(
         }
         else if (File.Exists(PathOf(taskId)))
         {
+            edge.Ports.Release(PathOf(taskId));
             edge.Resolver.Close(PathOf(taskId));
             EndpointNamespace.Delete(PathOf(taskId));
             ForgetEnded();
@@ -163,6 +164,7 @@ internal sealed class TaskSandboxes(
     {
         foreach (var path in Directory.GetFiles(options.NamespaceDirectory, Prefix + "*").Where(path => !taskIds.Contains(Path.GetFileName(path)[Prefix.Length..])))
         {
+            edge.Ports.Release(path);
             edge.Resolver.Close(path);
             EndpointNamespace.Delete(path);
         }
@@ -258,7 +260,8 @@ internal sealed class TaskSandboxes(
         }
 
         var gateway = sandbox.GatewayAddress;
-        var published = gateway is null ? null : ports.PublishHostPorts(task, sandbox.Name, gateway);
+        var published = ports.PublishHostPorts(task, sandbox, PathOf(task.Id));
+        sandbox.Targets = TaskPorts.TargetsOf(task, IngressOf(sandbox)?.Address, gateway);
         var resolvConf = ContainerResolver.ReadHost(options.ResolvConfPath).With((task.Spec?.Container?.DnsConfig).Or(edge.Dns));
         var hooks = hasNetworks ? balancers.HooksFor(task) : null;
         if (endpoints.Count > 0)
@@ -296,7 +299,7 @@ internal sealed class TaskSandboxes(
         lans.Leave(sandbox);
         if (sandbox.Shared is not { } shared)
         {
-            edge.Unpublish(sandbox.TaskId);
+            edge.Ports.Release(PathOf(sandbox.TaskId));
             balancers.Remove(sandbox);
             sandbox.Resolver?.EndNamespace();
             sandbox.Dispose();

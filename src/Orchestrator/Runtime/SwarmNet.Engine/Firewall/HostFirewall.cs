@@ -17,6 +17,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     private static readonly TimeSpan _pollPeriod = TimeSpan.FromSeconds(5);
 
     private readonly IReadOnlyList<ForwardRule> _rules;
+    private readonly Protocol.NodeProblems _problems;
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
     private readonly RefreshLoop _loop;
@@ -26,7 +27,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
 
     public HostFirewall(HostEdgeOptions options, ILogger logger)
     {
-        (_rules, _logger) = (RulesOf(options), logger);
+        (_rules, _problems, _logger) = (RulesOf(options), options.Problems, logger);
         _loop = new RefreshLoop(RefreshAsync, TimeSpan.FromMilliseconds(20), logger);
         _poll = new Timer(_ => _loop.Request(Poll), null, Timeout.Infinite, Timeout.Infinite);
     }
@@ -103,6 +104,14 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         });
         errors.Except(_reported).ToList().ForEach(LogFailed);
         _reported = errors;
+        _problems.Set("firewall", errors.Where(_ => rules.Count > 0).Select(error => new Protocol.NodeProblem
+        {
+            Kind = Protocol.NodeProblem.Types.Area.Firewall,
+            Subject = "the host's firewall",
+            Text = $"it was not updated, and may block egress and published ports: {error}",
+            Remedy = "fix the cause; the rules are added again by themselves",
+            AffectsAllTasks = true,
+        }));
 
         void Try(Action step)
         {

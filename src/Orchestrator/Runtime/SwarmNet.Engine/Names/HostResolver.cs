@@ -39,6 +39,9 @@ internal sealed partial class HostResolver : IDisposable
         }
     }
 
+    /// <summary>Is told when the process cannot be started.</summary>
+    public Protocol.NodeProblems? Problems { get; init; }
+
     /// <summary>What is in force for a namespace; null when it is not served.</summary>
     public SandboxView? ViewOf(NetworkNamespace ns)
     {
@@ -241,6 +244,7 @@ internal sealed partial class HostResolver : IDisposable
                 Open(link, [.. _sandboxes.Values]);
             });
             _failure = null;
+            Problems?.Set("resolver");
             return started;
         }
         catch (Exception e) when (e is IOException or LinuxException or UnauthorizedAccessException)
@@ -251,6 +255,14 @@ internal sealed partial class HostResolver : IDisposable
             }
 
             _failure = e.Message;
+            Problems?.Set("resolver", new Protocol.NodeProblem
+            {
+                Kind = Protocol.NodeProblem.Types.Area.Dns,
+                Subject = "the DNS resolver",
+                Text = $"its process cannot be started, so containers resolve no names: {e.Message}",
+                Remedy = "fix the cause; it is started again by itself",
+                AffectsAllTasks = true,
+            });
             return null;
         }
     }

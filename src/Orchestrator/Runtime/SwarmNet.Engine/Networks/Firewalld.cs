@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Repairs;
+using SwarmNet.Protocol;
 using Tmds.DBus.Protocol;
 
 namespace SwarmNet.Engine.Networks;
@@ -21,8 +22,9 @@ internal static partial class Firewalld
     /// Puts the interfaces into the zone, if firewalld has rules here: until it makes its table anew, since this is in none of its files. Who has put them into another
     /// zone is not overruled.
     /// </summary>
-    public static async Task AdmitAsync(ILogger logger, CancellationToken cancellationToken)
+    public static async Task AdmitAsync(NodeProblems problems, ILogger logger, CancellationToken cancellationToken)
     {
+        problems.Set(Service);
         if (!HasRules())
         {
             return;
@@ -42,6 +44,14 @@ internal static partial class Firewalld
         catch (DBusExceptionBase e)
         {
             LogNotAdmitted(logger, Interfaces, Zone, e.Message);
+            problems.Set(Service, new NodeProblem
+            {
+                Kind = NodeProblem.Types.Area.Firewall,
+                Subject = "firewalld",
+                Text = $"it did not take the containers' interfaces into its zone {Zone}, and may block their egress: {e.Message}",
+                Remedy = "check that D-Bus runs, then run `firewall-cmd --reload`",
+                AffectsAllTasks = true,
+            });
         }
     }
 

@@ -3,12 +3,9 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Firewall;
 using SwarmNet.Engine.Names;
-using SwarmNet.Linux;
-using SwarmNet.Netlink;
-using SwarmNet.Netlink.NfTables;
+using SwarmNet.Engine.Ports;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
-using SwarmNet.Overlay.Counting;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Repairs;
@@ -24,9 +21,6 @@ public sealed partial class HostEdge : IAsyncDisposable
     /// <summary>Among the names of changed tables: addresses, routes or routing rules were removed from the host.</summary>
     internal const string HostRouting = "host routing";
 
-    // linux/net/ipv4/inet_connection_sock.c: the local port range ends at 60999; what we choose ourselves is above it.
-    private const ushort FirstEphemeralPort = 61000;
-
     // user_namespaces(7): only the initial namespace maps all ids.
     internal static readonly bool IsInUserNamespace =
         File.Exists("/proc/self/uid_map") && !File.ReadAllText("/proc/self/uid_map").Contains("4294967295", StringComparison.Ordinal);
@@ -36,12 +30,7 @@ public sealed partial class HostEdge : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly RefreshLoop _firewalld;
     private readonly HostFirewall _firewall;
-    private readonly Dictionary<string, IReadOnlyList<PublishedPort>> _ports = new(StringComparer.Ordinal);
-    private IReadOnlyList<PublishedPort> _meshPorts = [];
-    private IReadOnlyList<GuardedPort> _notAnswered = [];
     private HostGateway? _gateway;
-    private RoutingMesh? _mesh;
-    private IPv6Mesh? _mesh6;
     private HostWatch? _watch;
     private RouteWatch? _routeWatch;
 
@@ -49,18 +38,23 @@ public sealed partial class HostEdge : IAsyncDisposable
     public HostEdge(HostEdgeOptions options, ILogger<HostEdge> logger)
     {
         (_options, _logger) = (options, logger);
-        Resolver = new HostResolver(options.Resolver, logger);
+        Resolver = new HostResolver(options.Resolver, logger) { Problems = options.Problems };
 
         // Nothing waits for what they answer.
-        _firewalld = new RefreshLoop((_, token) => Firewalld.AdmitAsync(logger, token), TimeSpan.FromMilliseconds(10), logger);
+        _firewalld = new RefreshLoop((_, token) => Firewalld.AdmitAsync(options.Problems, logger, token), TimeSpan.FromMilliseconds(10), logger);
         _firewall = new HostFirewall(options, logger);
+        PortKernel = new PortKernel(options, () => Gateway);
+        var store = options.PortClaimsPath is { } path ? new ClaimStore(path) : null;
+        Ports = new HostPorts(PortKernel, store, options.PortOwners, options.Problems, TimeProvider.System, logger);
     }
 
     /// <summary>Tables of the host's rules were changed, by whomever. Whoever listens looks after all of them; else what is here is put right.</summary>
     public event Func<IReadOnlySet<string>, CancellationToken, Task>? TablesChanged;
 
-    /// <summary>False in a user namespace whose kernel forbids rewriting packets there. Ports in host mode do not need that.</summary>
-    internal static bool CanRunMesh => !IsInUserNamespace || NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null;
+    /// <summary>The owner of the host's published ports.</summary>
+    internal HostPorts Ports { get; }
+
+    internal PortKernel PortKernel { get; }
 
     /// <inheritdoc cref="HostEdgeOptions.Problems"/>
     public Protocol.NodeProblems Problems => _options.Problems;
@@ -127,11 +121,6 @@ public sealed partial class HostEdge : IAsyncDisposable
         }
     }
 
-    private RoutingMesh Mesh => _mesh ??= RoutingMesh.Open(
-        new RoutingMeshOptions { IngressInterface = _options.IngressInterface, LocalSources = [Gateway.Subnet], IsolatesIngress = CanRunMesh });
-
-    private IPv6Mesh Mesh6 => _mesh6 ??= new IPv6Mesh(new RoutingMeshOptions { IngressInterface = _options.IngressInterface });
-
     /// <summary>Listens for changes of the host's rules from now on, and again when that has ended.</summary>
     public void Watch()
     {
@@ -161,97 +150,6 @@ public sealed partial class HostEdge : IAsyncDisposable
         }
     }
 
-    /// <summary>Publishes the ports of one container or task, in place of those that it had.</summary>
-    /// <exception cref="OverlayException">One is in use by a process of this host, or cannot be published. Nothing has changed.</exception>
-    public void Publish(string owner, IReadOnlyList<PublishedPort> ports)
-    {
-        lock (_lock)
-        {
-            var before = _ports.GetValueOrDefault(owner);
-            _ports[owner] = ports;
-            try
-            {
-                var all = AllPorts();
-                Mesh.SetPorts(all);
-                AnswerIPv6(all);
-            }
-            catch
-            {
-                if (before is null)
-                {
-                    _ports.Remove(owner);
-                }
-                else
-                {
-                    _ports[owner] = before;
-                }
-
-                throw;
-            }
-        }
-    }
-
-    /// <summary>Takes the ports of a container or task back; nothing when it has none.</summary>
-    public void Unpublish(string owner)
-    {
-        lock (_lock)
-        {
-            if (_ports.Remove(owner))
-            {
-                Refresh();
-            }
-        }
-    }
-
-    /// <summary>Publishes the swarm's ports on this host. One that a process of the host holds does not keep the others from it.</summary>
-    public void SetMeshPorts(IReadOnlyList<PublishedPort> ports)
-    {
-        lock (_lock)
-        {
-            _meshPorts = CanRunMesh ? [.. ports.Select(static port => port with { IsOnIngress = true })] : [];
-            Refresh();
-        }
-    }
-
-    /// <inheritdoc cref="RoutingMesh.UseIngressInterface"/>
-    public void UseIngressInterface()
-    {
-        lock (_lock)
-        {
-            _mesh?.UseIngressInterface();
-        }
-    }
-
-    /// <summary>Who has published a port, the swarm's aside; null when nobody has.</summary>
-    public string? OwnerOf(ProtocolType protocol, ushort port, System.Net.IPAddress? hostIp)
-    {
-        lock (_lock)
-        {
-            return _ports.FirstOrDefault(entry => entry.Value.Any(p => p.Protocol == protocol && p.Port == port && (p.HostIp is null || hostIp is null || p.HostIp.Equals(hostIp)))).Key;
-        }
-    }
-
-    /// <summary>A port that nobody has published.</summary>
-    /// <param name="protocol">TCP, UDP or SCTP.</param>
-    /// <param name="more">Ports that are to be published with it.</param>
-    /// <exception cref="OverlayException">None is left.</exception>
-    public ushort FreePort(ProtocolType protocol, IEnumerable<PublishedPort> more)
-    {
-        lock (_lock)
-        {
-            var taken = AllPorts().Concat(more).Where(p => p.Protocol == protocol).Select(p => p.Port).ToHashSet();
-            for (var port = FirstEphemeralPort; port != 0; port++)
-            {
-                if (!taken.Contains(port))
-                {
-                    return port;
-                }
-            }
-        }
-
-        throw new OverlayException("no free port is left on this node for a port published without a number");
-    }
-
     /// <summary>Has what is here compared with what it should be.</summary>
     /// <param name="repair">Put differences right.</param>
     /// <param name="concerns">Whether a table is to be looked at.</param>
@@ -265,31 +163,17 @@ public sealed partial class HostEdge : IAsyncDisposable
                 examine("gateway", () => gateway.Repair(inspectOnly: !repair));
                 examine("gateway", () => repair && concerns(HostRouting) ? gateway.RepairRoutes() : []);
             }
-
-            // The counters decide whether packets may take the flow table.
-            if (_mesh is { } mesh && new[] { RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName,
-                RoutingMesh.ScopesTableName, PortCounters.TableName,
-                RoutingMesh.IngressTableName, RoutingMesh.RepliesTableName }.Any(concerns))
-            {
-                examine("mesh", () => mesh.Repair(inspectOnly: !repair));
-                examine("mesh of IPv6", () => _mesh6?.Repair(inspectOnly: !repair) ?? []);
-            }
         }
+
+        PortKernel.Examine(repair, concerns, examine);
     }
 
     /// <summary>No task is left: removes from the host what people's containers do not use, also what an earlier process made and this one has not used.</summary>
     public void RemoveUnused()
     {
+        Ports.IfUnused(PortKernel.Delete);
         lock (_lock)
         {
-            if (_ports.Count + _meshPorts.Count == 0)
-            {
-                Mesh.Delete();
-                Mesh.Dispose();
-                _mesh = null;
-                Mesh6.Delete();
-            }
-
             // The links alone do not tell: those of an ended task stay until the kernel gets round to its namespace, which a socket that still closes puts off for minutes.
             if (!HasOwnContainers() || Gateway.GetAttached().Count == 0)
             {
@@ -315,13 +199,9 @@ public sealed partial class HostEdge : IAsyncDisposable
 
         await _firewalld.DisposeAsync().ConfigureAwait(false);
         await _firewall.DisposeAsync().ConfigureAwait(false);
-        if (_mesh6 is { } mesh6)
-        {
-            await mesh6.DisposeAsync().ConfigureAwait(false);
-        }
-
+        Ports.Dispose();
+        await PortKernel.DisposeAsync().ConfigureAwait(false);
         Resolver.Dispose();
-        _mesh?.Dispose();
         _gateway?.Dispose();
     }
 
@@ -364,82 +244,9 @@ public sealed partial class HostEdge : IAsyncDisposable
         });
     }
 
-    private void Refresh()
-    {
-        var ports = AllPorts();
-        while (true)
-        {
-            try
-            {
-                Mesh.SetPorts(ports);
-                AnswerIPv6(ports);
-                return;
-            }
-            catch (PortConflictException e) when (e.Ports.Count > 0)
-            {
-                LogPortConflict(e.Message);
-                var remaining = ports.Where(p => !e.Ports.Any(taken => taken.Protocol == p.Protocol && taken.Port == p.Port)).ToList();
-                if (remaining.Count == ports.Count)
-                {
-                    return;
-                }
-
-                ports = remaining;
-            }
-            catch (OverlayException e)
-            {
-                // What was published stays so.
-                LogPortConflict(e.Message);
-                return;
-            }
-        }
-    }
-
-    /// <summary>What goes wrong on the host's IPv6 addresses takes no port from IPv4.</summary>
-    private void AnswerIPv6(IReadOnlyList<PublishedPort> ports)
-    {
-        try
-        {
-            var taken = Mesh6.SetPorts(ports);
-            if (taken.Except(_notAnswered).Any())
-            {
-                LogIPv6PortsTaken(string.Join(", ", taken));
-            }
-
-            _notAnswered = taken;
-            _gateway?.SetIPv6Ports(ports.Where(port => !taken.Any(other => other.Protocol == port.Protocol && other.Port == port.Port)));
-        }
-        catch (Exception e) when (e is NetlinkException or LinuxException)
-        {
-            LogIPv6Failed(e.Message);
-        }
-    }
-
-    private List<PublishedPort> AllPorts()
-    {
-        var ports = new Dictionary<GuardedPort, PublishedPort>();
-
-        // The scheduler keeps host-mode ports of different tasks apart; two of one number here are of a task and its successor.
-        foreach (var port in _meshPorts.Concat(_ports.Values.SelectMany(p => p)))
-        {
-            ports[new GuardedPort(port.Protocol, port.Port, port.HostIp)] = port;
-        }
-
-        return [.. ports.Values];
-    }
-
     [LoggerMessage(3090, LogLevel.Warning,
         "The default bridge keeps {Subnet} while containers use it. For {Wanted}, stop them and restart")]
     private partial void LogSubnetKept(IPv4Prefix subnet, IPv4Prefix wanted);
-
-    [LoggerMessage(3003, LogLevel.Error, "Some published ports do not answer on this node: {Reason}")]
-    private partial void LogPortConflict(string reason);
-
-    [LoggerMessage(3011, LogLevel.Warning, "Another process of this host listens with IPv6 on published ports, which answer over IPv4 only: {Ports}")]
-    private partial void LogIPv6PortsTaken(string ports);
-
-    [LoggerMessage(3047, LogLevel.Error, "Published ports may not answer over IPv6 on this node: {Reason}")]
-    private partial void LogIPv6Failed(string reason);
 
     [LoggerMessage(3042, LogLevel.Warning, "Repaired in {Part}: {Repair}")]
     private partial void LogRepaired(string part, Repair repair);

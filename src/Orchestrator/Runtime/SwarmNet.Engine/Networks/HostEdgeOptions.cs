@@ -24,6 +24,12 @@ public sealed record HostEdgeOptions
     /// <summary>Gets what cannot be applied on this host.</summary>
     public NodeProblems Problems { get; init; } = new();
 
+    /// <summary>The file that keeps the published ports across restarts of this program; null to keep none.</summary>
+    public string? PortClaimsPath { get; init; }
+
+    /// <summary>Lists the owners of published ports that exist on the host. Without it, stored ports are not restored.</summary>
+    public Func<IEnumerable<string>> PortOwners { get; init; } = static () => [];
+
     /// <summary>MTU in bytes; null = that of the link with the host's default route, or 1500 without one.</summary>
     public int? Mtu { get; init; }
 

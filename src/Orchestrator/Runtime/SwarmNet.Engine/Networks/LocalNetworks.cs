@@ -1,14 +1,13 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Dns;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Names;
+using SwarmNet.Engine.Ports;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
-using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Networks;
 using SwarmNet.Overlay.Repairs;
 
@@ -41,6 +40,10 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     public event Action<string, string>? LeaseRevoked;
 
     private ILocalNetworks Local => this;
+
+    /// <summary>For <see cref="HostEdgeOptions.PortOwners"/>: the containers whose namespaces are in a folder.</summary>
+    public static IEnumerable<string> PortOwnersIn(string namespaceFolder) => !Directory.Exists(namespaceFolder) ? []
+        : Directory.GetFiles(Path.GetFullPath(namespaceFolder)).Where(path => !Path.GetFileName(path).StartsWith("net-", StringComparison.Ordinal));
 
     /// <inheritdoc />
     public IReadOnlyList<LocalNetwork> List() =>
@@ -93,6 +96,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         await _gate.WaitAsync(cancellationToken);
         try
         {
+            _edge.Problems.Set(ProblemSource(containerId));
             if (_sandboxes.Remove(containerId, out var sandbox))
             {
                 Demolish(sandbox);
@@ -100,6 +104,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             else if (File.Exists(PathOf(containerId)))
             {
                 // Of an earlier start, whose container has ended since.
+                _edge.Ports.Release(PathOf(containerId));
                 _edge.Resolver.Close(PathOf(containerId));
                 EndpointNamespace.Delete(PathOf(containerId));
             }
@@ -182,14 +187,9 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         }
     }
 
-    private static ContainerException Explained(Exception e) => new($"failed to set up container networking: {e.Message}", ContainerError.NotStarted, e);
+    private static string ProblemSource(string containerId) => $"container-network/{containerId}";
 
-    private static ProtocolType ProtocolOf(string protocol) => protocol switch
-    {
-        "udp" => ProtocolType.Udp,
-        "sctp" => PublishedPort.Sctp,
-        _ => ProtocolType.Tcp,
-    };
+    private static ContainerException Explained(Exception e) => new($"failed to set up container networking: {e.Message}", ContainerError.NotStarted, e);
 
     private async Task<T> UnderGateAsync<T>(Func<T> operation, CancellationToken cancellationToken = default)
     {
@@ -246,10 +246,20 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             }
 
             Arrange(sandbox, container, leased);
+            _edge.Problems.Set(ProblemSource(container.Id));
             return sandbox.Result;
         }
-        catch when (present is null)
+        catch (Exception e) when (present is null)
         {
+            _edge.Problems.Set(ProblemSource(container.Id), !container.IsRunning ? [] :
+            [
+                new Protocol.NodeProblem
+                {
+                    Subject = $"container {container.Name}",
+                    Text = $"it runs, but could not be connected to its networks again after a restart of the daemon: {e.Message}",
+                    Remedy = "fix the cause, and restart the container",
+                },
+            ]);
             _sandboxes.Remove(container.Id);
             Demolish(sandbox);
             throw;
@@ -419,49 +429,17 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
     private List<PortBinding> Publish(LocalSandbox sandbox, ContainerRecord container, List<LocalNetwork> networks)
     {
-        var (wanted, bound, published) = (container.Config.Host.Ports, new List<PortBinding>(), new List<PublishedPort>());
+        var wanted = container.Config.Host.Ports;
         if (wanted.Count == 0 || (sandbox.GatewayAddress is null && (container.IsRunning || networks.Exists(n => n.IsLan) || sandbox.Leased.Any(end => end.Lease!.IsLan))))
         {
             // On the host's LAN all of its ports answer at its own address. One that was taken off its last way out has them again with the next.
-            _edge.Unpublish(container.Id);
-            return bound;
+            _edge.Ports.Release(PathOf(container.Id));
+            return [];
         }
 
         var backend = sandbox.GatewayAddress ?? throw new ContainerException("ports cannot be published for a container on internal networks alone");
         var defaultIp = networks.Find(n => !n.IsInternal && !n.IsLan)?.Options.GetValueOrDefault(BridgeOptions.HostBinding) ?? "";
-        foreach (var port in wanted.Select(port => port.HostIp.Length > 0 ? port : port with { HostIp = defaultIp }))
-        {
-            var protocol = ProtocolOf(port.Protocol);
-            var hostIp = port.HostIp is "" or "0.0.0.0" or "::" ? null
-                : IPAddress.TryParse(port.HostIp, out var given) ? given : throw new ContainerException($"invalid IP address for a published port: {port.HostIp}");
-
-            if (IPv6Bindings.IsIPv6(hostIp) && !container.IsRunning && !IPv6Bindings.IsOfHost(hostIp!))
-            {
-                throw new ContainerException($"a port cannot be published on {hostIp}: it is no address of this host");
-            }
-
-            // One that it chose itself stays the same while the container runs.
-            var number = port.HostPort != 0 ? port.HostPort
-                : (sandbox.Result?.Ports ?? container.Ports).Except(bound).FirstOrDefault(p => p.ContainerPort == port.ContainerPort && p.Protocol == port.Protocol)?.HostPort ?? _edge.FreePort(protocol, published);
-            if (_edge.OwnerOf(protocol, number, IPv6Bindings.IsIPv6(hostIp) ? null : hostIp) is { } owner && owner != container.Id)
-            {
-                throw new ContainerException(
-                    $"driver failed programming external connectivity on endpoint {container.Name}: Bind for {hostIp?.ToString() ?? "0.0.0.0"}:{number} failed: port is already allocated", ContainerError.NotStarted);
-            }
-
-            published.Add(new PublishedPort(protocol, number, [new PortBackend(backend, port.ContainerPort)]) { HostIp = hostIp });
-            bound.Add(port with { HostPort = number });
-        }
-
-        try
-        {
-            _edge.Publish(container.Id, IPv6Bindings.AsScopes(published));
-            return bound;
-        }
-        catch (OverlayException e)
-        {
-            throw new ContainerException($"driver failed programming external connectivity on endpoint {container.Name}: {e.Message}", ContainerError.NotStarted, e);
-        }
+        return ContainerPorts.Claim(_edge.Ports, PathOf(container.Id), container, backend, defaultIp, sandbox.Result?.Ports ?? container.Ports);
     }
 
     private LocalSegment SegmentOf(LocalNetwork network)
@@ -476,7 +454,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
     private void Demolish(LocalSandbox sandbox)
     {
-        _edge.Unpublish(sandbox.ContainerId);
+        _edge.Ports.Release(PathOf(sandbox.ContainerId));
         if (sandbox.GatewayAddress is { } address)
         {
             _edge.Gateway.Detach(address);

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using SwarmNet.Agent.Network;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Firewall;
-using SwarmNet.Engine.Networks;
+using SwarmNet.Engine.Ports;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Encryption;
@@ -49,7 +49,7 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
                 "mount it read-write, which in a container takes nesting (LXC) or --privileged (Docker)"));
         }
 
-        if (!HostEdge.CanRunMesh)
+        if (!PortKernel.CanReachOverlay)
         {
             lacks.Add(new KernelLack(
                 "its kernel does not let nftables rewrite packets in a user namespace, so its routing mesh does not work",

@@ -1,0 +1,67 @@
+using System.Net;
+using System.Net.Sockets;
+using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Networks;
+using SwarmNet.Overlay;
+using SwarmNet.Overlay.Mesh;
+
+namespace SwarmNet.Engine.Ports;
+
+/// <summary>Turns the port bindings of a standalone container into claims.</summary>
+internal static class ContainerPorts
+{
+    /// <summary>Returns the bindings with the host ports that they got.</summary>
+    /// <param name="ports">The host's ports.</param>
+    /// <param name="ownerId">See <see cref="PortOwner.Id"/>.</param>
+    /// <param name="container">The container.</param>
+    /// <param name="backend">Its address on the gateway.</param>
+    /// <param name="defaultIp">The host address of bindings that name none.</param>
+    /// <param name="before">Its earlier bindings. A port that was chosen for it stays the same while it runs.</param>
+    public static List<PortBinding> Claim(
+        HostPorts ports, string ownerId, ContainerRecord container, IPAddress backend, string defaultIp, IReadOnlyList<PortBinding> before)
+    {
+        List<PortBinding> bound = [];
+        try
+        {
+            ports.Claim(new PortOwner(ownerId, $"container {container.Name}", ClaimKind.Exclusive), free =>
+            {
+                foreach (var port in container.Config.Host.Ports.Select(port => port.HostIp.Length > 0 ? port : port with { HostIp = defaultIp }))
+                {
+                    bound.Add(port.HostPort != 0 ? port : port with { HostPort = Earlier(port) ?? free(ProtocolOf(port)) });
+                }
+
+                return IPv6Bindings.AsScopes(bound.Select(port =>
+                    new PublishedPort(ProtocolOf(port), port.HostPort, [new PortBackend(backend, port.ContainerPort)])
+                    {
+                        HostIp = AddressOf(port, container.IsRunning),
+                    }));
+            });
+            return bound;
+        }
+        catch (OverlayException e)
+        {
+            throw new ContainerException(
+                $"driver failed programming external connectivity on endpoint {container.Name}: {e.Message}", ContainerError.NotStarted, e);
+        }
+
+        ushort? Earlier(PortBinding port) =>
+            before.Except(bound).FirstOrDefault(old => old.ContainerPort == port.ContainerPort && old.Protocol == port.Protocol)?.HostPort;
+    }
+
+    private static ProtocolType ProtocolOf(PortBinding port) => port.Protocol switch
+    {
+        "udp" => ProtocolType.Udp,
+        "sctp" => PublishedPort.Sctp,
+        _ => ProtocolType.Tcp,
+    };
+
+    private static IPAddress? AddressOf(PortBinding port, bool isRunning)
+    {
+        var address = port.HostIp is "" or "0.0.0.0" or "::" ? null
+            : IPAddress.TryParse(port.HostIp, out var given) ? given
+            : throw new ContainerException($"invalid IP address for a published port: {port.HostIp}");
+        return IPv6Bindings.IsIPv6(address) && !isRunning && !IPv6Bindings.IsOfHost(address!)
+            ? throw new ContainerException($"a port cannot be published on {address}: it is no address of this host")
+            : address;
+    }
+}

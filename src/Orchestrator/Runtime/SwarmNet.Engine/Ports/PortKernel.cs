@@ -1,0 +1,129 @@
+using SwarmNet.Engine.Networks;
+using SwarmNet.Linux;
+using SwarmNet.Netlink;
+using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Counting;
+using SwarmNet.Overlay.Gateway;
+using SwarmNet.Overlay.Mesh;
+using SwarmNet.Overlay.Repairs;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Engine.Ports;
+
+/// <summary>The kernel's tables for published ports, of both families. They are opened at the first write. Thread-safe.</summary>
+internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gateway) : IPortKernel, IAsyncDisposable
+{
+    // The counters decide whether packets may take the flow table.
+    private static readonly string[] _tables =
+    [
+        RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, RoutingMesh.ScopesTableName, PortCounters.TableName,
+        RoutingMesh.IngressTableName, RoutingMesh.RepliesTableName,
+    ];
+
+    private readonly Lock _lock = new();
+    private RoutingMesh? _mesh;
+    private IPv6Mesh? _mesh6;
+
+    /// <summary>False in a user namespace whose kernel forbids rewriting packets there. Only ports on an overlay need that.</summary>
+    public static bool CanReachOverlay =>
+        !HostEdge.IsInUserNamespace || NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null;
+
+    private RoutingMesh Mesh => _mesh ??= RoutingMesh.Open(new RoutingMeshOptions
+    {
+        IngressInterface = options.IngressInterface,
+        LocalSources = [gateway().Subnet],
+        IsolatesIngress = CanReachOverlay,
+    });
+
+    private IPv6Mesh Mesh6 => _mesh6 ??= new IPv6Mesh(new RoutingMeshOptions { IngressInterface = options.IngressInterface });
+
+    public bool HasTables()
+    {
+        try
+        {
+            using var socket = NfTablesSocket.Open();
+            return socket.FindTable(new NfTable(NfFamily.Ip, RoutingMesh.TableName)) is not null;
+        }
+        catch (Exception e) when (e is NetlinkException or LinuxException)
+        {
+            // Without nf_tables there are none. The first port that is published says what is missing.
+            return false;
+        }
+    }
+
+    public Func<GuardedPort, PortObstacle?, PortObstacle?> NewProbe() => new PortProbe().Check;
+
+    public IReadOnlyList<GuardedPort> Publish(IReadOnlyList<PublishedPort> ports)
+    {
+        lock (_lock)
+        {
+            Mesh.SetPorts(ports);
+
+            // What goes wrong on the host's IPv6 addresses takes no port from IPv4.
+            try
+            {
+                var taken = Mesh6.SetPorts(ports);
+                gateway().SetIPv6Ports(ports.Where(port => !taken.Contains(new GuardedPort(port.Protocol, port.Port))));
+                options.Problems.Set("ports/ipv6");
+                return taken;
+            }
+            catch (Exception e) when (e is NetlinkException or LinuxException)
+            {
+                options.Problems.Set("ports/ipv6", new NodeProblem
+                {
+                    Kind = NodeProblem.Types.Area.Port,
+                    Subject = "published ports",
+                    Text = $"they may not answer over IPv6: {e.Message}",
+                    Remedy = "see `swarm doctor` for what the kernel lacks",
+                    AffectsAllTasks = true,
+                });
+                return [];
+            }
+        }
+    }
+
+    /// <inheritdoc cref="RoutingMesh.UseIngressInterface"/>
+    public void UseIngressInterface()
+    {
+        lock (_lock)
+        {
+            _mesh?.UseIngressInterface();
+        }
+    }
+
+    /// <inheritdoc cref="HostEdge.Examine"/>
+    public void Examine(bool repair, Func<string, bool> concerns, Action<string, Func<IReadOnlyList<Repair>>> examine)
+    {
+        lock (_lock)
+        {
+            if (_mesh is { } mesh && _tables.Any(concerns))
+            {
+                examine("mesh", () => mesh.Repair(inspectOnly: !repair));
+                examine("mesh of IPv6", () => _mesh6?.Repair(inspectOnly: !repair) ?? []);
+            }
+        }
+    }
+
+    /// <summary>Removes the tables, also those of an earlier process.</summary>
+    public void Delete()
+    {
+        lock (_lock)
+        {
+            Mesh.Delete();
+            Mesh.Dispose();
+            _mesh = null;
+            Mesh6.Delete();
+        }
+    }
+
+    /// <summary>The tables keep forwarding.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (_mesh6 is { } mesh6)
+        {
+            await mesh6.DisposeAsync().ConfigureAwait(false);
+        }
+
+        _mesh?.Dispose();
+    }
+}

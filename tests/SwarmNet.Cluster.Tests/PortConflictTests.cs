@@ -1,0 +1,123 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace SwarmNet.Cluster.Tests;
+
+/// <summary>Services, tasks, containers and the host's own programs want the same ports.</summary>
+[Category("Kernel")]
+[Category("Slow")]
+public sealed class PortConflictTests
+{
+    [Test]
+    public async Task A_taken_port_affects_only_its_own_claim_and_is_reported_until_it_is_free()
+    {
+        await using var lab = await LabHarness.SwarmAsync(2, "ports");
+        using var program = Listen(lab, "0.0.0.0:8080");
+        using var stub = Listen(lab, "127.0.0.53:5353");
+        using var high = Listen(lab, "0.0.0.0:61000");
+        await lab.ServeAsync("node1", "mute", "1/1", ["-p", "8090:81", .. Server("mute")]);
+        await lab.ServeAsync("node1", "web", "1/1", ["-p", "8080:80", "-p", "5353:80", .. Server("web")]);
+        await lab.PageAsync("http://10.77.0.11:8080/", "web");
+        await lab.PageAsync("http://10.77.0.12:5353/", "web");
+        await SaysAsync(lab, "port 8080/tcp of service web: not published, because it is already in use by", "why", "web");
+        await SaysAsync(lab, "port 5353/tcp of service web: not published on 127.0.0.53", "why", "node2");
+
+        await lab.ServeAsync("node1", "own", "1/1", ["--constraint", "node.hostname==node2", "-p", "mode=host,target=80", .. Server("own")]);
+        await lab.PageAsync("http://10.77.0.12:61001/", "own");
+        (await lab.SwarmAsync("node2", ["run", "-d", "-p", "80", .. Server("tool")])).Ok();
+        await lab.PageAsync("http://10.77.0.12:61002/", "tool");
+        var refused = await lab.SwarmAsync("node1", ["run", "-d", "-p", "8080:80", .. Server("thief")]);
+        Assert.That(refused.Error, Does.Contain("port is already allocated to service web"));
+
+        await SaysAsync(lab, "target port 81/tcp of service mute: nothing listens there", "why", "mute");
+        await SaysAsync(lab, "node2: port 8080/tcp of service web: not published", "doctor");
+        await SaysAsync(lab, "port 8080/tcp of service web", "events", "--since", "1", "--until", "0s", "--filter", "type=node");
+        program.Dispose();
+        await lab.PageAsync("http://10.77.0.12:8080/", "web");
+        await LabHarness.UntilAsync(async () => !(await lab.SwarmAsync("node1", "why", "web")).Output.Contains("8080/tcp"), "the problem has ended");
+    }
+
+    [Test]
+    public async Task Open_connections_and_chosen_ports_survive_a_restart_of_the_daemon()
+    {
+        string[] echo = ["busybox", "nc", "-ll", "-p", "7", "-e", "cat"];
+        await using var lab = await LabHarness.SwarmAsync(1, "held");
+        await lab.ServeAsync("node1", "mesh", "1/1", ["-p", "7000:7", .. echo]);
+        (await lab.SwarmAsync("node1", ["run", "-d", "--name", "first", "-p", "7", .. echo])).Ok();
+        (await lab.SwarmAsync("node1", ["run", "-d", "-p", "7001:7", .. echo])).Ok();
+        await lab.ServeAsync("node1", "own", "1/1", ["-p", "mode=host,target=7", .. echo]);
+
+        // The task has 61001, which is no longer the first free port.
+        (await lab.SwarmAsync("node1", "rm", "-f", "first")).Ok();
+        List<Socket> held = [];
+        try
+        {
+            foreach (var port in (int[])[7000, 7001, 61001])
+            {
+                await LabHarness.UntilAsync(async () => (await lab.OnAsync("outside", "busybox", "nc", "-z", "10.77.0.11", $"{port}")).ExitCode == 0, "it listens");
+                held.Add(Open(lab, "node1"));
+                await held[^1].ConnectAsync(IPAddress.Parse("10.77.0.11"), port);
+            }
+
+            // The second time is as after an upgrade from a release that kept no record of the ports.
+            foreach (var isRecorded in (bool[])[true, false])
+            {
+                await lab.KillAsync("node1");
+                var record = Directory.GetFiles(Path.Combine(lab.Folder, "node1", "run"), "ports.json").Single();
+                if (!isRecorded)
+                {
+                    File.Delete(record);
+                }
+
+                await lab.StartAsync("node1");
+                await LabHarness.UntilAsync(async () => await EchoAsync(held) && File.Exists(record) && Resumptions(lab) == (isRecorded ? 1 : 2), "it has resumed");
+                Assert.That(await EchoAsync(held));
+                (await lab.OnAsync("outside", "busybox", "nc", "-z", "10.77.0.11", "61001")).Ok();
+            }
+        }
+        finally
+        {
+            held.ForEach(socket => socket.Dispose());
+        }
+    }
+
+    private static string[] Server(string page) => ["busybox", "sh", "-c", $"echo {page} >/var/www/index.html; exec httpd -f -p 80 -h /var/www"];
+
+    private static int Resumptions(LabHarness lab)
+    {
+        using var log = new StreamReader(new FileStream(Path.Combine(lab.Folder, "node1", "daemon.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        return log.ReadToEnd().Split("all is known again").Length - 1;
+    }
+
+    private static async Task<bool> EchoAsync(List<Socket> sockets)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(LabHarness.PatienceSeconds));
+        var isOpen = true;
+        foreach (var socket in sockets)
+        {
+            await socket.SendAsync(new byte[1], timeout.Token);
+            isOpen &= await socket.ReceiveAsync(new byte[1], timeout.Token) == 1;
+        }
+
+        return isOpen;
+    }
+
+    private static Socket Open(LabHarness lab, string node)
+    {
+        using var host = lab.NetworkOf(node);
+        return host.Run(static () => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
+    }
+
+    private static Socket Listen(LabHarness lab, string address)
+    {
+        var socket = Open(lab, "node2");
+        socket.Bind(IPEndPoint.Parse(address));
+        socket.Listen();
+        return socket;
+    }
+
+    private static Task SaysAsync(LabHarness lab, string text, params string[] command) => LabHarness.UntilAsync(
+        async () => string.Join(' ', (await lab.SwarmAsync("node1", command)).Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)).Contains(text),
+        $"`{string.Join(' ', command)}` says \"{text}\"",
+        everyMs: 1000);
+}
