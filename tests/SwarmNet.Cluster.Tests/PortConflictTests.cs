@@ -54,7 +54,7 @@ public sealed class PortConflictTests
         {
             foreach (var port in (int[])[7000, 7001, 61001])
             {
-                await LabHarness.UntilAsync(async () => (await lab.OnAsync("outside", "busybox", "nc", "-z", "10.77.0.11", $"{port}")).ExitCode == 0, "it listens");
+                await LabHarness.UntilAsync(() => AcceptsAsync(lab, port), $"port {port} accepts a client");
                 held.Add(Open(lab, "node1"));
                 await held[^1].ConnectAsync(IPAddress.Parse("10.77.0.11"), port);
             }
@@ -72,7 +72,7 @@ public sealed class PortConflictTests
                 await lab.StartAsync("node1");
                 await LabHarness.UntilAsync(async () => await EchoAsync(held) && File.Exists(record) && Resumptions(lab) == (isRecorded ? 1 : 2), "it has resumed");
                 Assert.That(await EchoAsync(held));
-                (await lab.OnAsync("outside", "busybox", "nc", "-z", "10.77.0.11", "61001")).Ok();
+                Assert.That(await AcceptsAsync(lab, 61001));
             }
         }
         finally
@@ -82,6 +82,9 @@ public sealed class PortConflictTests
     }
 
     private static string[] Server(string page) => ["busybox", "sh", "-c", $"echo {page} >/var/www/index.html; exec httpd -f -p 80 -h /var/www"];
+
+    private static async Task<bool> AcceptsAsync(LabHarness lab, int port) =>
+        (await lab.OnAsync("outside", "bash", "-c", $": </dev/tcp/10.77.0.11/{port}")).ExitCode == 0;
 
     private static int Resumptions(LabHarness lab)
     {

@@ -189,7 +189,8 @@ internal sealed class MeshWishes
             {
                 var guarded = new GuardedPort(port.Protocol, (ushort)number, port.HostIp);
                 if (!seen.Add(guarded)
-                    || (anywhere.TryGetValue((port.Protocol, number), out IReadOnlyList<IPAddress>? except) && !except.Contains(port.HostIp)))
+                    || (anywhere.TryGetValue((port.Protocol, number), out IReadOnlyList<IPAddress>? except)
+                        && !except.Contains(port.HostIp)))
                 {
                     twice.Add(guarded);
                     continue;

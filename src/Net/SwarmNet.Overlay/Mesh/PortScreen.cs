@@ -107,7 +107,8 @@ internal sealed class PortScreen(NfTablesSocket socket, NfFamily family)
 
             elements.End().AddBaseChain(table, chain, NfChainType.Nat, hook, NfPriority.DestinationNat - 10);
             ExemptPorts.Append(batch, table, chain, _exempt);
-            batch.AddRule(table, chain).Meta(NfMetaKey.L4Protocol, NfRegister.R0).DestinationPort(NfRegister.R1).Lookup(map, NfRegister.R0, NfRegister.Verdict).End();
+            batch.AddRule(table, chain).Meta(NfMetaKey.L4Protocol, NfRegister.R0).DestinationPort(NfRegister.R1)
+                .Lookup(map, NfRegister.R0, NfRegister.Verdict).End();
         }
 
         return batch;

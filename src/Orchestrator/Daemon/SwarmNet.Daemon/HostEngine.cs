@@ -71,7 +71,8 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
                 AddressPools = PoolsOf(options),
                 Resolver = new() { Folder = Path.Combine(options.ExecRoot, "resolver"), CgroupParent = options.CgroupParent },
                 PortClaimsPath = Path.Combine(options.ExecRoot, "ports.json"),
-                PortOwners = () => [.. NodeNetwork.PortOwnersIn(options.NamespaceFolder), .. LocalNetworks.PortOwnersIn(NamespacesOf(options))],
+                PortOwners = () =>
+                    [.. NodeNetwork.PortOwnersIn(options.NamespaceFolder), .. LocalNetworks.PortOwnersIn(NamespacesOf(options))],
                 Mtu = options.Mtu,
                 GatewaySubnet = options.BridgeSubnet,
                 GatewayIPv6Subnet = options.BridgeHasIPv6 ? options.BridgeIPv6Subnet ?? UniqueLocalSubnet() : null,

@@ -262,8 +262,11 @@ internal sealed partial class SessionConnection : IDisposable
         }
     }
 
-    private Task<HeartbeatResponse> ReportAsync(NodeProblemList problems, CancellationToken cancellationToken) => _dispatcher.HeartbeatAsync(
-        new HeartbeatRequest { SessionId = SessionId, BeatsOnRequest = true, Problems = problems }, Options(cancellationToken)).ResponseAsync;
+    private Task<HeartbeatResponse> ReportAsync(NodeProblemList problems, CancellationToken cancellationToken)
+    {
+        var request = new HeartbeatRequest { SessionId = SessionId, BeatsOnRequest = true, Problems = problems };
+        return _dispatcher.HeartbeatAsync(request, Options(cancellationToken)).ResponseAsync;
+    }
 
     private async Task WatchDescriptionAsync(NodeDescription registered, CancellationToken cancellationToken)
     {

@@ -200,7 +200,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
         },
         cancellationToken);
 
-    public Task SetProblemsAsync(string nodeId, IReadOnlyList<NodeProblem> problems, CancellationToken cancellationToken) => store.UpdateAsync(
+    public Task SetProblemsAsync(string nodeId, IReadOnlyList<NodeProblem> problems, CancellationToken token) => store.UpdateAsync(
         transaction =>
         {
             if (transaction.View.Nodes.Get(nodeId) is { } stored)
@@ -213,7 +213,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
                 }
             }
         },
-        cancellationToken);
+        token);
 
     private static void SetProblems(Node node, IEnumerable<NodeProblem> problems)
     {

@@ -5,7 +5,8 @@ namespace SwarmNet.Agent.Network;
 
 /// <summary>
 /// What the endpoints of one network mean: names and their addresses, and virtual addresses and who answers them.
-/// A pure function of the endpoint records; every node that has the same records computes the same, in whatever order they came. Not thread-safe.
+/// A pure function of the endpoint records; every node that has the same records computes the same, in whatever order they came.
+/// Not thread-safe.
 /// </summary>
 public sealed class NetworkNames
 {
@@ -77,7 +78,8 @@ public sealed class NetworkNames
         endpoints.OrderBy(e => e.Address, AddressComparer.Instance).ThenBy(e => e.Id, StringComparer.Ordinal);
 
     /// <summary>Of services, those that serve before those that only finish what they have: of two records of one address the first counts.</summary>
-    internal static IEnumerable<NetworkEndpoint> ServingFirst(IEnumerable<NetworkEndpoint> endpoints) => InOrder(endpoints.Where(e => e.ServiceId.Length > 0)).OrderBy(e => e.IsDisabled);
+    internal static IEnumerable<NetworkEndpoint> ServingFirst(IEnumerable<NetworkEndpoint> endpoints) =>
+        InOrder(endpoints.Where(e => e.ServiceId.Length > 0)).OrderBy(e => e.IsDisabled);
 
     private static Dictionary<string, List<IPAddress>> NamesOf(IEnumerable<NetworkEndpoint> endpoints)
     {
@@ -131,9 +133,11 @@ public sealed class NetworkNames
     internal static int WeightOf(NetworkEndpoint endpoint) => endpoint.IsDisabled ? 0 : endpoint.Policy.Weight;
 
     // Tasks of one service say the same, save while it is updated.
-    internal static ClientAffinity? AffinityOf(IEnumerable<NetworkEndpoint> endpoints) => endpoints.Select(e => e.Policy.Affinity).FirstOrDefault(a => a is not null);
+    internal static ClientAffinity? AffinityOf(IEnumerable<NetworkEndpoint> endpoints) =>
+        endpoints.Select(e => e.Policy.Affinity).FirstOrDefault(a => a is not null);
 
-    internal static FlowTimeouts? TimeoutsOf(IEnumerable<NetworkEndpoint> endpoints) => endpoints.Select(e => e.Policy.Timeouts).FirstOrDefault(t => t is not null);
+    internal static FlowTimeouts? TimeoutsOf(IEnumerable<NetworkEndpoint> endpoints) =>
+        endpoints.Select(e => e.Policy.Timeouts).FirstOrDefault(t => t is not null);
 
     private static void AddName(Dictionary<string, List<IPAddress>> names, string name, IPAddress? address)
     {

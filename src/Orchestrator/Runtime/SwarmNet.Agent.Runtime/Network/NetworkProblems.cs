@@ -7,7 +7,8 @@ internal static class NetworkProblems
 {
     public const string Prefix = "network/";
 
-    private const string Retried = "this is tried again by itself; `swarm doctor` may name the cause, and the daemon's log on that node has more";
+    private const string Retried =
+        "this is tried again by itself; `swarm doctor` may name the cause, and the daemon's log on that node has more";
 
     /// <summary>Reports that a part loses traffic, or with a null <paramref name="text"/> that it works again.</summary>
     public static void Report(this NodeProblems problems, string subject, string? text, string remedy = Retried) =>

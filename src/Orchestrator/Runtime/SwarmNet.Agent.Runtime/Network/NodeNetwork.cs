@@ -103,7 +103,8 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     {
         // First: a task that was adopted must not be announced with less than before, or its connections would be forgotten.
         await _gate.RunAsync(() => _ipv6Ports.Look(taskId), cancellationToken).ConfigureAwait(false);
-        await ChangeServiceAsync(taskId, static endpoint => endpoint.IsEnabled = true, _listeners.Add, cancellationToken).ConfigureAwait(false);
+        await ChangeServiceAsync(taskId, static endpoint => endpoint.IsEnabled = true, _listeners.Add, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -184,7 +185,8 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         catch (Exception e) when (e is LinuxException or Netlink.NetlinkException or Overlay.OverlayException or TaskException or IOException)
         {
             LogIngressFailed(e);
-            Problems.Report(OverlayNetworks.IngressProblem, $"the node cannot join the ingress network, and serves no published port: {e.Message}");
+            Problems.Report(
+                OverlayNetworks.IngressProblem, $"the node cannot join the ingress network, and serves no published port: {e.Message}");
         }
     }
 
@@ -354,7 +356,8 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         }
     }
 
-    private async Task ChangeServiceAsync(string taskId, Action<LocalEndpoint> change, Action<string> watch, CancellationToken cancellationToken)
+    private async Task ChangeServiceAsync(
+        string taskId, Action<LocalEndpoint> change, Action<string> watch, CancellationToken cancellationToken)
     {
         using (await _gate.EnterAsync(cancellationToken).ConfigureAwait(false))
         {

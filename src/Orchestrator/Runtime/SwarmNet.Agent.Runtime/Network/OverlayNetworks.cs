@@ -475,8 +475,18 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
     private NetworkEndpoint WithStockPorts(NetworkEndpoint e) => e is { Ports: [], ServicePorts: [] } && _stockPorts.TryGetValue(e.ServiceId, out var ports) ? e with { ServicePorts = ports } : e;
 
-    private void RefreshMesh() => _edge.Ports.SetShared(_networks.Values.Where(n => n.Parameters.IsIngress && PortKernel.CanReachOverlay)
-        .SelectMany(ingress => ServiceClaims.Of(ingress.Records.Names.Endpoints, ingress.Records.PathMtus)).DistinctBy(claim => claim.Key));
+    private void RefreshMesh()
+    {
+        List<PortClaim> claims = [.. _networks.Values.Where(n => n.Parameters.IsIngress)
+            .SelectMany(ingress => ServiceClaims.Of(ingress.Records.Names.Endpoints, ingress.Records.PathMtus))
+            .DistinctBy(claim => claim.Key)];
+        var isRefused = claims.Count > 0 && !PortKernel.CanReachOverlay;
+        _edge.Problems.Report(
+            "ingress ports",
+            isRefused ? "this node serves none, because its kernel does not let nftables rewrite packets in a user namespace" : null,
+            "run the node in a virtual machine or a privileged container, or publish ports with mode=host");
+        _edge.Ports.SetShared(isRefused ? [] : claims);
+    }
 
     /// <summary>The MTU of the link that has the tunnel's address; Ethernet's where no link has it.</summary>
     private int UnderlayMtu()

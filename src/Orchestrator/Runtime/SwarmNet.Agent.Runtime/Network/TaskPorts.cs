@@ -95,7 +95,8 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
         task.Spec?.Container is not { } container || !TaskBalancers.HasOnlySockets(container) ? [] :
         [
             .. (task.Endpoint?.Ports ?? []).Where(port => port.Protocol is PortProtocol.Tcp or PortProtocol.Udp)
-                .Select(port => new GuardedPort(ProtocolOf(port), (ushort)port.TargetPort, port.PublishMode == PublishMode.Host ? gateway : ingress))
+                .Select(port => new GuardedPort(
+                    ProtocolOf(port), (ushort)port.TargetPort, port.PublishMode == PublishMode.Host ? gateway : ingress))
                 .Where(target => target.HostIp is not null).Distinct(),
         ];
 

@@ -39,5 +39,6 @@ public sealed partial class HostEdge
     /// <param name="more">Ports that are to be published with it.</param>
     /// <exception cref="OverlayException">None is left.</exception>
     public ushort FreePort(ProtocolType protocol, IEnumerable<PublishedPort> more) => new FreePorts(
-        [.. Ports.Claims, .. more.Select(port => new PortClaim(new PortOwner("", "", ClaimKind.Exclusive), port))], PortKernel).Next(protocol);
+        [.. Ports.Claims, .. more.Select(port => new PortClaim(new PortOwner("", "", ClaimKind.Exclusive), port))], PortKernel)
+            .Next(protocol);
 }

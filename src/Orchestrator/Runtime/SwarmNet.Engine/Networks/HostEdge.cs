@@ -41,7 +41,8 @@ public sealed partial class HostEdge : IAsyncDisposable
         Resolver = new HostResolver(options.Resolver, logger) { Problems = options.Problems };
 
         // Nothing waits for what they answer.
-        _firewalld = new RefreshLoop((_, token) => Firewalld.AdmitAsync(options.Problems, logger, token), TimeSpan.FromMilliseconds(10), logger);
+        _firewalld = new RefreshLoop(
+            (_, token) => Firewalld.AdmitAsync(options.Problems, logger, token), TimeSpan.FromMilliseconds(10), logger);
         _firewall = new HostFirewall(options, logger);
         PortKernel = new PortKernel(options, () => Gateway);
         var store = options.PortClaimsPath is { } path ? new ClaimStore(path) : null;

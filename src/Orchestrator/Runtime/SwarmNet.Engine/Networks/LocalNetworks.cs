@@ -43,7 +43,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
     /// <summary>For <see cref="HostEdgeOptions.PortOwners"/>: the containers whose namespaces are in a folder.</summary>
     public static IEnumerable<string> PortOwnersIn(string namespaceFolder) => !Directory.Exists(namespaceFolder) ? []
-        : Directory.GetFiles(Path.GetFullPath(namespaceFolder)).Where(path => !Path.GetFileName(path).StartsWith("net-", StringComparison.Ordinal));
+        : Directory.GetFiles(Path.GetFullPath(namespaceFolder))
+            .Where(path => !Path.GetFileName(path).StartsWith("net-", StringComparison.Ordinal));
 
     /// <inheritdoc />
     public IReadOnlyList<LocalNetwork> List() =>
@@ -439,7 +440,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
         var backend = sandbox.GatewayAddress ?? throw new ContainerException("ports cannot be published for a container on internal networks alone");
         var defaultIp = networks.Find(n => !n.IsInternal && !n.IsLan)?.Options.GetValueOrDefault(BridgeOptions.HostBinding) ?? "";
-        return ContainerPorts.Claim(_edge.Ports, PathOf(container.Id), container, backend, defaultIp, sandbox.Result?.Ports ?? container.Ports);
+        return ContainerPorts.Claim(
+            _edge.Ports, PathOf(container.Id), container, backend, defaultIp, sandbox.Result?.Ports ?? container.Ports);
     }
 
     private LocalSegment SegmentOf(LocalNetwork network)

@@ -24,6 +24,9 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
     private RoutingMesh? _mesh;
     private IPv6Mesh? _mesh6;
 
+    // The ports whose IPv6 side failed, until a repair succeeds.
+    private IReadOnlyList<PublishedPort>? _lackingIPv6;
+
     /// <summary>False in a user namespace whose kernel forbids rewriting packets there. Only ports on an overlay need that.</summary>
     public static bool CanReachOverlay =>
         !HostEdge.IsInUserNamespace || NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null;
@@ -58,27 +61,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
         lock (_lock)
         {
             Mesh.SetPorts(ports);
-
-            // What goes wrong on the host's IPv6 addresses takes no port from IPv4.
-            try
-            {
-                var taken = Mesh6.SetPorts(ports);
-                gateway().SetIPv6Ports(ports.Where(port => !taken.Contains(new GuardedPort(port.Protocol, port.Port))));
-                options.Problems.Set("ports/ipv6");
-                return taken;
-            }
-            catch (Exception e) when (e is NetlinkException or LinuxException)
-            {
-                options.Problems.Set("ports/ipv6", new NodeProblem
-                {
-                    Kind = NodeProblem.Types.Area.Port,
-                    Subject = "published ports",
-                    Text = $"they may not answer over IPv6: {e.Message}",
-                    Remedy = "see `swarm doctor` for what the kernel lacks",
-                    AffectsAllTasks = true,
-                });
-                return [];
-            }
+            return PublishIPv6(ports);
         }
     }
 
@@ -99,6 +82,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
             if (_mesh is { } mesh && _tables.Any(concerns))
             {
                 examine("mesh", () => mesh.Repair(inspectOnly: !repair));
+                _ = repair && _lackingIPv6 is { } ports ? PublishIPv6(ports) : null;
                 examine("mesh of IPv6", () => _mesh6?.Repair(inspectOnly: !repair) ?? []);
             }
         }
@@ -125,5 +109,32 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
         }
 
         _mesh?.Dispose();
+    }
+
+    /// <summary>What goes wrong on the host's IPv6 addresses takes no port from IPv4.</summary>
+    private IReadOnlyList<GuardedPort> PublishIPv6(IReadOnlyList<PublishedPort> ports)
+    {
+        const string Source = "ports/ipv6";
+        try
+        {
+            var taken = Mesh6.SetPorts(ports);
+            gateway().SetIPv6Ports(ports.Where(port => !taken.Contains(new GuardedPort(port.Protocol, port.Port))));
+            options.Problems.Set(Source);
+            _lackingIPv6 = null;
+            return taken;
+        }
+        catch (Exception e) when (e is NetlinkException or LinuxException)
+        {
+            _lackingIPv6 = ports;
+            options.Problems.Set(Source, new NodeProblem
+            {
+                Kind = NodeProblem.Types.Area.Port,
+                Subject = "published ports",
+                Text = $"they may not answer over IPv6: {e.Message}",
+                Remedy = "this is tried again by itself; `swarm doctor` shows what the kernel lacks",
+                AffectsAllTasks = true,
+            });
+            return [];
+        }
     }
 }

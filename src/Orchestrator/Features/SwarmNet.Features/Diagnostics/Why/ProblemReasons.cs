@@ -11,7 +11,8 @@ internal sealed class ProblemReasons(StoreView view)
     /// <summary>The same problem on several nodes is one reason.</summary>
     public IEnumerable<Reason> Of(Service service) => All.Where(one => Affects(one.Node, one.Problem, service))
         .GroupBy(one => (one.Problem.Subject, one.Problem.Text, one.Problem.Remedy))
-        .Select(same => ReasonOf(Wording.List(same.Select(one => Wording.Name(one.Node)).Order(StringComparer.Ordinal)), same.First().Problem));
+        .Select(same => ReasonOf(
+            Wording.List(same.Select(one => Wording.Name(one.Node)).Order(StringComparer.Ordinal)), same.First().Problem));
 
     private static Reason ReasonOf(string nodes, NodeProblem problem) =>
         new(nodes, $"{problem.Subject}: {problem.Text}", problem.Remedy) { IsNote = problem.IsWarning };

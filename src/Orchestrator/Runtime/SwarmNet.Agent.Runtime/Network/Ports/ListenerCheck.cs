@@ -21,8 +21,9 @@ internal static class ListenerCheck
             using var diag = SockDiagSocket.Open(sandbox.Namespace);
 
             // An unconnected UDP socket is in the state CLOSE.
-            return Compare(sandbox.ServiceId, sandbox.ServiceName, sandbox.Targets, [.. sandbox.Targets.Select(target => target.Protocol).Distinct()
-                .SelectMany(protocol => diag.GetSockets(protocol, protocol == ProtocolType.Tcp ? SocketStates.Listen : SocketStates.Closed))]);
+            var sockets = sandbox.Targets.Select(target => target.Protocol).Distinct().SelectMany(protocol =>
+                diag.GetSockets(protocol, protocol == ProtocolType.Tcp ? SocketStates.Listen : SocketStates.Closed));
+            return Compare(sandbox.ServiceId, sandbox.ServiceName, sandbox.Targets, [.. sockets]);
         }
         catch (Exception e) when (e is LinuxException or NetlinkException)
         {
@@ -31,7 +32,8 @@ internal static class ListenerCheck
     }
 
     /// <summary>Many programs open some of their ports only on demand, so it is a warning while any port has a listener. Pure.</summary>
-    public static NodeProblem? Compare(string serviceId, string serviceName, IReadOnlyList<GuardedPort> targets, IReadOnlyList<SocketEntry> sockets)
+    public static NodeProblem? Compare(
+        string serviceId, string serviceName, IReadOnlyList<GuardedPort> targets, IReadOnlyList<SocketEntry> sockets)
     {
         var bound = sockets.ToLookup(socket => (socket.Protocol, socket.Local.Port), socket => Unmapped(socket.Local.Address));
         var silent = targets.Where(target => !bound[(target.Protocol, target.Port)].Any(address => Takes(address, target))).ToList();
@@ -41,11 +43,12 @@ internal static class ListenerCheck
         }
 
         var names = silent.Select(target => $"{target with { HostIp = null }}").Distinct().ToList();
+        var listed = string.Join(", ", names.Take(MaxListed)) + (names.Count > MaxListed ? " and others" : "");
         var isLoopback = silent.Exists(target => bound[(target.Protocol, target.Port)].Any(IPAddress.IsLoopback));
         return new NodeProblem
         {
             Kind = NodeProblem.Types.Area.Port,
-            Subject = $"target port {string.Join(", ", names.Take(MaxListed))}{(names.Count > MaxListed ? " and others" : "")} of service {serviceName}",
+            Subject = $"target port {listed} of service {serviceName}",
             Text = isLoopback ? "a task listens there only on its loopback address, so clients are refused"
                 : "nothing listens there in a task, so clients are refused",
             Remedy = "have the program listen on 0.0.0.0 and that port, or publish the port on which it listens",

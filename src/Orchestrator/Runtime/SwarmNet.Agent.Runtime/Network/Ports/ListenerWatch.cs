@@ -56,7 +56,8 @@ internal sealed class ListenerWatch : IAsyncDisposable
 
     private void Check()
     {
-        foreach (var (taskId, watched) in _tasks.Where(task => task.Value.ListenedAt is not { } at || _time.GetElapsedTime(at) >= _later / 2).ToList())
+        foreach (var (taskId, watched) in _tasks
+            .Where(task => task.Value.ListenedAt is not { } at || _time.GetElapsedTime(at) >= _later / 2).ToList())
         {
             if (!_sandboxes.TryGet(taskId, out var sandbox))
             {
