@@ -49,10 +49,10 @@ public sealed class DaemonRestartTests
             inside.AddRange((await lab.OnAsync(node, "swarm", "logs", container)).Ok().Lines.SkipWhile(l => l != "ok"));
         }
 
-        foreach (var task in (await lab.OnAsync("node1", "swarm", "ps", "-q")).Ok().Lines)
+        foreach (var task in (await lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=client")).Ok().Lines)
         {
             var process = (await lab.OnAsync("node1", "swarm", "inspect", "--format", "{{.State.Pid}}", task)).Ok().Text;
-            Assert.That((await lab.OnAsync("node1", "nsenter", "-n", "-t", process, "conntrack", "-C")).Ok().Text, Is.EqualTo("0"), "nothing of that was tracked in a task");
+            Assert.That((await lab.OnAsync("node1", "nsenter", "-n", "-t", process, "conntrack", "-C")).Ok().Text, Is.EqualTo("0"), "a task without published ports tracks nothing");
         }
 
         // Last, since a daemon that stays away is soon dead to the others.

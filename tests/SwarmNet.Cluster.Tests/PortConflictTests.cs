@@ -22,7 +22,8 @@ public sealed class PortConflictTests
         await SaysAsync(lab, "port 8080/tcp of service web: not published, because it is already in use by", "why", "web");
         await SaysAsync(lab, "port 5353/tcp of service web: not published on 127.0.0.53", "why", "node2");
 
-        await lab.ServeAsync("node1", "own", "1/1", ["--constraint", "node.hostname==node2", "-p", "mode=host,target=80", .. Server("own")]);
+        await lab.ServeAsync(
+            "node1", "own", "1/1", ["--constraint", "node.hostname==node2", "-p", "mode=host,target=80", .. Server("own")]);
         await lab.PageAsync("http://10.77.0.12:61001/", "own");
         (await lab.SwarmAsync("node2", ["run", "-d", "-p", "80", .. Server("tool")])).Ok();
         await lab.PageAsync("http://10.77.0.12:61002/", "tool");
@@ -34,7 +35,8 @@ public sealed class PortConflictTests
         await SaysAsync(lab, "port 8080/tcp of service web", "events", "--since", "1", "--until", "0s", "--filter", "type=node");
         program.Dispose();
         await lab.PageAsync("http://10.77.0.12:8080/", "web");
-        await LabHarness.UntilAsync(async () => !(await lab.SwarmAsync("node1", "why", "web")).Output.Contains("8080/tcp"), "the problem has ended");
+        await LabHarness.UntilAsync(
+            async () => !(await lab.SwarmAsync("node1", "why", "web")).Output.Contains("8080/tcp"), "the problem has ended");
     }
 
     [Test]
@@ -70,7 +72,8 @@ public sealed class PortConflictTests
                 }
 
                 await lab.StartAsync("node1");
-                await LabHarness.UntilAsync(async () => await EchoAsync(held) && File.Exists(record) && Resumptions(lab) == (isRecorded ? 1 : 2), "it has resumed");
+                await LabHarness.UntilAsync(
+                    async () => await EchoAsync(held) && File.Exists(record) && Resumptions(lab) == (isRecorded ? 1 : 2), "it has resumed");
                 Assert.That(await EchoAsync(held));
                 Assert.That(await AcceptsAsync(lab, 61001));
             }
@@ -81,14 +84,16 @@ public sealed class PortConflictTests
         }
     }
 
-    private static string[] Server(string page) => ["busybox", "sh", "-c", $"echo {page} >/var/www/index.html; exec httpd -f -p 80 -h /var/www"];
+    private static string[] Server(string page) =>
+        ["busybox", "sh", "-c", $"echo {page} >/var/www/index.html; exec httpd -f -p 80 -h /var/www"];
 
     private static async Task<bool> AcceptsAsync(LabHarness lab, int port) =>
         (await lab.OnAsync("outside", "bash", "-c", $": </dev/tcp/10.77.0.11/{port}")).ExitCode == 0;
 
     private static int Resumptions(LabHarness lab)
     {
-        using var log = new StreamReader(new FileStream(Path.Combine(lab.Folder, "node1", "daemon.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        using var log = new StreamReader(
+            new FileStream(Path.Combine(lab.Folder, "node1", "daemon.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
         return log.ReadToEnd().Split("all is known again").Length - 1;
     }
 
@@ -120,7 +125,8 @@ public sealed class PortConflictTests
     }
 
     private static Task SaysAsync(LabHarness lab, string text, params string[] command) => LabHarness.UntilAsync(
-        async () => string.Join(' ', (await lab.SwarmAsync("node1", command)).Output.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)).Contains(text),
+        async () => string.Join(' ', (await lab.SwarmAsync("node1", command)).Output
+            .Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)).Contains(text),
         $"`{string.Join(' ', command)}` says \"{text}\"",
         everyMs: 1000);
 }

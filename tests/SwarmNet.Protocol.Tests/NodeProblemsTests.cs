@@ -26,7 +26,8 @@ public sealed class NodeProblemsTests
             IsWarning = index < 49,
         });
         var limited = NodeProblems.Limit(many);
-        Assert.That((limited.Count, limited[0].IsWarning, limited[0].Text.Length), Is.EqualTo((NodeProblems.MaxCount, false, NodeProblems.MaxText)));
+        Assert.That((limited.Count, limited[0].IsWarning, limited[0].Text.Length),
+            Is.EqualTo((NodeProblems.MaxCount, false, NodeProblems.MaxText)));
         Assert.That(limited[0].Text, Does.StartWith(" [2J"));
         Assert.That(limited.SelectMany(problem => problem.ServiceIds).Distinct().Count(), Is.EqualTo(50));
         Assert.That(NodeProblems.Limit(limited), Is.EqualTo(limited));

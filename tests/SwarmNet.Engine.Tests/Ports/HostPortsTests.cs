@@ -34,7 +34,8 @@ public sealed class HostPortsTests : IDisposable
     }
 
     [Test]
-    public void No_write_after_a_restart_lacks_a_port([Values("cts", "cst", "tcs", "tsc", "sct", "stc")] string order, [Values] bool isStored)
+    public void No_write_after_a_restart_lacks_a_port(
+        [Values("cts", "cst", "tcs", "tsc", "sct", "stc")] string order, [Values] bool isStored)
     {
         ClaimAll("cts");
         Restart(isStored);

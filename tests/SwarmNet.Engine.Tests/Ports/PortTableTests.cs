@@ -31,7 +31,8 @@ public sealed class PortTableTests
             Assert.That(resolved.Select(claim => claim.Owner), Is.EquivalentTo(claims.Select(claim => claim.Owner)));
             foreach (var (port, address) in Enumerable.Range(80, 3).SelectMany(_ => _addresses, (port, address) => (port, address)))
             {
-                var serving = resolved.Count(claim => claim.IsPublished && Wants(claim, port, address) && !claim.Port.Except.Contains(address));
+                var serving = resolved.Count(claim =>
+                    claim.IsPublished && Wants(claim, port, address) && !claim.Port.Except.Contains(address));
                 var isDue = !IsTaken(port, address) && claims.Exists(claim => Wants(claim, port, address));
                 Assert.That(serving, Is.EqualTo(isDue ? 1 : 0), $"round {round}, {address}:{port}");
             }
@@ -39,18 +40,22 @@ public sealed class PortTableTests
             var troubled = resolved.Count(claim => claim.State is ClaimState.Blocked or ClaimState.Partial);
             Assert.That(PortProblems.Of(resolved, []).Count(), Is.EqualTo(troubled), "none of them fails silently");
 
-            bool IsTaken(int port, IPAddress address) => programs.TryGetValue(port, out var held) && (held.Count == 0 || held.Contains(address));
+            bool IsTaken(int port, IPAddress address) =>
+                programs.TryGetValue(port, out var held) && (held.Count == 0 || held.Contains(address));
         }
 
-        static bool Wants(PortClaim claim, int port, IPAddress address) => claim.Port.Port == port && (claim.Port.HostIp?.Equals(address) ?? true);
+        static bool Wants(PortClaim claim, int port, IPAddress address) =>
+            claim.Port.Port == port && (claim.Port.HostIp?.Equals(address) ?? true);
     }
 
     [Test]
     public void Only_the_ports_beyond_the_limit_are_blocked()
     {
         var owner = new PortOwner("s", "service wide", ClaimKind.Shared);
-        var claims = Enumerable.Range(1, PortTable.MaxPorts + 2).Select(port => new PortClaim(owner, new(ProtocolType.Tcp, (ushort)port, [])));
+        var claims = Enumerable.Range(1, PortTable.MaxPorts + 2)
+            .Select(port => new PortClaim(owner, new(ProtocolType.Tcp, (ushort)port, [])));
         Assert.That(
-            PortProblems.Of(PortTable.Resolve(claims, _ => null), []).Single().Subject, Is.EqualTo("ports 16385/tcp, 16386/tcp of service wide"));
+            PortProblems.Of(PortTable.Resolve(claims, _ => null), []).Single().Subject,
+                Is.EqualTo("ports 16385/tcp, 16386/tcp of service wide"));
     }
 }

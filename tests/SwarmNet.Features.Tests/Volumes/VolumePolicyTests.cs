@@ -210,6 +210,15 @@ public sealed class VolumePolicyTests
         }
     }
 
+    [TestCase("stay", 1)]
+    [TestCase("anywhere", 0)]
+    public void Starting_first_on_a_local_volume_is_warned_of(string policy, int warnings)
+    {
+        var spec = Database(policy);
+        spec.Update = new UpdateConfig { Order = UpdateConfig.Types.UpdateOrder.StartFirst };
+        Assert.That(VolumeWarnings.Of(_cluster.View, spec).ToList(), Has.Count.EqualTo(warnings).And.All.Contains("at the same time"));
+    }
+
     private static ServiceSpec Database(string? policy, string volume = "data", ulong replicas = 1)
     {
         var spec = Specs.Replicated("db", replicas);

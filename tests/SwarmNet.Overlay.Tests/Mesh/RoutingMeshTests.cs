@@ -323,7 +323,8 @@ public sealed class RoutingMeshTests
     [Test]
     public async Task An_address_that_one_port_leaves_out_can_be_published_by_another()
     {
-        _mesh.SetPorts([Tcp(8080, 11) with { Except = [IPAddress.Parse(NodeIp)] }, Tcp(8080, 12) with { HostIp = IPAddress.Parse(NodeIp) }]);
+        _mesh.SetPorts(
+            [Tcp(8080, 11) with { Except = [IPAddress.Parse(NodeIp)] }, Tcp(8080, 12) with { HostIp = IPAddress.Parse(NodeIp) }]);
         Assert.That(await TestNet.AskTcp(_net["stranger"], NodeIp, 8080), Does.StartWith("t2"));
         Assert.That(await TestNet.AskTcp(_net["node"], "127.0.0.1", 8080), Does.StartWith("t1"));
     }

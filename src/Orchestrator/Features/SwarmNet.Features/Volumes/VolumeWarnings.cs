@@ -8,15 +8,23 @@ internal static class VolumeWarnings
     /// <summary>For a service that is created, updated or planned.</summary>
     public static IEnumerable<string> Of(StoreView view, ServiceSpec spec)
     {
-        var uses = VolumeUse.Of(spec);
-        if (spec.Replicated is null || VolumePolicy.Named(view, spec) is not null || AtRisk(view, uses) is not { Length: > 0 } names
-            || Eligible(view, spec).Count() < 2)
+        if (spec.Replicated is null || AtRisk(view, VolumeUse.Of(spec)) is not { Length: > 0 } names || Eligible(view, spec).Count() < 2)
         {
-            return [];
+            yield break;
         }
 
-        return [$"volume {names} is local to one node, and a task that starts on another node does not get its data: "
-            + "set the volume policy (--volume-policy, or deploy.x-volume-policy) to stay or follow, or to anywhere to accept that"];
+        var policy = VolumePolicy.Named(view, spec);
+        if (policy is null)
+        {
+            yield return $"volume {names} is local to one node, and a task that starts on another node does not get its data: "
+                + "set the volume policy (--volume-policy, or deploy.x-volume-policy) to stay or follow, or to anywhere to accept that";
+        }
+
+        if (policy != "anywhere" && spec.Update?.Order == UpdateConfig.Types.UpdateOrder.StartFirst)
+        {
+            yield return $"with the update order start-first, the old and the new task write to volume {names} at the same time: "
+                + "use stop-first, or set the volume policy to anywhere to accept that";
+        }
     }
 
     /// <summary>For a node that is about to be drained.</summary>

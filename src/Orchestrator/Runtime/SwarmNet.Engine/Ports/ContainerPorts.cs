@@ -25,7 +25,8 @@ internal static class ContainerPorts
         {
             ports.Claim(new PortOwner(ownerId, $"container {container.Name}", ClaimKind.Exclusive), free =>
             {
-                foreach (var port in container.Config.Host.Ports.Select(port => port.HostIp.Length > 0 ? port : port with { HostIp = defaultIp }))
+                foreach (var port in container.Config.Host.Ports
+                    .Select(port => port.HostIp.Length > 0 ? port : port with { HostIp = defaultIp }))
                 {
                     bound.Add(port.HostPort != 0 ? port : port with { HostPort = Earlier(port) ?? free(ProtocolOf(port)) });
                 }
