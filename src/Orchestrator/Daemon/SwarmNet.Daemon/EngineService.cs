@@ -49,6 +49,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         MountedSockets.Refresh(sockets.Handles.Keys, engine.Containers.List(), logger);
         var events = new EventLog();
         await engine.ResumeAsync(events, cancellationToken);
+        await engine.ContainerNetworks.Local.ReleaseUnadoptedPortsAsync();
         var node = Node = Own(new SwarmNode(current, engine, events, loggers));
         var description = Describe();
         Own(new NodeMetrics(node, engine.Containers, description));

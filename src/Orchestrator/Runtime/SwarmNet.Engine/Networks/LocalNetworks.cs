@@ -116,6 +116,13 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         }
     }
 
+    /// <summary>Call it once all containers are adopted. It frees the ports of any other, such as one whose record is lost.</summary>
+    public Task ReleaseUnadoptedPortsAsync() => UnderGateAsync(() =>
+    {
+        PortOwnersIn(_options.NamespaceFolder).Except(_sandboxes.Keys.Select(PathOf)).ToList().ForEach(_edge.Ports.Release);
+        return true;
+    });
+
     /// <summary>Lets go of everything and removes nothing: what runs goes on.</summary>
     public ValueTask DisposeAsync()
     {
