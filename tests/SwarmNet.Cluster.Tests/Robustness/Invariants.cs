@@ -158,8 +158,9 @@ internal sealed class Invariants(Workload workload)
     private async Task<string?> WrongContainerAsync(List<string> running)
     {
         var listed = await Task.WhenAll(workload.Hosts.Select(host => workload.ListAsync(host, "/containers/json")));
+        var tasks = listed.SelectMany(list => list ?? []).Where(one => $"{one["Names"]![0]}" != "/standalone");
         return Differ("the live processes", workload.LiveTasks(), running)
-            ?? Differ("the listed containers", listed.SelectMany(list => list ?? []).Select(one => $"{one["Id"]}"[..12]), running);
+            ?? Differ("the listed containers", tasks.Select(one => $"{one["Id"]}"[..12]), running);
     }
 
     private async Task<string?> WrongRouteAsync(List<JsonNode> web)

@@ -14,6 +14,7 @@ public sealed class RobustnessTests
         await tester.PlayAsync(Fault.KillShim, Change.Deploy, seconds: 0);
         await tester.PlayAsync(Fault.FullVolumeDisk, Change.UpdateDb, seconds: 0);
         await tester.PlayAsync(Fault.LeaderPowerOff, Change.RotateCa, seconds: 0);
+        await tester.PlayAsync(Fault.KillDaemon, Change.None, seconds: 0, victim: 5);
     });
 
     /// <summary><c>SWARMNET_FAULT_SECONDS</c> is the duration. <c>SWARMNET_FAULTS</c> names faults, separated by commas.</summary>

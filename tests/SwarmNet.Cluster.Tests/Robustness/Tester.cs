@@ -39,11 +39,13 @@ internal sealed class Tester(Workload workload, Random random)
     /// <param name="fault">What strikes.</param>
     /// <param name="change">What is under way.</param>
     /// <param name="seconds">For how long the fault lasts, if that is not left to the seed.</param>
-    public async Task PlayAsync(Fault fault, Change change, int? seconds = null)
+    /// <param name="victim">The number of the host that is struck, if that is not left to the seed. It must be a worker.</param>
+    public async Task PlayAsync(Fault fault, Change change, int? seconds = null, int? victim = null)
     {
         var leader = await workload.Lab.LeaderAsync(workload.Managers[0].Name);
         var round = Round.Draw(fault, change, random, workload, workload.Managers.Single(host => host.Name == leader));
         round = round with { Seconds = seconds ?? round.Seconds };
+        round = victim is { } number ? round with { Victim = workload.Hosts[number - 1], AwaitsWhy = false } : round;
         if (round.Victim.Processes(arguments => arguments is ["web"]).Count == 0)
         {
             // Earlier faults have moved its task away, and without one few requests could fail.
@@ -53,6 +55,8 @@ internal sealed class Tester(Workload workload, Random random)
 
         await SayAsync($"{round}; {leader} leads");
         var before = workload.LiveTasks();
+        await using var held = new HeldConnections();
+        await held.OpenAsync(workload.Lab, workload.Hosts.Select(host => host.Name), Enum.GetValues<PathKind>());
         await (fault == Fault.FullVolumeDisk ? Task.CompletedTask : _changes.BeginAsync(round));
         await Task.Delay(random.Next(1000));
 
@@ -71,13 +75,39 @@ internal sealed class Tester(Workload workload, Random random)
             Assert.That(before.Except(workload.LiveTasks()).Count(), Is.AtMost(1), "tasks that were replaced because managers were paused");
         }
 
+        var live = workload.LiveTasks();
+        var kept = await held.AssertKeptAsync(connection => MustLast(connection, round, live));
         var others = workload.Hosts.Where(host => host != round.Victim || fault is Fault.Blackout or Fault.PauseManagers).ToList();
         _failures.Add((fault, Failed(others)));
         await SayAsync(
             $"  whole after {fault}; requests failed for {Failed(others)} s (mesh {Failed(others, "mesh")}, VIP {Failed(others, "VIP")}), "
-            + $"and for {Failed([round.Victim])} s at the victim; {workload.Writer.Acknowledged.Count} writes");
+            + $"and for {Failed([round.Victim])} s at the victim; {kept} connections lasted; {workload.Writer.Acknowledged.Count} writes");
 
         double Failed(List<FaultyHost> hosts, string? path = null) => workload.Requests.FailedSeconds(since, hosts, path);
+    }
+
+    /// <summary>
+    /// A connection may be lost only with a container at one of its ends, or with the power or network of a host on its path. A host
+    /// whose daemon stays away looks dead to the others, which end their connections with it. A restart at once must lose nothing.
+    /// </summary>
+    private bool MustLast(HeldConnection connection, Round round, List<string> liveTasks)
+    {
+        var path = connection.Path;
+        var touchesVictim = round.Victim.Name == path.Host || round.Victim.Name == connection.ServerHost;
+        var crossesHosts = path.Host != connection.ServerHost;
+        var isStruck = round.Fault switch
+        {
+            Fault.Blackout => true,
+            Fault.PowerOff or Fault.LeaderPowerOff or Fault.Partition or Fault.OneWayPartition => touchesVictim,
+            Fault.KillDaemon when round is { Seconds: 0, AwaitsWhy: false } => false,
+            Fault.KillDaemon or Fault.PauseDaemon or Fault.GossipPortBlocked or Fault.VxlanPortBlocked => touchesVictim && crossesHosts,
+            Fault.PauseManagers => crossesHosts
+                && workload.Managers.Any(host => host.Name == path.Host || host.Name == connection.ServerHost),
+            Fault.KillShim => touchesVictim && path.Kind == PathKind.Standalone,
+            _ => false,
+        };
+        return !isStruck && (path.Kind == PathKind.Standalone || liveTasks.Contains(connection.Server))
+            && (path.Client is null || liveTasks.Contains(path.Client));
     }
 
     /// <summary>Prints the swarm's state, and saves the daemons' whole logs in the test's working folder.</summary>
@@ -104,6 +134,7 @@ internal sealed class Tester(Workload workload, Random random)
         await play(this);
         await workload.StopLoadAsync();
         await _invariants.WholeAsync();
+        await workload.RemoveStandaloneContainersAsync();
         await _invariants.NothingIsLeftAsync();
         await SayAsync($"{_failures.Count} faults, {workload.Writer.Acknowledged.Count} acknowledged writes");
         foreach (var kind in _failures.GroupBy(failure => failure.Fault, failure => failure.Seconds).OrderBy(kind => kind.Key))

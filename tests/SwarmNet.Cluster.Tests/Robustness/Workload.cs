@@ -4,7 +4,7 @@ namespace SwarmNet.Cluster.Tests.Robustness;
 
 /// <summary>
 /// Three managers and two workers with a writer through all managers, the request loop, and the services of <c>task.c</c>: <c>web</c>, a
-/// <c>client</c> on every host, and <c>db</c>, whose one task writes a volume.
+/// <c>client</c> on every host, and <c>db</c>, whose one task writes a volume. Some hosts also run a standalone container.
 /// </summary>
 internal sealed class Workload : IAsyncDisposable
 {
@@ -45,13 +45,31 @@ internal sealed class Workload : IAsyncDisposable
         await Lab.InitAsync(Hosts.Length, managers: Managers.Length);
         await RunAsync(Hosts[0], "network create -d overlay back");
         var create = $"service create -d --no-resolve-image --mount type=bind,src={Shared},dst=/shared --network back --restart-delay 0s "
-            + "--stop-grace-period 1s --update-failure-action continue --update-monitor 1s --update-parallelism 2 --name";
-        await RunAsync(Hosts[0], $"{create} web --replicas {WebTasks} -p 8080:80 busybox /shared/task web");
-        await RunAsync(Hosts[0], create + " client --mode global -e NODE={{.Node.Hostname}} busybox /shared/task client");
+            + "--stop-grace-period 1s --update-failure-action continue --update-monitor 1s --update-parallelism 2 "
+            + "-e NODE={{.Node.Hostname}} --name";
+        await RunAsync(Hosts[0], $"{create} web --replicas {WebTasks} -p 8080:80 -p {HeldConnections.MeshPort} busybox /shared/task web");
+        await RunAsync(Hosts[0], $"{create} client --mode global -p {HeldConnections.HostModePort} busybox /shared/task client");
         await RunAsync(
             Hosts[0],
             $"{create} db --constraint node.hostname=={DbHost.Name} --mount src=data,dst=/data "
             + "--container-label swarmnet.fence-after=15s busybox /shared/task db");
+        foreach (var host in Hosts.Where(host => HeldConnections.HasStandalone(host.Name)))
+        {
+            await RunAsync(host, "network create local");
+            await RunAsync(
+                host,
+                $"run -d --name standalone --network local --restart always -e NODE={host.Name} -p {HeldConnections.StandalonePort} "
+                + $"-v {Shared}:/shared busybox /shared/task echo");
+        }
+    }
+
+    public async Task RemoveStandaloneContainersAsync()
+    {
+        foreach (var host in Hosts.Where(host => HeldConnections.HasStandalone(host.Name)))
+        {
+            await RunAsync(host, "rm -f standalone");
+            await RunAsync(host, "network rm local");
+        }
     }
 
     public void StartLoad(int seed) =>

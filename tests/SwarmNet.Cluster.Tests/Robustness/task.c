@@ -2,6 +2,8 @@
 //   task web     sends its host name to whoever connects to port 80
 //   task db      writes /data, and notes in /shared/overlaps when another one does too
 //   task client  at /shared/$NODE.sock: for 'g' it sends what web answers, for 'r' the addresses of tasks.web
+//   task echo    the standalone container, which takes no lock
+// All but db greet on port 81 with their host name and $NODE, and then echo.
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -34,7 +36,33 @@ static int listener(void *address, socklen_t size) {
     return fd;
 }
 
+static void detach(void *(*run)(void *), long argument) {
+    pthread_t thread;
+    if (pthread_create(&thread, NULL, run, (void *)argument) == 0) {
+        pthread_detach(thread);
+    }
+}
+
+static void *echo(void *argument) {
+    int peer = (int)(long)argument;
+    char bytes[256];
+    dprintf(peer, "%s %s\n", name, getenv("NODE") ? getenv("NODE") : "unknown");
+    for (ssize_t count; (count = read(peer, bytes, sizeof bytes)) > 0 && write(peer, bytes, count) == count;) {
+    }
+    close(peer);
+    return NULL;
+}
+
+static void *accept_echoes(void *unused) {
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(81)};
+    for (int fd = listener(&address, sizeof address);;) {
+        detach(echo, accept(fd, NULL, NULL));
+    }
+    return unused;
+}
+
 static void web(void) {
+    detach(accept_echoes, 0);
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(80)};
     for (int fd = listener(&address, sizeof address);;) {
         int peer = accept(fd, NULL, NULL);
@@ -89,12 +117,10 @@ static void *serve(void *argument) {
 static void client(void) {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     snprintf(address.sun_path, sizeof address.sun_path, "/shared/%s.sock", getenv("NODE"));
+    detach(accept_echoes, 0);
     unlink(address.sun_path);
     for (int fd = listener(&address, sizeof address);;) {
-        pthread_t thread;
-        if (pthread_create(&thread, NULL, serve, (void *)(long)accept(fd, NULL, NULL)) == 0) {
-            pthread_detach(thread);
-        }
+        detach(serve, accept(fd, NULL, NULL));
     }
 }
 
@@ -103,6 +129,9 @@ int main(int count, char **arguments) {
     signal(SIGTERM, end);
     signal(SIGPIPE, SIG_IGN);
     gethostname(name, sizeof name - 1);
+    if (count == 2 && strcmp(arguments[1], "echo") == 0) {
+        accept_echoes(NULL);
+    }
     snprintf(path, sizeof path, "/shared/alive/%s", name);
     must(flock(must(open(path, O_RDONLY | O_CREAT, 0600), path), LOCK_EX), "flock");
     if (count == 2) {

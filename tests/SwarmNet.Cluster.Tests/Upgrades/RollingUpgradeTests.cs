@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using SwarmNet.Cluster.Tests.Robustness;
 
 namespace SwarmNet.Cluster.Tests.Upgrades;
 
@@ -9,18 +10,33 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 [Category("Kernel")]
 [Category("Long")]
 [NonParallelizable]
+[TestFixture("4a0be1aa", "0.2.0", true)]
 [TestFixture("3f2d159", "0.2.0", true)]
 [TestFixture("6700f8a", "0.1.0+6700f8a", true)]
 [TestFixture("a74896d", "0.1.0+a74896d", false)]
 public sealed class RollingUpgradeTests(string release, string version, bool resolvesWithoutDaemon)
 {
+    private const string Echo = "nc -ll -p 81 -e sh -c 'echo $(hostname) $NODE; exec cat'";
+    private const string NodeVariable = "NODE={{.Node.Hostname}}";
+
     private static readonly string[] s_managers = ["node1", "node2", "node3"];
     private static readonly string[] s_hosts = [.. s_managers, "node4", "node5"];
 
     private LabHarness _lab = null!;
 
+    /// <summary>
+    /// The mesh of the two oldest releases goes through the host's address on the ingress network, which the upgrade removes. The first
+    /// has no standalone containers.
+    /// </summary>
+    private PathKind[] HeldPaths => release switch
+    {
+        "a74896d" => [PathKind.Vip, PathKind.HostMode],
+        "6700f8a" => [PathKind.Vip, PathKind.HostMode, PathKind.Standalone],
+        _ => Enum.GetValues<PathKind>(),
+    };
+
     [Test]
-    public async Task No_request_fails_no_task_restarts_and_no_secret_changes()
+    public async Task No_request_or_connection_fails_no_task_restarts_and_no_secret_changes()
     {
         var binary = Path.Combine(LabHarness.Repository, "artifacts", "releases", release, "swarm");
         Assert.That(binary, Does.Exist, $"build it: tests/tools/build-release.sh {release}");
@@ -30,6 +46,8 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             await DeployAsync();
             var before = await TasksAsync();
             await using var load = new RequestLoad(lab, s_hosts.Length);
+            await using var held = new HeldConnections();
+            await held.OpenAsync(lab, s_hosts, HeldPaths);
 
             await UpgradeAsync("node3");
             await ChangeEverythingAsync("old-leader", await ElectAsync("node1", "node2"));
@@ -48,6 +66,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
                 await AssertNewTaskGetsTheDataAsync($"all-new-{manager}", await ElectAsync(manager));
             }
 
+            Note($"{await held.AssertKeptAsync(_ => true)} connections lasted");
             var (mesh, vip) = await load.StopAsync(s_hosts);
             var after = await TasksAsync();
             var history = (await RunAsync("node1", "service", "ps", "web", "client")).Split('\n')[1..];
@@ -82,11 +101,18 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
         await CreateFileAsync("node1", "secret", "key", "the secret");
         await CreateFileAsync("node1", "config", "setting", "the config");
         await _lab.ServeAsync(
-            "node1", "web", "5/5", "--replicas", "5", "--network", "demo", "-p", "8080:80",
-            "busybox", "sh", "-c", "hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www");
+            "node1", "web", "5/5", "--replicas", "5", "--network", "demo", "-p", "8080:80", "-p", HeldConnections.MeshPort,
+            "-e", NodeVariable, "busybox", "sh", "-c", $"{Echo} & hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www");
         var vip = (await RunAsync("node1", "service", "inspect", "--format", "{{(index .Endpoint.VirtualIPs 1).Addr}}", "web")).Split('/')[0];
         var client = RequestLoad.Client(resolvesWithoutDaemon ? "web" : vip);
-        await _lab.ServeAsync("node1", "client", "5/5", "--mode", "global", "--network", "demo", "busybox", "sh", "-c", client);
+        await _lab.ServeAsync(
+            "node1", "client", "5/5", "--mode", "global", "--network", "demo", "-p", HeldConnections.HostModePort,
+            "-e", NodeVariable, "busybox", "sh", "-c", $"{Echo} & {client}");
+        foreach (var host in s_hosts.Where(host => HeldConnections.HasStandalone(host) && HeldPaths.Contains(PathKind.Standalone)))
+        {
+            await RunAsync(host, "run", "-d", "-p", HeldConnections.StandalonePort, "-e", $"NODE={host}", "busybox", "sh", "-c", Echo);
+        }
+
         foreach (var host in s_hosts)
         {
             await _lab.AnswerersAsync($"http://10.77.0.1{host[^1]}:8080/", 5);
@@ -151,6 +177,13 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
         await RunAsync(leader, "service", "update", "--detach", "--no-resolve-image", "--label-add", $"round={round}", "web");
         await RunAsync(leader, "network", "create", "-d", "overlay", round);
         await RunAsync(leader, "network", "rm", round);
+        foreach (var manager in s_managers)
+        {
+            // The Docker CLI agrees on an API version with the manager that it talks to, which passes changes on to the leader.
+            (await _lab.DockerAsync(manager, "node", "update", "--label-add", $"through-{manager}={round}", "node4")).Ok();
+            var labels = (await _lab.DockerAsync(manager, "node", "inspect", "--format", "{{.Spec.Labels}}", "node4")).Ok().Text;
+            Assert.That(labels, Does.Contain($"through-{manager}:{round}"));
+        }
 
         var snapshots = s_managers.ToDictionary(manager => manager, NewestSnapshot);
         await LabHarness.UntilAsync(
