@@ -55,7 +55,8 @@ public sealed class PublicApiTests
     [TestCase("public class C : Exception { }", "public class C { }")]
     [TestCase("public interface I { }", "public interface I { void M(); }")]
     [TestCase("public enum E { A, B }", "public enum E { B, A }")]
-    public void A_breaking_change_removes_a_line(string before, string after) => Assert.That(Lines(before).Except(Lines(after)), Is.Not.Empty);
+    public void A_breaking_change_removes_a_line(string before, string after) =>
+        Assert.That(Lines(before).Except(Lines(after)), Is.Not.Empty);
 
     [TestCase("public class C { public void M() { } }", "public class C { public void M() { } public void M(int a) { } }")]
     [TestCase("public class C { public int P { get; } }", "public class C { public int P { get; set; } }")]
