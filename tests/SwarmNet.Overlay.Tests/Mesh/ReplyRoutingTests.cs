@@ -125,7 +125,7 @@ public sealed class ReplyRoutingTests
         Assert.That(Rules(), Is.EqualTo(owners));
 
         string Rules() => Net.Script("host1", "ip rule | sort")
-            +  Net.Exec("host1", "nft list tables").Contains(RoutingMesh.RepliesTableName)
+            + Net.Exec("host1", "nft list tables").Contains(RoutingMesh.RepliesTableName)
             + Net.Exec("host1", "sysctl net.ipv4.conf.eth1.src_valid_mark");
     }
 }

@@ -24,8 +24,10 @@ internal static class VolumeRouter
         if (VolumeMoves.Active(view).FirstOrDefault(one => uses.Exists(use => one.Move.Names.Contains(use.Name))) is ({ } source, { } move))
         {
             var way = $"from {Wording.Name(source)} to {Wording.NodeName(view, move.TargetId)}";
-            return new([],
-                IsRequired: true) { Message = $"moving volume {Wording.List(move.Names)} {way}: {Wording.Bytes(move.Bytes)} copied" };
+            return new([], IsRequired: true)
+            {
+                Message = $"moving volume {Wording.List(move.Names)} {way}: {Wording.Bytes(move.Bytes)} copied",
+            };
         }
 
         if (Homes(view, spec, uses) is not { Count: > 0 } homes)
