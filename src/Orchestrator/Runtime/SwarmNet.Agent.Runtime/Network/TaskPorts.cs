@@ -16,6 +16,8 @@ namespace SwarmNet.Agent.Network;
 /// <summary>How clients reach a task: through the routing mesh, and at ports that it publishes on its own node (mode=host).</summary>
 internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
 {
+    private const string SourceProblem = NetworkProblems.Prefix + "client addresses/";
+
     private Dictionary<string, PortStatus> _earlier = [];
 
     /// <summary>Lets a task see its clients' own addresses: what it answers goes back through the node that was asked.</summary>
@@ -38,6 +40,15 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
         {
             // The kernel lacks something. The mesh works all the same, with the nodes' addresses as sources.
             LogSourceHidden(sandbox.TaskId, e.Message);
+            edge.Problems.Set(SourceProblem + sandbox.TaskId, new NodeProblem
+            {
+                Kind = NodeProblem.Types.Area.Port,
+                Subject = $"service {sandbox.ServiceName}",
+                Text = $"a task sees the nodes' addresses instead of its clients': {e.Message}",
+                Remedy = "use a kernel with connection tracking zones and policy routing, then replace the task",
+                ServiceIds = { task.ServiceId },
+                IsWarning = true,
+            });
         }
     }
 
@@ -88,6 +99,13 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
         }
 
         return status;
+    }
+
+    /// <summary>Frees a task's host-mode ports, and ends its problems.</summary>
+    public void Release(string taskId, string ownerId)
+    {
+        edge.Ports.Release(ownerId);
+        edge.Problems.Set(SourceProblem + taskId);
     }
 
     /// <summary>Where clients of its published TCP and UDP ports arrive in a task. One that may route them elsewhere has none.</summary>

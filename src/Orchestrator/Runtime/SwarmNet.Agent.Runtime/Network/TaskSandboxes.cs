@@ -299,7 +299,7 @@ internal sealed class TaskSandboxes(
         lans.Leave(sandbox);
         if (sandbox.Shared is not { } shared)
         {
-            edge.Ports.Release(PathOf(sandbox.TaskId));
+            ports.Release(sandbox.TaskId, PathOf(sandbox.TaskId));
             balancers.Remove(sandbox);
             sandbox.Resolver?.EndNamespace();
             sandbox.Dispose();
