@@ -104,7 +104,8 @@ internal static class SlotRestarter
     /// <summary>The desired state for the task that fills an empty slot: READY while an earlier task may still run.</summary>
     public static TaskState FirstState(StoreView view, Service service, Slot slot, ServicePlan plan, DateTimeOffset now)
     {
-        if (!Predecessors(view, service, slot).Any(task => StoppedBy(view, task, now, now) > now))
+        // Most slots are new, and the query would be a fifth of what planning them allocates.
+        if (slot.Tasks.Count + service.Predecessors.Count == 0 || !MayStillRun(view, service, slot, now))
         {
             return TaskState.Running;
         }
@@ -117,6 +118,9 @@ internal static class SlotRestarter
     public static IEnumerable<SwarmTask> Predecessors(StoreView view, Service? service, Slot slot) => slot.Tasks
         .Where(task => task.DesiredState > RunState(task))
         .Concat((service?.Predecessors ?? []).SelectMany(id => view.TasksOfSlot(new SlotKey(id, slot.Number, slot.NodeId))));
+
+    private static bool MayStillRun(StoreView view, Service service, Slot slot, DateTimeOffset now) =>
+        Predecessors(view, service, slot).Any(task => StoppedBy(view, task, now, now) > now);
 
     /// <summary>The task that takes over from one that ended: after the policy's delay, but at once when its node was drained, or is down and no delay is named.</summary>
     private static SwarmTask Replacement(StoreView view, Service service, Slot slot, SwarmTask ended, DateTimeOffset now)
