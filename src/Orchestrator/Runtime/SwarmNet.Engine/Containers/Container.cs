@@ -125,15 +125,19 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
             var file = change(_file);
             if (!IsOrphan)
             {
-                // Synced before the rename, so a power cut leaves the old record or the new one.
-                var path = Path.Combine(Folder, "container.json");
                 var json = JsonSerializer.SerializeToUtf8Bytes(file, ContainerFileJson.Default.ContainerFile);
-                DurableFile.WriteAside(path + ".new", json, DurableFile.Public);
-                System.IO.File.Move(path + ".new", path, overwrite: true);
+                WriteSynced(Path.Combine(Folder, "container.json"), json);
             }
 
             (_file, IsUnsaved) = (file, false);
         }
+    }
+
+    /// <summary>For what a later start reads. It is synced before the rename, so a power cut leaves the old file or the new one.</summary>
+    public static void WriteSynced(string path, ReadOnlySpan<byte> bytes)
+    {
+        DurableFile.WriteAside(path + ".new", bytes, DurableFile.Public);
+        System.IO.File.Move(path + ".new", path, overwrite: true);
     }
 
     /// <summary>Whole or not at all for the next daemon: written beside and renamed. Not flushed, which would hold up every start: a power cut ends the container too.</summary>

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Nodes;
 using SwarmNet.Engine.Containers.Cdi;
 using SwarmNet.Engine.Containers.Confinement;
@@ -130,7 +131,7 @@ internal sealed class ContainerMaker(
                 environment.Add((JsonNode)variable!);
             }
 
-            File.WriteAllText(path, document.ToJsonString());
+            Container.WriteSynced(path, Encoding.UTF8.GetBytes(document.ToJsonString()));
         }
     }
 
@@ -148,7 +149,7 @@ internal sealed class ContainerMaker(
         var path = Path.Combine(container.Folder, "config.json");
         var bundle = JsonNode.Parse(File.ReadAllText(path))!;
         BundleCompletion.Apply(bundle, container, containers);
-        File.WriteAllText(path, bundle.ToJsonString());
+        Container.WriteSynced(path, Encoding.UTF8.GetBytes(bundle.ToJsonString()));
     }
 
     public bool HasStopSignal(Container container) =>
@@ -274,7 +275,7 @@ internal sealed class ContainerMaker(
         var document = bundle.ToJson();
         cdi.AddHooks(document);
         features.Check(document);
-        File.WriteAllText(Path.Combine(container.Folder, "process.json"), bundle.Process([]).ToJsonString());
-        File.WriteAllText(Path.Combine(container.Folder, "config.json"), document.ToJsonString());
+        Container.WriteSynced(Path.Combine(container.Folder, "process.json"), Encoding.UTF8.GetBytes(bundle.Process([]).ToJsonString()));
+        Container.WriteSynced(Path.Combine(container.Folder, "config.json"), Encoding.UTF8.GetBytes(document.ToJsonString()));
     }
 }
