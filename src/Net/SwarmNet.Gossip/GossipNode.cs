@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Channels;
 using SwarmNet.Gossip.Node;
+using SwarmNet.Gossip.Serf;
 using SwarmNet.Gossip.Swim;
 using SwarmNet.Gossip.Wire;
 
@@ -17,16 +18,20 @@ public sealed partial class GossipNode : IAsyncDisposable
     private const int MaxUnreadEvents = 1 << 18;
 
     private readonly SwimContext _context;
+    private readonly Task _answeringSerf;
 
     /// <summary>Its host is not started yet.</summary>
     internal GossipNode(GossipOptions options)
     {
+        SerfMember? serf = options.Serf is null ? null : new(options);
+        options = serf?.Configure() ?? options;
         options.Validate();
         Host = new(options);
         using var turn = Host.Enter();
         (_context, MaxMessageBytes) = (turn.Core.Context, turn.Core.Outbox.MaxUserBytes);
         turn.Core.Schedule(Seeds = new(Host, _context));
         GossipTelemetry.Nodes[this] = true;
+        _answeringSerf = serf?.AnswerAsync(this) ?? Task.CompletedTask;
     }
 
     /// <summary>This node as others see it.</summary>
@@ -224,6 +229,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         GossipTelemetry.Nodes.TryRemove(this, out _);
         await Host.DisposeAsync().ConfigureAwait(false);
         await Seeds.Asking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _answeringSerf.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void ThrowIfStopped() => ObjectDisposedException.ThrowIf(Host.Stopping.IsCancellationRequested, this);

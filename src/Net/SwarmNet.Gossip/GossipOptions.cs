@@ -58,6 +58,9 @@ public sealed partial record GossipOptions
     /// <summary>Of the program's own messages: members must understand each other. The default, all 0, is Docker's; Serf has 2, 5, 4.</summary>
     public GossipVersion DelegateVersion { get; init; }
 
+    /// <summary>Set it to be a member of a Serf pool. By default null.</summary>
+    public SerfOptions? Serf { get; init; }
+
     /// <summary>Whether messages are compressed (LZW) where that makes them smaller.</summary>
     public bool Compress { get; init; } = true;
 

@@ -48,6 +48,9 @@ public sealed class Keyring
     public Keyring Without(byte[] key) => !_keys.Take(1).Any(key.SequenceEqual) ? new(_keys.Where(other => !other.SequenceEqual(key)))
         : throw new ArgumentException("The primary key cannot be removed; make another one the primary first.", nameof(key));
 
+    /// <summary>The keys, the primary first.</summary>
+    internal string[] ToBase64() => Array.ConvertAll(_keys, Convert.ToBase64String);
+
     /// <summary>Version 0 pads to whole blocks (PKCS #7), version 1 does not.</summary>
     internal static int EncryptedLength(int length, byte version) => HeaderBytes + length + (version == 0 ? BlockBytes - (length % BlockBytes) : 0) + TagBytes;
 

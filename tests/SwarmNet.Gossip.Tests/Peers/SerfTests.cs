@@ -73,19 +73,49 @@ public class SerfTests
     }
 
     [Test]
-    public async Task Keys_rotate_in_a_mixed_pool(CancellationToken cancellationToken)
+    public async Task Keys_rotate_in_a_mixed_pool_and_outlive_a_restart(CancellationToken cancellationToken)
+    {
+        var folder = Directory.CreateTempSubdirectory("swarmnet-serf-");
+        try
+        {
+            var tags = new Dictionary<string, string> { ["role"] = "web" };
+            var options = Options(true) with { DelegateVersion = default, Serf = new() { Tags = tags, KeyringFile = $"{folder}/keys" } };
+            await using var serf = await SerfAgent.StartAsync(s_key, cancellationToken);
+            await using var node = await serf.JoinAsync(options, cancellationToken);
+            await serf.UntilMemberAsync("ours", "role=web", cancellationToken);
+            string old = Convert.ToBase64String(s_key), next = Convert.ToBase64String(new byte[32]);
+
+            Assert.That(await KeysAsync("-use", next), Does.Contain("That key is not in the ring"));
+            Assert.That(await KeysAsync("-install", next), Does.Contain("Successfully"));
+            Assert.That(await KeysAsync("-list"), Does.Contain(old).And.Contain(next).And.Contain("[2/2]").And.Not.Contain("[1/2]"));
+            Assert.That(await KeysAsync("-use", next), Does.Contain("Successfully"));
+            Assert.That(await KeysAsync("-remove", old), Does.Contain("Successfully"));
+            Assert.That(node.Keyring.ToBase64(), Is.EqualTo(new[] { next }));
+            await node.DisposeAsync();
+
+            await using var again = await serf.JoinAsync(options with { Name = "again" }, cancellationToken);
+            Assert.That(again.Keyring.ToBase64(), Is.EqualTo(new[] { next }));
+            await File.WriteAllTextAsync($"{folder}/keys", "[]", cancellationToken);
+            Assert.That(() => GossipNode.Start(options), Throws.ArgumentException.With.Message.Contains("It has no keys"));
+
+            Task<string> KeysAsync(params string[] step) => serf.RunAsync(["keys", .. step], cancellationToken);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Test]
+    public async Task A_member_that_accepts_plain_messages_takes_no_keys(CancellationToken cancellationToken)
     {
         await using var serf = await SerfAgent.StartAsync(s_key, cancellationToken);
-        Acks acks = new();
-        await using var node = await serf.JoinAsync(Options(true) with { Pings = acks }, cancellationToken);
-        var next = new byte[32];
-        foreach (var (step, key, ring) in new (string, byte[], Keyring)[] { ("-install", next, new(s_key, next)), ("-use", next, new(next, s_key)), ("-remove", s_key, new(next)) })
-        {
-            node.Keyring = ring;
-            await serf.RunAsync(["keys", step, Convert.ToBase64String(key)], cancellationToken);
-            var before = acks.Taken;
-            await GossipNodeTests.UntilAsync(() => acks.Taken > before, cancellationToken);
-        }
+        await using var node = await serf.JoinAsync(Options(true) with { Serf = new(), VerifyIncoming = false }, cancellationToken);
+
+        var said = await serf.RunAsync(["keys", "-install", Convert.ToBase64String(new byte[32])], cancellationToken);
+
+        Assert.That(said, Does.Contain("only while it encrypts all messages"));
+        Assert.That(node.Keyring.Count, Is.EqualTo(1));
     }
 
     private static IPAddress NextAddress() => new([127, 14, (byte)Environment.ProcessId, (byte)Interlocked.Increment(ref s_hosts)]);
@@ -182,6 +212,7 @@ public class SerfTests
         {
             using Process command = Process.Start(new ProcessStartInfo("serf", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
             string output = await command.StandardOutput.ReadToEndAsync(cancellationToken);
+            output += await command.StandardError.ReadToEndAsync(cancellationToken);
             await command.WaitForExitAsync(cancellationToken);
             return output;
         }

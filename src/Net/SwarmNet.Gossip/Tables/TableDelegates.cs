@@ -10,6 +10,11 @@ internal sealed class TableDelegates : IMemberDelegate, IMessageDelegate, IState
 
     public GossipOptions Configure(GossipOptions options)
     {
+        if (options.Serf is not null)
+        {
+            throw new ArgumentException("A Serf pool cannot carry tables; leave Serf unset, or start a GossipNode of its own for it.");
+        }
+
         _events = options.Events;
         return options is { Messages: null, State: null } ? options with { Events = this, Messages = this, State = this }
             : throw new ArgumentException("The tables are this pool's messages and state; leave Messages and State unset, or start a GossipNode of its own for them.");

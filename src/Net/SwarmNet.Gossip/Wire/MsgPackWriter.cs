@@ -37,7 +37,7 @@ internal ref struct MsgPackWriter(Span<byte> destination)
         Position += value.Length;
     }
 
-    private void WriteRaw(scoped ReadOnlySpan<byte> value)
+    public void WriteRaw(scoped ReadOnlySpan<byte> value)
     {
         WriteRawHeader(value.Length);
         WriteBytes(value);
