@@ -21,6 +21,7 @@ list() {
     echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
     echo "  gossip          pools of 50 and 100 processes, ours beside serf agent: one table"
     echo "  failover        [TRIALS] the leader's host is lost: how long requests fail, and when its tasks run elsewhere"
+    echo "  scale           [nodes=N] [tasks=N] [managers=3] [docker] the shipped daemon, or dockerd, as the manager of hollow workers: processor time and memory per step"
     echo "  gossip-sim      [members=N] [loss=SHARE] [latency=MILLISECONDS] [seed=N] a simulated pool: updates, deaths, bytes, false accusations"
     echo "  allocations     [--accept] bytes allocated per operation of all code benchmarks, against perf/allocations.txt: fails when one is more"
     echo "  smoke           [--no-build] starts all of them for a moment each, to see that they still run; prints no figures"
@@ -180,6 +181,45 @@ failover() {
     perf/failover.sh "$swarm" "$lab" "${1:-5}"
 }
 
+scale() { # scale [nodes=N] [tasks=N] [idle=SECONDS] [managers=3] [docker]
+    local word n nodes=300 tasks='' idle=30 managers=1 docker='' switch disrupt sockets=()
+    for word; do
+        if [[ $word =~ ^(nodes|tasks|idle)=[1-9][0-9]*$ || $word =~ ^managers=[13]$ ]]; then local "${word?}"
+        elif [ "$word" = docker ]; then docker=1
+        else echo "scale takes nodes=N, tasks=N, idle=SECONDS, managers=3 and docker, not \"$word\"" >&2; exit 2; fi
+    done
+    [ "$nodes" -ge 2 ] || { echo "scale needs at least 2 nodes" >&2; exit 2; }
+    packages crun iproute2 util-linux jq
+    build perf/SwarmNet.Perf.Scale
+    if [ -n "$docker" ]; then
+        packages busybox-static docker.io curl procps
+        stock=$PWD/tests/tools/reference-swarm.sh
+        export REFSWARM_NAME=$lab-s REFSWARM_DIR=/tmp/swarmnet-$lab-s REFSWARM_NET=10.81.0 REFSWARM_IMG=/tmp/swarmnet-$lab-s/busybox.tar
+        trap '"$stock" down >/dev/null 2>&1' EXIT
+        { "$stock" up "$managers" && "$stock" swarm "$managers"; } >&2 || exit 1
+        for n in $(seq "$managers"); do sockets+=("$("$stock" sock "$n")"); done
+        switch=/run/netns/rs-sw-$REFSWARM_NAME disrupt="'$stock' crash 1"
+        [ "$managers" != 1 ] || disrupt="'$stock' stop 1 && '$stock' start 1"
+    else
+        prepare_lab s
+        {
+            hosts up --nodes "$managers"
+            folder=$(host 1 Socket) folder=${folder%/node1/*}
+            on 1 init --advertise-addr 10.77.0.11
+            for n in $(seq 2 "$managers"); do on "$n" join --token "$(on 1 join-token -q manager)" 10.77.0.11:2377; done
+        } >&2
+        for n in $(seq "$managers"); do sockets+=("$(host "$n" Socket)"); done
+        switch=$folder/switch.netns disrupt="'$swarm' lab stop --name $lab --power-off node1"
+        [ "$managers" != 1 ] || disrupt="'$swarm' lab stop --name $lab node1 && '$swarm' lab start --name $lab node1"
+    fi
+    echo "machine: $(nproc) processors, $(uname -r), load $(cut -d' ' -f1 /proc/loadavg)"
+    echo
+    # The workers keep their state in memory, so that the disk is the managers' alone.
+    nsenter --net="$switch" unshare --mount --propagation private sh -c 'mount -t tmpfs tmpfs /dev/shm && exec "$@"' sh \
+        dotnet perf/SwarmNet.Perf.Scale/bin/Release/net10.0/SwarmNet.Perf.Scale.dll \
+        run /dev/shm "$nodes" "${tasks:-$((30 * nodes))}" "$idle" "$disrupt" "${sockets[@]}"
+}
+
 observe() {
     packages crun busybox-static iproute2 util-linux procps jq iperf3 wrk nginx-light
     build perf/SwarmNet.Perf.DataPlane
@@ -312,6 +352,7 @@ smoke() {
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
     has paths crun busybox jq nft && try paths paths host
+    has scale crun jq && try scale scale nodes=5 tasks=60 idle=1
     has observe crun busybox jq iperf3 wrk nginx && try observe observe
     exit $failed
 }
@@ -326,6 +367,7 @@ case "${1:-}" in
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
     failover) shift; failover "$@" ;;
+    scale) shift; scale "$@" ;;
     calibration) shift; calibration "$@" ;;
     observe) observe ;;
     paths)

@@ -1,0 +1,20 @@
+using System.Globalization;
+using SwarmNet.Perf.Scale;
+
+switch (args)
+{
+    case ["workers", var folder, var manager, var token]:
+        await new WorkerHost(folder, manager, token).ServeAsync(Console.In, Console.Out);
+        return 0;
+    case ["run", var folder, var nodes, var tasks, var idle, var disrupt, .. var managers] when managers.Length > 0:
+        using (var run = new Scenario(folder, Number(nodes), Number(tasks), [.. managers.Select(socket => new ManagerApi(socket))]))
+        {
+            return await run.RunAsync(TimeSpan.FromSeconds(Number(idle)), disrupt) ? 0 : 1;
+        }
+
+    default:
+        Console.Error.WriteLine("usage: run FOLDER NODES TASKS IDLE-SECONDS DISRUPT-COMMAND SOCKET...   (the leader's socket first)");
+        return 2;
+}
+
+static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);

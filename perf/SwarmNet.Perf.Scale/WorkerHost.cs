@@ -1,0 +1,71 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using SwarmNet.Agent.Session;
+using SwarmNet.Agent.Storage;
+using SwarmNet.Agent.Tasks;
+using SwarmNet.Ca;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Perf.Scale;
+
+/// <summary>
+/// A process full of hollow workers. Each is the daemon's own agent with a certificate, a connection and a task database of its own.
+/// They run no containers and do not gossip.
+/// </summary>
+internal sealed class WorkerHost(string folder, string manager, string token)
+{
+    // All come from one address, for which a manager allows 64 connections without a certificate.
+    private const int JoinsAtOnce = 24;
+
+    private readonly ConcurrentQueue<(HollowExecutor Executor, AgentSession Session)> _living = [];
+
+    /// <summary>Answers each command with a line of <see cref="WorkerCounts"/>, until the input ends.</summary>
+    public async Task ServeAsync(TextReader input, TextWriter output)
+    {
+        while (await Task.Factory.StartNew(input.ReadLine, TaskCreationOptions.LongRunning) is { } line)
+        {
+            switch (line.Split(' '))
+            {
+                case ["join", var count]:
+                    var atOnce = new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce };
+                    await Parallel.ForAsync(0, int.Parse(count, CultureInfo.InvariantCulture), atOnce, JoinAsync);
+                    break;
+                case ["vanish", var count]:
+                    for (var left = int.Parse(count, CultureInfo.InvariantCulture); left > 0 && _living.TryDequeue(out var worker); left--)
+                    {
+                        await worker.Session.DisposeAsync();
+                    }
+
+                    break;
+            }
+
+            await output.WriteLineAsync(new WorkerCounts(
+                _living.Count(worker => worker.Session.IsConnected),
+                _living.Sum(worker => worker.Executor.Running),
+                _living.Sum(worker => worker.Executor.Started)).ToString());
+        }
+    }
+
+    private async ValueTask JoinAsync(int number, CancellationToken cancellationToken)
+    {
+        var name = $"{Path.GetFileName(folder)}-{number}";
+        var state = Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
+        var certificate = await new CaClient(TimeProvider.System, new Random()).JoinAsync(
+            [manager], JoinToken.TryParse(token, out var parsed) ? parsed : throw new FormatException("not a join token"),
+            NodeAvailability.Active, cancellationToken);
+        var executor = new HollowExecutor(name);
+        var worker = new Worker(executor, TaskDatabase.Open(state));
+        await worker.StartAsync(cancellationToken);
+        var session = AgentSession.Start(new AgentSessionOptions
+        {
+            StateDirectory = state,
+            Security = NodeSecurity.Create(state, certificate),
+            Host = worker,
+            Managers = [manager],
+            Features = [new IdleStreams()],
+        });
+        worker.Reporter = session;
+        _living.Enqueue((executor, session));
+        await session.SessionEstablished;
+    }
+}
