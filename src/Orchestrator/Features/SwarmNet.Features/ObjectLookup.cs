@@ -4,19 +4,27 @@ namespace SwarmNet.Features;
 internal static class ObjectLookup
 {
     public static Service Service(StoreView view, string key) =>
-        Find("service", key, view.Services.Get, () => One(view.Services.FindByName(key)), view.Services.All, service => service.Id);
+        Find("service", key, view.Services.Get, () => One(view.Services.FindByName(key)), view.Services.WithIdPrefix(key));
 
     public static SwarmTask Task(StoreView view, string key) => Find(
-        "task", key, view.Tasks.Get, () => [.. view.Tasks.All.Where(task => task.Annotations?.Name == key)], view.Tasks.All, task => task.Id);
+        "task",
+        key,
+        view.Tasks.Get,
+        () => [.. view.Tasks.WithNamePrefix(key).Where(task => task.Annotations?.Name == key)],
+        view.Tasks.WithIdPrefix(key));
 
     public static Secret Secret(StoreView view, string key) => Find(
-        "secret", key, view.Secrets.Get, () => One(view.Secrets.FindByName(key)), view.Secrets.All.Where(secret => !secret.Internal), secret => secret.Id);
+        "secret",
+        key,
+        view.Secrets.Get,
+        () => One(view.Secrets.FindByName(key)),
+        view.Secrets.WithIdPrefix(key).Where(secret => !secret.Internal));
 
     public static Config Config(StoreView view, string key) =>
-        Find("config", key, view.Configs.Get, () => One(view.Configs.FindByName(key)), view.Configs.All, config => config.Id);
+        Find("config", key, view.Configs.Get, () => One(view.Configs.FindByName(key)), view.Configs.WithIdPrefix(key));
 
     public static Network Network(StoreView view, string key) =>
-        Find("network", key, view.Networks.Get, () => One(view.Networks.FindByName(key)), view.Networks.All, network => network.Id);
+        Find("network", key, view.Networks.Get, () => One(view.Networks.FindByName(key)), view.Networks.WithIdPrefix(key));
 
     /// <summary>One of these networks.</summary>
     public static Network Network(IReadOnlyList<Network> networks, string key) => Find(
@@ -24,19 +32,17 @@ internal static class ObjectLookup
         key,
         id => networks.FirstOrDefault(network => network.Id == id),
         () => [.. networks.Where(network => network.Spec.Annotations.Name == key)],
-        networks,
-        network => network.Id);
+        networks.Where(network => network.Id.StartsWith(key, StringComparison.Ordinal)));
 
     /// <summary>A node, by id, host name or prefix of the id. Host names need not be unique.</summary>
     public static Node Node(StoreView view, string key) => Find(
         "node",
         key,
         view.Nodes.Get,
-        () => [.. view.Nodes.All.Where(node => string.Equals(node.Description?.Hostname, key, StringComparison.OrdinalIgnoreCase))],
-        view.Nodes.All,
-        node => node.Id);
+        () => [.. view.Nodes.WithNamePrefix(key).Where(node => node.Description?.Hostname.Length == key.Length)],
+        view.Nodes.WithIdPrefix(key));
 
-    private static T Find<T>(string kind, string key, Func<string, T?> byId, Func<IReadOnlyList<T>> byName, IEnumerable<T> all, Func<T, string> id)
+    private static T Find<T>(string kind, string key, Func<string, T?> byId, Func<IReadOnlyList<T>> byName, IEnumerable<T> byIdPrefix)
         where T : class
     {
         if (byId(key) is { } exact)
@@ -45,7 +51,7 @@ internal static class ObjectLookup
         }
 
         var named = byName();
-        var found = named.Count > 0 ? named : [.. all.Where(item => id(item).StartsWith(key, StringComparison.Ordinal))];
+        var found = named.Count > 0 ? named : [.. byIdPrefix];
         return found.Count switch
         {
             1 => found[0],

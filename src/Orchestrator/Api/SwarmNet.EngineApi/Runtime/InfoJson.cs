@@ -154,7 +154,7 @@ internal static class InfoJson
         .. node.Admission is { Length: > 0 } fault ? [$"WARNING: {fault}"] : (string[])[],
     ];
 
-    private static long ManagersOf(StoreView view) => view.Nodes.All.Count(member => member.ManagerStatus is not null);
+    private static long ManagersOf(StoreView view) => view.Managers.Count();
 
     private static void WritePlugins(Utf8JsonWriter json, EngineInfo engine, IReadOnlyList<string> volumeDrivers)
     {

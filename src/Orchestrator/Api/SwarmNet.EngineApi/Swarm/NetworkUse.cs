@@ -17,14 +17,13 @@ internal static class NetworkUse
     /// <summary>The network seen from a node; null when no task of the node runs on it, which is how Docker shows a network that is not built there.</summary>
     public static NetworkOnNode? OnNode(StoreView view, Network network, string nodeId, bool verbose)
     {
-        var tasks = view.Tasks.All
-            .Where(task => task.Status?.State == TaskState.Running && Attachment(task, network.Id) is not null)
-            .OrderBy(task => task.Id, StringComparer.Ordinal).ToList();
-        if (!tasks.Exists(task => task.NodeId == nodeId))
+        bool RunsThere(SwarmTask task) => task.Status?.State == TaskState.Running && Attachment(task, network.Id) is not null;
+        if (!view.TasksOfNode(nodeId).Any(RunsThere))
         {
             return null;
         }
 
+        var tasks = view.Tasks.All.Where(RunsThere).ToList();
         var endpoints = tasks.Where(task => task.NodeId == nodeId).Select(task => Endpoint(task, network.Id)).ToList();
         var peers = tasks.Select(task => task.NodeId).Distinct()
             .Select(id => new NetworkPeer(view.Nodes.Get(id)?.Description?.Hostname ?? id, Host(view, id))).ToList();

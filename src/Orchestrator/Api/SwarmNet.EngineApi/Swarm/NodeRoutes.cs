@@ -21,7 +21,7 @@ internal sealed class NodeRoutes(Func<ClusterAccess> cluster)
         var filters = request.Filters().Allow("id", "name", "label", "node.label", "role", "membership");
         var isRole = filters.AnyOf("role", Words.ParseRole);
         var isMembership = filters.AnyOf("membership", Words.Memberships.Parse);
-        var nodes = view.Nodes.All.Where(node =>
+        var nodes = ListCandidates.Of(view.Nodes, filters).Where(node =>
             filters.IsPrefix("id", node.Id)
             && filters.IsPrefix("name", node.Description?.Hostname ?? "")
             && filters.Labels("label", node.Description?.Engine?.Labels ?? [])

@@ -29,7 +29,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
     {
         var view = cluster().View;
         var filters = request.Filters().Allow("id", "name", "names", "label");
-        var secrets = view.Secrets.All.Where(secret => !secret.Internal
+        var secrets = ListCandidates.Of(view.Secrets, filters).Where(secret => !secret.Internal
             && filters.IsPrefix("id", secret.Id)
             && filters.IsPrefix("name", secret.Spec.Annotations.Name)
             && filters.Is("names", secret.Spec.Annotations.Name)
@@ -67,7 +67,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
     {
         var view = cluster().View;
         var filters = request.Filters().Allow("id", "name", "label");
-        var configs = view.Configs.All.Where(config =>
+        var configs = ListCandidates.Of(view.Configs, filters).Where(config =>
             filters.IsPrefix("id", config.Id)
             && filters.IsPrefix("name", config.Spec.Annotations.Name)
             && filters.Labels("label", config.Spec.Annotations.Labels));

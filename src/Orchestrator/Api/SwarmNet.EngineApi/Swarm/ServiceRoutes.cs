@@ -31,7 +31,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         var filters = request.Filters().Allow("id", "name", "label", "mode", "runtime");
         var withStatus = request.QueryBool("status");
         var hasRuntime = filters.Has("runtime");
-        var services = view.Services.All.Where(service =>
+        var services = ListCandidates.Of(view.Services, filters).Where(service =>
             filters.IsPrefix("id", service.Id)
             && filters.IsPrefix("name", service.Spec.Annotations.Name)
             && filters.Labels("label", service.Spec.Annotations.Labels)

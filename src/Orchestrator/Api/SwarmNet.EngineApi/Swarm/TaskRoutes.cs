@@ -18,27 +18,31 @@ internal sealed class TaskRoutes(Func<ClusterAccess> cluster)
         return request.WriteJsonAsync(200, json => TaskJson.Write(json, task));
     }
 
-    private Task ListAsync(ApiRequest request)
+    private Task ListAsync(ApiRequest request) => request.WriteListAsync(List(cluster().View, request.Filters()), TaskJson.Write);
+
+    /// <summary>The tasks that match, ordered by id.</summary>
+    public static IEnumerable<SwarmTask> List(StoreView view, ApiFilters filters)
     {
-        var view = cluster().View;
-        var filters = request.Filters().Allow("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date");
+        filters.Allow("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date");
         var services = filters.Values("service").Select(key => ObjectLookup.Service(view, key).Id).ToHashSet();
         var nodes = filters.Values("node").Select(key => ObjectLookup.Node(view, key).Id).ToHashSet();
         var isDesired = filters.AnyOf("desired-state", Words.ParseTaskState);
+        var (hasId, hasName, hasRuntime) = (filters.Has("id"), filters.Has("name"), filters.Has("runtime"));
         var onlyCurrent = filters.Has("_up-to-date");
-        var hasRuntime = filters.Has("runtime");
-        var tasks = view.Tasks.All.Where(task =>
-            filters.IsPrefix("id", task.Id)
-            && filters.IsPrefix("name", TaskTemplate.NameOf(task))
-            && filters.Labels("label", task.ServiceAnnotations?.Labels ?? [])
-            && (services.Count == 0 || services.Contains(task.ServiceId))
+        Dictionary<string, Revisions> revisions = [];
+        var tasks = ListCandidates.OfTasks(view, filters, services, nodes).Where(task =>
+            (services.Count == 0 || services.Contains(task.ServiceId))
             && (nodes.Count == 0 || nodes.Contains(task.NodeId))
             && isDesired(task.DesiredState)
+            && (!hasId || filters.IsPrefix("id", task.Id))
+            && filters.Labels("label", task.ServiceAnnotations?.Labels ?? [])
+            && (!hasName || filters.IsPrefix("name", TaskTemplate.NameOf(task)))
             && (hasRuntime ? filters.Is("runtime", Words.RuntimeOf(task.Spec)) : Words.RuntimeOf(task.Spec) != "attachment")
-            && (!onlyCurrent || IsCurrent(view, task)));
-        return request.WriteListAsync(tasks.OrderBy(task => task.Id, StringComparer.Ordinal), TaskJson.Write);
-    }
+            && (!onlyCurrent || IsCurrent(task)));
+        return tasks.OrderBy(task => task.Id, StringComparer.Ordinal);
 
-    private static bool IsCurrent(StoreView view, SwarmTask task) =>
-        view.Services.Get(task.ServiceId) is { } service && !DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId));
+        bool IsCurrent(SwarmTask task) => view.Services.Get(task.ServiceId) is { } service
+            && !(revisions[service.Id] = revisions.GetValueOrDefault(service.Id) ?? new())
+                .IsDirty(service, task, view.Nodes.Get(task.NodeId));
+    }
 }

@@ -29,6 +29,14 @@ internal static class StoreObject
         _ => null,
     };
 
+    /// <summary>The name that the object is looked up by; empty when it has none.</summary>
+    public static string Name(IMessage value) => value switch
+    {
+        SwarmTask task => task.Annotations?.Name,
+        Node node => node.Description?.Hostname,
+        _ => UniqueName(value),
+    } ?? "";
+
     public static Meta? Meta(IMessage value) => value switch
     {
         SwarmTask task => task.Meta,

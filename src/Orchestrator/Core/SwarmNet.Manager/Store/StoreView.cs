@@ -9,6 +9,9 @@ namespace SwarmNet.Manager.Store;
 /// </summary>
 public sealed record StoreView
 {
+    /// <summary>The label that makes a service, and so its tasks, part of a stack.</summary>
+    public const string StackLabel = "com.docker.stack.namespace";
+
     /// <summary>A store with nothing in it.</summary>
     public static StoreView Empty { get; } = new();
 
@@ -42,7 +45,14 @@ public sealed record StoreView
     /// <summary>The cluster object; null before the swarm exists.</summary>
     public Cluster? Cluster => Clusters.FindByName("default");
 
+    /// <summary>The nodes that have a manager's status, ordered by id.</summary>
+    public IEnumerable<Node> Managers => ManagersById.Values;
+
     internal ServiceNameIndex ServiceNames { get; private init; } = ServiceNameIndex.Empty;
+
+    private SortedIndex<Node> ManagersById { get; init; } = SortedIndex<Node>.Empty;
+
+    private TaskIndex<string> ByStack { get; init; } = TaskIndex<string>.Empty;
 
     private TaskIndex<string> ByService { get; init; } = TaskIndex<string>.Empty;
 
@@ -58,6 +68,9 @@ public sealed record StoreView
 
     /// <summary>All tasks of one slot (replicated) or of one service on one node (global), finished ones too, ordered by id.</summary>
     public IReadOnlyCollection<SwarmTask> TasksOfSlot(SlotKey slot) => BySlot.In(Tasks, slot);
+
+    /// <summary>All tasks whose <see cref="StackLabel"/> has this value, finished ones too, ordered by id.</summary>
+    public IReadOnlyCollection<SwarmTask> TasksOfStack(string stack) => ByStack.In(Tasks, stack);
 
     /// <summary>All of it as it is stored and sent. The objects are shared.</summary>
     internal StoreSnapshot ToSnapshot()
@@ -108,7 +121,11 @@ public sealed record StoreView
     internal StoreView Set(IMessage value) => value switch
     {
         SwarmTask task => SetTask(task),
-        Node node => this with { Nodes = Nodes.Set(node) },
+        Node node => this with
+        {
+            Nodes = Nodes.Set(node),
+            ManagersById = node.ManagerStatus is null ? ManagersById.Remove(node.Id) : ManagersById.Set(node.Id, node, out _),
+        },
         Service service => this with { Services = Services.Set(service), ServiceNames = ServiceNames.Change(Services.Get(service.Id), service) },
         Network network => this with { Networks = Networks.Set(network) },
         Cluster cluster => this with { Clusters = Clusters.Set(cluster) },
@@ -120,7 +137,7 @@ public sealed record StoreView
     internal StoreView Remove(IMessage value) => value switch
     {
         SwarmTask task => RemoveTask(task.Id),
-        Node node => this with { Nodes = Nodes.Remove(node.Id) },
+        Node node => this with { Nodes = Nodes.Remove(node.Id), ManagersById = ManagersById.Remove(node.Id) },
         Service service => this with { Services = Services.Remove(service.Id), ServiceNames = ServiceNames.Change(Services.Get(service.Id), null) },
         Network network => this with { Networks = Networks.Remove(network.Id) },
         Cluster cluster => this with { Clusters = Clusters.Remove(cluster.Id) },
@@ -138,6 +155,7 @@ public sealed record StoreView
             ByService = before is null ? ByService.Add(task.ServiceId, task.Id) : ByService.Move(task.Id, before.ServiceId, task.ServiceId),
             ByNode = before is null ? ByNode.Add(task.NodeId, task.Id) : ByNode.Move(task.Id, before.NodeId, task.NodeId),
             BySlot = before is null ? BySlot.Add(SlotKey.Of(task), task.Id) : BySlot.Move(task.Id, SlotKey.Of(before), SlotKey.Of(task)),
+            ByStack = Restack(task.Id, StackOf(before), StackOf(task)),
         };
     }
 
@@ -154,6 +172,16 @@ public sealed record StoreView
             ByService = ByService.Remove(task.ServiceId, id),
             ByNode = ByNode.Remove(task.NodeId, id),
             BySlot = BySlot.Remove(SlotKey.Of(task), id),
+            ByStack = Restack(id, StackOf(task), null),
         };
+    }
+
+    private static string? StackOf(SwarmTask? task) =>
+        task?.ServiceAnnotations is { } annotations && annotations.Labels.TryGetValue(StackLabel, out var stack) ? stack : null;
+
+    private TaskIndex<string> Restack(string taskId, string? before, string? after)
+    {
+        var index = before is null || before == after ? ByStack : ByStack.Remove(before, taskId);
+        return after is null || before == after ? index : index.Add(after, taskId);
     }
 }
