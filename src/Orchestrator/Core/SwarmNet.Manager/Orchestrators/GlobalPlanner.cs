@@ -29,23 +29,35 @@ internal static class GlobalPlanner
             Stop(slot, TaskState.Remove, plan);
         }
 
-        Updater.Plan(view, service, updatable, plan, now);
+        Update(view, service, updatable, plan, now);
     }
 
-    /// <summary>
-    /// Looks at one node that changed, without a look at all others. False when the service as a whole has to be looked at: an update may have missed the node.
-    /// </summary>
-    public static bool TryPlanNode(StoreView view, Service service, string nodeId, ServicePlan plan, DateTimeOffset now)
+    /// <summary>Looks at some nodes; the others are settled. False when the plan is void, and all have to be looked at.</summary>
+    public static bool TryPlan(StoreView view, Service service, List<SlotKey> keys, ServicePlan plan, DateTimeOffset now)
     {
-        var tasks = view.TasksOfSlot(new SlotKey(service.Id, 0, nodeId));
-        var slot = tasks.Count > 0 ? new Slot(0, nodeId, tasks) : null;
-        if (view.Nodes.Get(nodeId) is not { } node)
+        var constraints = Constraints(service);
+        List<Slot> updatable = [];
+        foreach (var key in keys)
         {
-            Stop(slot, TaskState.Remove, plan);
-            return true;
+            var slot = view.TasksOfSlot(key) is { Count: > 0 } tasks ? Slot.Of(key, tasks) : null;
+            if (view.Nodes.Get(key.NodeId) is not { } node)
+            {
+                Stop(slot, TaskState.Remove, plan);
+            }
+            else if (PlanNode(view, service, constraints, node, slot, plan, now))
+            {
+                updatable.Add(slot!);
+            }
         }
 
-        return !PlanNode(view, service, Constraints(service), node, slot, plan, now) || !slot!.Live.Any(task => DirtyCheck.IsDirty(service, task, node));
+        return Update(view, service, updatable, plan, now);
+    }
+
+    private static bool Update(StoreView view, Service service, List<Slot> updatable, ServicePlan plan, DateTimeOffset now)
+    {
+        var isValid = Updater.Plan(view, service, updatable, plan, now);
+        updatable.ForEach(slot => plan.Settled?.Note(view, slot, plan.Revisions, now));
+        return isValid;
     }
 
     /// <summary>The constraints of the service, once for many nodes; null when they cannot be read, and no node matches.</summary>

@@ -9,10 +9,27 @@ namespace SwarmNet.Manager.Orchestrators;
 /// <summary>Replicated services: as many slots with a task as the service wants (SwarmKit <c>orchestrator/replicated</c>).</summary>
 internal static class ReplicatedPlanner
 {
-    public static void Plan(StoreView view, Service service, ServicePlan plan, DateTimeOffset now)
+    public static void Plan(StoreView view, Service service, ServicePlan plan, DateTimeOffset now) => TryPlan(
+        view,
+        service,
+        view.TasksOfService(service.Id).GroupBy(task => task.Slot).Select(group => new Slot(group.Key, string.Empty, group))
+            .OrderBy(slot => slot.Number),
+        isWhole: true,
+        plan,
+        now);
+
+    /// <summary>Looks at some slots; the others are settled. False when the plan is void, and all have to be looked at.</summary>
+    public static bool TryPlan(StoreView view, Service service, List<SlotKey> keys, ServicePlan plan, DateTimeOffset now) => TryPlan(
+        view,
+        service,
+        keys.Select(key => Slot.Of(key, view.TasksOfSlot(key))).Where(slot => slot.Tasks.Count > 0),
+        isWhole: false,
+        plan,
+        now);
+
+    private static bool TryPlan(
+        StoreView view, Service service, IEnumerable<Slot> slots, bool isWhole, ServicePlan plan, DateTimeOffset now)
     {
-        var slots = view.TasksOfService(service.Id).GroupBy(task => task.Slot)
-            .Select(group => new Slot(group.Key, string.Empty, group)).OrderBy(slot => slot.Number).ToList();
         List<Slot> occupied = [];
         List<Slot> dead = [];
         var mover = new SlotMover(view, service, plan, now);
@@ -24,7 +41,14 @@ internal static class ReplicatedPlanner
         }
 
         var wanted = (long)service.Spec.Replicated.Replicas;
-        if (occupied.Count > wanted)
+        if (!isWhole)
+        {
+            if (occupied.Count + plan.Settled!.Count != wanted)
+            {
+                return false;
+            }
+        }
+        else if (occupied.Count > wanted)
         {
             var removed = ScaleDown(occupied, (int)wanted, StrategyLabel.Of(view, service.Id) == Strategy.Binpack, plan);
             occupied.RemoveAll(removed.Contains);
@@ -46,7 +70,9 @@ internal static class ReplicatedPlanner
             mover.Move(slot);
         }
 
-        Updater.Plan(view, service, occupied, plan, now);
+        var isValid = Updater.Plan(view, service, occupied, plan, now);
+        occupied.ForEach(slot => plan.Settled?.Note(view, slot, plan.Revisions, now));
+        return isValid;
     }
 
     /// <summary>A slot whose task ended for good still counts: nothing takes its place but a new revision of the service.</summary>

@@ -16,10 +16,19 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
     private readonly Dictionary<string, SwarmTask> _changed = new(StringComparer.Ordinal);
     private readonly ulong _serviceVersion = Version(view, serviceId);
 
+    /// <summary>The tasks that it creates or changes.</summary>
+    public IEnumerable<SwarmTask> Tasks => _created.Select(created => created.Task).Concat(_changed.Values);
+
     public bool IsEmpty => _created.Count + _joined.Count + _changed.Count == 0 && Service is null;
 
     /// <summary>The changed service object; null when it stays.</summary>
     public Service? Service { get; set; }
+
+    /// <summary>What the planners have compared in this look.</summary>
+    public Revisions Revisions { get; } = new();
+
+    /// <summary>The slots that need no look; null when nobody keeps them, and all are looked at.</summary>
+    public SettledSlots? Settled { get; init; }
 
     /// <summary>When time alone will bring more to do.</summary>
     public DateTimeOffset? LookAgainAt { get; private set; }

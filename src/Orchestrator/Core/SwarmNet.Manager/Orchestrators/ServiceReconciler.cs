@@ -14,10 +14,10 @@ internal sealed class ServiceReconciler : IReconciler
     private readonly SortedSet<string> _dirtyNodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _globals = new(StringComparer.Ordinal);
     private readonly HashSet<string> _updating = new(StringComparer.Ordinal);
-    private readonly Func<string> _newId;
+    private readonly ServicePlanner _planner;
 
     /// <summary><paramref name="newId"/> makes the ids of tasks; a simulation gives its own, so that a run can be repeated.</summary>
-    public ServiceReconciler(Func<string>? newId = null) => _newId = newId ?? Identifiers.New;
+    public ServiceReconciler(Func<string>? newId = null) => _planner = new(newId ?? Identifiers.New);
 
     /// <inheritdoc/>
     public DateTimeOffset? Due => _dirtyNodes.Count > 0 ? DateTimeOffset.MinValue : _queue.Due;
@@ -25,9 +25,8 @@ internal sealed class ServiceReconciler : IReconciler
     /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => (change.Before, change.After) switch
     {
-        (SwarmTask before, SwarmTask after) => (before.Status.State != after.Status.State && after.Status.State >= TaskState.Running)
-            || before.IsMoving() != after.IsMoving() || (MayBeAwaited(after) && before.Status.Err != after.Status.Err),
-        (SwarmTask, null) or (null, Node) or (Node, null) => true,
+        (SwarmTask before, SwarmTask after) => MayBringWork(before, after) || before.DesiredState != after.DesiredState,
+        (null, SwarmTask) or (SwarmTask, null) or (null, Node) or (Node, null) => true,
         (Node before, Node after) => !Equals(before.Spec, after.Spec) || !Equals(before.Status, after.Status)
             || !Equals(before.Description, after.Description) || before.Role != after.Role,
         (Service before, Service after) => !Equals(before.Spec, after.Spec) || !Equals(before.SpecVersion, after.SpecVersion)
@@ -44,6 +43,7 @@ internal sealed class ServiceReconciler : IReconciler
         _dirtyNodes.Clear();
         _globals.Clear();
         _updating.Clear();
+        _planner.Clear();
         foreach (var service in view.Services.All)
         {
             ObserveService(service, isRemoved: false, now);
@@ -70,7 +70,12 @@ internal sealed class ServiceReconciler : IReconciler
                 _dirtyNodes.Add(node.Id);
                 break;
             case SwarmTask { ServiceId.Length: > 0 } task:
-                ObserveTask(task, change.After is null, now);
+                _planner.TaskChanged(task);
+                if (change.Before is SwarmTask before && (change.After is null || MayBringWork(before, task)))
+                {
+                    ObserveTask(task, change.After is null, now);
+                }
+
                 break;
         }
     }
@@ -80,12 +85,10 @@ internal sealed class ServiceReconciler : IReconciler
     {
         var batch = new WriteBatch();
         List<(string Id, DateTimeOffset At)> again = [];
-        SpreadNodeChanges(batch, again, view, now);
+        SpreadNodeChanges(view, now);
         while (batch.Count < WriteBatch.Enough && _queue.TryTake(now, out var id))
         {
-            var plan = new ServicePlan(view, id, _newId);
-            PlanService(view, id, plan, now);
-            Write(batch, again, id, plan, now);
+            Write(batch, again, id, _planner.Plan(view, id, now), now);
         }
 
         // Not before the batch is stored: the view knows nothing of it.
@@ -121,6 +124,10 @@ internal sealed class ServiceReconciler : IReconciler
         }
     }
 
+    private static bool MayBringWork(SwarmTask before, SwarmTask after) =>
+        (before.Status.State != after.Status.State && after.Status.State >= TaskState.Running)
+        || before.IsMoving() != after.IsMoving() || (MayBeAwaited(after) && before.Status.Err != after.Status.Err);
+
     /// <summary>Another task may run until this one does, or finds no node.</summary>
     private static bool MayBeAwaited(SwarmTask task) => task.Lineage is { MovedFrom.Length: > 0 } or { Turn: not null };
 
@@ -137,41 +144,18 @@ internal sealed class ServiceReconciler : IReconciler
     }
 
     /// <summary>A change of a node concerns the services with tasks there, and of each global one the task there.</summary>
-    private void SpreadNodeChanges(WriteBatch batch, List<(string Id, DateTimeOffset At)> again, StoreView view, DateTimeOffset now)
+    private void SpreadNodeChanges(StoreView view, DateTimeOffset now)
     {
         foreach (var nodeId in _dirtyNodes)
         {
-            foreach (var id in view.TasksOfNode(nodeId).Select(task => task.ServiceId).Where(id => id.Length > 0 && !_globals.Contains(id)))
+            _planner.NodeChanged(view, nodeId);
+            foreach (var id in view.TasksOfNode(nodeId).Select(task => task.ServiceId).Where(id => id.Length > 0).Concat(_globals))
             {
                 _queue.Mark(id, now);
             }
         }
 
-        foreach (var id in _globals.Order(StringComparer.Ordinal))
-        {
-            PlanNodes(batch, again, view, id, now);
-        }
-
         _dirtyNodes.Clear();
-    }
-
-    private void PlanNodes(WriteBatch batch, List<(string Id, DateTimeOffset At)> again, StoreView view, string serviceId, DateTimeOffset now)
-    {
-        if (_dirtyNodes.Count == 0 || _queue.IsDue(serviceId, now))
-        {
-            return;
-        }
-
-        var plan = new ServicePlan(view, serviceId, _newId);
-        if (view.Services.Get(serviceId) is { Spec.ModeCase: ServiceSpec.ModeOneofCase.Global, JobStatus: null } service && !service.IsStopped()
-            && _dirtyNodes.All(nodeId => GlobalPlanner.TryPlanNode(view, service, nodeId, plan, now)))
-        {
-            Write(batch, again, serviceId, plan, now);
-        }
-        else
-        {
-            _queue.Mark(serviceId, now);
-        }
     }
 
     public static void PlanService(StoreView view, string id, ServicePlan plan, DateTimeOffset now)

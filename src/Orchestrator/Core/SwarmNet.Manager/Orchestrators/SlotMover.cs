@@ -141,5 +141,5 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
 
     private bool HasLostNode(SwarmTask task) => task.NodeId.Length > 0 && SlotRestarter.IsNodeLost(view.Nodes.Get(task.NodeId));
 
-    private bool IsDirty(SwarmTask task) => DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId));
+    private bool IsDirty(SwarmTask task) => plan.Revisions.IsDirty(service, task, view.Nodes.Get(task.NodeId));
 }

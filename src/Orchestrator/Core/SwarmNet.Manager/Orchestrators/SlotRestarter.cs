@@ -46,7 +46,7 @@ internal static class SlotRestarter
             else
             {
                 isHealthy = true;
-                isCovered |= !DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId));
+                isCovered |= !plan.Revisions.IsDirty(service, task, view.Nodes.Get(task.NodeId));
             }
         }
 

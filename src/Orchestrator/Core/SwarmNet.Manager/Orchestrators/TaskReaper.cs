@@ -12,18 +12,20 @@ internal sealed class TaskReaper : IReconciler
 {
     private const int ManyDirty = 1000;
     private const long DefaultHistory = 5;
-    private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(250);
+    
+    // From the first change on, and not from the last: a swarm may never be quiet.
+    private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(250);
 
     private readonly HashSet<SlotKey> _dirtySlots = [];
     private readonly HashSet<string> _candidates = new(StringComparer.Ordinal);
-    private DateTimeOffset _lastEvent;
+    private DateTimeOffset _firstEvent;
 
     /// <inheritdoc/>
     public DateTimeOffset? Due => (_dirtySlots.Count + _candidates.Count) switch
     {
         0 => (DateTimeOffset?)null,
         > ManyDirty => DateTimeOffset.MinValue,
-        _ => _lastEvent + Quiet,
+        _ => _firstEvent + Delay,
     };
 
     /// <inheritdoc/>
@@ -86,13 +88,12 @@ internal sealed class TaskReaper : IReconciler
 
     private void Mark(SwarmTask task, DateTimeOffset now)
     {
+        _firstEvent = _candidates.Count == 0 ? now : _firstEvent;
         _candidates.Add(task.Id);
         if (task.JobIteration is null && task.ServiceId.Length > 0)
         {
             _dirtySlots.Add(SlotKey.Of(task));
         }
-
-        _lastEvent = now;
     }
 
     private static bool MayGo(SwarmTask task) =>

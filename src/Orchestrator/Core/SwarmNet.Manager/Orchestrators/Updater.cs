@@ -32,7 +32,8 @@ internal sealed class Updater
 
     private bool IsStartFirst => _config.Order == UpdateConfig.Types.UpdateOrder.StartFirst;
 
-    public static void Plan(StoreView view, Service service, List<Slot> slots, ServicePlan plan, DateTimeOffset now)
+    /// <summary>False when the plan is void: the update may be over, and that takes a look at the slots that were left out too.</summary>
+    public static bool Plan(StoreView view, Service service, List<Slot> slots, ServicePlan plan, DateTimeOffset now)
     {
         if (service.IsGated)
         {
@@ -40,8 +41,10 @@ internal sealed class Updater
         }
         else if (service.UpdateStatus?.State is not (State.UpdatePaused or State.UpdateRollbackPaused))
         {
-            new Updater(view, service, plan, now).Plan(slots);
+            return new Updater(view, service, plan, now).Plan(slots);
         }
+
+        return true;
     }
 
     /// <summary>Before the first start nothing has to be kept running, and tasks of an old revision are not to start at all.</summary>
@@ -57,7 +60,7 @@ internal sealed class Updater
         }
     }
 
-    private void Plan(List<Slot> slots)
+    private bool Plan(List<Slot> slots)
     {
         List<Slot> dirty = [];
         List<Slot> restarting = [];
@@ -97,22 +100,23 @@ internal sealed class Updater
                 SetStatus(State.UpdateUpdating, "update in progress", isStart: true);
             }
 
-            return;
+            return true;
         }
 
         var failed = turns.FindAll(turn => turn.FailedTaskId.Length > 0);
         var isWatched = _config.FailureAction != UpdateConfig.Types.FailureAction.Continue;
-        if (isWatched && failed.Count > 0 && (float)failed.Count / (turns.Count + dirty.Count) > _config.MaxFailureRatio)
+        var concerned = turns.Count + dirty.Count + (_plan.Settled?.InUpdate ?? 0);
+        if (isWatched && failed.Count > 0 && (float)failed.Count / concerned > _config.MaxFailureRatio)
         {
             // Where failures are tolerated, the first ones may have left the history of tasks.
             Stop((failed.Find(turn => _view.Tasks.Get(turn.FailedTaskId) is not null) ?? failed[0]).FailedTaskId);
-            return;
+            return true;
         }
 
         if (dirty.Count + restarting.Count + working == 0)
         {
             Complete(isWatched ? turns : []);
-            return;
+            return _plan.Settled is not { InUpdate: > 0 };
         }
 
         // Slots whose new task failed are left to their restarts and must not keep the others waiting.
@@ -122,6 +126,8 @@ internal sealed class Updater
         {
             UpdateSlot(slot);
         }
+
+        return true;
     }
 
     /// <summary>Ends the update when the last task has been watched for long enough.</summary>
@@ -268,5 +274,5 @@ internal sealed class Updater
         _plan.LookAgain(_now);
     }
 
-    private bool IsDirty(SwarmTask task) => DirtyCheck.IsDirty(_service, task, _view.Nodes.Get(task.NodeId));
+    private bool IsDirty(SwarmTask task) => _plan.Revisions.IsDirty(_service, task, _view.Nodes.Get(task.NodeId));
 }
