@@ -67,6 +67,15 @@ public sealed class NodeGossipTests
         isInForce.SetResult();
         Assert.That((await delivery, stock.ReceiptRequests.Count, cancellationToken.IsCancellationRequested), Is.EqualTo((false, 0, false)));
 
+        // On a larger network the stop waits out its time, and nobody is asked.
+        await using GossipTables crowded = new(owner, NullLogger.Instance) { MaxReceipts = 1 };
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var unasked = crowded.DeliverAsync("net", key, hasStockPeers: false, timeout.Token);
+        await owners.DeliverAsync("net", key, hasStockPeers: true, cancellationToken);
+        Assert.That(unasked.IsCompleted, Is.False);
+        await timeout.CancelAsync();
+        Assert.That((await unasked, stock.ReceiptRequests.Count), Is.EqualTo((false, 0)));
+
         stocks.Leave("net");
         while (!await owners.DeliverAsync("net", key, hasStockPeers: true, cancellationToken))
         {

@@ -44,6 +44,9 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
 
     public event Action<string>? Changed;
 
+    /// <summary>On a network with more peers, nobody is asked for a receipt: the answers would crowd out gossip's own packets.</summary>
+    public int MaxReceipts { get; init; } = 256;
+
     public void Join(string networkId) => Announce(() => _db.JoinNetwork(networkId));
 
     public void Leave(string networkId)
@@ -63,6 +66,13 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
     {
         try
         {
+            if (_db.Peers(networkId).Count > MaxReceipts)
+            {
+                // Gossip carries the record. It gets all the time that receipts would have had, as in Docker.
+                await Task.Delay(Timeout.Infinite, patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                return false;
+            }
+
             // Stock engines never answer, and a suspect hardly will.
             var stock = hasStockPeers ? _db.Entries(networkId, PeerTable).Where(e => EndpointKey.IsStock(e.Key)).Select(e => e.OwnerNode) : [];
             var unasked = _db.Node.Members.Where(m => m.State == MemberState.Suspect).Select(m => m.Name).Concat(stock).ToHashSet(StringComparer.Ordinal);
