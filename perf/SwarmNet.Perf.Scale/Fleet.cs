@@ -13,7 +13,8 @@ internal sealed class Fleet(string folder) : IDisposable
     {
         for (var left = nodes; left > 0; left -= WorkersPerProcess)
         {
-            string[] arguments = [typeof(Fleet).Assembly.Location, "workers", Path.Combine(folder, $"w{_processes.Count}"), manager, token];
+            var own = Path.Combine(folder, $"w{_processes.Count}");
+            string[] arguments = [typeof(Fleet).Assembly.Location, "workers", own, manager, token];
             _processes.Add(Process.Start(
                 new ProcessStartInfo(Environment.ProcessPath!, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
             await AskAsync(_processes[^1], $"join {Math.Min(left, WorkersPerProcess)}");

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace SwarmNet.Perf.Scale;
 
-/// <summary>The steps of one run, each a row of the table: time, the processor time of all managers, and the memory of the largest.</summary>
+/// <summary>The steps of one run. Each row has the processor time of all managers, and the memory of the largest.</summary>
 internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[] managers) : IDisposable
 {
     private static readonly TimeSpan s_stepLimit = TimeSpan.FromMinutes(20);
@@ -32,7 +32,8 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         await StepAsync($"{nodes:N0} nodes join", JoinAsync);
         var joined = await StepAsync($"idle for {idle.TotalSeconds} s", () => Task.Delay(idle));
         var small = services * Workload.SmallReplicas;
-        await StepAsync($"{services:N0} services of {Workload.SmallReplicas}", () => StartAsync(workload.CreateSmallAsync(services), small));
+        await StepAsync(
+            $"{services:N0} services of {Workload.SmallReplicas}", () => StartAsync(workload.CreateSmallAsync(services), small));
         await StepAsync($"one service of {large:N0}", () => StartAsync(workload.CreateLargeAsync(large), large));
         var loaded = await StepAsync("a global service", () => StartAsync(workload.CreateGlobalAsync(), nodes));
         var created = _running;
@@ -48,7 +49,8 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         await watching;
 
         Console.WriteLine();
-        Console.WriteLine($"memory per node: {(joined - empty) / 1024.0 / nodes:F0} KiB; per task: {(loaded - joined) / 1024.0 / created:F1} KiB");
+        Console.WriteLine($"memory per node: {(joined - empty) / 1024.0 / nodes:F0} KiB");
+        Console.WriteLine($"memory per task: {(loaded - joined) / 1024.0 / created:F1} KiB");
         Console.WriteLine($"tasks: {created:N0}; replaced in the last step: {replaced}; nodes left by failed joins: {ghosts}");
         return _down.Count == _vanished && replaced == 0;
     }
@@ -88,9 +90,8 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
     {
         var (clock, before, down) = (Stopwatch.StartNew(), Usage().Seconds, _down.Count - _vanished);
         await step();
-        var (seconds, bytes) = Usage();
-        Console.WriteLine(
-            $"| {title} | {clock.Elapsed.TotalSeconds:F1} | {seconds - before:F2} | {bytes >> 20:N0} | {_down.Count - _vanished - down} |");
+        var ((seconds, bytes), lost) = (Usage(), _down.Count - _vanished - down);
+        Console.WriteLine($"| {title} | {clock.Elapsed.TotalSeconds:F1} | {seconds - before:F2} | {bytes >> 20:N0} | {lost} |");
         return bytes;
     }
 

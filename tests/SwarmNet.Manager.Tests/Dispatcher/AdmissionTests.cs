@@ -113,19 +113,50 @@ public sealed class AdmissionTests
             await manager.CreateAsync(node);
         }
 
-        var time = new ManualTime();
-        AdmissionTrial trial = (_, node, _, _) => Task.FromResult<NodeAdmission?>(
-            node.Id == "99" ? new() { Fault = "alone", IsHeld = true, LacksGossip = true, HasPaths = true } : new());
+        var (time, hasTurnCome) = (new ManualTime(), new TaskCompletionSource());
+        AdmissionTrial trial = (_, node, _, _) => node.Id == "99"
+            ? Task.FromResult<NodeAdmission?>(new() { Fault = "alone", IsHeld = true, LacksGossip = true, HasPaths = true })
+            : Task.FromResult<NodeAdmission?>(node.Id == "98" && hasTurnCome.TrySetResult() ? null : new());
         using var term = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = new Admissions(manager.Store, () => trial, time, NullLogger.Instance) { Witness = new AllBut(99) }
             .RecheckAsync(term.Token);
 
-        // Its turn would come after 100 minutes.
+        // Its turn would come last.
         await time.AdvanceUntilAsync(
             () => manager.Store.View.Nodes.Get("99")!.Admission is not null, TimeSpan.FromHours(1), cancellationToken);
         await term.CancelAsync();
         await running;
         Assert.That(NodeConditions.Of(manager.Store.View.Nodes.Get("99")!), Is.EqualTo(new[] { "GossipBroken" }));
+        Assert.That(hasTurnCome.Task.IsCompleted, Is.False);
+    }
+
+    [Test]
+    public async Task A_round_over_a_thousand_nodes_takes_thirty_periods(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync(new ManualTime());
+        foreach (var ids in Enumerable.Range(0, 1000).Chunk(100))
+        {
+            await manager.CreateAsync([.. ids.Select(id => new Node(TestManager.Node($"{id}"))
+            {
+                Description = new() { AnswersProbes = true },
+                Status = new() { State = NodeState.Ready },
+            })]);
+        }
+
+        var (time, seen) = (new ManualTime(), new System.Collections.Concurrent.ConcurrentDictionary<string, bool>());
+        AdmissionTrial trial = (_, node, _, _) => Task.FromResult<NodeAdmission?>(seen.TryAdd(node.Id, true) ? new() : null);
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var running = new Admissions(manager.Store, () => trial, time, NullLogger.Instance).RecheckAsync(term.Token);
+        for (var period = 1; period <= 30; period++)
+        {
+            var (before, expected) = (Math.Min(999, (period - 1) * 34), Math.Min(1000, period * 34));
+            await time.AdvanceUntilAsync(() => seen.Count > before, TimeSpan.FromHours(1), cancellationToken);
+            await Eventually.UntilAsync(() => seen.Count >= expected, cancellationToken);
+        }
+
+        await term.CancelAsync();
+        await running;
+        Assert.That(seen, Has.Count.EqualTo(1000));
     }
 
     [Test]

@@ -46,6 +46,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         var protocols = new Dictionary<string, ConnectionDelegate> { [RaftTransport.ApplicationProtocol] = _connections.Connect(AcceptRaftAsync) };
         _app = ManagerHost.Build(this, _logger, listen =>
         {
+            listen.Use(new HandshakeQueue(options.Store, options.Time).Connect);
             listen.UseSwarmTls(options.Certificate, options.AcceptRaft is null ? null : protocols);
             listen.Use(_limits.Connect);
             listen.Use(_connections.Connect);

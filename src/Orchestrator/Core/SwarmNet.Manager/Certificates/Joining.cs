@@ -22,9 +22,27 @@ internal static class Joining
         return isManager ? NodeRole.Manager : isWorker ? NodeRole.Worker : other ?? throw Refusal();
     }
 
+    /// <summary>
+    /// The id for a node that joins. A client whose request has timed out repeats it with the same key, and must not become a second node.
+    /// So the id follows from the request, unless a node that was in use has or had that id.
+    /// </summary>
+    public static string IdOf(IssueNodeCertificateRequest request, StoreView view)
+    {
+        var id = Identifiers.FromRandom(HMACSHA256.HashData(Encoding.UTF8.GetBytes(request.Token), request.Csr.Span).AsSpan(0, 17));
+        return view.Nodes.Get(id) is { Description: not null } || view.Cluster!.BlacklistedCertificates.ContainsKey(id)
+            ? Identifiers.New()
+            : id;
+    }
+
     /// <summary>Stores a new node, if its token still gives its role: it may have been replaced or used up while the certificate was signed.</summary>
     public static void Create(StoreTransaction transaction, string token, Node node)
     {
+        if (transaction.View.Nodes.Get(node.Id) is not null)
+        {
+            // An earlier attempt of the same request was stored meanwhile.
+            return;
+        }
+
         if (RoleOf(token, transaction.View.Cluster!, transaction.View.Features, transaction.Now.ToDateTimeOffset()) != node.Role)
         {
             throw Refusal();

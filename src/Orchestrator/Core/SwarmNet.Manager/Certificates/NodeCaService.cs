@@ -32,14 +32,20 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
             return await RenewAsync(lapsed, digest, request.Csr, cluster, call.CancellationToken);
         }
 
+        // The id proves that this token was accepted for this request. It may have been used up by that.
+        var id = Joining.IdOf(request, store.View);
+        if (store.View.Nodes.Get(id) is not null)
+        {
+            return new IssueNodeCertificateResponse { NodeId = id, NodeMembership = NodeMembership.Accepted };
+        }
+
         var role = Joining.RoleOf(request.Token, cluster, store.View.Features, time.GetUtcNow());
-        return await CreateAsync(request, role, cluster, call.CancellationToken);
+        return await CreateAsync(id, request, role, cluster, call.CancellationToken);
     }
 
     private async Task<IssueNodeCertificateResponse> CreateAsync(
-        IssueNodeCertificateRequest request, NodeRole role, Cluster cluster, CancellationToken cancellationToken)
+        string id, IssueNodeCertificateRequest request, NodeRole role, Cluster cluster, CancellationToken cancellationToken)
     {
-        var id = Identifiers.New();
         var node = new Node
         {
             Id = id,
@@ -59,6 +65,8 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
         await store.UpdateAsync(
             transaction =>
             {
+                // Nobody would fetch the certificate of a client that has given up.
+                cancellationToken.ThrowIfCancellationRequested();
                 CheckSameRoot(transaction.View, cluster);
                 Joining.Create(transaction, request.Token, node.Clone());
             },

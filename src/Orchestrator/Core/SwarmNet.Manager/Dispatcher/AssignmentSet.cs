@@ -21,7 +21,23 @@ internal sealed class AssignmentSet(string nodeId)
     private readonly HashSet<string> _secrets = new(StringComparer.Ordinal);
     private readonly HashSet<string> _configs = new(StringComparer.Ordinal);
     private Dictionary<string, IReadOnlyDictionary<string, int>> _serviceNames = [];
+    private List<string> _withheld = [];
     private long _sequence;
+
+    /// <summary>What concerns the node beside its tasks: the ids of their networks, and of the files that they lack.</summary>
+    public IEnumerable<string> Topics => Networks.Concat(_withheld);
+
+    private IEnumerable<string> Networks => _tasks.Values.Where(task => task.Status.State <= TaskState.Running)
+        .SelectMany(task => task.Networks).Select(attachment => attachment.Network.Id).Distinct();
+
+    /// <summary>Whether a change of a task can change what its node is told. Most cannot: they are the node's own reports.</summary>
+    public static bool Matters(SwarmTask? before, SwarmTask? after) => (before?.Status?.State, after?.Status?.State) switch
+    {
+        (null or < TaskState.Assigned, null or < TaskState.Assigned) => false,
+        ( >= TaskState.Assigned and var old, >= TaskState.Assigned and var state) =>
+            old > TaskState.Running != state > TaskState.Running || MustSend(before!, after!),
+        _ => true,
+    };
 
     /// <summary>The next message: COMPLETE at first (also when empty), then INCREMENTAL, or null when nothing has changed for the node.</summary>
     public AssignmentsMessage? Next(StoreView view)
@@ -48,8 +64,7 @@ internal sealed class AssignmentSet(string nodeId)
     private Dictionary<string, NameList> CompareServiceNames(StoreView view)
     {
         var sent = _serviceNames;
-        _serviceNames = _tasks.Values.Where(task => task.Status.State <= TaskState.Running).SelectMany(task => task.Networks).Select(attachment => attachment.Network.Id)
-            .Distinct().Where(id => view.ServiceNames.On(id).Count > 0).ToDictionary(id => id, view.ServiceNames.On);
+        _serviceNames = Networks.Where(id => view.ServiceNames.On(id).Count > 0).ToDictionary(id => id, view.ServiceNames.On);
         return sent.Keys.Union(_serviceNames.Keys).Where(id => sent.GetValueOrDefault(id) != _serviceNames.GetValueOrDefault(id)).ToDictionary(
             id => id,
             id => new NameList { Names = { _serviceNames.GetValueOrDefault(id)?.Keys.Where(name => name.Length <= MaxNameLength).Take(MaxServiceNames) ?? [] } });
@@ -80,6 +95,7 @@ internal sealed class AssignmentSet(string nodeId)
             }
         }
 
+        _withheld = [.. secrets.Except(_secrets), .. configs.Except(_configs)];
         changes.AddRange(tasks);
         foreach (var id in _secrets.Where(id => !secrets.Contains(id)).ToList())
         {
@@ -141,9 +157,13 @@ internal sealed class AssignmentSet(string nodeId)
 
     private static SwarmTask Stable(SwarmTask task)
     {
-        var stable = task.Clone();
+        var stable = SharedParts.ShallowCopy(task);
         stable.Meta = null;
         stable.Status = null;
+
+        // Only managers read these, and they change when the node reports that the task runs.
+        stable.Lineage = null;
+        stable.AreVolumesRecorded = false;
         return stable;
     }
 

@@ -24,9 +24,10 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     private readonly ILogger _logger;
     private readonly Random _random;
     private readonly SessionTable _sessions = new();
-    private readonly SessionMessages _messages = new();
     private readonly NetworkDigests _digests = new();
     private readonly StatusBatch _statuses;
+    private readonly ReportLimiter _problems;
+    private readonly ReportLimiter _resumptions;
     private readonly StreamSignals _signals;
     private readonly NodeLiveness _liveness;
     private readonly CancellationToken _ended;
@@ -45,6 +46,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         (_store, _time, _random, _logger, _ended) = (store, time, random, logger, ended);
         _signals = new StreamSignals(_sessions, logger);
         _statuses = new StatusBatch(store, managerId, time, logger);
+        (_problems, _resumptions) = (new(time), new(time));
         var lostHosts = witness is null ? null : new LostHosts(witness, _sessions, _signals.Sessions);
         _liveness = new NodeLiveness(store, _sessions, lostHosts, time, logger);
     }
@@ -52,7 +54,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     /// <summary>Begins a term of leadership; see <see cref="NodeLiveness.StartAsync"/>.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        var changes = _store.Watch(StreamSignals.Wants);
+        var changes = _store.Watch(StreamSignals.Wants, ClusterStore.LeaderWatchCapacity);
         await _liveness.StartAsync(cancellationToken);
         _loops = Task.WhenAll(_signals.RouteAsync(changes, _ended), _liveness.WatchHeartbeatsAsync(_ended), _statuses.RunAsync(_ended));
     }
@@ -74,7 +76,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         SessionMessage? sent = null;
         while (true)
         {
-            var message = _messages.Build(_store.View, nodeId, session.SessionId);
+            var message = SessionMessages.Build(_store.View, nodeId, session.SessionId);
             message?.HeartbeatsAsked = session.BeatsAsked;
             if (message is null && sent is null)
             {
@@ -106,6 +108,13 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         }
 
         await _liveness.RefuseIfTooOldAsync(nodeId, request.Description, call.CancellationToken);
+        if (_sessions.Find(nodeId, request.SessionId) is { } resumed)
+        {
+            // It is no registration, but it stores the node's description and problems.
+            _sessions.Resume(resumed, _liveness.Now, NodeLiveness.Grace(_liveness.Period));
+            await _resumptions.WaitAsync(nodeId, call.CancellationToken);
+        }
+
         var session = _sessions.Find(nodeId, request.SessionId)
             ?? _sessions.Register(nodeId, Identifiers.New(), _liveness.Now, NodeLiveness.Grace(_liveness.Period))
             ?? throw RpcError.Unavailable($"node {nodeId} exceeded rate limit count of registrations");
@@ -138,13 +147,18 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         }
 
         var response = new HeartbeatResponse { Period = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(period) };
-        foreach (var networkId in request.DigestsWanted.Take(AddressDigest.MaxNetworks))
+        if (request.DigestsWanted.Count > 0 && _store.Load.Pause == TimeSpan.Zero
+            && _digests.TryGet(_store.View, _liveness.Now) is { } digests)
         {
-            response.NetworkDigests[networkId] = _digests.Of(networkId, _store.View, _liveness.Now);
+            foreach (var networkId in request.DigestsWanted.Take(AddressDigest.MaxNetworks))
+            {
+                response.NetworkDigests[networkId] = digests.GetValueOrDefault(networkId);
+            }
         }
 
         if (request.Problems is { } reported)
         {
+            await _problems.WaitAsync(session.NodeId, call.CancellationToken);
             await _liveness.SetProblemsAsync(call.CallerNode(), reported.Problems, call.CancellationToken);
         }
 
@@ -163,7 +177,11 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         // A node removes what a COMPLETE set lacks. The dispatcher only exists on a loaded store, so the first message may go at once.
         while (true)
         {
-            if (assignments.Next(_store.View) is { } message)
+            // This look covers what was signalled so far.
+            signal.TryTake();
+            var message = assignments.Next(_store.View);
+            signal.Follow(assignments.Topics);
+            if (message is not null)
             {
                 Debug.Assert(_store.View.Cluster is not null, "an empty store must not empty nodes");
                 await messages.SendAsync(message, ending.Token);

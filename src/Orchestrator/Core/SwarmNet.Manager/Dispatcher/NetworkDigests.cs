@@ -14,10 +14,18 @@ internal sealed class NetworkDigests
     private ulong _index;
     private TimeSpan _validUntil;
 
-    /// <summary>The <see cref="AddressDigest"/> of the services' tasks that run on a network.</summary>
-    public ulong Of(string networkId, StoreView view, TimeSpan now)
+    /// <summary>
+    /// By network, the <see cref="AddressDigest"/> of the services' tasks that run on it. Null while another call makes the pass:
+    /// heartbeats must not queue behind that, and their nodes ask again.
+    /// </summary>
+    public IReadOnlyDictionary<string, ulong>? TryGet(StoreView view, TimeSpan now)
     {
-        lock (_lock)
+        if (!_lock.TryEnter())
+        {
+            return null;
+        }
+
+        try
         {
             if (view.Index != _index && now >= _validUntil)
             {
@@ -30,7 +38,11 @@ internal sealed class NetworkDigests
                     .ToDictionary(network => network.Key, network => AddressDigest.Of(network.OfType<IPAddress>()));
             }
 
-            return _digests.GetValueOrDefault(networkId);
+            return _digests;
+        }
+        finally
+        {
+            _lock.Exit();
         }
     }
 }

@@ -20,8 +20,11 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
     private static readonly TimeSpan s_idleTick = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_idleMargin = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan s_warningPause = TimeSpan.FromMinutes(1);
+
     private readonly long _started = time.GetTimestamp();
     private volatile TaskCompletionSource? _left;
+    private TimeSpan _warnedAt = -s_warningPause;
 
     // Monotonic: a clock that is set must not take nodes down.
     public TimeSpan Now => time.GetElapsedTime(_started);
@@ -86,13 +89,14 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             while (true)
             {
                 var pause = await PauseAsync(cancellationToken);
-                (var last, now) = (now, Now);
-                if (now - last - pause is var late && late >= s_standstill)
+                if (time == TimeProvider.System)
                 {
-                    sessions.Excuse(late, now, Grace(Period));
-                    StoodStill((long)late.TotalMilliseconds);
+                    // Timers go ahead of the thread pool's queue. Heartbeats do not, so the check takes its place behind them.
+                    await Task.Yield();
                 }
 
+                (var last, now) = (now, Now);
+                ExcuseOwnDelay(now - last, now - last - pause, now);
                 lostHosts?.Look(store.View, now, s_tick, Period);
                 var expired = sessions.TakeExpired(now);
                 lostHosts?.Testify(store.View, expired);
@@ -115,6 +119,36 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
         }
         catch (OperationCanceledException)
         {
+            store.Load.Reset();
+        }
+    }
+
+    /// <summary>Gives the sessions back the time in which this leader could not have heard them.</summary>
+    private void ExcuseOwnDelay(TimeSpan elapsed, TimeSpan late, TimeSpan now)
+    {
+        // A clock that is moved by hand makes every check a little late.
+        var isReal = time == TimeProvider.System;
+        var wasOverloaded = store.Load.IsOverloaded;
+        store.Load.Report(elapsed, isReal ? late : TimeSpan.Zero);
+        if (late >= (isReal ? LeaderLoad.Noticeable : s_standstill))
+        {
+            sessions.Excuse(late, now, Grace(Period));
+        }
+
+        if (store.Load.IsOverloaded)
+        {
+            sessions.AwaitReconnections(now, Grace(Period));
+        }
+
+        if (late >= s_standstill)
+        {
+            StoodStill((long)late.TotalMilliseconds);
+        }
+
+        if (store.Load.IsOverloaded && !wasOverloaded && now >= _warnedAt + s_warningPause)
+        {
+            _warnedAt = now;
+            Overloaded();
         }
     }
 
@@ -246,6 +280,10 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
 
     [LoggerMessage(2141, LogLevel.Warning, "The leader stood still for {Milliseconds} ms. That time does not count against the nodes.")]
     private partial void StoodStill(long milliseconds);
+
+    [LoggerMessage(2142, LogLevel.Warning, "The leader is overloaded. It slows its own work and waits longer for heartbeats. "
+        + "If this lasts, give it more processor time.")]
+    private partial void Overloaded();
 
     [LoggerMessage(2103, LogLevel.Warning, "{Count} nodes without heartbeat could not be marked as down: {Reason}")]
     private partial void NodesNotMarked(int count, string reason);

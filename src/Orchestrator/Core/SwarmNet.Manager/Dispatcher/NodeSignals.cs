@@ -4,11 +4,17 @@ using System.Threading.Channels;
 
 namespace SwarmNet.Manager.Dispatcher;
 
-/// <summary>Wakes the streams of a node: a signal only says "look again", so any number of them before the look are one. Thread-safe.</summary>
+/// <summary>
+/// Wakes the streams of a node, or those that follow a topic. A signal only says "look again", so any number of them before the look are
+/// one. Thread-safe.
+/// </summary>
 internal sealed class NodeSignals
 {
     // By node and stream, not by node alone: the old and the new stream of one node overlap.
     private readonly ConcurrentDictionary<string, ImmutableArray<Signal>> _signals = new(StringComparer.Ordinal);
+
+    private readonly Lock _topicsLock = new();
+    private readonly Dictionary<string, HashSet<Signal>> _followers = new(StringComparer.Ordinal);
 
     /// <summary>A signal for one stream; dispose it with the stream.</summary>
     public Signal Subscribe(string nodeId)
@@ -30,12 +36,46 @@ internal sealed class NodeSignals
         }
     }
 
+    /// <summary>Wakes the streams that follow a topic.</summary>
+    public void RaiseTopic(string topic)
+    {
+        lock (_topicsLock)
+        {
+            foreach (var signal in _followers.GetValueOrDefault(topic) ?? [])
+            {
+                signal.Raise();
+            }
+        }
+    }
+
     /// <summary>Wakes every stream.</summary>
     public void RaiseAll()
     {
         foreach (var nodeId in _signals.Keys)
         {
             Raise(nodeId);
+        }
+    }
+
+    private void Follow(Signal signal, HashSet<string> before, HashSet<string> after)
+    {
+        lock (_topicsLock)
+        {
+            foreach (var topic in before.Where(topic => !after.Contains(topic)))
+            {
+                if (_followers[topic].Remove(signal) && _followers[topic].Count == 0)
+                {
+                    _followers.Remove(topic);
+                }
+            }
+
+            foreach (var topic in after.Where(topic => !before.Contains(topic)))
+            {
+                (_followers[topic] = _followers.GetValueOrDefault(topic) ?? []).Add(signal);
+
+                // The topic may have changed between the stream's look and now.
+                signal.Raise();
+            }
         }
     }
 
@@ -58,13 +98,29 @@ internal sealed class NodeSignals
     {
         private readonly Channel<bool> _raised = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
+        private HashSet<string> _topics = [];
+
         public string NodeId { get; } = nodeId;
 
+        /// <summary>Follows these topics from now on, and no others.</summary>
+        public void Follow(IEnumerable<string> topics)
+        {
+            (var before, _topics) = (_topics, [.. topics]);
+            owner.Follow(this, before, _topics);
+        }
+
         public void Raise() => _raised.Writer.TryWrite(true);
+
+        /// <summary>Whether it was raised since the last call, without waiting.</summary>
+        public bool TryTake() => _raised.Reader.TryRead(out _);
 
         /// <summary>Returns at once when raised since the last call.</summary>
         public async ValueTask WaitAsync(CancellationToken cancellationToken) => await _raised.Reader.ReadAsync(cancellationToken);
 
-        public void Dispose() => owner.Remove(this);
+        public void Dispose()
+        {
+            Follow([]);
+            owner.Remove(this);
+        }
     }
 }

@@ -4,18 +4,15 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Manager.Dispatcher;
 
 /// <summary>What a node is told about itself and the swarm.</summary>
-internal sealed class SessionMessages
+internal static class SessionMessages
 {
     private const long ManagerWeight = 10;
-
-    // Read off all nodes once per change of any, not once per session as well.
-    private volatile ManagerList? _managers;
 
     /// <summary>
     /// The message for a node; null when it must not be sent: the node is gone, or no manager's address is known. A stock engine forgets every
     /// manager that is not in the list, and saves that.
     /// </summary>
-    public SessionMessage? Build(StoreView view, string nodeId, string sessionId)
+    public static SessionMessage? Build(StoreView view, string nodeId, string sessionId)
     {
         if (view.Nodes.Get(nodeId) is not { } node || view.Cluster is not { } cluster)
         {
@@ -24,7 +21,8 @@ internal sealed class SessionMessages
 
         var message = new SessionMessage { SessionId = sessionId, Node = node, RootCa = cluster.RootCa.CaCert };
         message.NetworkBootstrapKeys.AddRange(cluster.NetworkBootstrapKeys);
-        message.Managers.AddRange(ManagersOf(view.Nodes));
+        message.Managers.AddRange(view.Managers.Where(manager => manager.ManagerStatus.Addr.Length > 0).Select(manager =>
+            new WeightedPeer { Peer = new Peer { NodeId = manager.Id, Addr = manager.ManagerStatus.Addr }, Weight = ManagerWeight }));
         return message.Managers.Count > 0 ? message : null;
     }
 
@@ -34,19 +32,8 @@ internal sealed class SessionMessages
             || !before.NetworkBootstrapKeys.Equals(after.NetworkBootstrapKeys)
             || before.HeartbeatsAsked != after.HeartbeatsAsked
             || !before.RootCa.Equals(after.RootCa)
+            || !before.Node.Attachments.Equals(after.Node.Attachments)
             || (!ReferenceEquals(before.Node, after.Node) && !Stable(before.Node).Equals(Stable(after.Node)));
-
-    private List<WeightedPeer> ManagersOf(StoreTable<Node> nodes)
-    {
-        var list = _managers;
-        if (list?.Nodes != nodes)
-        {
-            _managers = list = new ManagerList(nodes, [.. nodes.All.Where(node => node.ManagerStatus is { Addr.Length: > 0 }).Select(node =>
-                new WeightedPeer { Peer = new Peer { NodeId = node.Id, Addr = node.ManagerStatus.Addr }, Weight = ManagerWeight })]);
-        }
-
-        return list!.Managers;
-    }
 
     private static Node Stable(Node node)
     {
@@ -59,6 +46,4 @@ internal sealed class SessionMessages
         stable.VolumeMoves.Clear();
         return stable;
     }
-
-    private sealed record ManagerList(StoreTable<Node> Nodes, List<WeightedPeer> Managers);
 }

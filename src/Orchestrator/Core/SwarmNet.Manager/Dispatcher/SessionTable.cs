@@ -20,6 +20,9 @@ internal sealed class SessionTable
     private readonly Dictionary<string, NodeSession> _sessions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (int Count, TimeSpan Last)> _registrations = new(StringComparer.Ordinal);
 
+    // After an election, thousands of nodes take a while to return. While they do, the rest may just not have had their turn.
+    private TimeSpan _returningUntil;
+
     /// <summary>Nodes that have a session, expected ones left out.</summary>
     public List<string> Nodes
     {
@@ -70,6 +73,10 @@ internal sealed class SessionTable
             _registrations[nodeId] = (count + 1, now);
             _sessions.Remove(nodeId, out replaced);
             _sessions[nodeId] = session = new NodeSession(nodeId, sessionId, now + grace);
+            if (replaced is { IsExpected: true })
+            {
+                _returningUntil = now + s_agentTimeout + s_agentBackoff;
+            }
         }
 
         replaced?.End();
@@ -151,6 +158,28 @@ internal sealed class SessionTable
         }
     }
 
+    /// <summary>The leader is overloaded. Overdue nodes may have given their sessions up, and get the time to reconnect.</summary>
+    public void AwaitReconnections(TimeSpan now, TimeSpan grace)
+    {
+        lock (_lock)
+        {
+            // Before its first beat, a session has none that is due.
+            foreach (var session in _sessions.Values.Where(session => session.BeatDueAt < now || session.Beats == 0))
+            {
+                Extend(session, now + s_agentBackoff + grace);
+            }
+        }
+    }
+
+    /// <summary>The node has come back to a session that still lives, which is as good a sign as a new one.</summary>
+    public void Resume(NodeSession session, TimeSpan now, TimeSpan grace)
+    {
+        lock (_lock)
+        {
+            Extend(session, now + grace);
+        }
+    }
+
     /// <summary>Puts the session's end off; the next beat is due after <paramref name="period"/>.</summary>
     public void Beat(NodeSession session, TimeSpan now, TimeSpan grace, TimeSpan period, bool beatsOnRequest)
     {
@@ -205,7 +234,8 @@ internal sealed class SessionTable
         List<NodeSession> expired;
         lock (_lock)
         {
-            expired = [.. _sessions.Values.Where(session => session.ExpiresAt <= now)];
+            expired = [.. _sessions.Values.Where(session =>
+                session.ExpiresAt <= now && (now >= _returningUntil || !session.IsExpected || session.IsLost))];
             expired.ForEach(session => _sessions.Remove(session.NodeId));
         }
 
@@ -225,4 +255,7 @@ internal sealed class SessionTable
 
         session?.End();
     }
+
+    private static void Extend(NodeSession session, TimeSpan end) =>
+        session.ExpiresAt = end > session.ExpiresAt && !session.HasLeft && !session.IsLost ? end : session.ExpiresAt;
 }

@@ -60,7 +60,7 @@ internal sealed partial class StatusBatch(ClusterStore store, string managerId, 
             while (true)
             {
                 await _filled.Reader.ReadAsync(cancellationToken);
-                await Task.Delay(await WriteAsync() ? Pause : FailurePause, time, cancellationToken);
+                await Task.Delay(await WriteAsync() ? Pause + store.Load.Pause : FailurePause, time, cancellationToken);
             }
         }
         catch (OperationCanceledException)

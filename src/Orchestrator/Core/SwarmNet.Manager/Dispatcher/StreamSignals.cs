@@ -11,9 +11,14 @@ internal sealed partial class StreamSignals(SessionTable sessions, ILogger logge
 
     public NodeSignals Assignments { get; } = new();
 
-    public static bool Wants(StoreEvent change) =>
-        change.Kind == StoreEventKind.Resync || change.Subject is Node or Cluster or SwarmTask or Secret or Config
-        || ServiceNameIndex.Differ(change.Before as Service, change.After as Service);
+    public static bool Wants(StoreEvent change) => change.Subject switch
+    {
+        SwarmTask => AssignmentSet.Matters(change.Before as SwarmTask, change.After as SwarmTask),
+        Service => ServiceNameIndex.Differ(change.Before as Service, change.After as Service),
+        Cluster after when change.Before is Cluster before =>
+            !before.NetworkBootstrapKeys.Equals(after.NetworkBootstrapKeys) || before.RootCa?.CaCert != after.RootCa?.CaCert,
+        _ => change.Subject is not Network,
+    };
 
     public async Task RouteAsync(StoreWatcher changes, CancellationToken cancellationToken)
     {
@@ -32,7 +37,7 @@ internal sealed partial class StreamSignals(SessionTable sessions, ILogger logge
         }
     }
 
-    private void Route(in StoreEvent change)
+    public void Route(in StoreEvent change)
     {
         switch (change.Subject)
         {
@@ -67,14 +72,20 @@ internal sealed partial class StreamSignals(SessionTable sessions, ILogger logge
             case Cluster:
                 Sessions.RaiseAll();
                 break;
-            default:
-                // Secrets and configs (a task may have waited for one), names of services, and Resync.
-                Assignments.RaiseAll();
-                if (change.Kind == StoreEventKind.Resync)
+            case Service:
+                foreach (var networkId in ServiceNameIndex.NetworksOf(change.Before as Service, change.After as Service))
                 {
-                    Sessions.RaiseAll();
+                    Assignments.RaiseTopic(networkId);
                 }
 
+                break;
+            case Secret or Config:
+                Assignments.RaiseTopic(StoreObject.Id(change.Subject));
+                break;
+            default:
+                // Events were lost.
+                Assignments.RaiseAll();
+                Sessions.RaiseAll();
                 break;
         }
     }

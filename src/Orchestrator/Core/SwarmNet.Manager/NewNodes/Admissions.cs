@@ -13,6 +13,10 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
 
     private const int MaxWitnesses = 3;
 
+    // A round over all nodes takes at most so many periods, as long as the checks keep up.
+    private const int PeriodsPerRound = 30;
+    private const int RechecksAtOnce = 4;
+
     private static readonly TimeSpan s_recheckPeriod = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_confirmationPause = TimeSpan.FromSeconds(5);
 
@@ -47,7 +51,7 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
         await Task.WhenAll(loops.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Checks the admitted nodes again, one after the other, and ahead of their turn those that gossip does not show.</summary>
+    /// <summary>Checks the admitted nodes again in rounds, and ahead of their turn those that gossip does not show.</summary>
     public Task RecheckAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(RecheckAsync(nodes => nodes, cancellationToken), RecheckAsync(Unheard, cancellationToken));
 
@@ -56,39 +60,44 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
         ? nodes.Where(node => node.ManagerStatus?.Leader == true ? alive.Count == 0 : alive.Count > 0 && !alive.Contains(node.Status.Addr))
         : [];
 
-    /// <summary>Checks one of the chosen nodes in each period. A fault counts when a second check finds it too.</summary>
+    /// <summary>Checks the next few of the chosen nodes in each period.</summary>
     private async Task RecheckAsync(Func<IEnumerable<Node>, IEnumerable<Node>> choose, CancellationToken cancellationToken)
     {
-        using var turns = new SemaphoreSlim(1);
+        using var turns = new SemaphoreSlim(RechecksAtOnce);
         var last = "";
         while (!cancellationToken.IsCancellationRequested)
         {
-            try
-            {
-                await Task.Delay(s_recheckPeriod, time, cancellationToken);
-                var nodes = choose(store.View.Nodes.All.Where(IsAdmitted)).OrderBy(node => node.Id, StringComparer.Ordinal).ToList();
-                if ((nodes.Find(node => string.CompareOrdinal(node.Id, last) > 0) ?? nodes.FirstOrDefault()) is not { } next)
-                {
-                    continue;
-                }
+            await Task.Delay(s_recheckPeriod, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-                last = next.Id;
-                if (await TryAsync(next, turns, Patience, cancellationToken) is { Fault.Length: > 0 })
+            // An overloaded leader would take its own delay for the nodes' fault.
+            var nodes = store.Load.Pause > TimeSpan.Zero ? [] : choose(store.View.Nodes.All.Where(IsAdmitted)).ToList();
+            var next = nodes.OrderBy(node => string.CompareOrdinal(node.Id, last) <= 0)
+                .Take((nodes.Count + PeriodsPerRound - 1) / PeriodsPerRound).ToList();
+            last = next.LastOrDefault()?.Id ?? last;
+            await Task.WhenAll(next.Select(node => RecheckAsync(node, turns, cancellationToken)));
+        }
+    }
+
+    /// <summary>A fault counts when a second check finds it too.</summary>
+    private async Task RecheckAsync(Node node, SemaphoreSlim turns, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await TryAsync(node, turns, Patience, cancellationToken) is { Fault.Length: > 0 })
+            {
+                await Task.Delay(s_confirmationPause, time, cancellationToken);
+                if (await TryAsync(node, turns, Patience, cancellationToken) is { Fault.Length: > 0 } verdict)
                 {
-                    await Task.Delay(s_confirmationPause, time, cancellationToken);
-                    if (await TryAsync(next, turns, Patience, cancellationToken) is { Fault.Length: > 0 } verdict)
-                    {
-                        await store.UpdateAsync(transaction => Revoke(transaction, next.Id, verdict), cancellationToken);
-                        LogRevoked(next.Id, verdict.Fault);
-                    }
+                    await store.UpdateAsync(transaction => Revoke(transaction, node.Id, verdict), cancellationToken);
+                    LogRevoked(node.Id, verdict.Fault);
                 }
             }
-            catch (Exception failure)
+        }
+        catch (Exception failure)
+        {
+            if (!cancellationToken.IsCancellationRequested)
             {
-                if (!cancellationToken.IsCancellationRequested)
-                {
-                    LogFailed(last, failure.Message);
-                }
+                LogFailed(node.Id, failure.Message);
             }
         }
     }

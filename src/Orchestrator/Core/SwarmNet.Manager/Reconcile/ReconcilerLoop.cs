@@ -42,7 +42,7 @@ internal sealed partial class ReconcilerLoop(ClusterStore store, IReconciler rec
 
     private async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        using var watcher = store.Watch(change => reconciler.Wants(change));
+        using var watcher = store.Watch(change => reconciler.Wants(change), ClusterStore.LeaderWatchCapacity);
         reconciler.Reset(watcher.StartView, time.GetUtcNow());
         while (true)
         {
@@ -84,6 +84,7 @@ internal sealed partial class ReconcilerLoop(ClusterStore store, IReconciler rec
             {
                 await store.UpdateAsync(batch.Apply, cancellationToken);
                 batch.Committed();
+                await Task.Delay(store.Load.Pause, time, cancellationToken);
             }
         }
         catch

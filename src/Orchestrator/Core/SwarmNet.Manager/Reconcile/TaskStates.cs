@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Reconcile;
@@ -27,13 +28,14 @@ internal static class TaskStates
     /// <summary>The task with a status that its node reported to the manager <paramref name="managerId"/>.</summary>
     public static SwarmTask WithStatus(this SwarmTask task, TaskStatus status, string managerId, Timestamp now)
     {
-        var changed = task.Clone();
+        var changed = SharedParts.ShallowCopy(task);
+        changed.Meta = task.Meta?.Clone();
         changed.Status = status.Clone();
         changed.Status.AppliedBy = managerId;
         changed.Status.AppliedAt = now;
         if (status.State == TaskState.Running)
         {
-            changed.Lineage ??= new TaskLineage();
+            changed.Lineage = task.Lineage?.Clone() ?? new TaskLineage();
             changed.Lineage.RunningSince ??= now;
         }
 

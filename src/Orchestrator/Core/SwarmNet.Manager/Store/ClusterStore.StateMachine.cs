@@ -27,7 +27,7 @@ public sealed partial class ClusterStore
             {
                 case StoreAction.Types.Kind.Create or StoreAction.Types.Kind.Update:
                     StoreObject.EnsureMeta(target).Version = new Protocol.Version { Index = index };
-                    view = view.Set(target);
+                    view = view.Set(SharedParts.Share(target, view));
                     changes.Add(new StoreEvent(before is null ? StoreEventKind.Created : StoreEventKind.Updated, before, target));
                     break;
                 case StoreAction.Types.Kind.Remove when before is not null:
@@ -54,10 +54,12 @@ public sealed partial class ClusterStore
         var stored = StoreSnapshot.Parser.ParseFrom(snapshot);
         IEnumerable<IMessage> objects =
         [
-            .. stored.Nodes, .. stored.Services, .. stored.Networks, .. stored.Tasks,
-            .. stored.Clusters, .. stored.Secrets, .. stored.Configs,
+            // What others share parts with comes first.
+            .. stored.Clusters, .. stored.Networks, .. stored.Services, .. stored.Nodes,
+            .. stored.Tasks, .. stored.Secrets, .. stored.Configs,
         ];
-        var view = objects.Aggregate(StoreView.Empty with { Features = _view.Features }, (view, value) => view.Set(value));
+        var view = objects.Aggregate(
+            StoreView.Empty with { Features = _view.Features }, (view, value) => view.Set(SharedParts.Share(value, view)));
         Publish(view with { Index = stored.VersionIndex }, [new StoreEvent(StoreEventKind.Resync, null, null)]);
     }
 

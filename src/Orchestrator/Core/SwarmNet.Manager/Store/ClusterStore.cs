@@ -12,6 +12,9 @@ public sealed partial class ClusterStore : IStateMachine, IAsyncDisposable
     /// <summary>Events that a watcher may be behind before it gets a Resync instead.</summary>
     public const int WatchCapacity = 8192;
 
+    /// <summary>The same for the leader's loops. A Resync makes them read all tasks, so a busy leader must not cause one.</summary>
+    internal const int LeaderWatchCapacity = 1 << 17;
+
     private readonly Lock _publishLock = new();
     private readonly List<StoreWatcher> _watchers = [];
     private readonly TimeProvider _time;
@@ -28,6 +31,9 @@ public sealed partial class ClusterStore : IStateMachine, IAsyncDisposable
 
     /// <summary>The clock of the store and of what waits for it.</summary>
     internal TimeProvider Time => _time;
+
+    /// <summary>Whether this manager keeps up. Writers that can wait slow down when it does not.</summary>
+    internal LeaderLoad Load { get; } = new();
 
     /// <summary>The store now. Each read may give a newer one: take it once per decision.</summary>
     public StoreView View => _view;

@@ -14,6 +14,10 @@ internal sealed class ServiceNameIndex(ImmutableDictionary<string, ImmutableSort
     /// <summary>Whether a change of a service is one of its names or networks. Null: it is not there.</summary>
     public static bool Differ(Service? before, Service? after) => !NamesOf(before).SequenceEqual(NamesOf(after));
 
+    /// <summary>The networks that a service is on before or after a change.</summary>
+    public static IEnumerable<string> NetworksOf(Service? before, Service? after) =>
+        NamesOf(before).Concat(NamesOf(after)).Select(name => name.NetworkId).Distinct();
+
     /// <summary>The same object until a service of this network changes its names.</summary>
     public IReadOnlyDictionary<string, int> On(string networkId) => networks.GetValueOrDefault(networkId, NoNames);
 

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using SwarmNet.Manager.Certificates;
+using SwarmNet.Manager.Dispatcher;
 
 namespace SwarmNet.Features.Volumes;
 
@@ -9,7 +10,9 @@ internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.V
     /// <summary>Most volumes in one report.</summary>
     public const int MaxVolumes = 1000;
 
-    public override Task<ReportVolumesResponse> ReportVolumes(ReportVolumesRequest request, ServerCallContext context)
+    private readonly ReportLimiter _limiter = new(store.Time);
+
+    public override async Task<ReportVolumesResponse> ReportVolumes(ReportVolumesRequest request, ServerCallContext context)
     {
         if (request.Local.Count + request.Remote.Count > MaxVolumes || !request.Local.Concat(request.Remote).All(VolumeUse.IsName))
         {
@@ -17,7 +20,8 @@ internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.V
         }
 
         var nodeId = context.CallerNode();
-        return store.UpdateAsync(transaction => Apply(transaction, nodeId, request), context.CancellationToken);
+        await _limiter.WaitAsync(nodeId, context.CancellationToken);
+        return await store.UpdateAsync(transaction => Apply(transaction, nodeId, request), context.CancellationToken);
     }
 
     public static ReportVolumesResponse Apply(StoreTransaction transaction, string nodeId, ReportVolumesRequest report)
