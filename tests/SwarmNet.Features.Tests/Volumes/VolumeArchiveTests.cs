@@ -48,10 +48,30 @@ public sealed class VolumeArchiveTests
     public void A_move_refuses_an_archive_that_is_cut_off([Values(1, 512, 1024, 30_000)] int missing) =>
         Assert.That(() => UnpackAsync(_archive[..^missing], $"cut{missing}", needsChecksum: true), Throws.TypeOf<ApiException>());
 
+    [Test]
+    public void An_import_refuses_an_export_that_is_cut_off_at_any_block()
+    {
+        var blocks = _archive.Length / 512;
+        foreach (var kept in Enumerable.Range(0, blocks).Where(kept => kept < 8 || kept % 7 == 0 || kept > blocks - 4))
+        {
+            Assert.That(
+                () => UnpackAsync(_archive[..(kept * 512)], $"import{kept}", needsChecksum: false), Throws.TypeOf<ApiException>(), $"{kept}");
+        }
+    }
+
+    [Test]
+    public async Task An_import_takes_an_export_and_the_archive_of_another_program()
+    {
+        await UnpackAsync(_archive, "own", needsChecksum: false);
+        Shell("tar -cf foreign.tar -C own a");
+        await UnpackAsync(await File.ReadAllBytesAsync(Path.Combine(_root.FullName, "foreign.tar")), "foreign", needsChecksum: false);
+        Shell("cmp source/a foreign/a");
+    }
+
     private async Task UnpackAsync(byte[] archive, string folder, bool needsChecksum)
     {
         using var source = new MemoryStream(archive);
-        await VolumeArchive.ReadAsync(source, _root.CreateSubdirectory(folder).FullName, needsChecksum, CancellationToken.None);
+        await VolumeArchive.ReadAsync(source, _root.CreateSubdirectory(folder).FullName, needsChecksum, null, CancellationToken.None);
     }
 
     private string Shell(string script)

@@ -46,6 +46,9 @@ public interface ISwarmNode
     /// <summary>This node's part in the doctor's surveys; null outside a swarm.</summary>
     NodeProbes? Probes => null;
 
+    /// <summary>This node's current certificate; null outside a swarm.</summary>
+    NodeCertificate? Certificate => null;
+
     /// <summary>This node's part in benchmarks; null outside a swarm.</summary>
     BenchNode? Bench => null;
 

@@ -64,6 +64,8 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
 
     public NodeProbes? Probes => _place.Member?.Probes;
 
+    public Ca.NodeCertificate? Certificate => _place.Member?.Security.Certificate;
+
     public BenchNode? Bench => _place.Member?.Bench;
 
     public Agent.Network.FastPathStatus? FastPath => _place.Member?.Network.FastPath;

@@ -44,4 +44,29 @@ public sealed class VolumeMoveTests
         Assert.That((await ShellAsync("swarm volume import data <data.tar")).Ok().Error, Does.Contain("data.replaced-"));
         Assert.That((await ShellAsync("swarm volume export data | tar -xO ./log")).Ok().Lines, Is.EqualTo(stored));
     }
+
+    [Test]
+    public async Task A_follower_moves_exports_and_imports_and_a_firewall_only_makes_the_leader_relay()
+    {
+        await using var lab = await LabHarness.UpAsync(3, "relay");
+        await lab.InitAsync(3, managers: 2);
+        var follower = await lab.LeaderAsync("node1") == "node1" ? "node2" : "node1";
+        Task<CommandResult> ShellAsync(string script) => CommandResult.RunAsync(
+            "sh", ["-ec", $"cd {lab.Folder}; swarm() {{ {LabHarness.Binary} -H unix://{lab.Socket(follower)} \"$@\"; }}; {script}"]);
+        async Task<long> DirectBytesAsync() => (long)System.Text.Json.Nodes.JsonNode.Parse(
+            (await lab.OnAsync("node3", "nft", "-j", "list counter inet wall direct")).Ok().Output)!["nftables"]![1]!["counter"]!["bytes"]!;
+
+        (await lab.OnAsync("node3", "nft", """
+            add table inet wall; add counter inet wall direct
+            add chain inet wall in { type filter hook input priority 0; }
+            add rule inet wall in iifname != lo tcp sport > 32767 tcp dport > 32767 counter name direct
+            """)).Ok();
+        (await ShellAsync($"seq 300000 >rows; tar -c rows | swarm volume import --node {follower} data")).Ok();
+        (await ShellAsync("swarm volume move data node3")).Ok();
+        Assert.That(await DirectBytesAsync(), Is.GreaterThan(new FileInfo(Path.Combine(lab.Folder, "rows")).Length));
+
+        (await lab.OnAsync("node3", "nft", "add rule inet wall in iifname != lo tcp flags syn tcp dport > 32767 drop")).Ok();
+        (await ShellAsync($"swarm volume move data {follower}")).Ok();
+        (await ShellAsync("swarm volume export data >data.tar; tar -xOf data.tar ./rows | cmp - rows")).Ok();
+    }
 }

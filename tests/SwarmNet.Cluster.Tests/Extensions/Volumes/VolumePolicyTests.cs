@@ -40,4 +40,36 @@ public sealed class VolumePolicyTests
         var events = await RunAsync("events", "--since", "10m", "--until", "0s", "--filter", "type=volume");
         Assert.That(events.Text, Does.Contain("volume left-behind data").And.Contain("volume release data"));
     }
+
+    [Test]
+    public async Task Plan_and_deploy_warn_until_the_service_or_the_swarm_names_a_policy()
+    {
+        await using var lab = await LabHarness.SwarmAsync(2, "warnings");
+        var file = Path.Combine(lab.Folder, "shop.yml");
+        async Task<bool[]> WarnAsync(string deploy)
+        {
+            await File.WriteAllTextAsync(file, $$"""
+                services:
+                  db: {image: busybox, command: [sleep, 1d], stop_signal: KILL, volumes: ["data:/data"], deploy: {{deploy}} }
+                volumes: {data: {}}
+                """);
+            CommandResult[] results =
+            [
+                await lab.SwarmAsync("node1", "stack", "plan", "--resolve-image", "never", "-c", file, "shop"),
+                (await lab.SwarmAsync("node1", "stack", "deploy", "-d", "--resolve-image", "never", "-c", file, "shop")).Ok(),
+            ];
+            return [.. results.Select(result => (result.Output + result.Error).Contains("is local to one node", StringComparison.Ordinal))];
+        }
+
+        Assert.That(await WarnAsync("{labels: {step: '1'}}"), Is.All.True);
+        Assert.That(await WarnAsync("{x-volume-policy: anywhere}"), Is.All.False);
+        (await lab.SwarmAsync("node1", "update", "--volume-policy", "follow")).Ok();
+        Assert.That(await WarnAsync("{labels: {step: '3'}}"), Is.All.False);
+
+        await lab.ReplicasAsync("shop_db", "1/1");
+        var home = (await lab.SwarmAsync("node1", "service", "ps", "-f", "desired-state=running", "--format", "{{.Node}}", "shop_db")).Text;
+        (await lab.SwarmAsync("node1", "node", "update", "--availability", "drain", home)).Ok();
+        var listed = await lab.SwarmAsync("node1", "volume", "ls", "--cluster", "--format", "{{.Node}} {{.Name}} {{.Status}}");
+        Assert.That(listed.Lines, Does.Contain($"{home} shop_data released"), "the swarm's default has moved the volume");
+    }
 }

@@ -1,16 +1,11 @@
-using System.Net;
-using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Reach;
 
-/// <summary>
-/// Carries out the stored <see cref="VolumeMove"/>s while this manager leads, by relaying archives between two nodes' tunnels.
-/// </summary>
+/// <summary>Carries out the stored <see cref="VolumeMove"/>s while this manager leads.</summary>
 internal sealed class VolumeMover(Func<ClusterAccess?> cluster, Func<Task> managerChanged, NodeClient nodes, TimeProvider time)
 {
     private const int AtOnce = 4;
@@ -54,7 +49,7 @@ internal sealed class VolumeMover(Func<ClusterAccess?> cluster, Func<Task> manag
                 {
                     if (running.Count < AtOnce && !running.ContainsKey(move.Id) && IsDue(view, source, move))
                     {
-                        running[move.Id] = MoveAsync(store, source.Id, move, cancellationToken);
+                        running[move.Id] = MoveAsync(store, source, move, cancellationToken);
                     }
                 }
 
@@ -77,19 +72,22 @@ internal sealed class VolumeMover(Func<ClusterAccess?> cluster, Func<Task> manag
         Array.Find([sourceId, move.TargetId], id => view.Nodes.Get(id)?.Status?.State is null or NodeState.Down);
 
     /// <summary>Throws only when the store cannot be written. The move then stays as it is, for the next leader or the next look.</summary>
-    private async Task MoveAsync(ClusterStore store, string sourceId, VolumeMove move, CancellationToken cancellationToken)
+    private async Task MoveAsync(ClusterStore store, Node source, VolumeMove move, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var progress = new Progress();
+        var sourceId = source.Id;
+
+        // The cause of a failure may be a direct path that loses large packets, so the next attempt is relayed.
+        var copier = new VolumeCopier(nodes, source, move.TargetId, triesDirect: move.Failures % 2 == 0);
         var copying = Task.CompletedTask;
         try
         {
             await ConfirmAsync(store, sourceId, move, 0, cancellationToken);
-            copying = CopyAsync(store, sourceId, move, progress, ending.Token);
+            copying = CopyAsync(store, sourceId, move, copier, ending.Token);
             var (bytes, movedAt) = (0L, time.GetTimestamp());
             while (await Task.WhenAny(copying, Task.Delay(s_progressPeriod, time, ending.Token)) != copying)
             {
-                (bytes, movedAt) = (progress.Bytes, progress.Bytes == bytes ? movedAt : time.GetTimestamp());
+                (bytes, movedAt) = (copier.Bytes, copier.Bytes == bytes ? movedAt : time.GetTimestamp());
                 await ConfirmAsync(store, sourceId, move, bytes, cancellationToken);
                 if (time.GetElapsedTime(movedAt) > s_stallTimeout)
                 {
@@ -129,61 +127,19 @@ internal sealed class VolumeMover(Func<ClusterAccess?> cluster, Func<Task> manag
         }
     }
 
-    private async Task CopyAsync(ClusterStore store, string sourceId, VolumeMove move, Progress progress,
-        CancellationToken cancellationToken)
+    private async Task CopyAsync(
+        ClusterStore store, string sourceId, VolumeMove move, VolumeCopier copier, CancellationToken cancellationToken)
     {
         List<string> installs = [];
         foreach (var name in move.Names)
         {
-            var volume = await nodes.AskAsync(sourceId, "GET", $"/volumes/{name}", null, cancellationToken);
-            var like = new JsonObject
-            {
-                ["Labels"] = NodeAnswer.At(volume, "Labels")?.DeepClone(),
-                ["Options"] = NodeAnswer.At(volume, "Options")?.DeepClone(),
-            };
-            using var export = NodeClient.Request("GET", $"/swarmnet/volumes/{name}/archive");
-            using var stage =
-                NodeClient.Request("PUT", $"/swarmnet/volumes/{name}/archive?like={Uri.EscapeDataString(like.ToJsonString())}");
-            stage.Headers.ExpectContinue = true;
-            await nodes.SendAsync(sourceId, export, async (archive, _) =>
-            {
-                stage.Content = new RelayedContent(await archive.Content.ReadAsStreamAsync(cancellationToken), progress, cancellationToken);
-                await nodes.SendAsync(move.TargetId, stage, async (answer, _) =>
-                {
-                    var id = NodeAnswer.Text(NodeAnswer.At(await NodeClient.ReadAsync(answer, cancellationToken), "ID"));
-                    installs.Add($"/swarmnet/volumes/{name}/install?id={Uri.EscapeDataString(id)}");
-                }, cancellationToken);
-            }, cancellationToken);
+            installs.Add($"/swarmnet/volumes/{name}/install?id={Uri.EscapeDataString(await copier.StageAsync(name, cancellationToken))}");
         }
 
-        await ConfirmAsync(store, sourceId, move, progress.Bytes, cancellationToken);
+        await ConfirmAsync(store, sourceId, move, copier.Bytes, cancellationToken);
         foreach (var install in installs)
         {
             await nodes.AskAsync(move.TargetId, "POST", install, null, cancellationToken);
-        }
-    }
-
-    private sealed class Progress
-    {
-        public long Bytes { get; set; }
-    }
-
-    private sealed class RelayedContent(Stream source, Progress progress, CancellationToken cancellationToken) : HttpContent
-    {
-        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
-        {
-            var buffer = new byte[256 << 10];
-            while (await source.ReadAsync(buffer, cancellationToken) is > 0 and var count)
-            {
-                await stream.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
-                progress.Bytes += count;
-            }
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = 0;
-            return false;
         }
     }
 }

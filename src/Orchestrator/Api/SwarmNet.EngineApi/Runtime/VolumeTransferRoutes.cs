@@ -1,14 +1,20 @@
+using System.Globalization;
+using System.Net;
 using System.Text;
+using SwarmNet.Ca;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Linux;
 
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>Not Docker's: the contents of this node's volumes.</summary>
 internal sealed class VolumeTransferRoutes(EngineApiOptions options)
 {
+    private static readonly TimeSpan s_progressPeriod = TimeSpan.FromMilliseconds(500);
+
     private readonly VolumeTransfers? _transfers =
         options is { Volumes: { } store, Containers: { } containers } ? new VolumeTransfers(store, containers) : null;
 
@@ -18,11 +24,15 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
             Transfers.ExportAsync(request["name"], request.QueryBool("live"), () => request.StartStreamAsync("application/x-tar"),
                 request.Aborted)),
         new("PUT", "/swarmnet/volumes/{name}/archive", StageAsync),
+        new("POST", "/swarmnet/volumes/{name}/offer", OfferAsync),
+        new("POST", "/swarmnet/volumes/{name}/fetch", FetchAsync),
         new("POST", "/swarmnet/volumes/{name}/install", request =>
             AnswerAsync(request, "Replaced", Transfers.Install(request["name"], request.Query("id")))),
     ];
 
     private VolumeTransfers Transfers => _transfers ?? throw new ApiException(501, "this engine keeps no volumes");
+
+    private NodeCertificate Certificate => options.Node.Certificate ?? throw new ApiException(503, "this node is not part of a swarm");
 
     private static Task AnswerAsync(ApiRequest request, string name, string value) => request.WriteJsonAsync(200, json =>
     {
@@ -31,15 +41,85 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         json.WriteEndObject();
     });
 
-    private async Task StageAsync(ApiRequest request)
+    private static VolumeRecord? Like(ApiRequest request)
     {
-        VolumeRecord? like = null;
-        if (request.Query("like") is { Length: > 0 } text)
+        if (request.Query("like") is not { Length: > 0 } text)
         {
-            var source = GoObject.Parse(Encoding.UTF8.GetBytes(text), "Volume");
-            like = new VolumeRecord(request["name"], "", default, source.Map("Labels"), "") { Options = source.Map("Options") };
+            return null;
         }
 
-        await AnswerAsync(request, "ID", await Transfers.StageAsync(request["name"], like, request.UnlimitedBody(), request.Aborted));
+        var source = GoObject.Parse(Encoding.UTF8.GetBytes(text), "Volume");
+        return new VolumeRecord(request["name"], "", default, source.Map("Labels"), "") { Options = source.Map("Options") };
+    }
+
+    private async Task StageAsync(ApiRequest request) => await AnswerAsync(
+        request, "ID", await Transfers.StageAsync(request["name"], Like(request), request.UnlimitedBody(), null, request.Aborted));
+
+    /// <summary>Tells the port at which the node <c>node</c> can fetch the volume, once, for as long as this request lasts.</summary>
+    private async Task OfferAsync(ApiRequest request)
+    {
+        var (own, transfers) = (Certificate, Transfers);
+        using var link = new VolumeLink();
+        var messages = await request.StartStreamAsync("application/json");
+        Stream? target = null;
+        try
+        {
+            await transfers.ExportAsync(request["name"], isLive: false, AcceptAsync, request.Aborted);
+        }
+        catch (ApiException failure)
+        {
+            await request.WriteMessageAsync(messages, json => json.WriteString("Error", failure.Message));
+        }
+        catch (IOException)
+        {
+            // The target has gone, which the caller learns from its request to the target.
+        }
+        finally
+        {
+            await (target?.DisposeAsync() ?? ValueTask.CompletedTask);
+        }
+
+        async Task<Stream> AcceptAsync()
+        {
+            await request.WriteMessageAsync(messages, json => json.WriteNumber("Port", link.Port));
+            return target = await link.AcceptAsync(request.Query("node"), own, request.Aborted);
+        }
+    }
+
+    /// <summary>Stages what another node offers. Once connected it streams its progress, and at last the copy's ID or an error.</summary>
+    private async Task FetchAsync(ApiRequest request)
+    {
+        if (!IPAddress.TryParse(request.Query("address"), out var address)
+            || !ushort.TryParse(request.Query("port"), CultureInfo.InvariantCulture, out var port) || Like(request) is not { } like)
+        {
+            throw new ApiException(400, "fetching a volume needs the source's IP address and port, and the parameter like");
+        }
+
+        var (transfers, bytes) = (Transfers, 0L);
+        await using var source = await VolumeLink.ConnectAsync(new(address, port), request.Query("node"), Certificate, request.Aborted);
+        var messages = await request.StartStreamAsync("application/json");
+        var staging = transfers.StageAsync(request["name"], like, source, total => bytes = total, request.Aborted);
+        try
+        {
+            while (await Task.WhenAny(staging, Task.Delay(s_progressPeriod, options.Time, request.Aborted)) != staging)
+            {
+                await request.WriteMessageAsync(messages, json => json.WriteNumber("Bytes", bytes));
+            }
+
+            var id = await staging;
+            await request.WriteMessageAsync(messages, json =>
+            {
+                json.WriteNumber("Bytes", bytes);
+                json.WriteString("ID", id);
+            });
+        }
+        catch (Exception failure) when (failure is ApiException or IOException or LinuxException)
+        {
+            await request.WriteMessageAsync(messages, json => json.WriteString("Error", failure.Message));
+        }
+        finally
+        {
+            await ((Task)staging).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 }

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.IO.Hashing;
+using System.IO.Pipes;
 using System.Text;
 using SwarmNet.Linux;
 
@@ -8,13 +9,20 @@ namespace SwarmNet.Features.Volumes;
 
 /// <summary>
 /// A folder as a stream: GNU tar's archive, and after its end one block with the archive's checksum. Other tar programs ignore that
-/// block. It is written only if tar succeeded, so it also proves that the archive is complete.
+/// block. It is written only if tar succeeded, so it also proves that the archive is complete. A comment in the archive's first
+/// header says that the block must follow.
 /// </summary>
 internal static class VolumeArchive
 {
     private const int BlockBytes = 512;
     private const int BufferBytes = 256 << 10;
     private const int MaxErrorLength = 500;
+    private const int PipeBytes = 1 << 20;
+    private const int SyncEveryBytes = 32 << 20;
+    private const string Comment = "comment=swarmnet-volume";
+
+    // linux/fcntl.h
+    private const int SetPipeSize = 1031;
 
     // ACLs are extended attributes too. SELinux labels are the host's to assign.
     private static readonly string[] s_common =
@@ -26,7 +34,9 @@ internal static class VolumeArchive
     public static async Task WriteAsync(string folder, Stream target, bool isLive, CancellationToken cancellationToken)
     {
         using var tar = Start(
-            folder, "--create", "--format=posix", "--sparse", "--pax-option=delete=atime,delete=ctime", "--warning=no-file-ignored", ".");
+            folder, "--create", "--format=posix", "--sparse", "--warning=no-file-ignored",
+            $"--pax-option=delete=atime,delete=ctime,globexthdr.name=pax_global_header,{Comment}", ".");
+        Widen(tar.StandardOutput.BaseStream);
         var errors = ReadErrorsAsync(tar);
         try
         {
@@ -53,22 +63,34 @@ internal static class VolumeArchive
     }
 
     /// <summary>Unpacks into an empty folder, and returns when all is on disk. An archive of another program has no checksum.</summary>
-    public static async Task ReadAsync(Stream source, string folder, bool needsChecksum, CancellationToken cancellationToken)
+    public static async Task ReadAsync(
+        Stream source, string folder, bool needsChecksum, Action<long>? progress, CancellationToken cancellationToken)
     {
         using var tar = Start(
             folder, "--extract", "--same-owner", "--same-permissions", "--warning=no-timestamp", "--warning=no-unknown-keyword");
+        Widen(tar.StandardInput.BaseStream);
         var errors = ReadErrorsAsync(tar);
+        var (syncing, syncedAt) = (Task.CompletedTask, 0L);
         try
         {
             // The last block is held back, because it may be the checksum.
             var (hash, buffer, held, total, isOpen) = (new XxHash128(), new byte[BufferBytes], 0, 0L, true);
-            while (await source.ReadAsync(buffer.AsMemory(held), cancellationToken) is > 0 and var count)
+            while (await source.ReadAtLeastAsync(buffer.AsMemory(held), BufferBytes / 2, false, cancellationToken) is > 0 and var count)
             {
+                needsChecksum |= total == 0 && HasComment(buffer.AsSpan(0, count));
                 isOpen = isOpen && await TryWriteAsync(tar, buffer.AsMemory(held, count), cancellationToken);
                 var passed = Math.Max(held + count - BlockBytes, 0);
                 hash.Append(buffer.AsSpan(0, passed));
                 (held, total) = (held + count - passed, total + count);
                 buffer.AsSpan(passed, held).CopyTo(buffer);
+                progress?.Invoke(total);
+
+                // The disk writes while the rest arrives. Linux reports a write error only once, so no result is dropped.
+                if (total - syncedAt >= SyncEveryBytes && syncing.IsCompleted)
+                {
+                    await syncing;
+                    (syncing, syncedAt) = (Task.Run(() => DurableFile.SyncTree(folder), CancellationToken.None), total);
+                }
             }
 
             await tar.StandardInput.BaseStream.DisposeAsync();
@@ -83,14 +105,30 @@ internal static class VolumeArchive
                 : total > BlockBytes && total % BlockBytes == 0 && !last.ContainsAnyExcept((byte)0);
             if (!isWhole)
             {
-                throw new ApiException(400, "the archive is incomplete or damaged: its end or its checksum is wrong");
+                throw new ApiException(400, "the archive is incomplete or damaged: its end or its checksum is wrong. "
+                    + "To import an export that you have changed, unpack it and pack it again");
             }
 
+            await syncing;
             DurableFile.SyncTree(folder);
         }
         finally
         {
             await StopAsync(tar, errors);
+            await syncing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Whether an archive begins with a global pax header (type <c>g</c>) that has our comment.</summary>
+    private static bool HasComment(ReadOnlySpan<byte> start) => start.Length >= 2 * BlockBytes && start[156] == 'g'
+        && start.Slice(BlockBytes, BlockBytes).IndexOf(Encoding.ASCII.GetBytes($" {Comment}\n")) >= 0;
+
+    /// <summary>A larger pipe means fewer switches between tar and the daemon. If the kernel refuses, the copy is only slower.</summary>
+    private static void Widen(Stream stream)
+    {
+        if (stream is PipeStream pipe)
+        {
+            _ = Tmds.Linux.LibC.fcntl((int)pipe.SafePipeHandle.DangerousGetHandle(), SetPipeSize, PipeBytes);
         }
     }
 

@@ -50,7 +50,8 @@ internal sealed class VolumeTransfers
     /// <summary>
     /// Unpacks an archive and returns the copy's ID. Without <paramref name="like"/>, the volume keeps its labels and options.
     /// </summary>
-    public async Task<string> StageAsync(string name, VolumeRecord? like, Stream archive, CancellationToken cancellationToken)
+    public async Task<string> StageAsync(
+        string name, VolumeRecord? like, Stream archive, Action<long>? progress, CancellationToken cancellationToken)
     {
         if (!VolumeUse.IsName(name))
         {
@@ -74,7 +75,7 @@ internal sealed class VolumeTransfers
 
         try
         {
-            await VolumeArchive.ReadAsync(archive, copy.Path, needsChecksum: like is not null, cancellationToken);
+            await VolumeArchive.ReadAsync(archive, copy.Path, needsChecksum: like is not null, progress, cancellationToken);
             lock (_lock)
             {
                 _staged[name] = _staged.GetValueOrDefault(name).Id == id ? (id, true) : throw Superseded(name);

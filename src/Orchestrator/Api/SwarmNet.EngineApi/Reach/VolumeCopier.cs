@@ -1,0 +1,165 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net;
+using System.Text.Json.Nodes;
+using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi.Reach;
+
+/// <summary>
+/// Stages copies of one node's volumes on another. The target fetches them from the source if it can connect to it. Otherwise this
+/// manager relays them between the two nodes' tunnels, which is slower but needs no open port.
+/// </summary>
+internal sealed class VolumeCopier(NodeClient nodes, Node source, string targetId, bool triesDirect)
+{
+    private const int MaxLineBytes = 8 << 10;
+
+    private static readonly TimeSpan s_sourceErrorWait = TimeSpan.FromSeconds(2);
+
+    private bool _triesDirect = triesDirect;
+
+    /// <summary>How much of all volumes has been copied.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Returns the ID of the staged copy.</summary>
+    public async Task<string> StageAsync(string name, CancellationToken cancellationToken)
+    {
+        var volume = await nodes.AskAsync(source.Id, "GET", $"/volumes/{name}", null, cancellationToken);
+        var like = Uri.EscapeDataString(new JsonObject
+        {
+            ["Labels"] = NodeAnswer.At(volume, "Labels")?.DeepClone(),
+            ["Options"] = NodeAnswer.At(volume, "Options")?.DeepClone(),
+        }.ToJsonString());
+        var id = _triesDirect ? await TryDirectAsync(name, like, cancellationToken) : null;
+        _triesDirect = id is not null;
+        return id ?? await RelayAsync(name, like, cancellationToken);
+    }
+
+    private static async Task<PipeReader> LinesAsync(HttpResponseMessage answer, CancellationToken cancellationToken) =>
+        PipeReader.Create(await answer.Content.ReadAsStreamAsync(cancellationToken));
+
+    /// <summary>The next message of a node. One with an error is thrown.</summary>
+    private static async Task<JsonNode?> NextAsync(PipeReader lines, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var read = await lines.ReadAsync(cancellationToken);
+            if (read.Buffer.PositionOf((byte)'\n') is { } end)
+            {
+                var message = NodeAnswer.Parse(read.Buffer.Slice(0, end).ToArray());
+                lines.AdvanceTo(read.Buffer.GetPosition(1, end));
+                return NodeAnswer.Text(NodeAnswer.At(message, "Error")) is { Length: > 0 } error
+                    ? throw new ApiException(500, NodeAnswer.Sentence(error))
+                    : message;
+            }
+
+            if (read.IsCompleted || read.Buffer.Length > MaxLineBytes)
+            {
+                throw new IOException("the transfer broke off");
+            }
+
+            lines.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+        }
+    }
+
+    private static long Number(JsonNode? message, string name) =>
+        NodeAnswer.At(message, name) is JsonValue value && value.TryGetValue<long>(out var number) && number > 0 ? number : 0;
+
+    /// <summary>A source that cannot read its volume leaves the target with a short archive, and only the source knows why.</summary>
+    private static async Task ThrowSourceErrorAsync(PipeReader lines, CancellationToken cancellationToken)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(s_sourceErrorWait);
+        try
+        {
+            await NextAsync(lines, deadline.Token);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            // The target's error stands.
+        }
+    }
+
+    /// <summary>Null if the transfer did not begin: a firewall is in the way, or a node runs an earlier release, or refuses.</summary>
+    private async Task<string?> TryDirectAsync(string name, string like, CancellationToken cancellationToken)
+    {
+        var (id, hasBegun, before) = ("", false, Bytes);
+        using var offer = NodeClient.Request("POST", $"/swarmnet/volumes/{name}/offer?node={targetId}");
+        try
+        {
+            await nodes.SendAsync(source.Id, offer, (answer, _) => FetchAsync(answer), cancellationToken);
+            return id;
+        }
+        catch (ApiException) when (!hasBegun)
+        {
+            return null;
+        }
+
+        async Task FetchAsync(HttpResponseMessage offered)
+        {
+            var sourceLines = await LinesAsync(offered, cancellationToken);
+            var port = Number(await NextAsync(sourceLines, cancellationToken), "Port");
+            var address = Uri.EscapeDataString(source.Status.Addr);
+            using var fetch = NodeClient.Request(
+                "POST", $"/swarmnet/volumes/{name}/fetch?node={source.Id}&address={address}&port={port}&like={like}");
+            try
+            {
+                await nodes.SendAsync(targetId, fetch, (answer, _) => FollowAsync(answer), cancellationToken);
+            }
+            catch (ApiException) when (hasBegun)
+            {
+                await ThrowSourceErrorAsync(sourceLines, cancellationToken);
+                throw;
+            }
+        }
+
+        async Task FollowAsync(HttpResponseMessage fetching)
+        {
+            hasBegun = true;
+            var lines = await LinesAsync(fetching, cancellationToken);
+            while (id.Length == 0)
+            {
+                var message = await NextAsync(lines, cancellationToken);
+                (id, Bytes) = (NodeAnswer.Text(NodeAnswer.At(message, "ID")), Math.Max(Bytes, before + Number(message, "Bytes")));
+            }
+        }
+    }
+
+    private async Task<string> RelayAsync(string name, string like, CancellationToken cancellationToken)
+    {
+        var id = "";
+        using var export = NodeClient.Request("GET", $"/swarmnet/volumes/{name}/archive");
+        using var stage = NodeClient.Request("PUT", $"/swarmnet/volumes/{name}/archive?like={like}");
+        stage.Headers.ExpectContinue = true;
+        await nodes.SendAsync(source.Id, export, async (archive, _) =>
+        {
+            stage.Content = new RelayedContent(await archive.Content.ReadAsStreamAsync(cancellationToken), this, cancellationToken);
+            await nodes.SendAsync(
+                targetId,
+                stage,
+                async (answer, _) => id = NodeAnswer.Text(NodeAnswer.At(await NodeClient.ReadAsync(answer, cancellationToken), "ID")),
+                cancellationToken);
+        }, cancellationToken);
+        return id;
+    }
+
+    private sealed class RelayedContent(Stream archive, VolumeCopier copier, CancellationToken cancellationToken) : HttpContent
+    {
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
+        {
+            var buffer = new byte[256 << 10];
+            while (await archive.ReadAsync(buffer, cancellationToken) is > 0 and var count)
+            {
+                await stream.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
+                copier.Bytes += count;
+            }
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
+    }
+}

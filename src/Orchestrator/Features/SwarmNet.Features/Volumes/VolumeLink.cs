@@ -1,0 +1,111 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using SwarmNet.Ca;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>
+/// A direct connection for one volume between two nodes that the leader has named to each other. The source listens on a port of the
+/// kernel's choice, and each side accepts only the other's node certificate.
+/// </summary>
+internal sealed class VolumeLink : IDisposable
+{
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly TcpListener _listener = TcpListener.Create(0);
+
+    public VolumeLink() => _listener.Start();
+
+    public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
+    /// <summary>Connects to the source. The stream only reads.</summary>
+    public static async Task<Stream> ConnectAsync(
+        IPEndPoint source, string sourceId, NodeCertificate own, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 10);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 4);
+        return await TryOpenAsync(socket, ConnectAsync, cancellationToken)
+            ?? throw new ApiException(502, $"there is no direct connection to {source}");
+
+        async Task<SslStream> ConnectAsync(CancellationToken token)
+        {
+            await socket.ConnectAsync(source, token);
+            var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            await tls.AuthenticateAsClientAsync(
+                new SslClientAuthenticationOptions
+                {
+                    TargetHost = sourceId,
+                    ClientCertificateContext = own.Context,
+                    CertificateChainPolicy = own.Root.CreatePolicy(),
+                    RemoteCertificateValidationCallback = Only(sourceId, own),
+                    AllowTlsResume = false,
+                },
+                token);
+
+            // In TLS 1.3 a client's handshake ends before the server has judged its certificate.
+            await tls.ReadExactlyAsync(new byte[1], token);
+            return tls;
+        }
+    }
+
+    /// <summary>Waits for the target, and then stops listening. The stream only writes.</summary>
+    public async Task<Stream> AcceptAsync(string targetId, NodeCertificate own, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var socket = await _listener.AcceptSocketAsync(cancellationToken);
+            if (await TryOpenAsync(socket, token => GreetAsync(socket, token), cancellationToken) is { } tls)
+            {
+                _listener.Stop();
+                return tls;
+            }
+        }
+
+        async Task<SslStream> GreetAsync(Socket socket, CancellationToken token)
+        {
+            var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            await tls.AuthenticateAsServerAsync(
+                new SslServerAuthenticationOptions
+                {
+                    ServerCertificateContext = own.Context,
+                    ClientCertificateRequired = true,
+                    CertificateChainPolicy = own.Root.CreatePolicy(),
+                    RemoteCertificateValidationCallback = Only(targetId, own),
+                    AllowTlsResume = false,
+                },
+                token);
+            await tls.WriteAsync(new byte[1], token);
+            return tls;
+        }
+    }
+
+    public void Dispose() => _listener.Dispose();
+
+    private static RemoteCertificateValidationCallback Only(string nodeId, NodeCertificate own) => (_, certificate, _, errors) =>
+        errors == SslPolicyErrors.None && certificate is X509Certificate2 shown && PeerIdentity.TryParse(shown, out var peer)
+        && peer.NodeId == nodeId && peer.ClusterId == own.Identity.ClusterId;
+
+    /// <summary>Null if the peer is silent, absent or the wrong one. The socket is then closed.</summary>
+    private static async Task<SslStream?> TryOpenAsync(
+        Socket socket, Func<CancellationToken, Task<SslStream>> open, CancellationToken cancellationToken)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(s_connectTimeout);
+        try
+        {
+            return await open(deadline.Token);
+        }
+        catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException)
+        {
+            socket.Dispose();
+            cancellationToken.ThrowIfCancellationRequested();
+            return null;
+        }
+    }
+}
