@@ -12,6 +12,12 @@ internal enum Change
     Drain,
     RotateCa,
     ScheduleJob,
+
+    /// <summary>The host of <c>journal</c> is drained, and the volume is on its way.</summary>
+    DrainJournal,
+
+    /// <summary>The volume of <c>journal</c> is on its way to <see cref="Round.Target"/>.</summary>
+    MoveJournal,
 }
 
 /// <summary>Begins a round's change. After the healing, waits until the swarm has completed it by itself, and undoes it.</summary>
@@ -27,7 +33,10 @@ internal sealed class Changes(Workload workload)
             Change.UpdateWeb => workload.RunAsync(round.Witness, "service update -d --force web"),
             Change.UpdateDb => workload.RunAsync(round.Witness, "service update -d --force db"),
             Change.Deploy => workload.RunAsync(round.Witness, $"stack deploy -d --resolve-image never -c {await WriteStackAsync()} shop"),
-            Change.Drain => workload.RunAsync(round.Witness, $"node update --availability drain {round.Drained.Name}"),
+            Change.Drain or Change.DrainJournal =>
+                workload.RunAsync(round.Witness, $"node update -d --availability drain {round.Drained.Name}"),
+            Change.MoveJournal =>
+                workload.RunAsync(round.Witness, $"volume move -d journal {round.Target.Name}", orFailsWith: "being moved already"),
             Change.RotateCa => workload.RunAsync(round.Witness, "ca --rotate -d"),
             Change.ScheduleJob => workload.RunAsync(
                 round.Witness,
@@ -40,6 +49,10 @@ internal sealed class Changes(Workload workload)
         if (round.Change == Change.ScheduleJob)
         {
             await JobRunsAgainAsync(runs);
+        }
+        else if (round.Change is Change.DrainJournal or Change.MoveJournal)
+        {
+            await LabHarness.UntilAsync(() => Task.FromResult(workload.Hosts.Any(host => host.ReceivesVolume)), "the volume is on its way");
         }
     }
 
@@ -54,7 +67,7 @@ internal sealed class Changes(Workload workload)
                     tasks => tasks.AsArray().Count(task => Invariants.IsRunning(task!)) == 3);
                 await workload.RunAsync(manager, "stack rm shop");
                 break;
-            case Change.Drain:
+            case Change.Drain or Change.DrainJournal:
                 await UntilAsync(
                     $"{round.Drained.Name} is empty", $"/tasks?filters={{\"node\":[\"{round.Drained.Name}\"]}}",
                     tasks => !tasks.AsArray().Any(task => Invariants.IsRunning(task!)));

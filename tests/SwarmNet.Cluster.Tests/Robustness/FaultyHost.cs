@@ -16,6 +16,9 @@ internal sealed class FaultyHost(LabHarness lab, int number)
     /// <summary>The host's <c>/proc</c>.</summary>
     public string Proc => $"{Root}/proc";
 
+    /// <summary>Whether a process is unpacking a volume.</summary>
+    public bool ReceivesVolume => Processes(arguments => arguments.Contains("--extract")).Count > 0;
+
     private string Root =>
         $"/proc/{JsonNode.Parse(File.ReadAllText(Path.Combine(lab.Folder, "lab.json")))!["Nodes"]![number - 1]!["Host"]!["Pid"]}/root";
 
@@ -25,8 +28,15 @@ internal sealed class FaultyHost(LabHarness lab, int number)
         var sources = Path.Combine(TestContext.CurrentContext.TestDirectory, "Robustness");
         (await CommandResult.RunAsync("sh", ["-ec", $"""
             cd '{lab.Folder}'
-            mkdir -p shared/alive
-            touch shared/overlaps
+            mkdir -p shared/alive bin
+            touch shared/overlaps shared/losses shared/acknowledged
+            # A volume is read at 512 KiB a second, so that faults strike in the middle of its move.
+            cat >bin/tar <<EOF
+            #!/bin/sh
+            case "\$*" in *--create*) set -- --checkpoint=8 --checkpoint-action=sleep=1 "\$@" ;; esac
+            exec $(command -v tar) "\$@"
+            EOF
+            chmod +x bin/tar
             musl-gcc -static -o shared/task '{sources}/task.c'
             gcc -o disk '{sources}/disk.c'
             gcc -shared -fPIC -o clock.so '{sources}/clock.c'
@@ -44,6 +54,7 @@ internal sealed class FaultyHost(LabHarness lab, int number)
 
     public async Task StartDaemonAsync() => (await CommandResult.RunAsync("env", [
         $"LD_PRELOAD={lab.Folder}/clock.so", $"LAB_CLOCK={PathOf("clock")}",
+        $"PATH={lab.Folder}/bin:{Environment.GetEnvironmentVariable("PATH")}",
         LabHarness.Binary, "lab", "start", "--name", lab.Name, Name])).Ok();
 
     /// <summary>

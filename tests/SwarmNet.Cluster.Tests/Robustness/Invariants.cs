@@ -12,7 +12,7 @@ internal sealed class Invariants(Workload workload)
     /// <summary>The leader checks the overlay of one node every 30 s.</summary>
     private const int OverlayCheckSeconds = 240;
 
-    private static readonly string[] s_services = ["web", "client", "db"];
+    private static readonly string[] s_services = ["web", "client", "db", "journal"];
     private static readonly string[] s_crashes = ["unhandled exception", "   at ", "ObjectDisposedException", "NullReferenceException"];
 
     private FaultyHost Manager => workload.Managers[0];
@@ -99,7 +99,8 @@ internal sealed class Invariants(Workload workload)
     private void AssertNeverViolated()
     {
         Assert.That(workload.Writer.Violations, Is.Empty);
-        Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "overlaps")), Is.Empty, "second writers of the volume");
+        Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "overlaps")), Is.Empty, "second writers of a volume");
+        Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "losses")), Is.Empty, "acknowledged records that are missing");
     }
 
     /// <summary>What <c>why</c> lists, without the outages of the past. Null when the manager does not answer.</summary>
@@ -126,7 +127,7 @@ internal sealed class Invariants(Workload workload)
         var running = tasks.FindAll(IsRunning);
         List<JsonNode> web = [];
         var addresses = running.SelectMany(task => Addresses(task)).ToList();
-        foreach (var (name, count) in s_services.Zip([Workload.WebTasks, workload.Hosts.Length, 1]))
+        foreach (var (name, count) in s_services.Zip([Workload.WebTasks, workload.Hosts.Length, 1, 1]))
         {
             var service = await workload.ReadAsync(Manager, $"/services/{name}");
             var own = running.FindAll(task => $"{task["ServiceID"]}" == $"{service?["ID"]}");
@@ -140,7 +141,7 @@ internal sealed class Invariants(Workload workload)
             addresses.AddRange(service["Endpoint"]!["VirtualIPs"]!.AsArray().Select(vip => $"{vip!["Addr"]}".Split('/')[0]));
         }
 
-        if (running.Count != Workload.WebTasks + workload.Hosts.Length + 1)
+        if (running.Count != Workload.WebTasks + workload.Hosts.Length + 2)
         {
             return "tasks of a removed service run";
         }
@@ -149,7 +150,8 @@ internal sealed class Invariants(Workload workload)
         return await WrongContainerAsync(running.ConvertAll(Container))
             ?? await WrongRouteAsync(web)
             ?? (await TroublesAsync(Manager))?.Find(trouble => trouble.StartsWith("node ", StringComparison.Ordinal))
-            ?? await MissingWriteAsync();
+            ?? await MissingWriteAsync()
+            ?? await IdleJournalAsync();
 
         static bool IsCurrent(JsonNode task, JsonNode service) => $"{task["DesiredState"]}" == "running"
             && $"{task["Spec"]!["ForceUpdate"]}" == $"{service["Spec"]!["TaskTemplate"]!["ForceUpdate"]}";
@@ -172,6 +174,18 @@ internal sealed class Invariants(Workload workload)
             ?? Differ($"the answers of the VIP on {host.Name}", await AnswersAsync(() => requests.ThroughVipAsync(host), names), names)
             ?? Differ($"the answers of the mesh at {host.Name}", await AnswersAsync(() => requests.ThroughMeshAsync(host), names), names)));
         return Array.Find(defects, defect => defect is not null);
+    }
+
+    /// <summary>The journal appends only after it has found every acknowledged record.</summary>
+    private async Task<string?> IdleJournalAsync()
+    {
+        var before = workload.Records;
+        for (var look = 0; look < 20 && workload.Records == before; look++)
+        {
+            await Task.Delay(100);
+        }
+
+        return workload.Records == before ? "journal appends nothing" : null;
     }
 
     private async Task<string?> MissingWriteAsync()

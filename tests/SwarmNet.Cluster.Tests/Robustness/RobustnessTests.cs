@@ -17,6 +17,20 @@ public sealed class RobustnessTests
         await tester.PlayAsync(Fault.KillDaemon, Change.None, seconds: 0, victim: 5);
     });
 
+    [Test]
+    [Category("Long")]
+    public Task No_record_is_lost_when_a_fault_strikes_in_the_middle_of_a_move() => Tester.RunAsync("moves", TestSeed.Next(), async tester =>
+    {
+        foreach (var fault in (Fault[])[Fault.KillDaemon, Fault.FullDisk, Fault.PowerOff])
+        {
+            await tester.PlayAsync(fault, Change.MoveJournal, seconds: 5, strikesSource: false);
+            await tester.PlayAsync(fault, Change.DrainJournal, seconds: 5, strikesSource: true);
+        }
+
+        await tester.PlayAsync(Fault.LeaderPowerOff, Change.DrainJournal, seconds: 5);
+        await tester.PlayAsync(Fault.Blackout, Change.MoveJournal, seconds: 0);
+    });
+
     /// <summary><c>SWARMNET_FAULT_SECONDS</c> is the duration. <c>SWARMNET_FAULTS</c> names faults, separated by commas.</summary>
     [Test]
     [Category("Long")]

@@ -12,24 +12,38 @@ namespace SwarmNet.Cluster.Tests.Robustness;
 internal sealed record Round(
     Fault Fault, Change Change, FaultyHost Victim, FaultyHost Witness, FaultyHost Drained, int Seconds, bool AwaitsWhy, int Dice)
 {
-    /// <summary>Draws the same numbers whatever the swarm's state is, so a seed repeats its rounds. Only the leader may differ.</summary>
-    public static Round Draw(Fault fault, Change change, Random random, Workload workload, FaultyHost leader)
+    /// <summary>Where <see cref="Change.MoveJournal"/> moves the volume.</summary>
+    public FaultyHost Target { get; init; } = Victim;
+
+    /// <summary>Draws the same numbers whatever the swarm's state is, so a seed repeats its rounds. Only the hosts may differ.</summary>
+    public static Round Draw(Fault fault, Change change, Random random, Workload workload, FaultyHost leader, bool? strikesSource = null)
     {
         var (hosts, managers) = (workload.Hosts, workload.Managers);
         var (victimDice, witnessDice, drainDice) = (random.Next(), random.Next(), random.Next());
         var (seconds, awaitsWhy) = (random.Next(1, 21), random.Next(3) == 0);
+        var source = workload.JournalHost;
+        var movesJournal = change is Change.DrainJournal or Change.MoveJournal;
         var victim = fault switch
         {
             Fault.LeaderPowerOff => leader,
             Fault.FullVolumeDisk => workload.DbHost,
             Fault.ManagerPortBlocked => managers[victimDice % managers.Length],
+            _ when movesJournal && (strikesSource ?? drainDice % 2 == 0) => source,
+            _ when movesJournal => hosts.Where(host => host != source).ElementAt(victimDice % 4),
             _ => hosts[victimDice % hosts.Length],
         };
         var witness = managers.Where(host => host != victim).ElementAt(witnessDice % 2);
         var other = hosts.Where(host => host != victim).ElementAt(drainDice % 4);
         var round = new Round(fault, change, victim, witness, drainDice % 3 == 0 ? victim : other, seconds, awaitsWhy, random.Next());
+        round = round with
+        {
+            Target = victim == source ? other : victim,
+            Drained = change == Change.DrainJournal ? source : round.Drained,
+        };
         return fault switch
         {
+            Fault.KillResolver or Fault.KillShim when movesJournal =>
+                round with { Change = Change.MoveJournal, Seconds = 2, AwaitsWhy = false },
             Fault.KillResolver or Fault.KillShim => round with { Drained = other, Seconds = 2, AwaitsWhy = false },
             Fault.ClockStep or Fault.Blackout => round with { AwaitsWhy = false },
             Fault.PauseManagers => round with { Change = Change.None, Seconds = 20, AwaitsWhy = false },
@@ -41,5 +55,6 @@ internal sealed record Round(
 
     public override string ToString() =>
         $"{Fault} of {Victim.Name} for {Seconds} s{(AwaitsWhy ? " and until why tells" : "")}, "
-        + $"during {Change}{(Change == Change.Drain ? $" of {Drained.Name}" : "")}";
+        + $"during {Change}{(Change is Change.Drain or Change.DrainJournal ? $" of {Drained.Name}" : "")}"
+        + (Change == Change.MoveJournal ? $" to {Target.Name}" : "");
 }

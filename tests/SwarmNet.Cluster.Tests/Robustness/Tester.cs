@@ -40,10 +40,11 @@ internal sealed class Tester(Workload workload, Random random)
     /// <param name="change">What is under way.</param>
     /// <param name="seconds">For how long the fault lasts, if that is not left to the seed.</param>
     /// <param name="victim">The number of the host that is struck, if that is not left to the seed. It must be a worker.</param>
-    public async Task PlayAsync(Fault fault, Change change, int? seconds = null, int? victim = null)
+    /// <param name="strikesSource">Whether the victim of a move is its source, if that is not left to the seed.</param>
+    public async Task PlayAsync(Fault fault, Change change, int? seconds = null, int? victim = null, bool? strikesSource = null)
     {
         var leader = await workload.Lab.LeaderAsync(workload.Managers[0].Name);
-        var round = Round.Draw(fault, change, random, workload, workload.Managers.Single(host => host.Name == leader));
+        var round = Round.Draw(fault, change, random, workload, workload.Managers.Single(host => host.Name == leader), strikesSource);
         round = round with { Seconds = seconds ?? round.Seconds };
         round = victim is { } number ? round with { Victim = workload.Hosts[number - 1], AwaitsWhy = false } : round;
         if (round.Victim.Processes(arguments => arguments is ["web"]).Count == 0)
@@ -81,7 +82,8 @@ internal sealed class Tester(Workload workload, Random random)
         _failures.Add((fault, Failed(others)));
         await SayAsync(
             $"  whole after {fault}; requests failed for {Failed(others)} s (mesh {Failed(others, "mesh")}, VIP {Failed(others, "VIP")}), "
-            + $"and for {Failed([round.Victim])} s at the victim; {kept} connections lasted; {workload.Writer.Acknowledged.Count} writes");
+            + $"and for {Failed([round.Victim])} s at the victim; {kept} connections lasted; {workload.Writer.Acknowledged.Count} writes; "
+            + $"{workload.Records} records on {workload.JournalHost.Name}");
 
         double Failed(List<FaultyHost> hosts, string? path = null) => workload.Requests.FailedSeconds(since, hosts, path);
     }
@@ -116,7 +118,7 @@ internal sealed class Tester(Workload workload, Random random)
         var logs = Directory.CreateDirectory(Path.Combine(TestContext.CurrentContext.WorkDirectory, workload.Lab.Name)).FullName;
         Array.ForEach(workload.Hosts, host => File.Copy(host.Log, Path.Combine(logs, $"{host.Name}.log"), overwrite: true));
         await TestContext.Out.WriteLineAsync($"The logs are in {logs}.");
-        foreach (var command in new[] { "why", "node ls", "service ps --no-trunc web client db" })
+        foreach (var command in new[] { "why", "node ls", "service ps --no-trunc web client db journal" })
         {
             var answers = workload.Managers.Select(host => workload.Lab.SwarmAsync(host.Name, command.Split(' ')));
             var answer = await Task.WhenAny(answers);

@@ -4,7 +4,8 @@ namespace SwarmNet.Cluster.Tests.Robustness;
 
 /// <summary>
 /// Three managers and two workers with a writer through all managers, the request loop, and the services of <c>task.c</c>: <c>web</c>, a
-/// <c>client</c> on every host, and <c>db</c>, whose one task writes a volume. Some hosts also run a standalone container.
+/// <c>client</c> on every host, <c>db</c>, whose one task writes a volume on one host, and <c>journal</c>, whose volume follows it. Some
+/// hosts also run a standalone container.
 /// </summary>
 internal sealed class Workload : IAsyncDisposable
 {
@@ -38,6 +39,12 @@ internal sealed class Workload : IAsyncDisposable
     /// <summary>The folder that every task has at <c>/shared</c>. No fault touches it.</summary>
     public string Shared => Path.Combine(Lab.Folder, "shared");
 
+    /// <summary>How many records <c>journal</c> has acknowledged.</summary>
+    public long Records => new FileInfo(Path.Combine(Shared, "acknowledged")).Length;
+
+    /// <summary>The host of <c>journal</c>, in a swarm that is whole.</summary>
+    public FaultyHost JournalHost => Hosts.Single(host => host.Processes(arguments => arguments is ["journal"]).Count > 0);
+
     public async Task StartAsync()
     {
         await FaultyHost.PrepareLabAsync(Lab);
@@ -53,6 +60,7 @@ internal sealed class Workload : IAsyncDisposable
             Hosts[0],
             $"{create} db --constraint node.hostname=={DbHost.Name} --mount src=data,dst=/data "
             + "--container-label swarmnet.fence-after=15s busybox /shared/task db");
+        await RunAsync(Hosts[0], $"{create} journal --volume-policy follow --mount src=journal,dst=/data busybox /shared/task journal");
         foreach (var host in Hosts.Where(host => HeldConnections.HasStandalone(host.Name)))
         {
             await RunAsync(host, "network create local");

@@ -1,9 +1,11 @@
 // The tasks of the robustness tests. Each locks /shared/alive/HOSTNAME, so the kernel tells which ones live.
 //   task web     sends its host name to whoever connects to port 80
 //   task db      writes /data, and notes in /shared/overlaps when another one does too
+//   task journal appends numbered records to /data, and a byte to /shared/acknowledged for each that is on disk. It notes a second
+//                writer in /shared/overlaps, and an acknowledged record that it does not find in /shared/losses.
 //   task client  at /shared/$NODE.sock: for 'g' it sends what web answers, for 'r' the addresses of tasks.web
 //   task echo    the standalone container, which takes no lock
-// All but db greet on port 81 with their host name and $NODE, and then echo.
+// All but db and journal greet on port 81 with their host name and $NODE, and then echo.
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -84,6 +86,36 @@ static void db(void) {
     }
 }
 
+static void journal(void) {
+    int acknowledged = must(open("/shared/acknowledged", O_WRONLY | O_APPEND), "acknowledged");
+    if (flock(acknowledged, LOCK_EX | LOCK_NB) != 0) {
+        dprintf(must(open("/shared/overlaps", O_WRONLY | O_APPEND), "overlaps"), "%s\n", name);
+        _exit(1);
+    }
+
+    // The records begin after some ballast, which makes a move last.
+    static char ballast[2 << 20];
+    int records = must(open("/data/records", O_RDWR | O_CREAT, 0600), "records");
+    long count = lseek(acknowledged, 0, SEEK_END), found;
+    if (count == 0) {
+        memset(ballast, 1, sizeof ballast);
+        must(write(records, ballast, sizeof ballast), "ballast");
+        must(fsync(must(open("/data", O_RDONLY), "/data")), "fsync");
+    }
+    for (long number = 0; number < count; number++) {
+        if (must(pread(records, &found, sizeof found, sizeof ballast + number * sizeof found), "read") != sizeof found || found != ~number) {
+            dprintf(must(open("/shared/losses", O_WRONLY | O_APPEND), "losses"), "%s lacks record %ld of %ld\n", name, number, count);
+            _exit(1);
+        }
+    }
+    for (;; usleep(100000)) {
+        long record = ~count;
+        if (pwrite(records, &record, sizeof record, sizeof ballast + count * sizeof record) == sizeof record && fsync(records) == 0) {
+            count += must(write(acknowledged, ".", 1), "acknowledge");
+        }
+    }
+}
+
 static void get(int peer, struct addrinfo *web) {
     struct timeval timeout = {.tv_sec = 2};
     char answer[65] = "";
@@ -134,6 +166,9 @@ int main(int count, char **arguments) {
     }
     snprintf(path, sizeof path, "/shared/alive/%s", name);
     must(flock(must(open(path, O_RDONLY | O_CREAT, 0600), path), LOCK_EX), "flock");
+    if (count == 2 && strcmp(arguments[1], "journal") == 0) {
+        journal();
+    }
     if (count == 2) {
         (strcmp(arguments[1], "web") == 0 ? web : strcmp(arguments[1], "db") == 0 ? db : client)();
     }
