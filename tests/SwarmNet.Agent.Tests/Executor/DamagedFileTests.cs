@@ -84,6 +84,26 @@ public sealed class DamagedFileTests
     }
 
     [Test]
+    public async Task A_container_whose_bundle_is_unreadable_starts([Values("", "{\"proc", "null", null)] string? text)
+    {
+        await using var node = await TestNode.StartAsync();
+        var spec = new ContainerSpec { Image = "busybox", Command = { "touch", "/ran" } };
+        var id = (await node.Engine.CreateAsync(new Engine.Containers.ContainerConfig { Spec = spec }, default)).Id;
+        var bundle = Path.Combine(node.State, "containers", id, "config.json");
+        await (text is null ? Task.Run(() => File.Delete(bundle)) : File.WriteAllTextAsync(bundle, text));
+        try
+        {
+            await node.Engine.StartAsync(id, default);
+            await TestNode.UntilAsync(() => File.Exists(Path.Combine(node.State, "containers", id, "upper", "ran")));
+            Assert.That(File.Exists(bundle + ".damaged"), Is.EqualTo(text is { Length: > 0 }));
+        }
+        finally
+        {
+            await node.Engine.RemoveAsync(id, force: true, default);
+        }
+    }
+
+    [Test]
     public async Task An_interrupted_removal_is_finished()
     {
         await using var node = await TestNode.StartAsync();

@@ -147,9 +147,32 @@ internal sealed class ContainerMaker(
         }
 
         var path = Path.Combine(container.Folder, "config.json");
-        var bundle = JsonNode.Parse(File.ReadAllText(path))!;
+        if (TryReadBundle(path) is not { } bundle)
+        {
+            // All of it follows from the container's record. An empty file, as a power cut leaves one, has nothing to keep.
+            if (new FileInfo(path) is { Exists: true, Length: > 0 })
+            {
+                File.Move(path, path + ".damaged", overwrite: true);
+            }
+
+            Remake(container);
+            bundle = JsonNode.Parse(File.ReadAllText(path))!.AsObject();
+        }
+
         BundleCompletion.Apply(bundle, container, containers);
         Container.WriteSynced(path, Encoding.UTF8.GetBytes(bundle.ToJsonString()));
+    }
+
+    private static JsonObject? TryReadBundle(string path)
+    {
+        try
+        {
+            return JsonNode.Parse(File.ReadAllText(path)) is JsonObject bundle && bundle["process"] is JsonObject ? bundle : null;
+        }
+        catch (Exception e) when (e is System.Text.Json.JsonException or FileNotFoundException)
+        {
+            return null;
+        }
     }
 
     public bool HasStopSignal(Container container) =>
