@@ -23,6 +23,7 @@ list() {
     echo "  failover        [TRIALS] the leader's host is lost: how long requests fail, and when its tasks run elsewhere"
     echo "  scale           [nodes=N] [tasks=N] [managers=3] [docker] the shipped daemon, or dockerd, as the manager of hollow workers: processor time and memory per step"
     echo "  gossip-sim      [members=N] [loss=SHARE] [latency=MILLISECONDS] [seed=N] a simulated pool: updates, deaths, bytes, false accusations"
+    echo "  gossip-sim tables   the shared tables of a simulated pool with up to 150,000 endpoints: idle bytes, and the time to join (needs 6 GB)"
     echo "  allocations     [--accept] bytes allocated per operation of all code benchmarks, against perf/allocations.txt: fails when one is more"
     echo "  smoke           [--no-build] starts all of them for a moment each, to see that they still run; prints no figures"
     for project in perf/SwarmNet.*.Benchmarks; do
@@ -338,6 +339,7 @@ smoke() {
     for project in perf/SwarmNet.*.Benchmarks; do try "$(basename "$project") allocations" code "$project"; done
     has gossip serf ip && try gossip gossip
     try gossip-sim gossip_sim
+    try gossip-tables gossip_sim tables
     has growth ip unshare && try growth growth
     has page chromium && try page page
     if has "raft beside etcd" etcd ip nft; then try raft raft; else try "raft core" raft core; fi

@@ -3,13 +3,30 @@ using SwarmNet.Gossip;
 using SwarmNet.Gossip.Simulator;
 using SwarmNet.Perf;
 
+if (args is ["tables"])
+{
+    Console.WriteLine("| members | endpoints | idle, each member | the same, Docker's protocol | a new member has all after |");
+    Console.WriteLine("| ---: | ---: | ---: | ---: | ---: |");
+    foreach (var (members, endpoints) in Smoke.Or<(int, int)[]>([(24, 1500), (24, 15_000), (24, 150_000), (500, 1500)], [(4, 100)]))
+    {
+        TableExperiment tables = new(members, endpoints, comparesDigests: true, seed: 1);
+        var (idle, join) = (tables.IdleBytes(), tables.Join());
+
+        // One message of Docker's protocol holds about 32,000.
+        var whole = endpoints > 32_000 ? "" : $"{new TableExperiment(members, endpoints, comparesDigests: false, seed: 1).IdleBytes():N0} B/s";
+        Console.WriteLine($"| {members} | {endpoints:N0} | {idle:N0} B/s | {whole} | {join:0.0} s |");
+    }
+
+    return 0;
+}
+
 Dictionary<string, double> settings = new() { ["members"] = Smoke.Or(1000, 20), ["loss"] = 0.01, ["latency"] = 1, ["seed"] = 1 };
 foreach (var argument in args)
 {
     if (argument.Split('=') is not [var name, var text] || !settings.ContainsKey(name) || !double.TryParse(text, CultureInfo.InvariantCulture, out var value)
         || (name, value) is (_, < 0) or ("members", < 20 or > 99_000) or ("loss", > 0.5))
     {
-        Console.Error.WriteLine($"\"{argument}\" is none of: members=20..99000 loss=0..0.5 latency=MILLISECONDS seed=NUMBER");
+        Console.Error.WriteLine($"\"{argument}\" is none of: tables members=20..99000 loss=0..0.5 latency=MILLISECONDS seed=NUMBER");
         return 2;
     }
 

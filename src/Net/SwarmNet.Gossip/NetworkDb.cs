@@ -29,6 +29,9 @@ public sealed partial class NetworkDb : IAsyncDisposable
     /// <summary>The ids of the networks that this node is attached to.</summary>
     public IReadOnlyList<string> Networks => Node.Host.Run(_ => _core.Context.Networks.Keys.ToList());
 
+    /// <summary>Whether the tables are incomplete, because others' entries have lately been dropped for lack of room.</summary>
+    public bool IsOverflowing => Node.Host.Run(_ => _core.Context.IsOverflowing);
+
     /// <summary>Of others' <see cref="DeliverAsync"/>; at most 4,096 wait. Act on the tables, then <see cref="SendReceipt"/>. It never completes.</summary>
     public ChannelReader<ReceiptRequest> ReceiptRequests => _core.Receipts.Requests;
 

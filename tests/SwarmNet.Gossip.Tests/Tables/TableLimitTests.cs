@@ -13,13 +13,14 @@ public sealed class TableLimitTests
     public void Start() => _lone = new("honest", "hostile");
 
     [Test]
-    public void Entries_of_one_node_take_a_quarter_and_all_together_fit_a_bulk_sync()
+    public void Entries_of_one_node_are_limited_and_so_are_all_together()
     {
         _lone.Run(0);
+        Assert.That(_lone.Core.Context.IsOverflowing, Is.False);
         Fill("hostile");
         Assert.That(Bytes("hostile"), Is.InRange(3 << 20, 4 << 20));
         _lone.Hear(Entry("honest", "key", 1000));
-        for (var i = 0; i < 5; i++)
+        for (var i = 0; i < 33; i++)
         {
             _lone.Appear($"invented{i}");
             Fill($"invented{i}");
@@ -29,10 +30,14 @@ public sealed class TableLimitTests
         _lone.Run(0);
         Assert.That(_lone.Answers.Single().CalculateSize(), Is.InRange(15 << 20, GossipNode.MaxReliableBytes));
         _lone.Hear(Entry("honest", "other", 200_000));
-        Assert.That(Bytes("honest"), Is.EqualTo(1000), "all is full");
+        Assert.That((Bytes("honest"), _lone.Core.Context.IsOverflowing), Is.EqualTo((1000, true)), "all is full");
         _lone.Tell("hostile", MemberEventKind.Left, MemberState.Left);
         _lone.Hear(Entry("honest", "other", 200_000));
         Assert.That(Bytes("honest"), Is.EqualTo(201_000), "what goes makes room");
+        _lone.IsStalled = true;
+        _lone.Core.Attachments.Leave(TablePool.Net);
+        _lone.Run(91);
+        Assert.That(_lone.Core.Context.IsOverflowing, Is.False);
     }
 
     [Test]

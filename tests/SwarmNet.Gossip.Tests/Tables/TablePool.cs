@@ -12,9 +12,13 @@ internal sealed class TablePool
     private readonly Queue<TableDelegates> _unattached = [];
     private readonly ErrorLog _log = new();
 
+    // So many members announce no digests, as Docker Engines and earlier releases do.
+    private int _earlier;
+
     /// <summary>All but the last <paramref name="outsiders"/> are on the network, and have come to rest.</summary>
-    public TablePool(int size, int outsiders = 0, GossipProfile? profile = null)
+    public TablePool(int size, int outsiders = 0, GossipProfile? profile = null, int earlier = 0)
     {
+        _earlier = earlier;
         Simulation = SimulatedPool.Formed(size, TestSeed.Next(), profile ?? GossipProfile.Lan, Configure);
         Nodes = [.. Simulation.Nodes.Select(node => new TableNode(node, _unattached.Dequeue()))];
         var attached = Nodes[..^outsiders];
@@ -74,6 +78,7 @@ internal sealed class TablePool
     {
         TableDelegates delegates = new();
         _unattached.Enqueue(delegates);
-        return delegates.Configure(options with { Logger = _log, Compress = false });
+        options = delegates.Configure(options with { Logger = _log, Compress = false });
+        return _earlier-- > 0 ? options with { DelegateVersion = default } : options;
     }
 }

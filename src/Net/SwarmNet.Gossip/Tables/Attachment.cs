@@ -27,6 +27,9 @@ internal sealed class Attachment(Peer peer, string networkId)
     /// <summary>Bulk syncs in a row that it has not answered, and when it may be asked again.</summary>
     public (int Count, TimeSpan Until) Unanswered { get; set; }
 
+    /// <summary>It has been sent a comparison, and has not replied.</summary>
+    public bool OwesDigests { get; set; }
+
     /// <summary>How far <see cref="Pushes"/> have got with it.</summary>
     public ulong PushedUntil { get; set; }
 }

@@ -11,7 +11,7 @@ internal sealed class Attachments(TableContext context, RowStore rows, TableGoss
     private static readonly TimeSpan s_leavingLife = RowStore.TombstoneLife + TimeSpan.FromSeconds(25);
 
     /// <summary>One push/pull holds all, beside the members.</summary>
-    private readonly Quota _quota = new(8 << 20);
+    private readonly Quota _quota = new(14 << 20, 2 << 20);
 
     public void Join(string id)
     {
@@ -188,6 +188,7 @@ internal sealed class Attachments(TableContext context, RowStore rows, TableGoss
         if (!_quota.Fits(peer.Name, Bytes(peer, id.Length)))
         {
             GossipTelemetry.Dropped("AttachmentsFull");
+            context.OverflowedAt = context.Networks.Find(id) is null ? context.OverflowedAt : context.Now;
             return null;
         }
 

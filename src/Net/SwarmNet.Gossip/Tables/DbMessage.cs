@@ -15,4 +15,7 @@ internal enum DbMessage
 
     /// <summary>Ours: a node event whose type is that number.</summary>
     Receipt = 101,
+
+    /// <summary>Ours: digests of tables. See <see cref="Tables.Comparison"/>.</summary>
+    Comparison = 102,
 }

@@ -103,7 +103,7 @@ internal sealed class DbWriter : IMessageSink
 
     public ReadOnlySpan<byte> Receipt(string node, ulong serial) => Begin(DbMessage.Receipt).Number(1, serial).Text(3, node).Finish();
 
-    private DbWriter Bytes(int field, scoped ReadOnlySpan<byte> bytes)
+    public DbWriter Bytes(int field, scoped ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(Open(field).Take(bytes.Length));
         return Close();

@@ -61,9 +61,10 @@ internal sealed class Entries(TableContext context, RowStore rows, TableGossip g
             context.TableClock.Overtake(change.Time);
             Rewrite(old, old.IsDeleted ? DbEvent.Delete : DbEvent.Create);
         }
-        else if (!rows.MakeRoom(owner.Peer, bytes - (old?.Owner == owner ? old.Bytes : 0)))
+        else if (!rows.MakeRoom(owner.Peer, bytes - (old?.Owner == owner ? old.Bytes : 0), isNewKey: old is null))
         {
             GossipTelemetry.Dropped("TablesFull");
+            context.OverflowedAt = change.Type == DbEvent.Delete && old is null ? context.OverflowedAt : context.Now;
         }
         else if (owner != network.Own)
         {
@@ -111,13 +112,13 @@ internal sealed class Entries(TableContext context, RowStore rows, TableGossip g
     private void Write(Network network, string table, string key, ReadOnlyMemory<byte> value, ulong type, int freedBytes)
     {
         var bytes = FixedBytes + Encoding.UTF8.GetByteCount(context.Self.Name + network.Id + table + key) + value.Length;
-        if ((long)rows.OwnBytes + bytes - freedBytes > RowStore.MaxBytes / 4)
+        if ((long)rows.OwnBytes + bytes - freedBytes > RowStore.MaxBytesOfOne)
         {
-            throw new GossipException($"The entry {key} of {bytes} bytes does not fit: a node's entries may take {RowStore.MaxBytes / 4} bytes, and this one's take {rows.OwnBytes}.");
+            throw new GossipException($"The entry {key} of {bytes} bytes does not fit: a node's entries may take {RowStore.MaxBytesOfOne} bytes, and this one's take {rows.OwnBytes}.");
         }
 
         // Stored even without room: others cannot crowd out this node's own.
-        rows.MakeRoom(context.Self, bytes - freedBytes);
+        rows.MakeRoom(context.Self, bytes - freedBytes, isNewKey: freedBytes == 0);
         Row row = new(network, network.Own, table, new(key, value, context.Self.Name, context.TableClock.Next()), bytes, type == DbEvent.Delete ? context.Now + RowStore.TombstoneLife : null);
         rows.Put(row);
         if (!gossip.TryAddOwn(row, type == DbEvent.Update))

@@ -45,6 +45,9 @@ internal sealed class Network(Attachment own)
     /// <summary>A <see cref="BitOf"/> for each owner of which an entry was refused lately, having come before its join.</summary>
     public ulong Refused { get; set; }
 
+    /// <summary>The number of its rows and peers.</summary>
+    public int Size => Peers.Count + Tables.Values.Sum(table => table.Count);
+
     public bool IsSynced => Peers.Count == 0 || (Unheard.Count == 0 && AnswersWanted == 0);
 
     public static bool IsId(ReadOnlySpan<byte> id) => id.Length is > 0 and <= MaxIdBytes && Utf8.IsValid(id);

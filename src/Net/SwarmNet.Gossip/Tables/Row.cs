@@ -1,3 +1,6 @@
+using System.IO.Hashing;
+using System.Text;
+
 namespace SwarmNet.Gossip.Tables;
 
 /// <summary>An entry or its tombstone. A change makes another one.</summary>
@@ -19,6 +22,14 @@ internal sealed class Row(Network network, Attachment owner, string table, Table
 
     /// <summary>Orders tombstones that end together.</summary>
     public long Serial { get; set; }
+
+    /// <summary>A hash of table and key, which all versions of an entry share. It decides the bucket and the page.</summary>
+    public ulong Place => field != 0 ? field
+        : field = XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(entry.Key), (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(table)));
+
+    /// <summary>A hash of this version: its place, owner, time and value.</summary>
+    public ulong Hash => field != 0 ? field
+        : field = XxHash3.HashToUInt64(entry.Value.Span, (long)((Place ^ owner.Peer.Member.Key) + entry.LamportTime));
 
     public bool IsDeleted => reapAt is not null;
 

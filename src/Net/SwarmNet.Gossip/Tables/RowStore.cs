@@ -5,8 +5,9 @@ namespace SwarmNet.Gossip.Tables;
 /// <summary>The only place where rows change: keeps the indexes, the bounds and the events about others' entries in step, and ends tombstones.</summary>
 internal sealed class RowStore(TableContext context) : IScheduled
 {
-    /// <summary>One bulk sync holds all rows.</summary>
-    public const int MaxBytes = 16 << 20;
+    public const int MaxBytes = 128 << 20;
+    public const int MaxBytesOfOne = 4 << 20;
+    public const int MaxRows = 500_000;
     public const int MaxTombstones = 20_000;
 
     public static readonly TimeSpan TombstoneLife = TimeSpan.FromMinutes(30);
@@ -14,7 +15,7 @@ internal sealed class RowStore(TableContext context) : IScheduled
     /// <summary>Tombstones that make way for entries are at least this old: gossip is long done with them.</summary>
     private static readonly TimeSpan s_leastLife = TimeSpan.FromMinutes(1);
 
-    private readonly Quota _quota = new(MaxBytes);
+    private readonly Quota _quota = new(MaxBytes, MaxBytesOfOne);
     private readonly SortedSet<Row> _tombstones = new(Comparer<Row>.Create(static (a, b) => (a.ReapAt, a.Serial).CompareTo((b.ReapAt, b.Serial))));
     private long _serial;
 
@@ -37,9 +38,9 @@ internal sealed class RowStore(TableContext context) : IScheduled
         }
     }
 
-    public bool MakeRoom(Peer owner, int bytes)
+    public bool MakeRoom(Peer owner, int bytes, bool isNewKey)
     {
-        while (bytes > 0 && !_quota.Fits(owner.Name, bytes))
+        while ((bytes > 0 && !_quota.Fits(owner.Name, bytes)) || (isNewKey && Count >= MaxRows))
         {
             if (Due > context.Now + TombstoneLife - s_leastLife)
             {

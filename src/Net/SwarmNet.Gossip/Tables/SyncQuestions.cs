@@ -12,6 +12,10 @@ internal sealed class SyncQuestions(TableContext context) : IScheduled
     private const int Patience = 5;
     private const int Settling = 10;
 
+    /// <summary>Tables up to this size are sent whole, which takes one exchange where a comparison of digests may take two.</summary>
+    private const int SmallSize = 64;
+    private const int SmallBytes = 16 << 10;
+
     private readonly HashSet<Network> _busy = [];
     private TimeSpan _nextRegular = context.Swim.Context.Stagger(context.Profile.PushPullInterval);
 
@@ -59,6 +63,15 @@ internal sealed class SyncQuestions(TableContext context) : IScheduled
         Wake(network);
     }
 
+    /// <summary>An answer is on its way, so nobody else is asked for a while.</summary>
+    public void Wait(Network network, Attachment sender)
+    {
+        if (sender.Unanswered.Count > 0)
+        {
+            network.NextQuestion = context.Now + (2 * Patience * context.Profile.GossipInterval);
+        }
+    }
+
     public void Tick()
     {
         if (context.Now >= _nextRegular)
@@ -74,6 +87,9 @@ internal sealed class SyncQuestions(TableContext context) : IScheduled
         Lane.Sleep();
         _busy.RemoveWhere(network => network.Peers.Count == 0 || Advance(network));
     }
+
+    private static bool AreSmall(List<Network> networks) => networks.Sum(network => network.Size) <= SmallSize
+        && networks.SelectMany(network => network.Tables.Values).Sum(table => table.Values.Sum(row => row.Bytes)) <= SmallBytes;
 
     private static bool WantsAnybody(Network network) => network.AnswersWanted + network.SyncsWanted > 0;
 
@@ -121,18 +137,27 @@ internal sealed class SyncQuestions(TableContext context) : IScheduled
     private void Ask(Peer peer)
     {
         var patience = Patience * context.Profile.GossipInterval;
-        List<string> ids = [];
+        List<Network> networks = [];
         foreach (var (id, attachment) in peer.Attachments)
         {
-            if (ids.Count < BulkSync.MaxNetworks && !attachment.IsLeaving && context.Networks.TryGetValue(id, out var network) && network.NextQuestion <= context.Now
+            if (networks.Count < BulkSync.MaxNetworks && !attachment.IsLeaving && context.Networks.TryGetValue(id, out var network) && network.NextQuestion <= context.Now
                 && (WantsAnybody(network) || network.Unheard.Contains(attachment)))
             {
-                ids.Add(id);
+                networks.Add(network);
                 (network.NextQuestion, network.SyncsWanted) = (context.Now + patience, Math.Max(0, network.SyncsWanted - 1));
                 attachment.Unanswered = (Math.Min(attachment.Unanswered.Count + 1, 5), context.Now + (patience * (1 << attachment.Unanswered.Count)));
             }
         }
 
-        Lane.Send(peer, BulkSync.Write(context, ids, isUnsolicited: true));
+        if (TableDigests.AreUnderstoodBy(peer) && !AreSmall(networks))
+        {
+            networks.ForEach(network => peer.Attachments[network.Id].OwesDigests = true);
+            Lane.Send(peer, Comparison.Question(context, networks));
+            return;
+        }
+
+        BulkSync sync = new(context, isUnsolicited: true);
+        networks.ForEach(network => sync.Parts[network.Id] = BucketSet.All);
+        Lane.Send(peer, sync.NextPage(peer));
     }
 }

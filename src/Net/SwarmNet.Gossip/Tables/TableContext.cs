@@ -25,6 +25,12 @@ internal sealed class TableContext(SwimCore swim)
 
     public LamportClock TableClock { get; } = new();
 
+    /// <summary>When an entry or a peer of one of its networks was last dropped for lack of room.</summary>
+    public TimeSpan? OverflowedAt { get; set; }
+
+    /// <summary>What is missing comes again with each regular sync, and is dropped again.</summary>
+    public bool IsOverflowing => Now - OverflowedAt < 3 * Profile.PushPullInterval;
+
     /// <summary>For one event at a time.</summary>
     public DbWriter Writer { get; } = new();
 

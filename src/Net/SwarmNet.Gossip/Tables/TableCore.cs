@@ -88,6 +88,10 @@ internal sealed class TableCore
         {
             ReceiveTables(message.Bytes(2));
         }
+        else if ((DbMessage)message.Number(1) == DbMessage.Comparison)
+        {
+            ReceiveDigests(message.Bytes(2));
+        }
         else
         {
             var provesOwners = false;
@@ -171,11 +175,51 @@ internal sealed class TableCore
             return;
         }
 
-        for (ProtoReader id = new(sync); id.Next(BulkSync.NetworksField);)
+        for (ProtoReader id = new(sync); id.Next();)
         {
-            if (Context.Networks.Find(id.Bytes) is { } network && sender.Attachments.TryGetValue(network.Id, out var attachment))
+            if (id.Field is not (BulkSync.NetworksField or BulkSync.UnfinishedField) || Context.Networks.Find(id.Bytes) is not { } network
+                || !sender.Attachments.TryGetValue(network.Id, out var attachment))
+            {
+                continue;
+            }
+
+            if (id.Field == BulkSync.NetworksField)
             {
                 Questions.Heard(network, attachment, isAnswer);
+            }
+            else
+            {
+                Questions.Wait(network, attachment);
+            }
+        }
+    }
+
+    private void ReceiveDigests(ReadOnlySpan<byte> comparison)
+    {
+        var sender = Sender(comparison.Bytes(Comparison.NodeField));
+        if (comparison.Number(Comparison.ReplyField) == 0)
+        {
+            Answers.AddComparison(comparison);
+            return;
+        }
+
+        for (ProtoReader part = new(comparison); sender is { IsActive: true } && part.Next(Comparison.NetworksField);)
+        {
+            if (Context.Networks.Find(part.Bytes.Bytes(Comparison.IdField)) is not { } network
+                || sender.Attachments.GetValueOrDefault(network.Id) is not { OwesDigests: true } attachment)
+            {
+                continue;
+            }
+
+            attachment.OwesDigests = false;
+            if (part.Bytes.Bytes(Comparison.BucketsField) is { IsEmpty: false } buckets)
+            {
+                Questions.Wait(network, attachment);
+                Answers.Exchange(sender, network, TableDigests.Differences(network, buckets));
+            }
+            else
+            {
+                Questions.Heard(network, attachment, isAnswer: true);
             }
         }
     }

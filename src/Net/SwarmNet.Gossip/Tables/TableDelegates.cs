@@ -16,6 +16,7 @@ internal sealed class TableDelegates : IMemberDelegate, IMessageDelegate, IState
         }
 
         _events = options.Events;
+        options = options.DelegateVersion == default ? options with { DelegateVersion = TableDigests.Version } : options;
         return options is { Messages: null, State: null } ? options with { Events = this, Messages = this, State = this }
             : throw new ArgumentException("The tables are this pool's messages and state; leave Messages and State unset, or start a GossipNode of its own for them.");
     }

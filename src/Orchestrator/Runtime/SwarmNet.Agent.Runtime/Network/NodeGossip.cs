@@ -274,10 +274,8 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                     db.Resync(networkId);
                 }
 
-                network.Problems.Report(
-                    "service discovery",
-                    audit.HasLastingDifference ? "this node's gossip tables keep differing from the tasks that the managers know" : null,
-                    $"check that port {GossipOptions.DefaultPort} is open for TCP and UDP between all nodes");
+                var (problem, remedy) = audit.Verdict(db.IsOverflowing);
+                network.Problems.Report("service discovery", problem, remedy);
                 var members = OthersOf(node).ToHashSet();
                 if (members.Count > 0)
                 {

@@ -50,6 +50,13 @@ internal sealed partial class TableAudit(Func<string, (ulong Endpoints, ulong Pe
         return due;
     }
 
+    /// <summary>What <c>why</c> says of the tables; no problem if they are right. Full tables are a cause of differences.</summary>
+    public (string? Problem, string Remedy) Verdict(bool isOverflowing) => isOverflowing
+        ? ("this node's gossip tables are full, so some tasks cannot be reached from it",
+            "a node holds about 240,000 endpoints of its networks: split large networks, or publish fewer tasks through the routing mesh")
+        : (HasLastingDifference ? "this node's gossip tables keep differing from the tasks that the managers know" : null,
+            $"check that port {Gossip.GossipOptions.DefaultPort} is open for TCP and UDP between all nodes");
+
     [LoggerMessage(3022, LogLevel.Warning, "The gossip's tables of network {NetworkId} keep differing from the managers' tasks and are exchanged again; is port 7946 open between all nodes?")]
     private static partial void LogDiffers(ILogger logger, string networkId);
 }
