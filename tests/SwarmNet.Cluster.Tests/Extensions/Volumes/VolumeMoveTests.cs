@@ -65,7 +65,7 @@ public sealed class VolumeMoveTests
         (await ShellAsync("swarm volume move data node3")).Ok();
         Assert.That(await DirectBytesAsync(), Is.GreaterThan(new FileInfo(Path.Combine(lab.Folder, "rows")).Length));
 
-        (await lab.OnAsync("node3", "nft", "add rule inet wall in iifname != lo tcp flags syn tcp dport > 32767 drop")).Ok();
+        (await lab.OnAsync("node3", "nft", "add rule inet wall in iifname != lo tcp flags == syn tcp dport > 32767 drop")).Ok();
         (await ShellAsync($"swarm volume move data {follower}")).Ok();
         (await ShellAsync("swarm volume export data >data.tar; tar -xOf data.tar ./rows | cmp - rows")).Ok();
     }

@@ -51,7 +51,7 @@ public sealed class VolumePolicyTests
             await File.WriteAllTextAsync(file, $$"""
                 services:
                   db: {image: busybox, command: [sleep, 1d], stop_signal: KILL, volumes: ["data:/data"], deploy: {{deploy}} }
-                volumes: {data: {}}
+                volumes: {data: null}
                 """);
             CommandResult[] results =
             [
