@@ -23,6 +23,9 @@ internal enum Fault
     /// <summary>The disk of the host of <c>db</c> is full, and then <c>db</c> is updated.</summary>
     FullVolumeDisk,
     ClockStep,
+
+    /// <summary>The victim is promoted and demoted in turns, a second apart, and ends in its own role.</summary>
+    RoleChanges,
 }
 
 /// <summary>How each fault strikes and is healed.</summary>
@@ -58,6 +61,14 @@ internal sealed class Faults(Workload workload)
             case Fault.ClockStep:
                 await StepClockAsync(victim, s_clockSteps[round.Dice % s_clockSteps.Length]);
                 return () => StepClockAsync(victim, 0);
+            case Fault.RoleChanges:
+                var healing = new TaskCompletionSource();
+                var changing = ChangeRolesAsync(round, healing.Task);
+                return () =>
+                {
+                    healing.SetResult();
+                    return changing;
+                };
             default:
                 await DropAsync(round);
                 return async () => (await Lab.OnAsync("outside", "nft", "delete table bridge fault")).Ok();
@@ -68,6 +79,26 @@ internal sealed class Faults(Workload workload)
         async () => round.Victim.Processes(matches) is [_, ..] found
             && (await Lab.OnAsync(round.Victim.Name, "kill", "-KILL", found[round.Dice % found.Count])).ExitCode == 0,
         $"{round.Victim.Name} has a process to kill");
+
+    private async Task ChangeRolesAsync(Round round, Task healing)
+    {
+        var isManager = workload.Managers.Contains(round.Victim);
+        do
+        {
+            foreach (var promotes in (bool[])[!isManager, isManager])
+            {
+                await workload.RunAsync(round.Witness, $"node {(promotes ? "promote" : "demote")} {round.Victim.Name}");
+                await Task.Delay(TimeSpan.FromSeconds(1));
+            }
+        }
+        while (!healing.IsCompleted);
+
+        await LabHarness.UntilAsync(
+            async () => await workload.ReadAsync(round.Witness, $"/nodes/{round.Victim.Name}") is { } node
+                && $"{node["ManagerStatus"]?["Reachability"]}" == (isManager ? "reachable" : "")
+                && (bool?)(await workload.ReadAsync(round.Victim, "/info"))?["Swarm"]!["ControlAvailable"] == isManager,
+            $"{round.Victim.Name} has its role again");
+    }
 
     private async Task StepClockAsync(FaultyHost host, int seconds)
     {

@@ -45,7 +45,7 @@ internal sealed record Round(
             Fault.KillResolver or Fault.KillShim when movesJournal =>
                 round with { Change = Change.MoveJournal, Seconds = 2, AwaitsWhy = false },
             Fault.KillResolver or Fault.KillShim => round with { Drained = other, Seconds = 2, AwaitsWhy = false },
-            Fault.ClockStep or Fault.Blackout => round with { AwaitsWhy = false },
+            Fault.ClockStep or Fault.Blackout or Fault.RoleChanges => round with { AwaitsWhy = false },
             Fault.PauseManagers => round with { Change = Change.None, Seconds = 20, AwaitsWhy = false },
             Fault.FullVolumeDisk => round with { Change = Change.UpdateDb, AwaitsWhy = true },
             Fault.LeaderPowerOff or Fault.FullDisk => round with { AwaitsWhy = true },
