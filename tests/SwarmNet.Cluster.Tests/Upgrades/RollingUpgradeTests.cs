@@ -23,6 +23,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     private static readonly string[] s_hosts = [.. s_managers, "node4", "node5"];
 
     private LabHarness _lab = null!;
+    private int _steps;
 
     /// <summary>
     /// The mesh of the two oldest releases goes through the host's address on the ingress network, which the upgrade removes. The first
@@ -130,6 +131,24 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
                 .Any(line => line.StartsWith($"{host} Ready ", StringComparison.Ordinal) && line != $"{host} Ready {version}"),
             $"{host} is back with the new version");
         await SettleAsync(manager);
+        await UseDockerThroughEachManagerAsync();
+    }
+
+    /// <summary>The Docker CLI agrees on an API version with the manager that it talks to, which passes changes on to the leader.</summary>
+    private async Task UseDockerThroughEachManagerAsync()
+    {
+        var step = $"step-{++_steps}";
+        foreach (var manager in s_managers)
+        {
+            await DockerAsync("node", "update", "--label-add", $"through-{manager}={step}", "node4");
+            Assert.That(await DockerAsync("node", "inspect", "--format", "{{.Spec.Labels}}", "node4"), Does.Contain($"{manager}:{step}"));
+            await DockerAsync("network", "create", "-d", "overlay", $"{step}-{manager}");
+            await DockerAsync("network", "rm", $"{step}-{manager}");
+            Assert.That(await DockerAsync("service", "ls"), Does.Contain("web"));
+            await DockerAsync("service", "logs", "--tail", "1", "web");
+
+            async Task<string> DockerAsync(params string[] arguments) => (await _lab.DockerAsync(manager, arguments)).Ok().Text;
+        }
     }
 
     /// <summary>Pauses the leader until one of these hosts wins an election.</summary>
@@ -142,6 +161,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             if (wanted.Contains(leader))
             {
                 Note($"{leader} leads");
+                await UseDockerThroughEachManagerAsync();
                 return leader;
             }
 
@@ -177,13 +197,6 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
         await RunAsync(leader, "service", "update", "--detach", "--no-resolve-image", "--label-add", $"round={round}", "web");
         await RunAsync(leader, "network", "create", "-d", "overlay", round);
         await RunAsync(leader, "network", "rm", round);
-        foreach (var manager in s_managers)
-        {
-            // The Docker CLI agrees on an API version with the manager that it talks to, which passes changes on to the leader.
-            (await _lab.DockerAsync(manager, "node", "update", "--label-add", $"through-{manager}={round}", "node4")).Ok();
-            var labels = (await _lab.DockerAsync(manager, "node", "inspect", "--format", "{{.Spec.Labels}}", "node4")).Ok().Text;
-            Assert.That(labels, Does.Contain($"through-{manager}:{round}"));
-        }
 
         var snapshots = s_managers.ToDictionary(manager => manager, NewestSnapshot);
         await LabHarness.UntilAsync(
