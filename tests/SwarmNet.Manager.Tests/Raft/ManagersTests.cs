@@ -91,14 +91,17 @@ public sealed class ManagersTests
         var third = managers.Followers.First();
         await SetRoleAsync(managers, third.NodeId, NodeRole.Worker, cancellationToken);
         await Wait.Until(managers.Leader.Store, view => view.Nodes.Get(third.NodeId) is { Role: NodeRole.Worker, ManagerStatus: null }, "the node is a worker");
-        Assert.That(third.Membership.IsStruckOff(managers.Leader.Store.View.Nodes.Get(third.NodeId)!), Is.False, "it is to be none");
+        Assert.That(third.Membership.Facts.IsUnlisted(managers.Leader.Store.View.Nodes.Get(third.NodeId)!), Is.False, "it is to be none");
         await SetRoleAsync(managers, third.NodeId, NodeRole.Manager, cancellationToken);
         await Wait.Until(managers.Leader.Store, view => view.Nodes.Get(third.NodeId) is { Role: NodeRole.Manager }, "the node is to be a manager");
-        Assert.That(third.Membership.IsStruckOff(managers.Leader.Store.View.Nodes.Get(third.NodeId)!), Is.True);
+        Assert.That(third.Membership.Facts.IsUnlisted(managers.Leader.Store.View.Nodes.Get(third.NodeId)!), Is.True);
 
-        await third.Membership.JoinAgainAsync([], cancellationToken);
+        Assert.That(await third.Membership.AskToJoinAsync([], cancellationToken), Is.True);
         await Wait.Until(
-            managers.Leader.Store, view => view.Nodes.Get(third.NodeId) is { ManagerStatus.Reachability: Reachability.Reachable } node && !third.Membership.IsStruckOff(node), "it is one of them");
+            managers.Leader.Store,
+            view => view.Nodes.Get(third.NodeId) is { ManagerStatus.Reachability: Reachability.Reachable } node
+                && !third.Membership.Facts.IsUnlisted(node),
+            "it is one of them");
         var service = await managers.Leader.Control.CreateServiceAsync(Specs.Replicated("web", 1), cancellationToken);
         await Wait.Until(third.Store, view => view.Services.Get(service.Id) is not null, "it has what came after");
     }

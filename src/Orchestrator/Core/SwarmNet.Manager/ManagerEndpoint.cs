@@ -298,20 +298,21 @@ public sealed class ManagerEndpoint : IAsyncDisposable
 
     private async Task AcceptRaftAsync(ConnectionContext connection)
     {
-        if (connection.Features.Get<PeerIdentity>() is { } peer && IsManager(peer))
+        // The list of peers decides the rest. The store of a manager that is behind may still have today's leader as a worker.
+        if (connection.Features.Get<PeerIdentity>() is { } peer && HasManagerCertificate(peer))
         {
             await _options.AcceptRaft!(connection.Transport.Input, peer, connection.ConnectionClosed);
         }
     }
 
-    private bool IsManager(PeerIdentity? peer) =>
-        peer?.Role == SwarmRoles.Manager
+    private bool HasManagerCertificate(PeerIdentity peer) =>
+        peer.Role == SwarmRoles.Manager
         && peer.ClusterId == _options.Certificate().Identity.ClusterId
-        && _options.Store.View is var view
-        && view.Cluster?.BlacklistedCertificates.ContainsKey(peer.NodeId) != true
+        && _options.Store.View.Cluster?.BlacklistedCertificates.ContainsKey(peer.NodeId) != true;
 
-        // Demoted, with its old certificate. A newcomer's store knows nobody yet.
-        && view.Nodes.Get(peer.NodeId) is not { Role: NodeRole.Worker };
+    // A demoted node may still have its old certificate. A newcomer's store knows nobody yet.
+    private bool IsManager(PeerIdentity? peer) =>
+        peer is not null && HasManagerCertificate(peer) && _options.Store.View.Nodes.Get(peer.NodeId) is not { Role: NodeRole.Worker };
 
     /// <summary>As <see cref="IsManager"/> for a leader, whose store knows every node: a certificate from before a restore names one that it does not.</summary>
     private bool IsKnownManager(HttpContext http) =>

@@ -126,7 +126,6 @@ internal sealed class Founding(NodePlace place)
     private async Task<string> EnterAsync(SwarmManager manager, MembershipFile file, bool isJoining)
     {
         await place.EnterAsync(file, manager.Security, [file.AdvertiseAddr], isJoining, _patience, CancellationToken.None);
-        Role.Keep([]);
         return manager.NodeId;
     }
 }

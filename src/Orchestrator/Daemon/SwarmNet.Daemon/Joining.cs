@@ -91,7 +91,6 @@ internal sealed partial class Joining(NodePlace place)
             }
 
             await place.EnterAsync(file, security, request.RemoteAddrs, isJoining: true, Timeout.InfiniteTimeSpan, cancellationToken);
-            place.Manager.Keep([]);
         }
         catch (Exception e)
         {

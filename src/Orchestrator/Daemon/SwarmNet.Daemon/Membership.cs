@@ -74,6 +74,7 @@ internal sealed class Membership : IAsyncDisposable
     /// <param name="current">Folders, and what containers get.</param>
     /// <param name="file">Addresses.</param>
     /// <param name="security">The node's certificate.</param>
+    /// <param name="renewals">Decides whether a renewed certificate is used.</param>
     /// <param name="managers">Managers to talk to, beside those known from before.</param>
     /// <param name="otherHosts">Whom to gossip with when nobody else is known.</param>
     /// <param name="isJoining">Whether the first session decides over the join.</param>
@@ -84,6 +85,7 @@ internal sealed class Membership : IAsyncDisposable
         CurrentOptions current,
         MembershipFile file,
         NodeSecurity security,
+        IRenewalGate renewals,
         IReadOnlyList<string> managers,
         Func<IEnumerable<IPAddress>> otherHosts,
         bool isJoining,
@@ -135,6 +137,7 @@ internal sealed class Membership : IAsyncDisposable
             {
                 StateDirectory = current.AtStart.SwarmState,
                 Security = security,
+                RenewalGate = renewals,
                 Host = worker,
                 Managers = managers,
                 OwnManager = (file.AdvertiseAddr, file.LocalManagerAddr),
@@ -248,8 +251,9 @@ internal sealed class Membership : IAsyncDisposable
     /// <summary>Puts the node's role on record.</summary>
     public void Record(bool isManager, string swarmState)
     {
-        File = File with { IsManager = isManager };
-        File.Save(swarmState);
+        var file = File with { IsManager = isManager };
+        file.Save(swarmState);
+        File = file;
     }
 
     /// <summary>Removes every task and all that the node's network made; the parts go on until disposed.</summary>

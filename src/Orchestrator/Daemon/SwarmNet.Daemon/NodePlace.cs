@@ -21,6 +21,7 @@ internal sealed class NodePlace : IAsyncDisposable
     private readonly HostEngine _engine;
     private readonly EventLog _events;
     private volatile Membership? _member;
+    private volatile RoleLoop? _role;
     private volatile MembershipFile? _locked;
     private volatile MembershipFile? _stalled;
     private volatile string _error = "";
@@ -51,6 +52,9 @@ internal sealed class NodePlace : IAsyncDisposable
 
     /// <summary>Null while the node is in no swarm, or could not take its membership up.</summary>
     public Membership? Member { get => _member; private set => _member = value; }
+
+    /// <summary>Starts and stops the manager as the role of <see cref="Member"/> changes; null without one.</summary>
+    public RoleLoop? Role => _role;
 
     /// <summary>A membership that waits for its unlock key.</summary>
     public MembershipFile? Locked { get => _locked; set => _locked = value; }
@@ -116,7 +120,7 @@ internal sealed class NodePlace : IAsyncDisposable
 
     /// <summary>Takes a membership up that is on record.</summary>
     public async Task TakeUpAsync(MembershipFile file, NodeSecurity security, IReadOnlyList<string> managers, CancellationToken cancellationToken) =>
-        Member = await StartAsync(file, security, managers, isJoining: false, cancellationToken);
+        Use(await StartAsync(file, security, managers, isJoining: false, cancellationToken));
 
     /// <summary>Starts the worker's half, waits until a manager accepts it, and puts the membership on record.</summary>
     /// <param name="file">The addresses.</param>
@@ -128,7 +132,7 @@ internal sealed class NodePlace : IAsyncDisposable
     public async Task EnterAsync(
         MembershipFile file, NodeSecurity security, IReadOnlyList<string> managers, bool isJoining, TimeSpan patience, CancellationToken cancellationToken)
     {
-        var member = await StartAsync(file, security, managers, isJoining, cancellationToken);
+        var (member, role) = await StartAsync(file, security, managers, isJoining, cancellationToken);
         try
         {
             await member.Session.SessionEstablished.WaitAsync(patience, cancellationToken);
@@ -136,16 +140,23 @@ internal sealed class NodePlace : IAsyncDisposable
         }
         catch
         {
+            await role.DisposeAsync();
             await member.DisposeAsync();
             throw;
         }
 
-        (Member, Stalled, Error) = (member, null, "");
+        Use((member, role));
+        (Stalled, Error) = (null, "");
     }
 
     /// <summary>Stops the worker's half; containers and their networks go on.</summary>
     public async Task PauseAsync()
     {
+        if (Interlocked.Exchange(ref _role, null) is { } role)
+        {
+            await role.DisposeAsync();
+        }
+
         if (Member is { } member)
         {
             Member = null;
@@ -171,7 +182,7 @@ internal sealed class NodePlace : IAsyncDisposable
     public async Task ForgetAsync()
     {
         await Manager.StopAsync();
-        Manager.Forget();
+        Manager.UnlockKey = null;
         if (Directory.Exists(Options.SwarmState))
         {
             File.Delete(MembershipFile.PathIn(Options.SwarmState));
@@ -199,8 +210,14 @@ internal sealed class NodePlace : IAsyncDisposable
         _gate.Dispose();
     }
 
-    /// <summary>A membership whose role the manager follows, and whose network's repairs are events of this engine.</summary>
-    private async Task<Membership> StartAsync(
+    private void Use((Membership Member, RoleLoop Role) started)
+    {
+        (_role, Member) = (started.Role, started.Member);
+        started.Role.Start(started.Member);
+    }
+
+    /// <summary>A membership whose network's repairs are events of this engine, and the loop for its role, which is not started.</summary>
+    private async Task<(Membership Member, RoleLoop Role)> StartAsync(
         MembershipFile file, NodeSecurity security, IReadOnlyList<string> managers, bool isJoining, CancellationToken cancellationToken)
     {
         // The manager of a backup that is restored elsewhere must not join the gossip of the swarm that still runs.
@@ -210,9 +227,9 @@ internal sealed class NodePlace : IAsyncDisposable
             .Select(node => IPAddress.TryParse(node.Status?.Addr, out var address) ? address : null)
             .OfType<IPAddress>();
 
-        var member =
-            await Membership.StartAsync(Current, file, security, managers, OtherHosts, isJoining, _engine, Loggers, cancellationToken);
-        security.Changed += _ => Manager.Follow(security);
+        var role = new RoleLoop(this, security);
+        var member = await Membership.StartAsync(
+            Current, file, security, role, managers, OtherHosts, isJoining, _engine, Loggers, cancellationToken);
         member.Network.Repaired += finding => _events.Add(new EngineEvent(
             "network",
             "repair",
@@ -220,6 +237,6 @@ internal sealed class NodePlace : IAsyncDisposable
             new Dictionary<string, string> { ["object"] = finding.Repair.Subject, ["difference"] = finding.Repair.Difference },
             "local",
             Google.Protobuf.WellKnownTypes.Timestamp.FromDateTimeOffset(TimeProvider.System.GetUtcNow())));
-        return member;
+        return (member, role);
     }
 }

@@ -140,13 +140,8 @@ internal sealed partial class Resuming(NodePlace place)
             {
                 security = (await place.Manager.OpenAsync(file, security, forceNewCluster: false, cancellationToken)).Security;
             }
-            else if (security is not null)
-            {
-                ManagerFolder.Forget(place.Options.SwarmState, security);
-            }
 
             await place.TakeUpAsync(file, security ?? NodeSecurity.Load(place.Options.SwarmState), isManager ? [file.AdvertiseAddr] : [], cancellationToken);
-            place.Manager.Keep([]);
         }
         catch
         {

@@ -43,7 +43,8 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         _watch = new ManagerWatch(options, _managers);
         Contact = new ManagerContact(options.Time);
         _renewer = new CertificateRenewer(
-            options.Security, () => [.. _managers.All.Select(options.AddressOf)], options.Time, options.Random, _logger);
+            options.Security, options.RenewalGate, () => [.. _managers.All.Select(options.AddressOf)],
+            options.Time, options.Random, _logger);
         var known = RemoteManagersFile.Load(options.StateDirectory, _logger);
         foreach (var peer in known.Concat(options.Managers.Where(address => known.All(peer => peer.Addr != address)).Select(address => new Peer { Addr = address })))
         {

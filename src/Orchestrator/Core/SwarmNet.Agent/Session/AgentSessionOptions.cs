@@ -14,6 +14,9 @@ public sealed class AgentSessionOptions
     /// <summary>This node's certificate; the session renews it.</summary>
     public required NodeSecurity Security { get; init; }
 
+    /// <summary>Decides whether a renewed certificate is used; null uses every one.</summary>
+    public IRenewalGate? RenewalGate { get; init; }
+
     /// <summary>The worker.</summary>
     public required IAgentHost Host { get; init; }
 

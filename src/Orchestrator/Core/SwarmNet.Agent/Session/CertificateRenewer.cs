@@ -6,7 +6,7 @@ namespace SwarmNet.Agent.Session;
 
 /// <summary>Keeps this node's certificate fresh: by its age, and when a manager asks for it.</summary>
 internal sealed partial class CertificateRenewer(
-    NodeSecurity security, Func<IReadOnlyList<string>> managers, TimeProvider time, Random random, ILogger logger)
+    NodeSecurity security, IRenewalGate? gate, Func<IReadOnlyList<string>> managers, TimeProvider time, Random random, ILogger logger)
 {
     private static readonly TimeSpan s_askedPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_retryBase = TimeSpan.FromSeconds(5);
@@ -76,15 +76,7 @@ internal sealed partial class CertificateRenewer(
         {
             try
             {
-                var addresses = managers();
-                var current = security.Certificate;
-                var renewed = addresses.Count > 0
-                    ? await _client.RenewAsync(current, addresses, cancellationToken)
-                    : throw new CaException("no manager is known");
-
-                // The root may have changed meanwhile.
-                security.Update(latest => latest.Root == renewed.Root ? renewed : renewed.WithRoot(latest.Root));
-                Renewed(logger, renewed.NotAfter);
+                await RenewOnceAsync(cancellationToken);
                 return;
             }
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
@@ -92,6 +84,31 @@ internal sealed partial class CertificateRenewer(
                 NotRenewed(logger, failure.Message);
                 await Task.Delay(RetryPause(failures), time, cancellationToken);
             }
+        }
+    }
+
+    private async Task RenewOnceAsync(CancellationToken cancellationToken)
+    {
+        gate?.BeginRenewal();
+        try
+        {
+            var addresses = managers();
+            var renewed = addresses.Count > 0
+                ? await _client.RenewAsync(security.Certificate, addresses, cancellationToken)
+                : throw new CaException("no manager is known");
+            if (gate?.Accept(renewed.Identity.NodeRole) == false)
+            {
+                Ask();
+                return;
+            }
+
+            // The root may have changed meanwhile.
+            security.Update(latest => latest.Root == renewed.Root ? renewed : renewed.WithRoot(latest.Root));
+            Renewed(logger, renewed.NotAfter);
+        }
+        finally
+        {
+            gate?.EndRenewal();
         }
     }
 

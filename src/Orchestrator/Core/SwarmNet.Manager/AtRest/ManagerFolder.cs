@@ -9,12 +9,15 @@ public static class ManagerFolder
     /// <summary>Whether the folder holds a manager's state.</summary>
     public static bool Exists(string stateDirectory) => File.Exists(ManagerIdentity.PathIn(stateDirectory));
 
+    /// <summary>Whether the folder holds a manager's keys, which are the first of its files to be written and the last to go.</summary>
+    public static bool HasKeys(string stateDirectory) => File.Exists(KeyFile.PathIn(stateDirectory));
+
     /// <summary>
     /// What the internal key in the folder's certificates is sealed with; null = it is in the clear, as on a node that is no manager. Throws
     /// <see cref="ManagerLockedException"/> when the unlock key is missing or wrong, <see cref="InvalidDataException"/> for a file that cannot be used.
     /// </summary>
     public static byte[]? CertificateKey(string stateDirectory, UnlockKey? unlockKey) =>
-        File.Exists(KeyFile.PathIn(stateDirectory)) ? KeyFile.Load(stateDirectory, unlockKey).CertificateKey : null;
+        HasKeys(stateDirectory) ? KeyFile.Load(stateDirectory, unlockKey).CertificateKey : null;
 
     /// <summary>Removes what a manager keeps, on a node that is one no more and stays in the swarm. Throws <see cref="IOException"/>: call it again then.</summary>
     public static void Forget(string stateDirectory, NodeSecurity security)

@@ -88,11 +88,7 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
             transaction =>
             {
                 CheckSameRoot(transaction.View, cluster);
-                var node = Member(transaction.View).Clone();
-                var previous = expired ?? CertificateGrace.Previous(node.Certificate);
-                node.Certificate = certificate.Clone();
-                node.Certificate.PreviousDigest = previous;
-                transaction.Update(node);
+                StoreRenewed(transaction, Member(transaction.View), certificate, expired);
             },
             cancellationToken);
         return new IssueNodeCertificateResponse { NodeId = nodeId, NodeMembership = Node(nodeId).Spec.Membership };
@@ -108,6 +104,20 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
 
             return node;
         }
+    }
+
+    /// <summary>Stores a node's new certificate, unless its role has changed while that was signed: then the node asks again.</summary>
+    internal static void StoreRenewed(StoreTransaction transaction, Node stored, Certificate certificate, ByteString? expired)
+    {
+        if (stored.Role != certificate.Role)
+        {
+            throw RpcError.Unavailable("The node's role has just changed: ask again.");
+        }
+
+        var node = stored.Clone();
+        node.Certificate = certificate.Clone();
+        node.Certificate.PreviousDigest = expired ?? CertificateGrace.Previous(stored.Certificate);
+        transaction.Update(node);
     }
 
     /// <inheritdoc/>

@@ -110,7 +110,7 @@ public sealed partial class ControlApi
     }
 
     /// <summary>Promoting is always granted; what is left of it happens on the node. Demoting must leave a swarm that can go on.</summary>
-    private static ControlException? RefusalOfRole(StoreView view, Node node, NodeRole desired)
+    internal static ControlException? RefusalOfRole(StoreView view, Node node, NodeRole desired)
     {
         if (node.Spec.DesiredRole != NodeRole.Manager || desired != NodeRole.Worker)
         {

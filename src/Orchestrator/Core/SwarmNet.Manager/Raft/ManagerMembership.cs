@@ -31,32 +31,41 @@ public sealed partial class ManagerMembership
         SwarmManager manager, SwarmManagerOptions options, ManagerIdentity identity, RaftNode raft, RaftConnections connections, ILogger logger) =>
         (_manager, _options, _identity, _raft, _connections, _logger) = (manager, options, identity, raft, connections, logger);
 
+    /// <summary>What <see cref="RoleStateMachine"/> needs to know of this manager.</summary>
+    public ManagerFacts Facts =>
+        new(_identity.RaftId, _raft.Status.Role == RaftRole.Leader || IsMember, _manager.HasLeader, _manager.Completion.IsCompleted);
+
+    private bool IsMember =>
+        _raft.Status.Membership.Voters.Contains(_identity.RaftId)
+        && _manager.Store.View.Nodes.Get(_identity.NodeId)?.ManagerStatus is { } status
+        && status.RaftId == _identity.RaftId
+        && status.Addr == _options.AdvertiseAddr;
+
     /// <summary>
-    /// Returns when this manager is a member with a vote and the others have its address: at once when nothing has changed since it last ran.
-    /// Listen before: the leader calls back. Throws <see cref="RpcException"/> with the sentence of the leader that refuses a newcomer.
+    /// For a node that enters the swarm as a manager: returns when it is a member with a vote and the others have its address. Listen
+    /// before, because the leader calls back. Throws <see cref="RpcException"/> when the leader refuses it, or when it has stopped.
     /// </summary>
     /// <param name="managers">Addresses to ask, beside those of managers that it knows.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public Task JoinAsync(IReadOnlyList<string> managers, CancellationToken cancellationToken) => AskUntilMemberAsync(managers, isStruckOff: false, cancellationToken);
-
-    /// <summary>As <see cref="JoinAsync"/>, of a manager that <see cref="IsStruckOff"/>: its own store may not know that, and never will by itself.</summary>
-    public Task JoinAgainAsync(IReadOnlyList<string> managers, CancellationToken cancellationToken) => AskUntilMemberAsync(managers, isStruckOff: true, cancellationToken);
-
-    private async Task AskUntilMemberAsync(IReadOnlyList<string> managers, bool isStruckOff, CancellationToken cancellationToken)
+    public async Task JoinAsync(IReadOnlyList<string> managers, CancellationToken cancellationToken)
     {
         var pause = s_askPause;
         var pollsLeft = 0;
-        while (isStruckOff || !IsMember)
+        while (!IsMember)
         {
-            // A stopped manager must not put its Raft id in the place of its successor's.
-            ObjectDisposedException.ThrowIf(_manager.Completion.IsCompleted, _manager);
+            if (_manager.Completion.IsCompleted)
+            {
+                var reason = _manager.Completion.Exception?.InnerException?.Message;
+                throw RpcError.Unavailable($"The manager stopped before it had joined. {reason}");
+            }
+
             if (pollsLeft > 0)
             {
                 pollsLeft--;
             }
-            else if (!_manager.IsLeader && await AskAsync(managers, cancellationToken))
+            else if (!_manager.IsLeader && await AskToJoinAsync(managers, cancellationToken))
             {
-                (isStruckOff, pollsLeft, pause) = (false, PollsPerAcceptance, s_askPause);
+                (pollsLeft, pause) = (PollsPerAcceptance, s_askPause);
             }
             else if (!_manager.IsLeader && pause < s_maxAskPause)
             {
@@ -68,22 +77,12 @@ public sealed partial class ManagerMembership
     }
 
     /// <summary>
-    /// Whether the others want a manager on this node, but do not have this one: the node was demoted and promoted again before it had followed.
+    /// Asks the leader once, through one manager after the other, to list this one; false when none could answer. Throws
+    /// <see cref="RpcException"/> when the leader refuses.
     /// </summary>
-    /// <param name="node">This node as the leader has it.</param>
-    public bool IsStruckOff(Node node) =>
-        node.Id == _identity.NodeId
-        && node is { Role: NodeRole.Manager, Spec.DesiredRole: NodeRole.Manager }
-        && (node.ManagerStatus?.RaftId ?? 0) != _identity.RaftId;
-
-    private bool IsMember =>
-        _raft.Status.Membership.Voters.Contains(_identity.RaftId)
-        && _manager.Store.View.Nodes.Get(_identity.NodeId)?.ManagerStatus is { } status
-        && status.RaftId == _identity.RaftId
-        && status.Addr == _options.AdvertiseAddr;
-
-    /// <summary>Asks one manager after the other; false when none could answer.</summary>
-    private async Task<bool> AskAsync(IReadOnlyList<string> managers, CancellationToken cancellationToken)
+    /// <param name="managers">Addresses to ask, beside those of managers that it knows.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    public async Task<bool> AskToJoinAsync(IReadOnlyList<string> managers, CancellationToken cancellationToken)
     {
         var own = _manager.Security.Certificate;
         foreach (var address in _connections.Peers.All.Where(peer => peer.NodeId != _identity.NodeId).Select(peer => peer.Addr).Concat(managers).Distinct())
@@ -94,7 +93,7 @@ public sealed partial class ManagerMembership
                 var request = new RaftJoinRequest { Addr = _options.AdvertiseAddr, RaftId = _identity.RaftId };
                 var response = await new Protocol.RaftMembership.RaftMembershipClient(channel).JoinAsync(
                     request, deadline: DateTime.UtcNow + s_askTimeout, cancellationToken: cancellationToken);
-                _connections.Peers.Replace(response.Members.Select(member => new RaftPeer(member.RaftId, member.NodeId, member.Addr)));
+                _connections.Peers.Add(response.Members.Select(member => new RaftPeer(member.RaftId, member.NodeId, member.Addr)));
                 SavePeers();
                 _manager.Leadership.Refresh();
                 return true;
@@ -138,7 +137,7 @@ public sealed partial class ManagerMembership
     private async Task TakePeersAsync()
     {
         var before = _connections.Peers.All;
-        if (!_connections.Peers.Update(_manager.Store.View))
+        if (!_connections.Peers.Update(_manager.Store.View, _raft.Status.LeaderId))
         {
             return;
         }

@@ -31,31 +31,49 @@ internal sealed class MembershipService(ClusterStore store, Func<NodeCertificate
         Check(store.View, nodeId, request.RaftId);
         var address = AddressOf(request.Addr, call.CallerAddress());
         await DialAsync(address, nodeId, call.CancellationToken);
-        await store.UpdateAsync(
-            transaction =>
-            {
-                Check(transaction.View, nodeId, request.RaftId);
-                var node = transaction.View.Nodes.Get(nodeId)!.Clone();
-                if (node.ManagerStatus?.RaftId != request.RaftId)
-                {
-                    node.ManagerStatus = new ManagerStatus { RaftId = request.RaftId };
-                }
-
-                if (node.ManagerStatus.Addr != address)
-                {
-                    node.ManagerStatus.Addr = address;
-                    transaction.Update(node);
-                }
-            },
-            call.CancellationToken);
+        if (!await store.UpdateAsync(transaction => Admit(transaction, nodeId, request.RaftId, address), call.CancellationToken))
+        {
+            throw RpcError.Unavailable($"node {nodeId} must renew its certificate first: the last one that it was issued is a worker's");
+        }
 
         var response = new RaftJoinResponse { RaftId = request.RaftId };
         response.Members.AddRange(RaftPeers.Members(store.View).Select(peer => new RaftMember { RaftId = peer.RaftId, NodeId = peer.NodeId, Addr = peer.Addr }));
         return response;
     }
 
+    /// <summary>
+    /// Lists a manager on its node. Returns false, and asks the node to renew its certificate, while a worker's certificate may be on its
+    /// way there: a node of an earlier release discards its Raft state when that arrives.
+    /// </summary>
+    internal static bool Admit(StoreTransaction transaction, string nodeId, ulong raftId, string address)
+    {
+        Check(transaction.View, nodeId, raftId);
+        var stored = transaction.View.Nodes.Get(nodeId)!;
+        var node = stored.Clone();
+        var isListed = node.ManagerStatus?.RaftId == raftId;
+        var isAdmitted = isListed || node.Certificate is not { Role: NodeRole.Worker };
+        if (isAdmitted)
+        {
+            // With the role in the same transaction, a listed node is never issued a worker's certificate.
+            node.Role = NodeRole.Manager;
+            node.ManagerStatus = isListed ? node.ManagerStatus! : new ManagerStatus { RaftId = raftId };
+            node.ManagerStatus.Addr = address;
+        }
+        else
+        {
+            node.Certificate.Status = new IssuanceStatus { State = IssuanceStatus.Types.State.IssuanceRotate };
+        }
+
+        if (!node.Equals(stored))
+        {
+            transaction.Update(node);
+        }
+
+        return isAdmitted;
+    }
+
     /// <summary>Refuses a node that should be no manager, and a second manager in a node's name.</summary>
-    private static void Check(StoreView view, string nodeId, ulong raftId)
+    internal static void Check(StoreView view, string nodeId, ulong raftId)
     {
         var node = view.Nodes.Get(nodeId) ?? throw RpcError.NotFound($"node {nodeId} not found");
         if (node.Spec.DesiredRole != NodeRole.Manager)

@@ -18,14 +18,20 @@ internal sealed class RaftPeers
 
     public RaftPeer? Find(ulong raftId) => _peers.GetValueOrDefault(raftId);
 
-    /// <summary>Takes the members that the store knows; true when that changes anything. A store that knows none is not one yet.</summary>
-    public bool Update(StoreView view)
+    /// <summary>
+    /// Takes the members that the store knows; true when that changes anything. A store that knows none is not one yet. The leader is kept
+    /// in any case: a store that is catching up passes through times when it was no manager.
+    /// </summary>
+    public bool Update(StoreView view, ulong leaderId)
     {
         var members = Members(view).ToList();
-        return members.Count > 0 && Replace(members);
+        return members.Count > 0 && Replace(members.UnionBy(_peers.Values.Where(peer => peer.RaftId == leaderId), peer => peer.RaftId));
     }
 
-    public bool Replace(IEnumerable<RaftPeer> peers)
+    /// <summary>Takes the members that the leader named, and forgets none: the store may know of later ones by now.</summary>
+    public void Add(IEnumerable<RaftPeer> peers) => Replace(peers.UnionBy(_peers.Values, peer => peer.RaftId));
+
+    private bool Replace(IEnumerable<RaftPeer> peers)
     {
         var after = peers.ToImmutableDictionary(peer => peer.RaftId);
         var before = _peers;

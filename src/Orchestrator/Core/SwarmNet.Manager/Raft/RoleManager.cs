@@ -89,7 +89,7 @@ internal sealed partial class RoleManager(ClusterStore store, RaftNode raft, ulo
     }
 
     // What somebody has changed meanwhile waits for the next look.
-    private static void Settle(StoreTransaction transaction, Node node)
+    internal static void Settle(StoreTransaction transaction, Node node)
     {
         if (transaction.View.Nodes.Get(node.Id) is { } current && current.Meta.Version.Equals(node.Meta.Version))
         {

@@ -35,7 +35,8 @@ internal sealed record RolePlan(IReadOnlyList<MembershipChange> Changes, ulong T
         if (!membership.IsJoint)
         {
             changes.AddRange(wanted.Where(id => !IsMember(membership, id)).Order().Select(id => new MembershipChange(MembershipChangeType.AddLearner, id)));
-            changes.AddRange(membership.Learners.Where(id => wanted.Contains(id) && IsCaughtUp(progress, id, self)).Select(id => new MembershipChange(MembershipChangeType.AddVoter, id)));
+            changes.AddRange(membership.Learners.Where(id => wanted.Contains(id) && IsCaughtUp(view, progress, id, self))
+                .Select(id => new MembershipChange(MembershipChangeType.AddVoter, id)));
             changes.AddRange(membership.Learners.Where(id => !wanted.Contains(id)).Select(id => new MembershipChange(MembershipChangeType.Remove, id)));
 
             // One voter at a time, and only while those that are left can still agree on it.
@@ -100,10 +101,13 @@ internal sealed record RolePlan(IReadOnlyList<MembershipChange> Changes, ulong T
     private static bool IsMember(RaftMembership membership, ulong id) =>
         membership.Voters.Contains(id) || membership.Learners.Contains(id) || membership.Outgoing.Contains(id) || membership.NextLearners.Contains(id);
 
-    private static bool IsCaughtUp(IReadOnlyList<RaftPeerProgress> progress, ulong id, ulong self)
+    // It must also have the entries that list today's managers. A voter that does not know the others takes no connection from them.
+    private static bool IsCaughtUp(StoreView view, IReadOnlyList<RaftPeerProgress> progress, ulong id, ulong self)
     {
         var own = progress.FirstOrDefault(peer => peer.NodeId == self).MatchIndex;
-        return progress.Any(peer => peer.NodeId == id && peer.IsActive && !peer.IsReceivingSnapshot && peer.MatchIndex > 0 && peer.MatchIndex + CaughtUpEntries >= own);
+        var listed = view.Nodes.All.Where(node => node.ManagerStatus is not null).Max(node => node.Meta.Version.Index);
+        return progress.Any(peer => peer.NodeId == id && peer is { IsActive: true, IsReceivingSnapshot: false }
+            && peer.MatchIndex >= listed && peer.MatchIndex + CaughtUpEntries >= own);
     }
 
     private static bool IsSafe(RaftMembership membership, ulong leaving, Func<ulong, bool> isReachable)
