@@ -32,6 +32,9 @@ public sealed class HostingTests
     [TestCase(Gossip + " Gossip:Keys=AAAA", "must have 16, 24 or 32")]
     [TestCase(Gossip + " Gossip:MaxMembers=1", "Gossip: MaxMembers is 1")]
     [TestCase(Gossip + " Gossip:Seeds=a:b:c", "neither HOST nor HOST:PORT")]
+    [TestCase(Gossip + " Gossip:DelegateVersion=2", "Gossip:DelegateVersion: Write the least")]
+    [TestCase(Gossip + " Gossip:Serf:Tags=web Gossip:Serf:File=a", "Gossip:Serf:Tags: It takes keys.*Gossip:Serf:File is no setting")]
+    [TestCase(Gossip + " Gossip:Serf=true Gossip:Meta=web", "leave Meta unset")]
     [TestCase("Dns:Listen=127.0.0.1:0", "Dns:Zones is missing")]
     [TestCase("Dns:Listen=127.0.0.1:0 Dns:Zones:0:Origin=a Dns:Zones:0:File=/none.zone", "Dns:Zones:0: .*none.zone")]
     [TestCase("Raft:Address=127.0.0.1:1", "Raft:Members is missing.*Raft:Directory is missing.*Raft:Certificates is missing")]
@@ -115,6 +118,68 @@ public sealed class HostingTests
         Assert.That(await HealthAsync(host), Is.EqualTo(HealthStatus.Unhealthy));
     }
 
+    [Test]
+    [Category("Peers")]
+    public async Task Configuration_alone_joins_a_Serf_pool(CancellationToken cancellationToken)
+    {
+        string address = RunningSample.LoopbackAddress(), key = Convert.ToBase64String(new byte[16]), rpc = $"-rpc-addr={address}:27373";
+        using RunningSample serf = new("serf", "agent", "-node=serf", $"-bind={address}:27946", rpc, $"-encrypt={key}");
+        await serf.UntilAsync("EventMemberJoin: serf", cancellationToken);
+        using IHost host = Build($"{Gossip} Gossip:Name=ours Gossip:Keys={key} Gossip:Seeds={address}:27946 Gossip:Serf:Tags:role=web");
+
+        await host.StartAsync(cancellationToken);
+
+        await serf.UntilAsync("EventMemberJoin: ours", cancellationToken);
+        Assert.That(Command.Run("serf", TimeSpan.FromMinutes(1), "serf", "members", rpc), Does.Match("ours .*alive +role=web"));
+    }
+
+    [Test]
+    public async Task Named_instances_run_beside_the_default_ones_with_their_own_options(CancellationToken cancellationToken)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        foreach (string name in new[] { "", "second" })
+        {
+            string address = $"{RunningSample.LoopbackAddress()}:27000";
+            builder.Services.AddGossip(name, Section("BindAddress=127.0.0.1 Port=0"))
+                .AddDnsServer(name, Section($"Listen=127.0.0.1:0 MaxTcpConnections={10 + name.Length}"), _ => new DnsZone("a"))
+                .AddRaftCluster<WithOptions, int>(name, Section($"Address={address} Members={address} Directory={_folder}/m{name} Certificates=none"));
+        }
+
+        Assert.That(() => builder.Services.AddGossip("second", Section("Port=0")), Throws.InvalidOperationException);
+        using IHost host = builder.Build();
+        await host.StartAsync(cancellationToken);
+
+        IServiceProvider all = host.Services;
+        HealthReport health = await all.GetRequiredService<HealthCheckService>().CheckHealthAsync(cancellationToken);
+        Assert.That(health.Entries.Keys, Is.EquivalentTo(["gossip", "dns", "raft", "gossip:second", "dns:second", "raft:second"]));
+        Assert.That(health.Status, Is.EqualTo(HealthStatus.Healthy));
+
+        // A node's name is random, so only the options that it runs with have the same.
+        Assert.That(all.GetRequiredService<IOptions<GossipOptions>>().Value.Name, Is.EqualTo(all.GetRequiredService<GossipNode>().Self.Name));
+        Assert.That(Named<GossipOptions>().Name, Is.EqualTo(all.GetRequiredKeyedService<GossipNode>("second").Self.Name));
+        Assert.That(Named<DnsServerOptions>().MaxTcpConnections, Is.EqualTo(16));
+        Assert.That(all.GetRequiredKeyedService<DnsServer>("second"), Is.Not.SameAs(all.GetRequiredService<DnsServer>()));
+        Assert.That(all.GetRequiredService<WithOptions>().Directory, Is.EqualTo($"{_folder}/m"));
+        await all.GetRequiredKeyedService<RaftCluster<int>>("second").ProposeAsync(new byte[1], cancellationToken);
+        Assert.That((all.GetRequiredService<WithOptions>().Count, all.GetRequiredKeyedService<WithOptions>("second").Count), Is.EqualTo((0, 1)));
+        await host.StopAsync(cancellationToken);
+
+        T Named<T>() => all.GetRequiredService<IOptionsMonitor<T>>().Get("second");
+    }
+
+    [Test]
+    public async Task The_program_s_own_binding_and_rules_apply_to_the_options()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddGossip("wan", Section("BindAddress=127.0.0.1 Port=0"))
+            .AddOptions<GossipOptions>("wan").Bind(Section("Label=test")).Validate(options => options.Label != "test", "Not that pool.");
+        using IHost host = builder.Build();
+
+        await Assert.ThatAsync(() => host.StartAsync(), Throws.TypeOf<OptionsValidationException>().With.Message.EqualTo("Not that pool."));
+    }
+
+    private static IConfiguration Section(string settings) => new ConfigurationBuilder().AddCommandLine(settings.Split(' ')).Build();
+
     private static async Task<HealthStatus> HealthAsync(IHost host) =>
         (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status;
 
@@ -129,6 +194,15 @@ public sealed class HostingTests
             _ => builder.Services.AddSingleton(new Length()).AddRaftCluster<Length, int>(section),
         };
         return builder.Build();
+    }
+
+    internal sealed class WithOptions(IOptions<RaftClusterOptions> options) : IStateMachine<int>
+    {
+        public string Directory { get; } = options.Value.Directory;
+
+        public int Count { get; private set; }
+
+        public int Apply(ulong index, ReadOnlySpan<byte> command) => ++Count;
     }
 
     private sealed class Length : IStateMachine<int>

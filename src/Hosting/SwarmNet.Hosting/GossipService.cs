@@ -17,13 +17,10 @@ internal sealed partial class GossipService : BackgroundService, IHealthCheck
     private readonly IReadOnlyList<string> _seeds;
     private volatile bool _expectsPeers;
 
-    public GossipService(IConfiguration section, Func<GossipOptions, GossipOptions> configure, ILogger logger)
+    public GossipService(IConfiguration section, GossipOptions options, ILogger logger)
     {
         (_logger, _settings) = (logger, new SettingsReader(section));
-        _seeds = _settings.List("Seeds", text => text);
-        GossipOptions options = configure(Read(_settings) with { Logger = logger });
-        _settings.Require(nameof(options.BindAddress), options.BindAddress is not null, "an IP address of this host");
-        _settings.Check<GossipOptions>();
+        _seeds = ReadSeeds(_settings);
         try
         {
             Node = GossipNode.Start(options);
@@ -35,6 +32,16 @@ internal sealed partial class GossipService : BackgroundService, IHealthCheck
     }
 
     public GossipNode Node { get; }
+
+    public static GossipOptions ReadOptions(IConfiguration section, Func<GossipOptions, GossipOptions> configure, ILogger logger)
+    {
+        SettingsReader settings = new(section);
+        ReadSeeds(settings);
+        GossipOptions options = configure(Read(settings) with { Logger = logger });
+        settings.Require(nameof(options.BindAddress), options.BindAddress is not null, "an IP address of this host");
+        settings.Check<GossipOptions>();
+        return options;
+    }
 
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
@@ -80,6 +87,8 @@ internal sealed partial class GossipService : BackgroundService, IHealthCheck
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => Node.Completion.WaitAsync(stoppingToken);
 
+    private static IReadOnlyList<string> ReadSeeds(SettingsReader settings) => settings.List("Seeds", text => text);
+
     private static GossipOptions Read(SettingsReader settings)
     {
         GossipOptions options = new()
@@ -90,6 +99,8 @@ internal sealed partial class GossipService : BackgroundService, IHealthCheck
             Meta = Encoding.UTF8.GetBytes(settings.Read(nameof(options.Meta), "")),
             Keyring = settings.Try(Keyring.Empty, () => new Keyring(settings.List("Keys", Convert.FromBase64String))),
             Profile = ReadProfile(settings),
+            Serf = ReadSerf(settings),
+            DelegateVersion = settings.Read(nameof(options.DelegateVersion), default(GossipVersion), ParseVersion),
         };
         return options with
         {
@@ -103,6 +114,23 @@ internal sealed partial class GossipService : BackgroundService, IHealthCheck
             MaxMembers = settings.Value(nameof(options.MaxMembers), options.MaxMembers),
             DeadNodeReclaimTime = settings.Time(nameof(options.DeadNodeReclaimTime), options.DeadNodeReclaimTime),
         };
+    }
+
+    private static GossipVersion ParseVersion(string text) =>
+        text.Split(',').Select(number => byte.Parse(number, CultureInfo.InvariantCulture)).ToArray() is [var min, var max, var current]
+            ? new(min, max, current)
+            : throw new FormatException("Write the least, the largest and the spoken version, such as 2,5,4.");
+
+    /// <summary>The value true, or any key below it, makes the node a member of a Serf pool.</summary>
+    private static SerfOptions? ReadSerf(SettingsReader settings)
+    {
+        (bool? isOn, SettingsReader keys) = settings.Section<bool?>(nameof(GossipOptions.Serf), null, text => bool.Parse(text));
+        SerfOptions serf = new()
+        {
+            Tags = keys.Map(nameof(serf.Tags)),
+            KeyringFile = keys.Read<string?>(nameof(serf.KeyringFile), null, text => text),
+        };
+        return isOn ?? (serf.Tags.Count > 0 || serf.KeyringFile is not null) ? serf : null;
     }
 
     private static GossipProfile ReadProfile(SettingsReader settings)

@@ -18,18 +18,8 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
     private readonly IStateMachine<TResult> _machine;
     private readonly TaskCompletionSource<RaftCluster<TResult>> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    internal RaftClusterService(
-        IConfiguration section, Func<RaftClusterOptions, RaftClusterOptions> configure, IStateMachine<TResult> machine, ILogger logger)
-    {
-        (_settings, _machine) = (new SettingsReader(section), machine);
-        _options = configure(Read(_settings) with { Logger = logger });
-        _settings.Require(nameof(_options.Address), _options.Address.Length > 0, "the host:port where other members reach this one");
-        _settings.Require(nameof(_options.Members), _options.Members.Count > 0, "the addresses of the first members");
-        _settings.Require(nameof(_options.Directory), _options.Directory.Length > 0, "a folder for the log and the snapshots");
-        _settings.Require(
-            nameof(_options.Certificates), _options.Certificates is not null, "None, or the PEM files Certificate, Key and Authority");
-        _settings.Check<RaftClusterOptions>();
-    }
+    internal RaftClusterService(IConfiguration section, RaftClusterOptions options, IStateMachine<TResult> machine) =>
+        (_settings, _options, _machine) = (new SettingsReader(section), options, machine);
 
     /// <summary>The member, once it has joined. Hosted services await this, because they are constructed before anything starts.</summary>
     public Task<RaftCluster<TResult>> Started => _started.Task;
@@ -94,6 +84,19 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
         {
             return HealthCheckResult.Unhealthy(error.Message);
         }
+    }
+
+    internal static RaftClusterOptions ReadOptions(IConfiguration section, Func<RaftClusterOptions, RaftClusterOptions> configure, ILogger logger)
+    {
+        SettingsReader settings = new(section);
+        RaftClusterOptions options = configure(Read(settings) with { Logger = logger });
+        settings.Require(nameof(options.Address), options.Address.Length > 0, "the host:port where other members reach this one");
+        settings.Require(nameof(options.Members), options.Members.Count > 0, "the addresses of the first members");
+        settings.Require(nameof(options.Directory), options.Directory.Length > 0, "a folder for the log and the snapshots");
+        settings.Require(
+            nameof(options.Certificates), options.Certificates is not null, "None, or the PEM files Certificate, Key and Authority");
+        settings.Check<RaftClusterOptions>();
+        return options;
     }
 
     /// <inheritdoc/>

@@ -67,6 +67,13 @@ internal sealed class SettingsReader(IConfiguration section)
         return [.. texts.SelectMany(text => Parse<T[]>(list.Path, text, [], one => [parse(one)]))];
     }
 
+    /// <summary>A section whose keys are the user's own, each with one value.</summary>
+    public Dictionary<string, string> Map(string key)
+    {
+        (_, SettingsReader items) = Section<object?>(key, null, _ => throw new FormatException("It takes keys with values."));
+        return section.GetSection(key).GetChildren().ToDictionary(item => item.Key, item => items.Read(item.Key, ""));
+    }
+
     /// <summary>A key that may have both a value and keys below it.</summary>
     public (T Value, SettingsReader Keys) Section<T>(string key, T otherwise, Func<string, T> parse)
     {

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using SwarmNet.Dns;
 using SwarmNet.Gossip;
 using SwarmNet.Hosting;
@@ -13,9 +14,13 @@ using SwarmNet.Raft;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>
-/// Adds SwarmNet's servers to a generic host, each once and with a health check. A wrong, missing or unknown setting fails the host's start
-/// with an <see cref="Options.OptionsValidationException"/>.
+/// Adds SwarmNet's servers to a generic host, each with a health check and with its options as <see cref="IOptions{TOptions}"/>. A wrong,
+/// missing or unknown setting fails the host's start with an <see cref="OptionsValidationException"/>.
 /// </summary>
+/// <remarks>
+/// A named instance has keyed services and named options (<see cref="IOptionsMonitor{TOptions}.Get"/>). Its health check ends in
+/// <c>:NAME</c>, and its logger's category in <c>.NAME</c>.
+/// </remarks>
 public static class SwarmNetServiceCollectionExtensions
 {
     /// <summary>
@@ -33,15 +38,28 @@ public static class SwarmNetServiceCollectionExtensions
         this IServiceCollection services,
         IConfiguration section,
         Func<IServiceProvider, RaftClusterOptions, RaftClusterOptions>? configure = null)
+        where TMachine : class, IStateMachine<TResult> => services.AddRaftCluster<TMachine, TResult>("", section, configure);
+
+    /// <summary>Adds a named member of a Raft cluster. Its state machine is a keyed singleton too.</summary>
+    [SupportedOSPlatform("linux")]
+    public static IServiceCollection AddRaftCluster<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMachine, TResult>(
+        this IServiceCollection services,
+        string name,
+        IConfiguration section,
+        Func<IServiceProvider, RaftClusterOptions, RaftClusterOptions>? configure = null)
         where TMachine : class, IStateMachine<TResult>
     {
-        services.TryAddSingleton<TMachine>();
-        AddService(services, "raft", provider => new RaftClusterService<TResult>(
-            section,
-            options => configure?.Invoke(provider, options) ?? options,
-            provider.GetRequiredService<TMachine>(),
-            Logger(provider, "SwarmNet.Raft")));
-        return services.AddSingleton(provider => provider.GetRequiredService<RaftClusterService<TResult>>().Cluster
+        string? key = KeyOf(name);
+        AddInstance<RaftClusterOptions, RaftClusterService<TResult>>(
+            services,
+            "raft",
+            name,
+            provider => RaftClusterService<TResult>.ReadOptions(
+                section, options => configure?.Invoke(provider, options) ?? options, Logger(provider, "Raft", name)),
+            (provider, options) => new(section, options, Get<TMachine>(provider, key)));
+        services.TryAddKeyedSingleton<TMachine>(key);
+        return services.AddKeyedSingleton(key, (provider, _) => Get<RaftClusterService<TResult>>(provider, key).Cluster
             ?? throw new InvalidOperationException(
                 "The Raft member has not started yet. In a hosted service, inject RaftClusterService<TResult> and await its Started."));
     }
@@ -51,11 +69,24 @@ public static class SwarmNetServiceCollectionExtensions
     /// <param name="section">Has <c>Seeds</c>, <c>Keys</c> and the properties of <see cref="GossipOptions"/>.</param>
     /// <param name="configure">Changes the options after they were read, for example to set delegates.</param>
     public static IServiceCollection AddGossip(
-        this IServiceCollection services, IConfiguration section, Func<IServiceProvider, GossipOptions, GossipOptions>? configure = null)
+        this IServiceCollection services, IConfiguration section, Func<IServiceProvider, GossipOptions, GossipOptions>? configure = null) =>
+        services.AddGossip("", section, configure);
+
+    /// <summary>Adds a named <see cref="GossipNode"/>.</summary>
+    public static IServiceCollection AddGossip(
+        this IServiceCollection services,
+        string name,
+        IConfiguration section,
+        Func<IServiceProvider, GossipOptions, GossipOptions>? configure = null)
     {
-        AddService(services, "gossip", provider => new GossipService(
-            section, options => configure?.Invoke(provider, options) ?? options, Logger(provider, "SwarmNet.Gossip")));
-        return services.AddSingleton(provider => provider.GetRequiredService<GossipService>().Node);
+        AddInstance<GossipOptions, GossipService>(
+            services,
+            "gossip",
+            name,
+            provider => GossipService.ReadOptions(
+                section, options => configure?.Invoke(provider, options) ?? options, Logger(provider, "Gossip", name)),
+            (provider, options) => new(section, options, Logger(provider, "Gossip", name)));
+        return services.AddKeyedSingleton(KeyOf(name), (provider, _) => Get<GossipService>(provider, KeyOf(name)).Node);
     }
 
     /// <summary>Adds a <see cref="DnsServer"/> and the health check <c>dns</c>.</summary>
@@ -63,27 +94,62 @@ public static class SwarmNetServiceCollectionExtensions
     /// <param name="section">Has <c>Listen</c>, <c>Zones</c>, <c>Forwarders</c> and the properties of <see cref="DnsServerOptions"/>.</param>
     /// <param name="handler">Makes a handler that is asked before the zones and the forwarders.</param>
     public static IServiceCollection AddDnsServer(
-        this IServiceCollection services, IConfiguration section, Func<IServiceProvider, IDnsHandler>? handler = null)
+        this IServiceCollection services, IConfiguration section, Func<IServiceProvider, IDnsHandler>? handler = null) =>
+        services.AddDnsServer("", section, handler);
+
+    /// <summary>Adds a named <see cref="DnsServer"/>.</summary>
+    public static IServiceCollection AddDnsServer(
+        this IServiceCollection services, string name, IConfiguration section, Func<IServiceProvider, IDnsHandler>? handler = null)
     {
-        AddService(services, "dns", provider => new DnsService(section, handler?.Invoke(provider), Logger(provider, "SwarmNet.Dns")));
-        return services.AddSingleton(provider => provider.GetRequiredService<DnsService>().Server);
+        string? key = KeyOf(name);
+        AddInstance<DnsServerOptions, DnsService>(
+            services,
+            "dns",
+            name,
+            provider => Get<DnsSettings>(provider, key).Options,
+            (provider, options) => new(Get<DnsSettings>(provider, key), options, handler?.Invoke(provider), Logger(provider, "Dns", name)));
+        services.AddKeyedSingleton(key, (provider, _) => new DnsSettings(section, handler is not null, Logger(provider, "Dns", name)));
+        return services.AddKeyedSingleton(key, (provider, _) => Get<DnsService>(provider, key).Server);
     }
 
-    private static void AddService<TService>(IServiceCollection services, string name, Func<IServiceProvider, TService> create)
+    private static void AddInstance<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions, TService>(
+        IServiceCollection services,
+        string kind,
+        string name,
+        Func<IServiceProvider, TOptions> read,
+        Func<IServiceProvider, TOptions, TService> create)
+        where TOptions : class
         where TService : class, IHostedService, IHealthCheck
     {
-        if (services.Any(service => service.ServiceType == typeof(Added) && service.ImplementationInstance!.Equals(new Added(name))))
+        string? key = KeyOf(name);
+        string title = key is null ? kind : $"{kind}:{name}";
+        if (services.Any(service => !service.IsKeyedService && (service.ImplementationInstance as Instance<TOptions>)?.Name == name))
         {
-            throw new InvalidOperationException($"This host has a {name} service already; start further ones without the host.");
+            throw new InvalidOperationException($"This host has a {title} service already; give each further one a name of its own.");
         }
 
-        services.AddSingleton(new Added(name)).AddLogging().AddSingleton(create);
-        services.AddHostedService(provider => provider.GetRequiredService<TService>());
-        services.AddHealthChecks().Add(new HealthCheckRegistration(name, provider => provider.GetRequiredService<TService>(), null, null));
+        services.AddLogging().AddOptions().AddSingleton(new Instance<TOptions>(name, read));
+        services.TryAddSingleton<IOptionsFactory<TOptions>>(provider => new InstanceOptions<TOptions>(provider));
+        services.AddKeyedSingleton(key, (provider, _) => create(provider, key is null
+            ? provider.GetRequiredService<IOptions<TOptions>>().Value
+            : provider.GetRequiredService<IOptionsMonitor<TOptions>>().Get(name)));
+
+        // AddHostedService would keep only one service of a type.
+        services.AddSingleton<IHostedService>(provider => Get<TService>(provider, key));
+        services.AddHealthChecks().Add(new HealthCheckRegistration(title, provider => Get<TService>(provider, key), null, null));
     }
 
-    private static ILogger Logger(IServiceProvider provider, string category) =>
-        provider.GetRequiredService<ILoggerFactory>().CreateLogger(category);
+    /// <summary>The default instance has the empty name, as options have, and its services have no key.</summary>
+    private static string? KeyOf(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return name.Length == 0 ? null : name;
+    }
 
-    private sealed record Added(string Name);
+    private static T Get<T>(IServiceProvider provider, string? key)
+        where T : notnull => key is null ? provider.GetRequiredService<T>() : provider.GetRequiredKeyedService<T>(key);
+
+    private static ILogger Logger(IServiceProvider provider, string package, string name) =>
+        provider.GetRequiredService<ILoggerFactory>().CreateLogger(name.Length == 0 ? $"SwarmNet.{package}" : $"SwarmNet.{package}.{name}");
 }
