@@ -60,6 +60,14 @@ public sealed unsafe class DnsSockets(FileDescriptor udp, FileDescriptor tcp) : 
 
         // Only root may go beyond net.core.rmem_max.
         _ = type == SOCK_STREAM ? Set(SO_REUSEADDR, 1) : Set(SO_RCVBUFFORCE, ReceiveBufferBytes) || Set(SO_RCVBUF, ReceiveBufferBytes);
+        if (type == SOCK_DGRAM && (endPoint.Address.Equals(IPAddress.Any) || endPoint.Address.Equals(IPAddress.IPv6Any)))
+        {
+            // So that an answer leaves from the address that was asked.
+            int on = 1;
+            var (level, option) = domain == AF_INET ? (IPPROTO_IP, IP_PKTINFO) : (IPPROTO_IPV6, IPV6_RECVPKTINFO);
+            _ = setsockopt(socket.Number, level, option, &on, sizeof(int));
+        }
+
         var address = endPoint.Serialize();
         fixed (byte* name = address.Buffer.Span)
         {

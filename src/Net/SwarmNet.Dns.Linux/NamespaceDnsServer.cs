@@ -148,7 +148,7 @@ public sealed class NamespaceDnsServer : IAsyncDisposable
                     continue;
                 }
 
-                _ = SendLaterAsync(answer, listener, batch.Sender(i).ToArray(), _exchange);
+                _ = SendLaterAsync(answer, listener, batch.Sender(i).ToArray(), batch.Source(i).ToArray(), _exchange);
                 _exchange = _responder.Rent();
             }
 
@@ -160,13 +160,13 @@ public sealed class NamespaceDnsServer : IAsyncDisposable
         }
     }
 
-    private async Task SendLaterAsync(ValueTask<ReadOnlyMemory<byte>> answer, DnsListener listener, byte[] client, DnsExchange exchange)
+    private async Task SendLaterAsync(ValueTask<ReadOnlyMemory<byte>> answer, DnsListener listener, byte[] client, byte[] source, DnsExchange exchange)
     {
         _pending.Begin();
         listener.Pending.Begin();
         try
         {
-            DatagramBatch.SendOne(listener.Sockets.Udp, (await answer.ConfigureAwait(false)).Span, client);
+            DatagramBatch.SendOne(listener.Sockets.Udp, (await answer.ConfigureAwait(false)).Span, client, source);
         }
         catch (ObjectDisposedException)
         {

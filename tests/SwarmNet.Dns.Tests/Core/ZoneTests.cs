@@ -5,6 +5,7 @@ namespace SwarmNet.Dns.Tests.Core;
 public class ZoneTests
 {
     private const string Soa = " |2 example. 60 SOA ns.example. hostmaster.example. 2026 7200 1800 604800 60";
+    private const string Dname = " |1 old.example. 3600 DNAME wild.example.";
     private const string Yes = "NoError Authoritative";
 
     [TestCase("www", DnsType.A, Yes + " |1 www.example. 30 A 192.0.2.1")]
@@ -24,8 +25,23 @@ public class ZoneTests
     [TestCase("ns.child", DnsType.A, "NoError None |2 child.example. 3600 NS ns.child.example. |3 ns.child.example. 3600 A 192.0.2.54")]
     [TestCase("child", DnsType.DS, Yes + Soa)]
     [TestCase("_http._tcp", DnsType.SRV, Yes + " |1 _http._tcp.example. 3600 SRV 0 5 80 www.example. |3 www.example. 30 A 192.0.2.1 |3 www.example. 90 AAAA 2001:db8::1")]
+    [TestCase("x.old", DnsType.TXT, Yes + Dname + " |1 x.old.example. 3600 CNAME x.wild.example. |1 x.wild.example. 3600 TXT \"wild\"")]
+    [TestCase("x.old", DnsType.CNAME, Yes + Dname + " |1 x.old.example. 3600 CNAME x.wild.example.")]
+    [TestCase("x.b.old", DnsType.A, "NameError Authoritative" + Dname + " |1 x.b.old.example. 3600 CNAME x.b.wild.example." + Soa)]
+    [TestCase("old", DnsType.DNAME, Yes + Dname)]
+    [TestCase("old", DnsType.TXT, Yes + Soa)]
+    [TestCase("signed", DnsType.A, Yes + " |1 signed.example. 3600 CNAME www.example. |1 www.example. 30 A 192.0.2.1")]
+    [TestCase("signed", DnsType.NSEC, Yes + " |1 signed.example. 3600 NSEC www.example. CNAME RRSIG NSEC TYPE1234")]
     [TestCase(@"x\007example.", DnsType.A, "Refused None")]
     public void A_zone_answers(string name, DnsType type, string expected) => Assert.That(Show(Ask(Example(), Query(DnsName.Parse(name, "example"), type))), Is.EqualTo(expected));
+
+    [Test]
+    public void A_DNAME_that_makes_too_long_a_name_answers_YXDOMAIN()
+    {
+        var name = string.Join('.', Enumerable.Repeat(new string('x', 60), 3)) + ".long.example";
+
+        Assert.That(Show(Ask(Example(), Query(name))), Does.StartWith("NameExists Authoritative |1 long.example.").And.Not.Contain("CNAME"));
+    }
 
     [Test]
     public void A_set_has_one_TTL_no_duplicates_and_a_changing_order()

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using SwarmNet.Dns.Forwarding;
 using SwarmNet.Dns.Linux;
 using SwarmNet.Dns.Tests.Core;
@@ -32,6 +33,29 @@ public sealed class NamespaceServerTests
 
         Assert.That(clients.CountBy(client => client).Select(count => count.Value), Is.EqualTo(new[] { 2, 2 }));
         Assert.That(() => server.Listen(a.Namespace, at, Answering(1)), Throws.TypeOf<LinuxException>().With.Message.Contains(address));
+    }
+
+    [Test]
+    public async Task A_wildcard_answers_from_the_address_that_was_asked(
+        [Values("0.0.0.0:53", "[::]:53")] string wildcard, [Values] bool waits, [Values] bool isPortable)
+    {
+        using AskingNamespace ns = new();
+        var handler = DnsHandler.From(async (exchange, _) =>
+        {
+            await Task.CompletedTask.ConfigureAwait(waits ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None);
+            return exchange.Add(DnsRecord.Txt("web", "here"));
+        });
+        await using var inNamespaces = NamespaceDnsServer.Start();
+        await using var portable = isPortable ? DnsServer.StartWith(OpenInside, IPEndPoint.Parse(wildcard), handler) : null;
+        using var listener = isPortable ? null : inNamespaces.Listen(ns.Namespace, IPEndPoint.Parse(wildcard), handler);
+
+        // Routing would answer from 127.0.0.1, and a connected socket takes nothing from there.
+        using var client = ns.Connect(s_at);
+
+        Assert.That(Ask(client, "web"), Does.Contain("here"));
+
+        Socket OpenInside(SocketType type, ProtocolType protocol) =>
+            ns.Namespace.CreateSocket(IPEndPoint.Parse(wildcard).AddressFamily, type, protocol);
     }
 
     [Test]

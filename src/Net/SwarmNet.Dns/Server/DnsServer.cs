@@ -36,25 +36,34 @@ public sealed partial class DnsServer : IAsyncDisposable
 
     /// <summary>Binds, and serves from now on.</summary>
     /// <param name="endPoint">
-    /// Port 0 chooses one. <c>[::]</c> takes IPv4 too. On such a wildcard UDP answers leave from the address that routing chooses: a host that has several
-    /// towards one client needs a server on each.
+    /// Port 0 chooses one. <c>[::]</c> takes IPv4 too. On 64-bit Linux, answers leave from the address that was asked. Elsewhere a
+    /// wildcard's UDP answers leave from the address that routing chooses, so a host with several needs a server on each.
     /// </param>
     /// <param name="handler">Not disposed by the server.</param>
     /// <param name="options">Null for the defaults.</param>
     /// <param name="stopping">Stops the server as disposing does.</param>
     /// <exception cref="SocketException">The address is in use, not this host's, or not permitted.</exception>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
-    public static DnsServer Start(IPEndPoint endPoint, IDnsHandler handler, DnsServerOptions? options = null, CancellationToken stopping = default)
-    {
-        var responder = new DnsResponder(options);
-        return new(Bind(endPoint, (type, protocol) => new(endPoint.AddressFamily, type, protocol)), handler, responder, mayBatch: true, stopping);
-    }
+    public static DnsServer Start(IPEndPoint endPoint, IDnsHandler handler, DnsServerOptions? options = null, CancellationToken stopping = default) =>
+        StartWith((type, protocol) => new(endPoint.AddressFamily, type, protocol), endPoint, handler, options, stopping);
 
     /// <summary>Cancels the handlers that are at work, and waits for <see cref="Completion"/>.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         await Completion.ConfigureAwait(false);
+    }
+
+    /// <summary>Starts on the sockets that <paramref name="open"/> makes.</summary>
+    internal static DnsServer StartWith(
+        Func<SocketType, ProtocolType, Socket> open,
+        IPEndPoint endPoint,
+        IDnsHandler handler,
+        DnsServerOptions? options = null,
+        CancellationToken stopping = default)
+    {
+        var responder = new DnsResponder(options);
+        return new(Bind(endPoint, open), handler, responder, mayBatch: true, stopping);
     }
 
     private static (Socket Udp, Socket Tcp) Bind(IPEndPoint endPoint, Func<SocketType, ProtocolType, Socket> open)
@@ -67,6 +76,12 @@ public sealed partial class DnsServer : IAsyncDisposable
                 if (endPoint.Address.Equals(IPAddress.IPv6Any))
                 {
                     udp.DualMode = tcp.DualMode = true;
+                }
+
+                if (OperatingSystem.IsLinux() && (endPoint.Address.Equals(IPAddress.IPv6Any) || endPoint.Address.Equals(IPAddress.Any)))
+                {
+                    var level = endPoint.Address.Equals(IPAddress.Any) ? SocketOptionLevel.IP : SocketOptionLevel.IPv6;
+                    udp.SetSocketOption(level, SocketOptionName.PacketInformation, true);
                 }
 
                 udp.ReceiveBufferSize = ReceiveBufferBytes;

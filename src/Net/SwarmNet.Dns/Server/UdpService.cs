@@ -30,7 +30,7 @@ internal sealed class UdpService(Socket socket, DnsResponder responder, IDnsHand
             try
             {
                 var length = await socket.ReceiveFromAsync(query, SocketFlags.None, from, stopping).ConfigureAwait(false);
-                Send(Answer(query.AsSpan(0, length), from.Buffer.Span[..from.Size]), from);
+                Send(Answer(query.AsSpan(0, length), from.Buffer.Span[..from.Size], source: default), from, source: default);
             }
             catch (SocketException)
             {
@@ -58,7 +58,7 @@ internal sealed class UdpService(Socket socket, DnsResponder responder, IDnsHand
         {
             for (var i = 0; i < count; i++)
             {
-                batch.Answer(i, Answer(batch.Query(i), batch.Sender(i)).Span);
+                batch.Answer(i, Answer(batch.Query(i), batch.Sender(i), batch.Source(i)).Span);
             }
 
             batch.Send(descriptor);
@@ -78,7 +78,7 @@ internal sealed class UdpService(Socket socket, DnsResponder responder, IDnsHand
     }
 
     /// <summary>Valid until the next call. Empty when there is no answer, or when the handler waits and its answer is sent later.</summary>
-    private ReadOnlyMemory<byte> Answer(ReadOnlySpan<byte> query, ReadOnlySpan<byte> sender)
+    private ReadOnlyMemory<byte> Answer(ReadOnlySpan<byte> query, ReadOnlySpan<byte> sender, ReadOnlySpan<byte> source)
     {
         var token = pending.Count < responder.Options.MaxPendingQuestions ? stopping : new CancellationToken(canceled: true);
         var answer = responder.RespondAsync(query, DnsPeer.From(sender, socket.AddressFamily), DnsTransport.Udp, handler, _exchange, token);
@@ -89,17 +89,17 @@ internal sealed class UdpService(Socket socket, DnsResponder responder, IDnsHand
 
         var client = new SocketAddress(socket.AddressFamily, sender.Length);
         sender.CopyTo(client.Buffer.Span);
-        _ = SendLaterAsync(answer, client, _exchange);
+        _ = SendLaterAsync(answer, client, source.ToArray(), _exchange);
         _exchange = responder.Rent();
         return default;
     }
 
-    private async Task SendLaterAsync(ValueTask<ReadOnlyMemory<byte>> answer, SocketAddress client, DnsExchange exchange)
+    private async Task SendLaterAsync(ValueTask<ReadOnlyMemory<byte>> answer, SocketAddress client, byte[] source, DnsExchange exchange)
     {
         pending.Begin();
         try
         {
-            Send(await answer.ConfigureAwait(false), client);
+            Send(await answer.ConfigureAwait(false), client, source);
             responder.Return(exchange);
         }
         finally
@@ -108,8 +108,14 @@ internal sealed class UdpService(Socket socket, DnsResponder responder, IDnsHand
         }
     }
 
-    private void Send(ReadOnlyMemory<byte> answer, SocketAddress client)
+    private void Send(ReadOnlyMemory<byte> answer, SocketAddress client, ReadOnlySpan<byte> source)
     {
+        if (!source.IsEmpty && OperatingSystem.IsLinux())
+        {
+            DatagramBatch.SendOne(socket.SafeHandle, answer.Span, client.Buffer.Span[..client.Size], source);
+            return;
+        }
+
         try
         {
             _ = answer.IsEmpty ? 0 : socket.SendTo(answer.Span, SocketFlags.None, client);

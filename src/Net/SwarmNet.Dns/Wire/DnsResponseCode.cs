@@ -21,6 +21,9 @@ public enum DnsResponseCode
     /// <summary>REFUSED.</summary>
     Refused = 5,
 
+    /// <summary>YXDOMAIN: the name that a DNAME makes is too long (RFC 6672 §2.2).</summary>
+    NameExists = 6,
+
     /// <summary>BADVERS (RFC 6891 §9); needs EDNS.</summary>
     BadVersion = 16,
 

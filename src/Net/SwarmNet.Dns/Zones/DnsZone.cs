@@ -4,8 +4,9 @@ using System.Collections;
 namespace SwarmNet.Dns;
 
 /// <summary>
-/// Answers with authority for the names at and below its origin (RFC 1034 §4.3.2): aliases, wildcards (RFC 4592), delegations, negative answers (RFC 2308, RFC 8020).
+/// Answers with authority for the names at and below its origin (RFC 1034 §4.3.2): aliases, DNAME (RFC 6672), wildcards (RFC 4592), delegations, negative answers (RFC 2308, RFC 8020).
 /// Other names are left to the next handler. May be changed from any thread while it serves; answering takes no lock and allocates nothing.
+/// DNSSEC's records are data like any other: the zone signs nothing, and adds no signatures or proofs to its answers.
 /// </summary>
 public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
 {
@@ -19,7 +20,7 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
     public DnsZone(DnsName origin)
     {
         Origin = origin;
-        _nodes = NewNodes();
+        _nodes = WithSoa(new ZoneNodes(origin));
     }
 
     /// <summary>The name of its apex.</summary>
@@ -35,6 +36,7 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
             ZoneFile.Read(zoneFile, Origin, record =>
             {
                 Check(_nodes, record);
+                ZoneRules.CheckSingle(added, record);
                 Put(added, record);
             });
             foreach (var record in added.Records)
@@ -44,8 +46,8 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
         }
     }
 
-    /// <summary>Adds a record. It replaces one with the same data, and an SOA or a CNAME replaces the name's last one.</summary>
-    /// <exception cref="FormatException">It is outside of the zone, an SOA below the apex, a DNAME, or makes a name an alias and something else (RFC 2181 §10.1).</exception>
+    /// <summary>Adds a record. It replaces one with the same data, and an SOA, a CNAME or a DNAME replaces the name's last one.</summary>
+    /// <exception cref="FormatException">It is outside of the zone, an SOA below the apex, or makes a name an alias and something else (RFC 2181 §10.1).</exception>
     public void Add(DnsRecord record)
     {
         lock (_writing)
@@ -56,17 +58,20 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
 
     /// <summary>Replaces all records at once: each answer is from the old zone or from the new one. After an error the old one stays.</summary>
     /// <exception cref="FormatException">As for <see cref="Add(DnsRecord)"/>.</exception>
-    public void Replace(IEnumerable<DnsRecord> records) => Rebuild(add => records.ToList().ForEach(add));
+    public void Replace(IEnumerable<DnsRecord> records) => Rebuild(nodes => records.ToList().ForEach(record => Put(nodes, record)));
 
-    /// <summary>As the other overload, with the text of a <see cref="ZoneFile"/>.</summary>
-    /// <exception cref="FormatException">The message starts with the line.</exception>
-    public void Replace(string zoneFile) => Rebuild(add => ZoneFile.Read(zoneFile, Origin, add));
+    /// <summary>As <see cref="Load"/>, with the text of a <see cref="ZoneFile"/>. To empty the zone, use the other overload.</summary>
+    /// <exception cref="FormatException">The message starts with the line, where one is at fault.</exception>
+    public void Replace(string zoneFile) => Rebuild("the zone's text", add => ZoneFile.Read(zoneFile, Origin, add));
 
-    /// <summary>Replaces all records at once by those of a file, which is read as by <see cref="ZoneFile.Load"/>.</summary>
-    /// <exception cref="FormatException">The message starts with file and line. The old records stay.</exception>
+    /// <summary>
+    /// Replaces all records at once by those of a file, which is read as by <see cref="ZoneFile.Load"/>. It must have records, and at most one
+    /// SOA, CNAME or DNAME for a name. If it has an SOA, it also needs NS records, and the addresses of those servers that are in the zone.
+    /// </summary>
+    /// <exception cref="FormatException">The message starts with the file, and the line where one is at fault. The old records stay.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">The file may not be read.</exception>
-    public void Load(string path) => Rebuild(add => ZoneFile.Read(ZoneSource.Open(path), Origin, add));
+    public void Load(string path) => Rebuild(path, add => ZoneFile.Read(ZoneSource.Open(path), Origin, add));
 
     /// <summary>Removes the record of that name, type and data; false when there is none, and for the SOA.</summary>
     public bool Remove(DnsRecord record)
@@ -96,7 +101,7 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
 
         Span<byte> buffer = stackalloc byte[WireName.MaxLength];
         scoped var name = exchange.Name;
-        for (var aliases = 0; nodes.Covers(name) && Answer(nodes, exchange, name) is { } alias; aliases++)
+        for (var aliases = 0; nodes.Covers(name) && Answer(nodes, exchange, name, buffer) is > 0 and var length; aliases++)
         {
             if (aliases == MaxAliases)
             {
@@ -104,68 +109,62 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
                 break;
             }
 
-            name = Lower(alias.Data, buffer);
+            name = buffer[..length];
         }
 
         return new(true);
     }
 
-    /// <summary>Answers for one name; the alias that is to be followed, if it has one.</summary>
-    private DnsRecord? Answer(ZoneNodes nodes, DnsExchange exchange, ReadOnlySpan<byte> name)
+    /// <summary>Answers for one name. If an alias is to be followed, writes its target to <paramref name="next"/> and returns its length.</summary>
+    private int Answer(ZoneNodes nodes, DnsExchange exchange, ReadOnlySpan<byte> name, Span<byte> next)
     {
-        var encloser = name;
-        ZoneNodes.Node? node;
-        while ((node = nodes.Find(encloser)) is null)
+        var (cut, node) = nodes.Lookup(name, exchange.Type);
+        if (cut is [{ Type: DnsType.NS }, ..])
         {
-            encloser = WireName.Parent(encloser);
-        }
-
-        // The DS of a delegation is the parent's (RFC 4035 §3.1.4.1).
-        var exists = encloser.Length == name.Length;
-        if (Delegation(exists && exchange.Type == DnsType.DS ? node.Parent : node) is { } servers)
-        {
-            AddSet(exchange, DnsSection.Authority, servers[0].Name.Wire, servers);
-            exchange.Flags |= AddAddresses(nodes, exchange, servers) ? 0 : DnsFlags.Truncated; // RFC 9471 §3.1
-            return null;
+            AddSet(exchange, DnsSection.Authority, cut[0].Name.Wire, cut);
+            exchange.Flags |= AddAddresses(nodes, exchange, cut) ? 0 : DnsFlags.Truncated; // RFC 9471 §3.1
+            return 0;
         }
 
         exchange.Flags |= DnsFlags.Authoritative;
-        node = exists ? node : Wildcard(nodes, encloser);
+        if (cut is not null)
+        {
+            return exchange.Add(cut[0]) ? Redirect(exchange, name, cut[0], next) : 0;
+        }
+
         if (node?[exchange.Type] is { } set)
         {
             _ = AddSet(exchange, DnsSection.Answer, name, set) && AddAddresses(nodes, exchange, set);
-            return null;
+            return 0;
         }
 
         if (node?[DnsType.CNAME] is { } alias)
         {
-            return AddSet(exchange, DnsSection.Answer, name, alias) ? alias[0] : null;
+            return AddSet(exchange, DnsSection.Answer, name, alias) ? Lower(alias[0].Data, next).Length : 0;
         }
 
         var soa = nodes.Apex[DnsType.SOA]![0];
         exchange.Code = node is null ? DnsResponseCode.NameError : DnsResponseCode.NoError;
         exchange.Add(DnsSection.Authority, Origin.Wire, DnsType.SOA, Math.Min(soa.Ttl, BinaryPrimitives.ReadUInt32BigEndian(soa.Data[^4..])), soa.Data);
-        return null;
+        return 0;
     }
 
-    /// <summary>The NS of the highest cut at or above a name.</summary>
-    private static DnsRecord[]? Delegation(ZoneNodes.Node? node)
+    /// <summary>Adds the CNAME that a DNAME stands for (RFC 6672 §3.1), and returns as <see cref="Answer"/> does.</summary>
+    private static int Redirect(DnsExchange exchange, ReadOnlySpan<byte> name, DnsRecord dname, Span<byte> next)
     {
-        DnsRecord[]? servers = null;
-        for (; node?.Parent is not null; node = node.Parent)
+        var prefix = name[..^dname.Name.Wire.Length];
+        if (prefix.Length + dname.Data.Length > WireName.MaxLength)
         {
-            servers = node[DnsType.NS] ?? servers;
+            exchange.Code = DnsResponseCode.NameExists;
+            return 0;
         }
 
-        return servers;
-    }
-
-    private static ZoneNodes.Node? Wildcard(ZoneNodes nodes, ReadOnlySpan<byte> encloser)
-    {
-        Span<byte> name = stackalloc byte[encloser.Length + 2];
-        "\u0001*"u8.CopyTo(name);
-        encloser.CopyTo(name[2..]);
-        return nodes.Find(name);
+        Span<byte> target = stackalloc byte[prefix.Length + dname.Data.Length];
+        prefix.CopyTo(target);
+        dname.Data.CopyTo(target[prefix.Length..]);
+        return exchange.Add(DnsSection.Answer, name, DnsType.CNAME, dname.Ttl, target) && exchange.Type is not (DnsType.CNAME or DnsType.Any)
+            ? Lower(target, next).Length
+            : 0;
     }
 
     /// <summary>Of the hosts that a set names; false when they do not all fit.</summary>
@@ -216,28 +215,42 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
 
     private static DnsRecord[] Without(DnsRecord[] set, DnsRecord record) => Array.FindAll(set, other => !other.Data.SequenceEqual(record.Data));
 
-    private ZoneNodes NewNodes()
+    private ZoneNodes WithSoa(ZoneNodes nodes)
     {
-        var nodes = new ZoneNodes(Origin);
-        Put(nodes, DnsRecord.Parse("@ SOA @ nobody.invalid. 1 1h 20m 1w 1m", Origin));
+        if (nodes.Apex[DnsType.SOA] is null)
+        {
+            Put(nodes, DnsRecord.Parse("@ 300 SOA @ nobody.invalid. 1 1h 20m 1w 1m", Origin));
+        }
+
         return nodes;
     }
 
-    private void Rebuild(Action<Action<DnsRecord>> read)
+    private void Rebuild(Action<ZoneNodes> fill)
     {
         lock (_writing)
         {
-            var nodes = NewNodes();
-            read(record => Put(nodes, record));
-            _nodes = nodes;
+            var nodes = new ZoneNodes(Origin);
+            fill(nodes);
+            _nodes = WithSoa(nodes);
         }
     }
+
+    private void Rebuild(string name, Action<Action<DnsRecord>> read) => Rebuild(nodes =>
+    {
+        read(record =>
+        {
+            ZoneRules.CheckRecord(record, Origin);
+            ZoneRules.CheckSingle(nodes, record);
+            Put(nodes, record);
+        });
+        ZoneRules.CheckWhole(nodes, name);
+    });
 
     /// <summary>Keeps sets sorted by their TTLs.</summary>
     private void Put(ZoneNodes nodes, DnsRecord record)
     {
         Check(nodes, record);
-        var others = record.Type is DnsType.SOA or DnsType.CNAME ? [] : Without(nodes.Find(record.Name.Wire)?[record.Type] ?? [], record);
+        var others = ZoneRules.IsSingle(record.Type) ? [] : Without(nodes.Find(record.Name.Wire)?[record.Type] ?? [], record);
         nodes.Set(record.Name, record.Type, [.. others.Append(record).OrderBy(one => one.Ttl)]);
     }
 
@@ -245,8 +258,9 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
     {
         var mistake = !nodes.Covers(record.Name.Wire) ? $"is outside of the zone {Origin}"
             : record.Type == DnsType.SOA && !record.Name.Equals(Origin) ? $"cannot have an SOA: only {Origin} has one"
-            : record.Type == DnsType.DNAME ? "cannot have a DNAME, which zones do not follow: use a wildcard CNAME"
-            : nodes.Find(record.Name.Wire)?[DnsType.Any] is { } other && (other[0].Type == DnsType.CNAME) != (record.Type == DnsType.CNAME) ? "cannot have a CNAME and other records"
+            : (record.Type == DnsType.CNAME && record.Name.Equals(Origin))
+                || nodes.Find(record.Name.Wire)?.Sets.Any(other => ZoneRules.Conflict(other[0].Type, record.Type)) == true
+                ? "cannot have a CNAME and other records"
             : null;
         if (mistake is not null)
         {

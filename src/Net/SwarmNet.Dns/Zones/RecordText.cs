@@ -6,12 +6,16 @@ namespace SwarmNet.Dns;
 /// <summary>Types and RDATA as zone files have them (RFC 1035 §5.1, RFC 3597 §5). What is wrong throws <see cref="FormatException"/>.</summary>
 internal static class RecordText
 {
-    public static string NameOf(DnsType type) => Enum.GetName(type)?.ToUpperInvariant() ?? $"TYPE{(int)type}";
+    public static string NameOf(DnsType type) =>
+        type == DnsType.NSAPPTR ? "NSAP-PTR" : Enum.GetName(type)?.ToUpperInvariant() ?? $"TYPE{(int)type}";
 
     public static DnsType Type(string word) =>
         word.StartsWith("TYPE", StringComparison.OrdinalIgnoreCase) ? (DnsType)Number(word[4..], ushort.MaxValue)
-        : word.All(char.IsAsciiLetter) && Enum.TryParse<DnsType>(word, ignoreCase: true, out var type) ? type
+        : word.Equals("NSAP-PTR", StringComparison.OrdinalIgnoreCase) ? DnsType.NSAPPTR
+        : char.IsAsciiLetter(word[0]) && word.All(char.IsAsciiLetterOrDigit) && Enum.TryParse<DnsType>(word, ignoreCase: true, out var type) ? type
         : throw new FormatException($"expected a type like A or MX, or TYPE and its number, found \"{word}\"");
+
+    public static uint TypeOrNumber(string word) => char.IsAsciiDigit(word[0]) ? Number(word, ushort.MaxValue) : (uint)Type(word);
 
     /// <summary>Takes all the words.</summary>
     public static byte[] Read(DnsType type, Queue<string> words, DnsName origin)
@@ -19,11 +23,18 @@ internal static class RecordText
         string Next() => words.TryDequeue(out var word) ? word : throw new FormatException($"expected more: {NameOf(type)} has {Describe(type)}");
         List<string> Rest() => [.. Enumerable.Range(0, words.Count).Select(_ => words.Dequeue())];
 
-        if (words.TryPeek(out var first) && first == @"\#")
+        // In a TXT, this may also be the text "#".
+        if (words.TryPeek(out var first) && first == @"\#"
+            && (type != DnsType.TXT || words.ElementAtOrDefault(1)?.All(char.IsAsciiDigit) == true))
         {
             return Rest() is [_, var length, .. var hex] && Convert.FromHexString(string.Concat(hex)) is var bytes && bytes.Length == Number(length, ushort.MaxValue)
                 ? bytes
                 : throw new FormatException(@"expected \#, a length, and that many bytes in hexadecimal");
+        }
+
+        if (new IrregularText(type, words, origin).Read() is { } irregular)
+        {
+            return words.Count == 0 ? irregular : throw new FormatException($"expected nothing more in {NameOf(type)}, found \"{Next()}\"");
         }
 
         List<byte> data = [];
@@ -40,8 +51,18 @@ internal static class RecordText
                 Field.Text or Field.Word => WithLength(Unquote(Next())),
                 Field.Texts => [.. WithLength(Unquote(Next())), .. Rest().Select(Unquote).SelectMany(WithLength)],
                 Field.Rest => Unquote(Next()),
-                Field.Hex => Decode(Convert.FromHexString, Next() + string.Concat(Rest()), "pairs of hexadecimal digits"),
-                Field.Base64 => Decode(Convert.FromBase64String, Next() + string.Concat(Rest()), "base 64"),
+                Field.Hex => Hex(Next() + string.Concat(Rest())),
+
+                // The flags of a KEY can say that it has no key (RFC 2535 §3.1.2).
+                Field.Base64 when type == DnsType.KEY && data[0] >= 0xc0 && words.Count == 0 => [],
+                Field.Base64 => Base64(Next() + string.Concat(Rest())),
+                Field.Algorithm or Field.Digest or Field.Scheme => BigEndian(SecurityText.Mnemonic(field, Next(), byte.MaxValue), 1),
+                Field.Certificate => BigEndian(SecurityText.Mnemonic(field, Next(), ushort.MaxValue), 2),
+                Field.Type => BigEndian(TypeOrNumber(Next()), 2),
+                Field.Types => SecurityText.ReadTypes(Rest().Select(Type)),
+                Field.Time => BigEndian(SecurityText.ReadTime(Next()), 4),
+                Field.Salt => WithLength(Next() is not "-" and var salt ? Hex(salt) : []),
+                Field.Hash => WithLength(SecurityText.ReadBase32(Next())),
                 Field.Location => LocationText.Read(words),
                 _ => ServiceParameters.Read(Rest()),
             });
@@ -70,6 +91,11 @@ internal static class RecordText
                     Field.Hex or Field.Base64 when value.Length == 0 => null,
                     Field.Hex => Convert.ToHexString(value),
                     Field.Base64 => Convert.ToBase64String(value),
+                    Field.Type => NameOf((DnsType)Number(value)),
+                    Field.Types => SecurityText.WriteTypes(value),
+                    Field.Time => SecurityText.WriteTime(Number(value)),
+                    Field.Salt => value.Length == 1 ? "-" : Convert.ToHexString(value.AsSpan(1)),
+                    Field.Hash => value.Length == 1 ? null : SecurityText.WriteBase32(value[1..]),
                     Field.Location => LocationText.Write(value),
                     Field.Parameters => ServiceParameters.Write(value),
                     _ => $"{Number(value)}",
@@ -118,6 +144,10 @@ internal static class RecordText
         text.Length <= byte.MaxValue ? [(byte)text.Length, .. text] : throw new FormatException($"expected a text of at most 255 bytes, found {text.Length}: divide it");
 
     public static byte[] Unquote(string word) => Escapes.Read(word is ['"', .. var inner, '"'] ? inner : word);
+
+    public static byte[] Hex(string text) => Decode(Convert.FromHexString, text, "pairs of hexadecimal digits");
+
+    public static byte[] Base64(string text) => Decode(Convert.FromBase64String, text, "base 64");
 
     private static byte[] Decode(Func<string, byte[]> decode, string text, string form)
     {

@@ -47,6 +47,12 @@ internal static class ServiceParameters
         }
     }
 
+    /// <summary>Why a zone file may not have these parameters; null when it may.</summary>
+    public static string? Mistake(byte[] data) => Write(data) is not { } text ? "has malformed parameters"
+        : text.Split(' ') is var words && words.Contains("no-default-alpn") && !words.Any(word => word.StartsWith("alpn=", StringComparison.Ordinal))
+            ? "has no-default-alpn without alpn"
+            : null;
+
     private static string Name(uint key) => key < s_keys.Length ? s_keys[key] : $"key{key}";
 
     private static uint Key(string name) => Array.IndexOf(s_keys, name) is >= 0 and var key ? (uint)key

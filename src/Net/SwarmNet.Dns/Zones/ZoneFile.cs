@@ -6,6 +6,9 @@ namespace SwarmNet.Dns;
 /// Master files (RFC 1035 §5) with <c>$ORIGIN</c>, <c>$TTL</c> (RFC 2308 §4) and unknown types (RFC 3597 §5). <see cref="Load"/> also
 /// follows <c>$INCLUDE</c>, whereas a text cannot name a file. <c>$GENERATE</c> is refused.
 /// </summary>
+/// <remarks>
+/// Without <c>$TTL</c>, a record takes the last TTL before it. If no TTL is given up to the SOA, its minimum acts as <c>$TTL</c>.
+/// </remarks>
 public sealed class ZoneFile
 {
     private readonly string _text;
@@ -15,7 +18,7 @@ public sealed class ZoneFile
     private DnsName _origin;
     private DnsName? _owner;
     private uint? _defaultTtl;
-    private uint _lastTtl = DnsRecord.DefaultTtl;
+    private uint? _lastTtl;
 
     private ZoneFile(string text, DnsName origin, Action<DnsRecord> add, ZoneSource? source) =>
         (_text, _origin, _add, _source) = (text.TrimStart('\uFEFF'), origin, add, source);
@@ -111,7 +114,14 @@ public sealed class ZoneFile
             else if (word.ToUpperInvariant() is not ("IN" or "CLASS1"))
             {
                 var type = RecordText.Type(word);
-                return new DnsRecord(_owner, type, RecordText.Read(type, words, _origin), ttl ?? _defaultTtl ?? _lastTtl);
+                var data = RecordText.Read(type, words, _origin);
+                if (type == DnsType.SOA && (_defaultTtl ?? _lastTtl) is null && data.Length > 4)
+                {
+                    // Before $TTL existed, the SOA's minimum was the default (RFC 2308 §4).
+                    _defaultTtl = RecordText.Number(data[^4..]);
+                }
+
+                return new DnsRecord(_owner, type, data, ttl ?? _defaultTtl ?? _lastTtl ?? DnsRecord.DefaultTtl);
             }
         }
 

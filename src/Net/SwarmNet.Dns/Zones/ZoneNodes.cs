@@ -17,6 +17,29 @@ internal sealed class ZoneNodes
 
     public Node? Find(ReadOnlySpan<byte> name) => _nodes.TryGetValue(name, out var node) ? node : null;
 
+    /// <summary>What answers for a name within the zone (RFC 1034 §4.3.2, RFC 6672 §3.2).</summary>
+    /// <returns>The NS or DNAME set that leads elsewhere, the highest one; or else the name's node or its wildcard's, if there is one.</returns>
+    public (DnsRecord[]? Cut, Node? Node) Lookup(ReadOnlySpan<byte> name, DnsType type)
+    {
+        var encloser = name;
+        Node? closest;
+        while ((closest = Find(encloser)) is null)
+        {
+            encloser = WireName.Parent(encloser);
+        }
+
+        // A DNAME redirects only the names below its own, and the DS of a delegation is the parent's (RFC 4035 §3.1.4.1).
+        var own = encloser.Length == name.Length ? closest : null;
+        DnsRecord[]? cut = null;
+        for (var node = closest; node is not null; node = node.Parent)
+        {
+            var servers = node == Apex || (node == own && type == DnsType.DS) ? null : node[DnsType.NS];
+            cut = servers ?? (node == own ? null : node[DnsType.DNAME]) ?? cut;
+        }
+
+        return cut is null ? (null, own ?? Wildcard(encloser)) : (cut, null);
+    }
+
     /// <summary>Replaces one RRset of a name within the zone; an empty one removes it, and the names that were there only for it.</summary>
     public void Set(DnsName name, DnsType type, DnsRecord[] set)
     {
@@ -36,6 +59,14 @@ internal sealed class ZoneNodes
     }
 
     public bool Covers(ReadOnlySpan<byte> name) => WireName.IsWithin(name, _origin.Wire);
+
+    private Node? Wildcard(ReadOnlySpan<byte> encloser)
+    {
+        Span<byte> name = stackalloc byte[encloser.Length + 2];
+        "\u0001*"u8.CopyTo(name);
+        encloser.CopyTo(name[2..]);
+        return Find(name);
+    }
 
     private Node Insert(ReadOnlySpan<byte> name, DnsRecord[][] sets)
     {
