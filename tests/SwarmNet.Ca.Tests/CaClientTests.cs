@@ -16,6 +16,7 @@ public sealed class CaClientTests
     private int _downloads;
     private int _issues;
     private int _polls;
+    private Action? _onPoll;
 
     [Test]
     public async Task Joining_brings_a_certificate_for_the_key_that_was_made(CancellationToken cancellationToken)
@@ -82,6 +83,31 @@ public sealed class CaClientTests
     }
 
     [Test]
+    public async Task A_manager_that_lets_every_poll_time_out_is_not_asked_for_ever(CancellationToken cancellationToken)
+    {
+        await using var swarm = await StartAsync();
+        var token = JoinToken.Create(swarm.Ca.CertificatePem.Span);
+        var managers = new[] { swarm.Address };
+
+        // The list names another manager from the first poll on. Nobody listens there, so the polls that arrive end.
+        _onPoll = () =>
+        {
+            managers[0] = "127.0.0.1:1";
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, "no leader"));
+        };
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var join = Client().JoinAsync(managers, token, NodeAvailability.Active, end.Token);
+        while (_time.Pauses.Count < 3)
+        {
+            await Task.Delay(10, cancellationToken);
+        }
+
+        await end.CancelAsync();
+        await ((Task)join).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.That(_polls, Is.EqualTo(1));
+    }
+
+    [Test]
     public async Task A_failed_issuance_is_reported(CancellationToken cancellationToken)
     {
         await using var swarm = await StartAsync(failed: "the external CA says no");
@@ -133,6 +159,7 @@ public sealed class CaClientTests
         public override Task<NodeCertificateStatusResponse> NodeCertificateStatus(NodeCertificateStatusRequest request, ServerCallContext context)
         {
             var csr = test._polls++ < foreignAnswers ? ByteString.CopyFrom(CertificateSigningRequest.Create().Pem.Span) : test._csr;
+            test._onPoll?.Invoke();
             var identity = new PeerIdentity(TestSwarm.ClusterId, SwarmRoles.Worker, "node1");
             return Task.FromResult(new NodeCertificateStatusResponse
             {

@@ -22,10 +22,11 @@ public sealed class RoleChangeTests
             foreach (var command in (string[])["promote", "demote"])
             {
                 // A node may have changed since the command read it, or may not have its vote yet.
-                if ((await lab.SwarmAsync("node1", "node", command, "node2", "node3")).ExitCode != 0)
+                if ((await lab.DockerAsync("node1", "node", command, "node2", "node3")).ExitCode != 0)
                 {
                     refused++;
-                    await lab.LeaderAsync("node1");
+                    await LabHarness.UntilAsync(
+                        async () => (await lab.DockerAsync("node1", "node", "ls")).ExitCode == 0, "there is a leader");
                 }
 
                 await Task.Delay(TimeSpan.FromSeconds(1));

@@ -129,11 +129,8 @@ public sealed class CaClient(TimeProvider time, Random random)
                 }
                 catch (RpcException failure) when (failure.StatusCode is not (StatusCode.NotFound or StatusCode.PermissionDenied))
                 {
-                    // A deadline is an ordinary "not yet". Otherwise another manager may know.
-                    if (failure.StatusCode != StatusCode.DeadlineExceeded)
-                    {
-                        address = Pick(managers);
-                    }
+                    // A deadline may be an ordinary "not yet", or come from a manager that was demoted and will never find a leader.
+                    address = Pick(managers);
                 }
                 catch (RpcException refusal)
                 {

@@ -12,6 +12,9 @@ internal sealed partial class CertificateRenewer(
     private static readonly TimeSpan s_retryBase = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_retryMax = TimeSpan.FromHours(1);
 
+    // An earlier request that is served late replaces the certificate that this one waits for.
+    private static readonly TimeSpan s_renewalTimeout = TimeSpan.FromMinutes(1);
+
     // Timers do not reach as far as certificates live.
     private static readonly TimeSpan s_longestWait = TimeSpan.FromDays(1);
 
@@ -89,18 +92,23 @@ internal sealed partial class CertificateRenewer(
 
     private async Task RenewOnceAsync(CancellationToken cancellationToken)
     {
+        using var timeout = new CancellationTokenSource(s_renewalTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         gate?.BeginRenewal();
         try
         {
             var addresses = managers();
             var renewed = addresses.Count > 0
-                ? await _client.RenewAsync(security.Certificate, addresses, cancellationToken)
+                ? await _client.RenewAsync(security.Certificate, addresses, either.Token)
                 : throw new CaException("no manager is known");
             if (gate?.Accept(renewed.Identity.NodeRole) == false)
             {
                 Ask();
                 return;
             }
+
+            // What was asked until now is about the old certificate. The next session asks again if this one is not right either.
+            _asked.Reader.TryRead(out _);
 
             // The root may have changed meanwhile.
             security.Update(latest => latest.Root == renewed.Root ? renewed : renewed.WithRoot(latest.Root));
