@@ -1,9 +1,10 @@
-// A replicated key-value store. Start the first member, then let others join by naming any member:
+// A replicated key-value store. Start the first members side by side, all with the same list. One that loses its folder then joins the
+// others again; with only itself in the list it would found a second cluster. Later members name any that run.
 //
-//   key-value --urls http://127.0.0.1:8001 --Raft:Address 127.0.0.1:7001 --Raft:Members 127.0.0.1:7001 \
-//     --Raft:Directory one --Raft:Certificates None
-//   key-value --urls http://127.0.0.1:8002 --Raft:Address 127.0.0.1:7002 --Raft:Members 127.0.0.1:7001 \
-//     --Raft:Directory two --Raft:Certificates None
+//   for n in 1 2 3; do
+//     key-value --urls http://127.0.0.1:800$n --Raft:Address 127.0.0.1:700$n --Raft:Directory member$n --Raft:Certificates None \
+//       --Raft:Members 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003 &
+//   done
 //   curl -X PUT --data blue 127.0.0.1:8001/keys/colour; curl 127.0.0.1:8002/keys/colour
 //   curl -X DELETE 127.0.0.1:8001/members/127.0.0.1:7002
 //
@@ -49,7 +50,7 @@ app.MapPut("/keys/{key}", async (string key, Stream body, RaftCluster<bool> clus
 app.MapDelete("/keys/{key}", async (string key, RaftCluster<bool> cluster, CancellationToken aborted) =>
     await cluster.ProposeAsync(Store.Command(key, null), aborted) ? Results.NoContent() : Results.NotFound());
 
-app.MapGet("/members", (RaftCluster<bool> cluster) => new { cluster.Leader, cluster.Members });
+app.MapGet("/members", (RaftCluster<bool> cluster) => new { cluster.ClusterId, cluster.Leader, cluster.Members });
 app.MapDelete("/members/{address}", async (string address, RaftCluster<bool> cluster, CancellationToken aborted) =>
 {
     if (!cluster.Members.Any(member => member.Address == address))

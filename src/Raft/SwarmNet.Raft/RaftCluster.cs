@@ -15,7 +15,9 @@ public static class RaftCluster
     /// </summary>
     /// <exception cref="ArgumentException">An address is none, or the founder is to be a learner.</exception>
     /// <exception cref="RaftStorageException">The folder cannot be used; see <see cref="RaftNode.OpenAsync"/>.</exception>
-    /// <exception cref="RaftException">The port is taken, or the first members disagree about who they are.</exception>
+    /// <exception cref="RaftException">
+    /// The port is taken, the first members disagree about who they are, or the folder is another cluster's or a running member's copy.
+    /// </exception>
     public static async Task<RaftCluster<TResult>> StartAsync<TResult>(
         RaftClusterOptions options, IStateMachine<TResult> stateMachine, CancellationToken cancellationToken = default)
     {

@@ -37,6 +37,12 @@ public sealed class RaftCluster<TResult> : IAsyncDisposable
     /// <summary>This member's address.</summary>
     public string Address => _options.Address;
 
+    /// <summary>
+    /// The random ID that the cluster got when it was founded or forced. It is 0 in a cluster that an earlier release has founded, and at a
+    /// member that has only known leaders of earlier releases.
+    /// </summary>
+    public ulong ClusterId => _member.ClusterId;
+
     /// <summary>The leader's address; null = none is known.</summary>
     public string? Leader => _machine.Book.Find(Status.LeaderId);
 
@@ -89,7 +95,7 @@ public sealed class RaftCluster<TResult> : IAsyncDisposable
     /// <inheritdoc cref="RaftNode.ReadIndexAsync"/>
     public ValueTask<ulong> ReadIndexAsync(CancellationToken cancellationToken = default) => _member.Node.ReadIndexAsync(cancellationToken);
 
-    /// <summary>Takes the member at an address out of the cluster, running or not. One that runs stops itself; remove its folder.</summary>
+    /// <summary>Takes the member at an address out of the cluster, running or not. One that runs stops itself.</summary>
     /// <exception cref="RaftMembershipException">There is no such member, or it is the last; nothing was changed.</exception>
     /// <exception cref="RaftUnavailableException">No leader took it within four election timeouts; nothing was changed.</exception>
     /// <exception cref="RaftProposalLostException">The leader or this member went on the way; see <see cref="Members"/>.</exception>

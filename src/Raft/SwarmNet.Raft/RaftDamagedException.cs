@@ -6,6 +6,10 @@ namespace SwarmNet.Raft;
 /// </summary>
 public sealed class RaftDamagedException : RaftStorageException
 {
+    /// <summary>The end of its messages. A folder may be the last copy, so none of them advises deleting it.</summary>
+    internal const string Remedy = "keep the folder. If the other members have a majority, let this node join them again from a new "
+        + "folder; otherwise restore a backup into one.";
+
     /// <summary>Creates it for a file, at an offset if that is known, or a folder.</summary>
     public RaftDamagedException(string message, string path, long? offset = null)
         : base(message, path) => Offset = offset;

@@ -11,8 +11,8 @@ public sealed record RaftNodeOptions : RaftOptions
     }
 
     [SetsRequiredMembers]
-    internal RaftNodeOptions(RaftOptions common, ulong nodeId)
-        : base(common) => NodeId = nodeId;
+    internal RaftNodeOptions(RaftOptions common, MemberIdentity member)
+        : base(common) => (NodeId, Member) = (member.NodeId, member);
 
     /// <summary>This node's id in its cluster; not 0, and the same at every start.</summary>
     public required ulong NodeId { get; init; }
@@ -37,4 +37,10 @@ public sealed record RaftNodeOptions : RaftOptions
 
     /// <summary>Seed of the randomised election timeout; null = a random one.</summary>
     public int? Seed { get; init; }
+
+    /// <summary>In a <see cref="RaftCluster"/>: its identity, which a forced recovery saves before it changes the log.</summary>
+    internal MemberIdentity? Member { get; }
+
+    /// <summary>The ID in the headers of its files.</summary>
+    internal ulong OwnerId => Member?.OwnerId ?? NodeId;
 }

@@ -9,8 +9,10 @@ public abstract record RaftOptions
     public required string Directory { get; init; }
 
     /// <summary>
-    /// Makes this node the only voter, with all that its log has: for a cluster that lost its majority for good. The new membership is an entry in
-    /// the log. The other members must never reach this node again under their old ids. Needs a folder with state.
+    /// Makes this node the only voter, with all that its log has: for a cluster that lost its majority for good. Needs a folder with state.
+    /// A <see cref="RaftCluster"/> takes new IDs for the member and the cluster, which shuts the former members out. It does so once: the
+    /// option acts again only after a start without it. A <see cref="RaftNode"/> does so at each opening and keeps its ID, so the other
+    /// members must never reach it again.
     /// </summary>
     public bool ForceNewCluster { get; init; }
 

@@ -10,7 +10,7 @@ public static class RaftSeed
     /// Writes the state of entry <paramref name="index"/> into a folder without Raft state; <see cref="RaftNode.OpenAsync"/> goes on from there, with
     /// the entries after it. Its membership is that of a new cluster: <see cref="RaftNodeOptions.Voters"/>, or the node alone. The ids must be new:
     /// members of the cluster that the state comes from must not take these nodes for theirs. All is on disk when this returns; when it throws, or
-    /// the process dies on the way, remove the folder.
+    /// the process dies on the way, begin again in a new folder.
     /// </summary>
     /// <param name="options">The same that the node is opened with then.</param>
     /// <param name="index">The last entry in the state; not 0.</param>

@@ -139,10 +139,10 @@ public class RaftClusterRefusalTests
         CallClient calls = new(second, stopping.Token);
         byte[] claim = [.. BitConverter.GetBytes(5ul), .. System.Text.Encoding.UTF8.GetBytes(members.AddressOf(0))];
         Assert.That(
-            () => calls.CallAsync(members.AddressOf(0), CallKind.Admit, claim, cancellationToken),
+            () => calls.CallAsync((members.AddressOf(0), 0), CallKind.Admit, claim, cancellationToken),
             Throws.InstanceOf<RaftMembershipException>().With.Message.Contains("give each its own address"));
         Assert.That(
-            () => calls.CallAsync(members.AddressOf(0), CallKind.Propose, [ClusterEntry.AddressesKind], cancellationToken),
+            () => calls.CallAsync((members.AddressOf(0), 0), CallKind.Propose, [ClusterEntry.AddressesKind], cancellationToken),
             Throws.InstanceOf<RaftMembershipException>().With.Message.Contains("knows no call"));
         await stopping.CancelAsync();
         await calls.Completion;

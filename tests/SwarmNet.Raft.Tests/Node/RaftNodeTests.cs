@@ -199,7 +199,8 @@ public class RaftNodeTests
         File.WriteAllBytes(snapshot, bytes[..^1]);
         Assert.That(
             async () => await RaftNode.OpenAsync(Options(folder), new RecordingMachine()),
-            Throws.InstanceOf<RaftDamagedException>().With.Message.Contains("None of the 1 snapshots").And.Message.Contains("join its cluster anew"));
+            Throws.InstanceOf<RaftDamagedException>().With.Message.Contains("None of the 1 snapshots")
+                .And.Message.Contains("keep the folder"));
         File.Delete(snapshot);
         Assert.That(
             async () => await RaftNode.OpenAsync(Options(folder), new RecordingMachine()),

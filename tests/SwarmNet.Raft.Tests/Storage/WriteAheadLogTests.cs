@@ -70,7 +70,7 @@ public class WriteAheadLogTests
             if (offset is < 8 or >= 12)
             {
                 Assert.That(refused, Is.InstanceOf<RaftDamagedException>().With.Property(nameof(RaftDamagedException.Offset)).InRange(0, offset));
-                Assert.That(refused.Message, Does.Contain(path).And.Contain("at byte").And.Contain("restore the folder from a backup"));
+                Assert.That(refused.Message, Does.Contain(path).And.Contain("at byte").And.Contain("restore a backup"));
             }
         }
     }

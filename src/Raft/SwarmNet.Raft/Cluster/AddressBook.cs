@@ -11,9 +11,12 @@ internal sealed class AddressBook
     // Replaced whole.
     private volatile Dictionary<ulong, string> _applied = [];
     private volatile Dictionary<ulong, string> _heard = [];
+    private volatile Dictionary<ulong, string> _leader = [];
 
     /// <summary>The book as of the last entry applied.</summary>
     public IReadOnlyDictionary<ulong, string> Applied => _applied;
+
+    public bool IsEmpty => _applied.Count == 0 && _heard.Count == 0;
 
     public static byte[] ToBytes(IReadOnlyDictionary<ulong, string> addresses)
     {
@@ -29,12 +32,15 @@ internal sealed class AddressBook
         return bytes.ToArray();
     }
 
-    public string? Find(ulong id) => _heard.GetValueOrDefault(id) ?? _applied.GetValueOrDefault(id);
+    public string? Find(ulong id) => _leader.GetValueOrDefault(id) ?? _heard.GetValueOrDefault(id) ?? _applied.GetValueOrDefault(id);
 
     public void Apply(Stream bytes) => _applied = Read(bytes);
 
     /// <summary>Takes the leader's book, which a newcomer needs to answer it, for as long as its own log is behind.</summary>
     public void Hear(byte[] bytes) => _heard = Read(new MemoryStream(bytes));
+
+    /// <summary>Takes where this term's leader is. A member that missed its arrival or its move could never answer it otherwise.</summary>
+    public void HearLeader(ulong id, string address) => _leader = new() { [id] = address };
 
     public void ForgetHeard() => _heard = [];
 

@@ -15,6 +15,9 @@ internal sealed class CallConnection
     private volatile string? _problem;
     private uint _lastNumber;
 
+    // Set before the connection is used.
+    private ulong _peerId;
+
     public CallConnection(string address, RaftClusterOptions options, CancellationToken stopping)
     {
         _address = address;
@@ -27,12 +30,18 @@ internal sealed class CallConnection
 
     public bool HasEnded => _problem is not null;
 
-    /// <summary>Sends a question, and returns what waits for the answer.</summary>
-    /// <exception cref="RaftUnavailableException">There is no connection; nothing was sent.</exception>
+    /// <summary>Sends a question to a member (0 = whoever is there), and returns what waits for the answer.</summary>
+    /// <exception cref="RaftUnavailableException">There is no connection to that member; nothing was sent.</exception>
     /// <exception cref="OperationCanceledException">Nothing was sent.</exception>
-    public async Task<Task<byte[]>> SendAsync(CallKind kind, byte[] body, CancellationToken untilSent, CancellationToken untilAnswered)
+    public async Task<Task<byte[]>> SendAsync(
+        ulong to, CallKind kind, byte[] body, CancellationToken untilSent, CancellationToken untilAnswered)
     {
         Stream? stream = await _connected.Task.WaitAsync(untilSent).ConfigureAwait(false);
+        if (stream is not null && to != 0 && to != _peerId)
+        {
+            throw new RaftUnavailableException($"{_address} is no longer the address of member {to:x}.");
+        }
+
         await _writing.WaitAsync(untilSent).ConfigureAwait(false);
         CallFrame question = new(++_lastNumber, kind, body);
         TaskCompletionSource<CallFrame?> answer = _waiting[question.Number] = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -84,7 +93,9 @@ internal sealed class CallConnection
             using CancellationTokenSource timeout = new(MemberAddress.ConnectTimeout, options.TimeProvider);
             using CancellationTokenSource both = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stopping);
             using Stream stream = await MemberAddress.ConnectAsync(_address, options.Certificates, both.Token).ConfigureAwait(false);
-            await stream.WriteAsync(CallFrame.Greeting, both.Token).ConfigureAwait(false);
+            byte[] opening = [.. CallFrame.Greeting.Span, .. new CallFrame(0, CallKind.Introduce, []).ToBytes()];
+            await stream.WriteAsync(opening, both.Token).ConfigureAwait(false);
+            _peerId = Introduction.Parse((await CallFrame.ReadAsync(stream, 0, both.Token).ConfigureAwait(false)).Result(_address)).NodeId;
             _connected.SetResult(stream);
             while (true)
             {

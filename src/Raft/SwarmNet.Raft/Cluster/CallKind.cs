@@ -18,7 +18,10 @@ internal enum CallKind : byte
     /// <summary>To the leader: a <see cref="ClusterEntry"/> with a command. Answered when it is applied there.</summary>
     Propose = 5,
 
-    /// <summary>To the leader: u64 id. The answer is one byte, 0 when that node is no member. Earlier releases refuse this and the next two.</summary>
+    /// <summary>
+    /// To the leader: u64 id. The answer is one byte, 0 when that node was removed; a stranger is refused. Some earlier releases answer 0
+    /// for a stranger too, and others refuse this and the next two.
+    /// </summary>
     IsMember = 6,
 
     /// <summary>To the leader: the UTF-8 address of the next leader; empty = the voter with the longest log.</summary>

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -11,7 +10,11 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly AddressBook _book;
     private readonly ILogger _logger;
     private readonly ulong _id;
-    private readonly bool _isNew;
+    private readonly ulong _instance = MemberIdentity.NewId();
+
+    // Null for a folder without state.
+    private readonly MemberIdentity? _stored;
+    private readonly LeaderSearch _search;
     private readonly CancellationTokenSource _stopping = new();
     private readonly CallClient _calls;
     private readonly RaftTransport _transport;
@@ -19,6 +22,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly RemovalWatch _removal;
     private Task _watching = Task.CompletedTask;
     private int _openCalls;
+    private ulong _mistakenFor;
+    private volatile bool _isAttached;
     private volatile RaftNode? _node;
     private volatile LeaderService? _service;
 
@@ -46,11 +51,13 @@ internal sealed class ClusterMember : IAsyncDisposable
         (_options, _book, _logger) = (options, book, options.Logger ?? NullLogger.Instance);
 
         // The id is in the folder and nowhere else: who has lost that has forgotten its votes, and must be another member.
-        _id = NodeFolder.OwnerOf(options);
-        _isNew = _id == 0;
-        _id = _isNew ? BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1 : _id;
+        _stored = MemberIdentity.Load(options);
+        ulong fresh = MemberIdentity.NewId();
+        MemberIdentity identity = _stored?.AtStart(options.ForceNewCluster, MemberIdentity.NewId) ?? new MemberIdentity(fresh, fresh);
+        _id = identity.NodeId;
         _calls = new CallClient(options, _stopping.Token);
-        _removal = new RemovalWatch(options, _calls);
+        _search = new LeaderSearch(options, identity, book, _calls, _logger);
+        _removal = new RemovalWatch(options, _search);
         _transport = new RaftTransport(new RaftTransportOptions { NodeId = _id, ConnectAsync = ConnectAsync, TimeProvider = options.TimeProvider, Logger = options.Logger });
         _listener = new MemberListener(options, _logger, Serve);
     }
@@ -61,25 +68,29 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>After the start.</summary>
     public LeaderCalls Leader { get; private set; } = null!;
 
+    public ulong ClusterId => _search.Identity.ClusterId;
+
     public async Task StartAsync(IStateMachine machine, CancellationToken cancellationToken)
     {
-        Joining joining = new(_options, _book, _calls, _logger);
-        bool founds = _isNew && !_options.ForceNewCluster && await joining.IsFounderAsync(cancellationToken).ConfigureAwait(false);
-        RaftNode node = _node = await RaftNode.OpenAsync(
-            new RaftNodeOptions(_options, _id) { Bootstrap = founds, Join = !founds, Transport = _transport }, machine, cancellationToken).ConfigureAwait(false);
+        Joining joining = new(_options, _book, _calls, _search, _logger);
+        bool founds = _stored is null && !_options.ForceNewCluster && await joining.IsFounderAsync(cancellationToken).ConfigureAwait(false);
+        RaftNode node = await OpenAsync(machine, founds, cancellationToken).ConfigureAwait(false);
         _members = MembersOf(node.Status);
         node.StatusChanged += DisconnectFromWhoLeft;
         node.StatusChanged += ConnectToVoters;
         _transport.Attach(node);
+        _isAttached = true;
         _service = new LeaderService(_options, node, _book, _calls, _transport, _logger);
         Leader = new LeaderCalls(_options, node, _book, _service, _calls);
 
         // What a sole voter acknowledges is on one disk.
         int named = _options.Members.Union([_options.Address]).Count();
-        int voters = founds ? named - joining.FirstLearners : _isNew ? Math.Min(named, 2) : RestartVoters(node, named);
+        int voters = founds ? named - joining.FirstLearners
+            : _stored is null ? Math.Min(named, 2)
+            : IdentityRules.VotersAtRestart(_search.Identity, _book, named);
         await joining.UntilMemberAsync(node, voters, cancellationToken).ConfigureAwait(false);
         ConnectToVoters(node.Status);
-        _watching = _removal.RunAsync(node, joining, _stopping.Token);
+        _watching = _removal.RunAsync(node, _stopping.Token);
     }
 
     public async ValueTask DisposeAsync()
@@ -102,8 +113,53 @@ internal sealed class ClusterMember : IAsyncDisposable
         await _calls.Completion.ConfigureAwait(false);
     }
 
-    // A sole voter whose other members are all learners waits for no second voter.
-    private static int RestartVoters(RaftNode node, int named) => node.Status.Membership.Learners.Count > 0 ? 1 : Math.Min(named, 2);
+    // Opens the folder, refuses it if it does not belong here, and saves its identity.
+    private async Task<RaftNode> OpenAsync(IStateMachine machine, bool founds, CancellationToken cancellationToken)
+    {
+        MemberIdentity identity = _search.Identity;
+        bool forces = identity.Recovery == ForcedRecovery.Begun;
+        if (forces)
+        {
+            Refuse(IdentityRules.RefusalOfForce(_stored!, await _search.SurveyAsync(cancellationToken).ConfigureAwait(false)));
+        }
+        else if (identity.Recovery == ForcedRecovery.Done)
+        {
+            ClusterLog.ForceIgnored(_logger, _options.Address);
+        }
+
+        RaftNodeOptions options = new(_options, identity)
+        {
+            Bootstrap = founds,
+            Join = !founds,
+            ForceNewCluster = _stored is null ? _options.ForceNewCluster : forces,
+            Transport = _transport,
+        };
+        RaftNode node = _node = await RaftNode.OpenAsync(options, machine, cancellationToken).ConfigureAwait(false);
+        RaftMembership membership = node.Status.Membership;
+        bool isSoleVoter = IdentityRules.IsSoleVoter(identity, membership);
+        if (_stored is not null && !forces && (isSoleVoter || IdentityRules.HasMoved(identity, _book, _options.Address)))
+        {
+            Dictionary<string, Introduction> others = await _search.SurveyAsync(cancellationToken).ConfigureAwait(false);
+            Refuse(IdentityRules.RefusalOfStart(identity, _book, membership, _options.Address, others));
+        }
+
+        if (_stored is not null && (forces || identity != _stored))
+        {
+            (_search.Identity = forces ? identity with { Recovery = ForcedRecovery.Done } : identity).Save(_options);
+        }
+
+        // The log cannot carry the ID, because earlier releases read it too. Only a member that is alone can draw one without a rival.
+        _search.Adopt(isSoleVoter && membership.Learners.Count == 0 ? MemberIdentity.NewId() : 0);
+        return node;
+    }
+
+    private void Refuse(string? reason)
+    {
+        if (reason is not null)
+        {
+            throw new RaftMembershipException($"The folder {_options.Directory} {reason}");
+        }
+    }
 
     private static ulong[] MembersOf(RaftStatus status) => [.. status.Membership.Voters, .. status.Membership.Outgoing, .. status.Membership.Learners, status.LeaderId];
 
@@ -139,12 +195,19 @@ internal sealed class ClusterMember : IAsyncDisposable
         {
             CallServer.ServeAsync(stream, ServeAsync, _options.MaxCommandBytes).GetAwaiter().GetResult();
         }
-        else if (Frame.TryParseGreeting(greeting, out ulong from, out ulong to) && to == _id && _node is { } node)
+        else if (Frame.TryParseGreeting(greeting, out ulong from, out ulong to) && to == _id && _isAttached)
         {
-            PeerReader.Run(stream, node, from, _removal);
+            PeerReader.Run(stream, Node, from, _removal);
         }
         else
         {
+            // A newcomer expects calls for the member that it replaces.
+            if (to != 0 && to != _id && _isAttached && !_book.IsEmpty && _book.Find(to) is null
+                && Interlocked.Exchange(ref _mistakenFor, to) != to)
+            {
+                ClusterLog.Mistaken(_logger, _options.Address, to);
+            }
+
             throw new IOException("It is not meant for this member as it is now.");
         }
     }
@@ -157,9 +220,10 @@ internal sealed class ClusterMember : IAsyncDisposable
         }
 
         // A folder is begun only when there is a cluster to join, or to found.
-        RaftStatus? status = _node?.Status;
+        RaftStatus? status = _isAttached ? Node.Status : null;
         string? leader = status?.Role == RaftRole.Leader ? _options.Address : _book.Find(status?.LeaderId ?? 0);
-        Introduction self = new(_id, !_isNew || status is not null, _options.Members[0], leader ?? "", _options.IsLearner);
+        Introduction self = new(
+            _id, _stored is not null || _node is not null, _options.Members[0], leader ?? "", _options.IsLearner, ClusterId, _instance);
         return new ValueTask<byte[]>(self.ToBytes());
     }
 

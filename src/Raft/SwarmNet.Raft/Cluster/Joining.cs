@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace SwarmNet.Raft;
 
 /// <summary>A member's way from an empty folder to its vote. Each step may be taken twice, so a crash anywhere is made up for by the next start.</summary>
-internal sealed class Joining(RaftClusterOptions options, AddressBook book, CallClient calls, ILogger logger)
+internal sealed class Joining(RaftClusterOptions options, AddressBook book, CallClient calls, LeaderSearch search, ILogger logger)
 {
     private string? _told;
 
@@ -68,7 +68,9 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
             }
             catch (RaftException exception) when (exception is not RaftMembershipException)
             {
-                await PauseAsync(exception.Message, cancellationToken).ConfigureAwait(false);
+                string moved = IdentityRules.HasMoved(search.Identity, book, options.Address)
+                    ? $"Its folder was last used at {book.Applied.GetValueOrDefault(id)}, and a move needs the leader. " : "";
+                await PauseAsync(moved + exception.Message, cancellationToken).ConfigureAwait(false);
             }
         }
 
@@ -90,7 +92,7 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
 
     private async Task AskForRoleAsync(RaftNode node, CancellationToken cancellationToken)
     {
-        string leader = await FindLeaderAsync(node, cancellationToken).ConfigureAwait(false);
+        (string, ulong) leader = await search.FindAsync(node, cancellationToken).ConfigureAwait(false);
         byte[] id = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(id, node.Status.NodeId);
         book.Hear(await calls.CallAsync(leader, CallKind.Admit, [.. id, .. Encoding.UTF8.GetBytes(options.Address)], cancellationToken).ConfigureAwait(false));
@@ -106,20 +108,6 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
 
         await calls.CallAsync(leader, options.IsLearner ? CallKind.Demote : CallKind.Promote, id, cancellationToken).ConfigureAwait(false);
         await node.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
-    }
-
-    /// <exception cref="RaftUnavailableException">Nobody answers and knows a leader.</exception>
-    public async Task<string> FindLeaderAsync(RaftNode node, CancellationToken cancellationToken)
-    {
-        if (node.Status.Role == RaftRole.Leader)
-        {
-            return options.Address;
-        }
-
-        string[] others = [.. options.Members.Union(book.Applied.Values).Where(address => address != options.Address)];
-        Introduction? other = await FirstAsync(
-            others.Select(address => calls.IntroduceAsync(address, cancellationToken)), static other => other.Leader.Length > 0).ConfigureAwait(false);
-        return other?.Leader ?? throw new RaftUnavailableException($"None of {string.Join(", ", others)} answers and knows a leader.");
     }
 
     private Task PauseAsync(string reason, CancellationToken cancellationToken)

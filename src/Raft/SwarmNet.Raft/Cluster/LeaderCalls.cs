@@ -54,7 +54,7 @@ internal sealed class LeaderCalls(RaftClusterOptions options, RaftNode node, Add
     private async Task PassOnAsync(string leader, RaftStatus status, CallKind kind, byte[] body, CancellationToken cancellationToken)
     {
         using CancellationTokenSource following = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task<Task<byte[]>> sending = calls.To(leader).SendAsync(kind, body, following.Token, following.Token);
+        Task<Task<byte[]>> sending = calls.To(leader).SendAsync(status.LeaderId, kind, body, following.Token, following.Token);
         Task call = sending.Unwrap();
 
         // A leader that hands over still answers, and a removal or a transfer may itself be what ends its term.

@@ -61,15 +61,15 @@ internal sealed class LeaderService(
     // As a change that changes nothing: a majority has confirmed this leader, and its earlier changes have ended.
     private async Task<bool> IsMemberAsync(ulong id, CancellationToken cancellationToken)
     {
-        bool isMember = true;
+        bool? isMember = null;
         await ChangeAsync(
             status =>
             {
-                isMember = status.Membership.Contains(id);
+                isMember = IdentityRules.IsMember(id, status.Membership, book);
                 return Task.FromResult<List<MembershipChange>>([]);
             },
             cancellationToken).ConfigureAwait(false);
-        return isMember;
+        return isMember ?? throw new RaftMembershipException($"The leader at {options.Address} knows no member {id:x}.");
     }
 
     private async Task TransferAsync(string address, CancellationToken cancellationToken)
@@ -93,21 +93,17 @@ internal sealed class LeaderService(
 
     private async Task AdmitAsync(ulong id, string address, CancellationToken cancellationToken)
     {
-        // Whoever had that address is removed, so it must be true.
         _ = MemberAddress.Parse(address);
-        if (id != node.Status.NodeId && (await calls.IntroduceAsync(address, cancellationToken).ConfigureAwait(false)).NodeId != id)
+        if (id != node.Status.NodeId || address != options.Address)
         {
-            throw new RaftMembershipException($"At {address} the leader finds another member than the one that asks to be there; give each its own address.");
+            await CheckAddressAsync(id, address, cancellationToken).ConfigureAwait(false);
         }
 
         await ChangeAsync(
             async status =>
             {
-                Dictionary<ulong, string> addresses = new(book.Applied.Where(entry => status.Membership.Contains(entry.Key)))
-                {
-                    [status.NodeId] = options.Address,
-                    [id] = address,
-                };
+                Dictionary<ulong, string> addresses =
+                    IdentityRules.BookWith(book.Applied, status.Membership, (status.NodeId, options.Address), (id, address));
                 if (addresses.Count != book.Applied.Count || addresses.Except(book.Applied).Any())
                 {
                     await node.ProposeAsync(ClusterEntry.OfAddresses(addresses), status.Term, cancellationToken).ConfigureAwait(false);
@@ -117,6 +113,31 @@ internal sealed class LeaderService(
                 return status.Membership.Contains(id) ? changes : [.. changes, new MembershipChange(MembershipChangeType.AddLearner, id)];
             },
             cancellationToken).ConfigureAwait(false);
+    }
+
+    // Whoever had that address is removed, and whoever had that ID is cut off, so both must be true.
+    private async Task CheckAddressAsync(ulong id, string address, CancellationToken cancellationToken)
+    {
+        Introduction asker = await calls.IntroduceAsync(address, cancellationToken).ConfigureAwait(false);
+        if (asker.NodeId != id)
+        {
+            throw new RaftMembershipException(
+                $"At {address} the leader finds another member than the one that asks to be there; give each its own address.");
+        }
+
+        // An old address that swallows packets must not use up the time that the asker waits.
+        string? before = id == node.Status.NodeId ? options.Address : book.Find(id);
+        Task<Introduction?> original =
+            before is null || before == address ? Task.FromResult<Introduction?>(null) : calls.TryIntroduceAsync(before, cancellationToken);
+        await ((Task)original).WaitAsync(MemberAddress.ConnectTimeout / 2, options.TimeProvider, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (id == node.Status.NodeId || (original.IsCompletedSuccessfully
+            && await original.ConfigureAwait(false) is { } other && IdentityRules.AreCopies(asker, other)))
+        {
+            throw new RaftMembershipException(
+                $"The folder at {address} is a copy of the one that runs at {before}. To move that member, stop it first; "
+                + "to add one, start it with a new Directory.");
+        }
     }
 
     private static List<MembershipChange> Promotion(RaftMembership membership, ulong id) =>

@@ -1,12 +1,11 @@
-using System.Buffers.Binary;
-
 namespace SwarmNet.Raft;
 
 /// <summary>
 /// Stops a member that the cluster has removed. A leader sends such a member nothing more, not even the entry that removes it, so a member
-/// that hears no leader asks whether it still is one. Only a leader that a majority has just confirmed may say no.
+/// that hears no leader asks whether it still is one. Only a leader of its own cluster that a majority has just confirmed
+/// may say no. A member that does hear a leader checks its address, once in each term.
 /// </summary>
-internal sealed class RemovalWatch(RaftClusterOptions options, CallClient calls)
+internal sealed class RemovalWatch(RaftClusterOptions options, LeaderSearch search)
 {
     private bool _hasHeardLeader;
 
@@ -18,31 +17,38 @@ internal sealed class RemovalWatch(RaftClusterOptions options, CallClient calls)
         }
     }
 
-    public async Task RunAsync(RaftNode node, Joining joining, CancellationToken stopping)
+    public async Task RunAsync(RaftNode node, CancellationToken stopping)
     {
-        byte[] id = new byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(id, node.Status.NodeId);
+        ulong locatedTerm = 0;
         while (!node.Completion.IsCompleted)
         {
             try
             {
                 await Task.Delay(options.ElectionTicks * options.TickInterval / 2, options.TimeProvider, stopping).ConfigureAwait(false);
-                if (Interlocked.Exchange(ref _hasHeardLeader, false) || node.Status.Role == RaftRole.Leader)
+                RaftStatus status = node.Status;
+                if (Interlocked.Exchange(ref _hasHeardLeader, false) || status.Role == RaftRole.Leader)
                 {
+                    if (status.Term != locatedTerm && status.LeaderId != 0
+                        && await search.LocateAsync(node, status.LeaderId, stopping).ConfigureAwait(false))
+                    {
+                        locatedTerm = status.Term;
+                    }
+
                     continue;
                 }
 
-                string leader = await joining.FindLeaderAsync(node, stopping).ConfigureAwait(false);
-                if (await calls.CallAsync(leader, CallKind.IsMember, id, stopping).ConfigureAwait(false) is [0])
+                (string Address, ulong) leader = await search.FindAsync(node, stopping).ConfigureAwait(false);
+                if (await search.IsMemberAsync(leader, stopping).ConfigureAwait(false) == false)
                 {
                     node.Fail(new RaftRemovedException(
-                        $"The Raft member at {options.Address} was removed from its cluster. To join again, start it with an empty folder."));
+                        $"The Raft member at {options.Address} was removed from its cluster, says the leader at {leader.Address}. "
+                        + "To join again, keep its folder and start it with a new Directory."));
                     return;
                 }
             }
             catch (RaftException)
             {
-                // There is no leader to ask at the moment, or it runs an earlier release.
+                // There is no leader to ask at the moment.
             }
             catch (OperationCanceledException)
             {

@@ -155,7 +155,9 @@ internal sealed class RaftLog
     {
         if (index > LastIndex)
         {
-            throw new RaftException($"Commit index {index} is beyond the last entry {LastIndex}: the log lost entries; the node stops.");
+            throw new RaftLostEntriesException(
+                $"Commit index {index} is beyond the last entry {LastIndex}: the log lost entries, as in a folder that was restored "
+                + "or copied. The node stops. Keep the folder, and let the node join again from a new one.");
         }
 
         Committed = Math.Max(Committed, index);

@@ -39,7 +39,7 @@ internal sealed class NodeFolder : IDisposable
         string logFolder = Path.Combine(options.Directory, "log");
         string snapshotFolder = Path.Combine(options.Directory, "snapshots");
         PayloadTransforms transforms = new(options.DataKeys);
-        SnapshotStore snapshots = new(snapshotFolder, options.NodeId, transforms, options.Files) { OldSnapshots = options.OldSnapshots };
+        SnapshotStore snapshots = new(snapshotFolder, options.OwnerId, transforms, options.Files) { OldSnapshots = options.OldSnapshots };
         snapshots.Prepare();
         List<string> damaged = [];
         SnapshotHeader? snapshot = snapshots.FindNewest(damaged);
@@ -49,7 +49,14 @@ internal sealed class NodeFolder : IDisposable
         }
 
         snapshot ??= First(options, snapshots, logFolder);
-        WriteAheadLogOptions logOptions = new() { Folder = logFolder, NodeId = options.NodeId, SegmentBytes = options.SegmentBytes, Transforms = transforms, Files = options.Files };
+        WriteAheadLogOptions logOptions = new()
+        {
+            Folder = logFolder,
+            NodeId = options.OwnerId,
+            SegmentBytes = options.SegmentBytes,
+            Transforms = transforms,
+            Files = options.Files,
+        };
         WriteAheadLog log = WriteAheadLog.Open(logOptions, snapshot.Index, snapshot.Term, out LogContents contents);
         if (contents.TruncatedBytes > 0)
         {
@@ -90,6 +97,7 @@ internal sealed class NodeFolder : IDisposable
     {
         try
         {
+            options.Member?.Save(options);
             ulong term = contents.HardState.Term + 1;
             ulong index = Math.Max(snapshot.Index, contents.Entries.Count > 0 ? contents.Entries[^1].Index : 0) + 1;
             HardState hardState = new(term, options.NodeId, contents.HardState.Commit);
@@ -111,8 +119,7 @@ internal sealed class NodeFolder : IDisposable
         if (options.Files.List(logFolder, "").Length > 0)
         {
             throw new RaftDamagedException(
-                $"{options.Directory} has a log but no snapshot, not even the first one; restore the folder from a backup, "
-                + "or remove it and let the node join its cluster anew.", options.Directory);
+                $"{options.Directory} has a log but no snapshot, not even the first one; {RaftDamagedException.Remedy}", options.Directory);
         }
 
         if (options.ForceNewCluster || options.Bootstrap == options.Join)

@@ -218,7 +218,7 @@ internal sealed class SnapshotStore(string folder, ulong nodeId, PayloadTransfor
 
     private static RaftDamagedException NoneIsSound(string folder, int count) => new(
         $"None of the {count} snapshots in {folder} passes its check, so the node does not start; "
-        + "restore the folder from a backup, or remove it and let the node join its cluster anew.", folder);
+        + RaftDamagedException.Remedy, folder);
 
     private static ulong IndexOf(string path) =>
         ulong.TryParse(Path.GetFileNameWithoutExtension(path), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong index) ? index : 0;

@@ -40,7 +40,7 @@ internal sealed partial class WriteAheadLog
         {
             throw new RaftDamagedException(
                 $"{Folder} has no log, but there is a snapshot of entry {snapshotIndex}: the node's votes and newer entries are gone; "
-                + "restore the folder from a backup, or remove it and let the node join its cluster anew.", Folder);
+                + RaftDamagedException.Remedy, Folder);
         }
 
         bool mark = replay.Cut(snapshotIndex, snapshotTerm, Folder);
@@ -150,7 +150,7 @@ internal sealed partial class WriteAheadLog
 
     private static RaftDamagedException Damaged(string path, long offset, string what) => new(
         $"The log is damaged: {path} at byte {offset}: {what}. Acknowledged entries may be missing, so the node does not start; "
-        + "restore the folder from a backup, or remove it and let the node join its cluster anew.", path, offset);
+        + RaftDamagedException.Remedy, path, offset);
 
     /// <summary>Rebuilds the log from its records, oldest first.</summary>
     private sealed class Replay
@@ -197,7 +197,7 @@ internal sealed partial class WriteAheadLog
             {
                 throw new RaftDamagedException(
                     $"The log in {folder} starts after entry {_baseIndex}, but the newest sound snapshot is of entry {snapshotIndex}; "
-                    + "restore the folder from a backup, or remove it and let the node join its cluster anew.", folder);
+                    + RaftDamagedException.Remedy, folder);
             }
 
             ulong last = LastIndex;
