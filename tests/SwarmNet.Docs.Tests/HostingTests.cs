@@ -180,6 +180,26 @@ public sealed class HostingTests
 
     private static IConfiguration Section(string settings) => new ConfigurationBuilder().AddCommandLine(settings.Split(' ')).Build();
 
+    [Test, NonParallelizable]
+    public async Task A_state_machine_that_throws_stops_the_host_with_exit_code_1(CancellationToken cancellationToken)
+    {
+        string address = $"{RunningSample.LoopbackAddress()}:27000";
+        using IHost host = Build($"Raft:Address={address} Raft:Members={address} Raft:Directory={_folder} Raft:Certificates=none");
+        await host.StartAsync(cancellationToken);
+        try
+        {
+            var cluster = host.Services.GetRequiredService<RaftCluster<int>>();
+            await Assert.ThatAsync(() => cluster.ProposeAsync(default, cancellationToken).AsTask(), Throws.InstanceOf<RaftException>());
+            await host.WaitForShutdownAsync(cancellationToken);
+
+            Assert.That(Environment.ExitCode, Is.EqualTo(1));
+        }
+        finally
+        {
+            Environment.ExitCode = 0;
+        }
+    }
+
     private static async Task<HealthStatus> HealthAsync(IHost host) =>
         (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status;
 
@@ -207,6 +227,7 @@ public sealed class HostingTests
 
     private sealed class Length : IStateMachine<int>
     {
-        public int Apply(ulong index, ReadOnlySpan<byte> command) => command.Length;
+        public int Apply(ulong index, ReadOnlySpan<byte> command) =>
+            command.IsEmpty ? throw new InvalidOperationException("The command is empty.") : command.Length;
     }
 }

@@ -99,8 +99,22 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
         return options;
     }
 
-    /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => Cluster!.Completion.WaitAsync(stoppingToken);
+    /// <summary>
+    /// Ends with the member. The host stops after a failed service but exits with 0, so a failure sets <see cref="Environment.ExitCode"/>
+    /// to 1. A removal does not, because restarting the member would not help.
+    /// </summary>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            await Cluster!.Completion.WaitAsync(stoppingToken).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is not RaftRemovedException && Cluster!.Completion.IsFaulted)
+        {
+            Environment.ExitCode = 1;
+            throw;
+        }
+    }
 
     private static RaftClusterOptions Read(SettingsReader settings)
     {
