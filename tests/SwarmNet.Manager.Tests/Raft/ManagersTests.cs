@@ -217,6 +217,83 @@ public sealed class ManagersTests
     }
 
     [Test]
+    public async Task A_copy_of_a_running_manager_does_not_take_its_place(CancellationToken cancellationToken)
+    {
+        await using var managers = await TestManagers.StartAsync(3);
+        await managers.StopAsync(3);
+        Copy(managers.Folder(3), managers.Folder(4));
+        var original = await managers.OpenAsync(3);
+        var copy = await managers.OpenAsync(4);
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(() => copy.Membership.JoinAsync([], cancellationToken));
+        Assert.That(refusal!.Status.Detail, Does.Contain("runs on a copy"));
+        Assert.That(managers.Leader.Store.View.Nodes.Get(original.NodeId)!.ManagerStatus.Addr, Is.EqualTo(managers.Address(3)));
+    }
+
+    [Test]
+    public async Task A_manager_on_a_restored_folder_comes_back_as_another_member(CancellationToken cancellationToken)
+    {
+        await using var managers = await TestManagers.StartAsync(3);
+        await managers.StopAsync(3);
+        Copy(managers.Folder(3), managers.Folder(4));
+        var current = await managers.OpenAsync(3);
+        var service = await managers.Leader.Control.CreateServiceAsync(Specs.Replicated("web", 1), cancellationToken);
+        await current.ConfirmReadAsync(cancellationToken);
+        await managers.StopAsync(3);
+
+        var restored = await managers.OpenAsync(4, address: 3);
+        await UntilAsync(() => restored.Membership.Facts.HasLostEntries, "it notices", cancellationToken);
+        var facts = new RoleFacts(NodeRole.Manager, HasState: true, restored.Membership.Facts, Node: null, HasSession: true);
+        var machine = new RoleStateMachine();
+        Assert.That(
+            Enumerable.Range(0, 3).Select(_ => machine.Next(facts, TimeSpan.Zero)).ToList(),
+            Is.EqualTo(new[] { RoleStep.StopManager, RoleStep.StopManager, RoleStep.SetLogAside }));
+        await managers.StopAsync(4);
+        ManagerFolder.SetLogAside(managers.Folder(4), "outdated", DateTimeOffset.UtcNow);
+
+        var back = await managers.OpenAsync(4, address: 3);
+        await JoinPatientlyAsync(back, cancellationToken);
+        await back.ConfirmReadAsync(cancellationToken);
+        Assert.That(back.Store.View.Services.Get(service.Id), Is.Not.Null);
+    }
+
+    [Test]
+    public async Task A_manager_that_lost_its_identity_file_keeps_its_log(CancellationToken cancellationToken)
+    {
+        await using var managers = await TestManagers.StartAsync(1);
+        var options = new SwarmManagerOptions
+        {
+            StateDirectory = managers.Folder(1),
+            AdvertiseAddr = managers.Address(1),
+            Security = managers.Leader.Security,
+        };
+        await managers.StopAsync(1);
+        File.Delete(ManagerIdentity.PathIn(managers.Folder(1)));
+
+        await using var newcomer = await ManagerFactory.StartNewcomerAsync(options, cancellationToken);
+
+        Assert.That(Directory.GetDirectories(managers.Folder(1), "raft.orphaned-*"), Has.Length.EqualTo(1));
+    }
+
+    [Test]
+    public async Task A_manager_of_another_swarm_at_a_former_address_changes_neither_swarm(CancellationToken cancellationToken)
+    {
+        await using var managers = await TestManagers.StartAsync(3);
+        await using var others = await TestManagers.StartAsync(2);
+        await managers.StopAsync(3);
+        await others.StopAsync(2);
+        Directory.Move(others.Folder(2), managers.Folder(4));
+        await others.StopAsync(1);
+
+        var stranger = await managers.OpenAsync(4, address: 3);
+
+        Assert.That(await stranger.Membership.AskToJoinAsync([managers.Address(1)], cancellationToken), Is.False);
+        var service = await managers.Leader.Control.CreateServiceAsync(Specs.Replicated("web", 1), cancellationToken);
+        Assert.That(managers.Leader.Store.View.Nodes.Get(stranger.NodeId), Is.Null);
+        Assert.That((stranger.HasLeader, stranger.Store.View.Services.Get(service.Id)), Is.EqualTo((false, (Service?)null)));
+    }
+
+    [Test]
     public async Task A_newcomer_that_cannot_be_reached_is_refused_with_its_address(CancellationToken cancellationToken)
     {
         await using var managers = await TestManagers.StartAsync(1);
@@ -224,6 +301,16 @@ public sealed class ManagersTests
         var refusal = await Assert.ThrowsAsync<RpcException>(() => managers.JoinAsync(2, advertise: nowhere));
         Assert.That(refusal!.Status.Detail, Does.StartWith($"could not connect to prospective new cluster member using its advertised address: {nowhere}"));
         Assert.That(managers.Leader.Store.View.Nodes.All.Count(node => node.ManagerStatus is not null), Is.EqualTo(1));
+    }
+
+    private static void Copy(string from, string to)
+    {
+        foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
     }
 
     private static async Task SetRoleAsync(TestManagers managers, string nodeId, NodeRole role, CancellationToken cancellationToken)

@@ -73,7 +73,8 @@ public static partial class ManagerFactory
         Directory.CreateDirectory(options.StateDirectory);
         if (!ManagerFolder.Exists(options.StateDirectory) || !ManagerFolder.HasLog(options.StateDirectory))
         {
-            ManagerFolder.RemoveLog(options.StateDirectory);
+            // It may be the last copy, of a manager that has only lost its identity file.
+            ManagerFolder.SetLogAside(options.StateDirectory, "orphaned", options.TimeProvider.GetUtcNow());
             if (!File.Exists(KeyFile.PathIn(options.StateDirectory)))
             {
                 KeyFile.Create(options.StateDirectory, unlockKey: null);
@@ -90,7 +91,8 @@ public static partial class ManagerFactory
     {
         if (ManagerFolder.Exists(options.StateDirectory))
         {
-            throw new InvalidOperationException($"{options.StateDirectory} holds the state of a manager already: open it, or remove it first.");
+            throw new InvalidOperationException(
+                $"{options.StateDirectory} holds the state of a manager already: open it, or use another folder.");
         }
     }
 
@@ -219,11 +221,7 @@ public static partial class ManagerFactory
                 $"The log of this manager is {problem} in {raft}, and it knows no other manager that has it: restore the folder, or a backup of the swarm.");
         }
 
-        if (Directory.Exists(raft))
-        {
-            Directory.Move(raft, $"{raft}.{problem}-{options.TimeProvider.GetUtcNow():yyyyMMddHHmmssfff}");
-        }
-
+        ManagerFolder.SetLogAside(options.StateDirectory, problem, options.TimeProvider.GetUtcNow());
         var renewed = identity with { RaftId = NewRaftId() };
         renewed.Save(options.StateDirectory);
         return renewed;

@@ -125,6 +125,9 @@ internal sealed partial class RoleLoop(NodePlace place, NodeSecurity security) :
 
                 await place.ChangeAsync(place.Manager.StopAsync, stopping);
                 break;
+            case RoleStep.SetLogAside:
+                await place.ChangeAsync(SetLogAsideAsync, stopping);
+                break;
             case RoleStep.DiscardState:
                 await place.ChangeAsync(() => Task.Run(() => DiscardState(member), CancellationToken.None), stopping);
                 break;
@@ -145,6 +148,13 @@ internal sealed partial class RoleLoop(NodePlace place, NodeSecurity security) :
 
         await place.Manager.OpenAsync(member.File, security, forceNewCluster: false, stopping);
         _problem = "";
+    }
+
+    private async Task SetLogAsideAsync()
+    {
+        LogFailed("The manager's log is older than what it has acknowledged. It is set aside, and the other managers provide the state.");
+        await place.Manager.StopAsync();
+        ManagerFolder.SetLogAside(place.Options.SwarmState, "outdated", TimeProvider.System.GetUtcNow());
     }
 
     private void DiscardState(Membership member)

@@ -31,13 +31,26 @@ public static class ManagerFolder
         DurableFile.Delete(KeyFile.PathIn(stateDirectory));
     }
 
+    /// <summary>Renames the log of a stopped manager, if it has one. Opened again, that joins as another member, with a new log.</summary>
+    /// <param name="stateDirectory">The node's state folder.</param>
+    /// <param name="problem">One word for the new name.</param>
+    /// <param name="now">For the new name.</param>
+    public static void SetLogAside(string stateDirectory, string problem, DateTimeOffset now)
+    {
+        var raft = LogPath(stateDirectory);
+        if (Directory.Exists(raft))
+        {
+            Directory.Move(raft, FormattableString.Invariant($"{raft}.{problem}-{now:yyyyMMddHHmmssfff}"));
+        }
+    }
+
     internal static bool HasLog(string stateDirectory)
     {
         var snapshots = Path.Combine(LogPath(stateDirectory), "snapshots");
         return Directory.Exists(snapshots) && Directory.EnumerateFiles(snapshots).Any();
     }
 
-    internal static void RemoveLog(string stateDirectory)
+    private static void RemoveLog(string stateDirectory)
     {
         var raft = LogPath(stateDirectory);
         if (Directory.Exists(raft))

@@ -7,7 +7,8 @@ namespace SwarmNet.Manager.Raft;
 /// <param name="IsMember">Whether it leads, or its own log has it as a voter at its present address.</param>
 /// <param name="HasLeader">Whether it knows a leader.</param>
 /// <param name="HasFailed">Whether its log cannot go on.</param>
-public readonly record struct ManagerFacts(ulong RaftId, bool IsMember, bool HasLeader, bool HasFailed)
+/// <param name="HasLostEntries">Whether it has failed because it lacks entries that it acknowledged, as a restored folder does.</param>
+public readonly record struct ManagerFacts(ulong RaftId, bool IsMember, bool HasLeader, bool HasFailed, bool HasLostEntries = false)
 {
     /// <summary>Whether the leader wants a manager on this node but does not list this one, as after a demotion and a promotion.</summary>
     /// <param name="node">This node as the leader has it.</param>

@@ -32,8 +32,12 @@ public sealed partial class ManagerMembership
         (_manager, _options, _identity, _raft, _connections, _logger) = (manager, options, identity, raft, connections, logger);
 
     /// <summary>What <see cref="RoleStateMachine"/> needs to know of this manager.</summary>
-    public ManagerFacts Facts =>
-        new(_identity.RaftId, _raft.Status.Role == RaftRole.Leader || IsMember, _manager.HasLeader, _manager.Completion.IsCompleted);
+    public ManagerFacts Facts => new(
+        _identity.RaftId,
+        _raft.Status.Role == RaftRole.Leader || IsMember,
+        _manager.HasLeader,
+        _manager.Completion.IsCompleted,
+        _manager.Completion.Exception?.InnerException is RaftLostEntriesException);
 
     private bool IsMember =>
         _raft.Status.Membership.Voters.Contains(_identity.RaftId)

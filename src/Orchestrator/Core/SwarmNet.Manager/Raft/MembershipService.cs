@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using Grpc.Core;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Certificates;
+using SwarmNet.Manager.Health;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 using SwarmNet.Raft;
@@ -17,6 +18,7 @@ namespace SwarmNet.Manager.Raft;
 internal sealed class MembershipService(ClusterStore store, Func<NodeCertificate> certificate) : Protocol.RaftMembership.RaftMembershipBase
 {
     private static readonly TimeSpan s_dialPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_instanceTimeout = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc/>
     public override async Task<RaftJoinResponse> Join(RaftJoinRequest request, ServerCallContext call)
@@ -31,6 +33,7 @@ internal sealed class MembershipService(ClusterStore store, Func<NodeCertificate
         Check(store.View, nodeId, request.RaftId);
         var address = AddressOf(request.Addr, call.CallerAddress());
         await DialAsync(address, nodeId, call.CancellationToken);
+        await RefuseCopyAsync(nodeId, address, call.CancellationToken);
         if (!await store.UpdateAsync(transaction => Admit(transaction, nodeId, request.RaftId, address), call.CancellationToken))
         {
             throw RpcError.Unavailable($"node {nodeId} must renew its certificate first: the last one that it was issued is a worker's");
@@ -99,6 +102,35 @@ internal sealed class MembershipService(ClusterStore store, Func<NodeCertificate
         return caller is not null && (address.Address.Equals(IPAddress.Any) || address.Address.Equals(IPAddress.IPv6Any))
             ? new IPEndPoint(caller.Address, address.Port).ToString()
             : text;
+    }
+
+    /// <summary>A manager moves only when it is gone from its old address, or when the same process answers at both.</summary>
+    private async Task RefuseCopyAsync(string nodeId, string address, CancellationToken cancellationToken)
+    {
+        if (store.View.Nodes.Get(nodeId)?.ManagerStatus?.Addr is { } before && before != address
+            && await InstanceAtAsync(before, nodeId, cancellationToken) is { } original
+            && original != await InstanceAtAsync(address, nodeId, cancellationToken))
+        {
+            throw RpcError.Precondition(
+                $"node {nodeId} has a manager at {before} already, and the one at {address} runs on a copy of its state folder: "
+                + "stop one of the two daemons, or give the copy a new data-root and let it join as a new node");
+        }
+    }
+
+    private async Task<string?> InstanceAtAsync(string address, string nodeId, CancellationToken cancellationToken)
+    {
+        var own = certificate();
+        try
+        {
+            using var channel = SwarmTls.Channel(address, nodeId, own.Root, own);
+            using var check = new Protocol.Health.HealthClient(channel).CheckAsync(
+                new HealthCheckRequest(), deadline: DateTime.UtcNow + s_instanceTimeout, cancellationToken: cancellationToken);
+            return (await check.ResponseHeadersAsync).GetValue(HealthService.InstanceHeader);
+        }
+        catch (RpcException)
+        {
+            return null;
+        }
     }
 
     private async Task DialAsync(string address, string nodeId, CancellationToken cancellationToken)

@@ -15,12 +15,16 @@ namespace SwarmNet.Manager.Raft;
 /// </remarks>
 public sealed class RoleStateMachine
 {
+    // A leader that needs this manager's vote loses its term before that, and the next leader brings the log up to date.
+    private const int MaxLosses = 3;
+
     private static readonly TimeSpan s_joinPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_confirmationTimeout = TimeSpan.FromSeconds(15);
 
     private Demotion _demotion;
     private TimeSpan _confirmBy;
     private TimeSpan _joinAt;
+    private int _losses;
     private bool _isJoining;
     private bool _isRenewing;
     private bool _renewalOverlapsJoin;
@@ -73,6 +77,13 @@ public sealed class RoleStateMachine
         if (facts.Manager is not { } manager)
         {
             return _demotion < Demotion.Stopping ? RoleStep.StartManager : RoleStep.Wait;
+        }
+
+        _losses = manager.HasLostEntries ? _losses + 1 : manager.HasLeader ? 0 : _losses;
+        if (_losses == MaxLosses)
+        {
+            _losses = 0;
+            return RoleStep.SetLogAside;
         }
 
         if (_demotion == Demotion.Stopping || manager.HasFailed)

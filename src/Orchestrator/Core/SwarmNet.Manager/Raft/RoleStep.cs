@@ -15,6 +15,9 @@ public enum RoleStep
     /// <summary>Stop the manager and keep its files.</summary>
     StopManager,
 
+    /// <summary>Stop the manager and rename its log, so that it comes back as another member.</summary>
+    SetLogAside,
+
     /// <summary>Delete the manager's files.</summary>
     DiscardState,
 }
