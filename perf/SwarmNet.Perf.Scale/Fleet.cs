@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 
 namespace SwarmNet.Perf.Scale;
 
@@ -27,6 +28,10 @@ internal sealed class Fleet(string folder) : IDisposable
 
     public async Task<WorkerCounts> CountAsync() =>
         WorkerCounts.Sum(await Task.WhenAll(_processes.Select(process => AskAsync(process, "count"))));
+
+    /// <summary>The longest that work has waited in one of the processes since the last call, in seconds.</summary>
+    public async Task<double> TakeLagAsync() => (await Task.WhenAll(_processes.Select(process => AskAsync(process, "lag"))))
+        .Max(milliseconds => long.Parse(milliseconds, CultureInfo.InvariantCulture)) / 1000.0;
 
     public void Dispose()
     {

@@ -9,7 +9,7 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
     private static readonly TimeSpan s_stepLimit = TimeSpan.FromMinutes(20);
 
     private readonly Fleet _fleet = new(folder);
-    private readonly ConcurrentDictionary<string, bool> _down = [];
+    private readonly ConcurrentQueue<string> _down = [];
     private ManagerApi _api = managers[0];
     private int _vanished;
     private int _running;
@@ -22,12 +22,12 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         var workload = new Workload(_api);
         await workload.PrepareAsync();
         using var ending = new CancellationTokenSource();
-        var watching = managers[^1].WatchDownAsync(id => _down[id] = true, ending.Token);
+        var watching = managers[^1].WatchDownAsync(_down.Enqueue, ending.Token);
         var large = Math.Max(1, tasks / 15);
         var services = Math.Max(1, (tasks - large - nodes) / Workload.SmallReplicas);
 
-        Console.WriteLine("| step | seconds | processor seconds | memory, MiB | living nodes declared Down |");
-        Console.WriteLine("| --- | ---: | ---: | ---: | ---: |");
+        Console.WriteLine("| step | seconds | processor seconds | memory, MiB | living nodes declared Down | workers' lag, s |");
+        Console.WriteLine("| --- | ---: | ---: | ---: | ---: | ---: |");
         var empty = Usage().Bytes;
         await StepAsync($"{nodes:N0} nodes join", JoinAsync);
         var joined = await StepAsync($"idle for {idle.TotalSeconds} s", () => Task.Delay(idle));
@@ -91,7 +91,8 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         var (clock, before, down) = (Stopwatch.StartNew(), Usage().Seconds, _down.Count - _vanished);
         await step();
         var ((seconds, bytes), lost) = (Usage(), _down.Count - _vanished - down);
-        Console.WriteLine($"| {title} | {clock.Elapsed.TotalSeconds:F1} | {seconds - before:F2} | {bytes >> 20:N0} | {lost} |");
+        var lag = await _fleet.TakeLagAsync();
+        Console.WriteLine($"| {title} | {clock.Elapsed.TotalSeconds:F1} | {seconds - before:F2} | {bytes >> 20:N0} | {lost} | {lag:F1} |");
         return bytes;
     }
 

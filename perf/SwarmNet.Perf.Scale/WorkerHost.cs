@@ -18,14 +18,21 @@ internal sealed class WorkerHost(string folder, string manager, string token)
     private const int JoinsAtOnce = 24;
 
     private readonly ConcurrentQueue<(HollowExecutor Executor, AgentSession Session)> _living = [];
+    private long _lagMs;
 
-    /// <summary>Answers each command with a line of <see cref="WorkerCounts"/>, until the input ends.</summary>
+    /// <summary>Answers each command with one line, until the input ends.</summary>
     public async Task ServeAsync(TextReader input, TextWriter output)
     {
+        // Real workers have processors of their own. With few threads, one worker's work would hold up the heartbeats of all.
+        ThreadPool.SetMinThreads(16, 16);
+        using var probe = new Timer(_ => ThreadPool.QueueUserWorkItem(NoteLag, Environment.TickCount64, preferLocal: false), null, 0, 250);
         while (await Task.Factory.StartNew(input.ReadLine, TaskCreationOptions.LongRunning) is { } line)
         {
             switch (line.Split(' '))
             {
+                case ["lag"]:
+                    await output.WriteLineAsync(Interlocked.Exchange(ref _lagMs, 0).ToString(CultureInfo.InvariantCulture));
+                    continue;
                 case ["join", var count]:
                     var atOnce = new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce };
                     await Parallel.ForAsync(0, int.Parse(count, CultureInfo.InvariantCulture), atOnce, JoinAsync);
@@ -45,6 +52,9 @@ internal sealed class WorkerHost(string folder, string manager, string token)
                 _living.Sum(worker => worker.Executor.Started)).ToString());
         }
     }
+
+    private void NoteLag(long queuedAt) =>
+        Volatile.Write(ref _lagMs, Math.Max(Volatile.Read(ref _lagMs), Environment.TickCount64 - queuedAt));
 
     private async ValueTask JoinAsync(int number, CancellationToken cancellationToken)
     {
