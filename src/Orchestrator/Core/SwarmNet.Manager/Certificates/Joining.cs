@@ -37,12 +37,6 @@ internal static class Joining
     /// <summary>Stores a new node, if its token still gives its role: it may have been replaced or used up while the certificate was signed.</summary>
     public static void Create(StoreTransaction transaction, string token, Node node)
     {
-        if (transaction.View.Nodes.Get(node.Id) is not null)
-        {
-            // An earlier attempt of the same request was stored meanwhile.
-            return;
-        }
-
         if (RoleOf(token, transaction.View.Cluster!, transaction.View.Features, transaction.Now.ToDateTimeOffset()) != node.Role)
         {
             throw Refusal();

@@ -68,7 +68,12 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
                 // Nobody would fetch the certificate of a client that has given up.
                 cancellationToken.ThrowIfCancellationRequested();
                 CheckSameRoot(transaction.View, cluster);
-                Joining.Create(transaction, request.Token, node.Clone());
+
+                // An earlier attempt of the same request may have been stored meanwhile.
+                if (transaction.View.Nodes.Get(id) is null)
+                {
+                    Joining.Create(transaction, request.Token, node.Clone());
+                }
             },
             cancellationToken);
         return new IssueNodeCertificateResponse { NodeId = id, NodeMembership = NodeMembership.Accepted };

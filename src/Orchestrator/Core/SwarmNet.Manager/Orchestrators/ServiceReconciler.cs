@@ -49,12 +49,9 @@ internal sealed class ServiceReconciler : IReconciler
             ObserveService(service, isRemoved: false, now);
         }
 
-        foreach (var task in view.Tasks.All)
+        foreach (var id in view.RemovedServices())
         {
-            if (task.ServiceId.Length > 0 && view.Services.Get(task.ServiceId) is null)
-            {
-                _queue.Mark(task.ServiceId, now);
-            }
+            _queue.Mark(id, now);
         }
     }
 

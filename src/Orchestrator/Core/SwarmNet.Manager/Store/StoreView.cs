@@ -72,6 +72,10 @@ public sealed record StoreView
     /// <summary>All tasks whose <see cref="StackLabel"/> has this value, finished ones too, ordered by id.</summary>
     public IReadOnlyCollection<SwarmTask> TasksOfStack(string stack) => ByStack.In(Tasks, stack);
 
+    /// <summary>The ids of the removed services that still have tasks, in order.</summary>
+    internal IEnumerable<string> RemovedServices() =>
+        ByService.Keys.Where(id => id.Length > 0 && Services.Get(id) is null).Order(StringComparer.Ordinal);
+
     /// <summary>All of it as it is stored and sent. The objects are shared.</summary>
     internal StoreSnapshot ToSnapshot()
     {

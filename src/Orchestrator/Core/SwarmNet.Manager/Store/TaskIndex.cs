@@ -17,6 +17,9 @@ internal sealed class TaskIndex<TKey>
 
     private TaskIndex(ImmutableDictionary<TKey, ImmutableSortedSet<string>> groups) => _groups = groups;
 
+    /// <summary>The keys that have tasks, in no order.</summary>
+    public IEnumerable<TKey> Keys => _groups.Keys;
+
     /// <summary>The tasks of one group, taken from <paramref name="tasks"/>.</summary>
     public IReadOnlyCollection<SwarmTask> In(StoreTable<SwarmTask> tasks, TKey key) => new Group(tasks, _groups.GetValueOrDefault(key, EmptyGroup));
 

@@ -19,8 +19,7 @@ internal sealed class FencingFeature : ExplainingFeature
         var (view, name) = (transaction.View, service.Spec.Annotations.Name);
         if (view.Services.Get(service.Id) is null)
         {
-            // Such a task's node is gone or slow, which is rare, but only a look at all tasks finds it.
-            service.Predecessors.AddRange(view.Tasks.All
+            service.Predecessors.AddRange(view.RemovedServices().SelectMany(view.TasksOfService)
                 .Where(task => string.Equals(task.ServiceAnnotations?.Name, name, StringComparison.OrdinalIgnoreCase)
                     && !task.IsFinished() && Fence.Of(task, s_defaultHeartbeat) is not null)
                 .Select(task => task.ServiceId).Distinct());
