@@ -1,7 +1,5 @@
-using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using SwarmNet.Manager.Peers;
 
 namespace SwarmNet.Cluster.Tests.Differential;
 
@@ -20,37 +18,21 @@ internal sealed class DifferentialTests
         [.. File.ReadLines(ComparedEngine.PathOf("differences.txt")).Where(line => line is not ("" or ['#', ..]))
             .Select(line => line.Split(" :: "))];
 
-    private ComparedEngine _docker = null!;
-    private ComparedEngine _ours = null!;
+    private EnginePair _engines = null!;
 
     private static IEnumerable<string> Containers => NamesOf("containers");
 
     private static IEnumerable<string> Scenarios => NamesOf("scenarios");
 
+    private ComparedEngine Docker => _engines.Docker;
+
+    private ComparedEngine Ours => _engines.Ours;
+
     [OneTimeSetUp]
-    public async Task StartAsync()
-    {
-        Assume.That(StockEngine.Obstacle, Is.Null);
-        var dotnet = Path.GetFullPath(RuntimeEnvironment.GetRuntimeDirectory() + "../../..");
-        var daemon = $"env DOTNET_ROOT={dotnet} {LabHarness.Binary} daemon --data-root /var/lib/docker --host unix:///run/docker.sock";
-        _docker = new ComparedEngine(await StockEngine.StartAsync(CancellationToken.None), "1.41");
-        _ours = new ComparedEngine(await StockEngine.StartOtherAsync(daemon, CancellationToken.None), "1.47");
-        Assert.That(await Task.WhenAll(_docker.RunAsync("prepare"), _ours.RunAsync("prepare")), Is.All.EqualTo("prepared"));
-    }
+    public async Task StartAsync() => _engines = await EnginePair.StartAsync();
 
     [OneTimeTearDown]
-    public async Task StopAsync()
-    {
-        if (_ours is not null)
-        {
-            await _ours.DisposeAsync();
-        }
-
-        if (_docker is not null)
-        {
-            await _docker.DisposeAsync();
-        }
-    }
+    public async Task StopAsync() => await (_engines?.DisposeAsync() ?? ValueTask.CompletedTask);
 
     [TestCaseSource(nameof(Containers))]
     public async Task A_container_is_the_same(string name)
@@ -59,8 +41,8 @@ internal sealed class DifferentialTests
         var request = one["request"]!;
 
         // What Debian's Docker 20.10 cannot do is checked against the expected effects alone, which follow moby's source.
-        var theirs = one["withoutDocker"] is null ? _docker.ObserveAsync(name, request) : null;
-        var ours = await _ours.ObserveAsync(name, request);
+        var theirs = one["withoutDocker"] is null ? Docker.ObserveAsync(name, request) : null;
+        var ours = await Ours.ObserveAsync(name, request);
         var docker = theirs is null ? ours : await theirs;
         var missing = one["effects"]!.AsObject()
             .Where(effect => !ours.Any(seen => Regex.IsMatch($"{seen.Key}={seen.Value}", $"^{effect.Value}")))
@@ -77,7 +59,7 @@ internal sealed class DifferentialTests
     public async Task A_scenario_has_the_same_outcome(string name)
     {
         var expected = string.Join('\n', s_cases["scenarios"]![name]!.AsArray());
-        var outputs = await Task.WhenAll(_ours.RunAsync(name), IsListed(name) ? Task.FromResult(expected) : _docker.RunAsync(name));
+        var outputs = await Task.WhenAll(Ours.RunAsync(name), IsListed(name) ? Task.FromResult(expected) : Docker.RunAsync(name));
         Assert.That(outputs, Is.All.EqualTo(expected), $"SwarmNet:\n{outputs[0]}\nDocker:\n{outputs[1]}");
     }
 
@@ -87,18 +69,18 @@ internal sealed class DifferentialTests
         List<string> problems = [];
         foreach (var (message, part) in s_cases["invalid"]!.AsObject())
         {
-            foreach (var engine in IsListed("invalid " + message) ? [_ours] : new[] { _ours, _docker })
+            foreach (var engine in IsListed("invalid " + message) ? [Ours] : new[] { Ours, Docker })
             {
                 var (status, answer) = await CreateAsync(engine, part!);
                 if (status != 400 || !answer.Contains(message, StringComparison.Ordinal))
                 {
-                    problems.Add($"{(engine == _ours ? "SwarmNet" : "Docker")}, {part!.ToJsonString()}: {status} {answer}");
+                    problems.Add($"{(engine == Ours ? "SwarmNet" : "Docker")}, {part!.ToJsonString()}: {status} {answer}");
                 }
             }
         }
 
         Assert.That(problems, Is.Empty, string.Join('\n', problems));
-        Assert.That((await _ours.SendAsync(HttpMethod.Get, "/containers/refused/json")).Status, Is.EqualTo(404));
+        Assert.That((await Ours.SendAsync(HttpMethod.Get, "/containers/refused/json")).Status, Is.EqualTo(404));
     }
 
     [Test]
@@ -108,7 +90,7 @@ internal sealed class DifferentialTests
         {
             var name = field.Split('.')[1];
             var (status, answer) =
-                await CreateAsync(_ours, new JsonObject { ["HostConfig"] = new JsonObject { [name] = value!.DeepClone() } });
+                await CreateAsync(Ours, new JsonObject { ["HostConfig"] = new JsonObject { [name] = value!.DeepClone() } });
             Assert.That($"{status} {answer}", Does.StartWith("400 ").And.Contain(name).IgnoreCase);
         }
     }
@@ -117,8 +99,8 @@ internal sealed class DifferentialTests
     public async Task Every_field_is_covered_or_listed()
     {
         // Those of API 1.47, and whatever else the installed Docker Engine shows.
-        await CreateAsync(_docker, new JsonObject(), "fields");
-        var shown = JsonNode.Parse((await _docker.SendAsync(HttpMethod.Get, "/containers/fields/json")).Body)!;
+        await CreateAsync(Docker, new JsonObject(), "fields");
+        var shown = JsonNode.Parse((await Docker.SendAsync(HttpMethod.Get, "/containers/fields/json")).Body)!;
         var fields = s_cases["fields"]!.AsObject().SelectMany(type => $"{type.Value}".Split(' ')
             .Concat((shown[type.Key] as JsonObject ?? []).Select(field => field.Key)).Select(name => $"{type.Key}.{name}"));
         var covered = s_cases["containers"]!.AsObject().SelectMany(one => one.Value!["effects"]!.AsObject().Select(effect => effect.Key))

@@ -65,6 +65,7 @@ internal static class BuildQuery
             Tags = [.. All(request, "t")],
             Target = request.Query("target"),
             Arguments = Map(request, "buildargs"),
+            Labels = Map(request, "labels"),
             Platform = request.Query("platform") is { Length: > 0 } platform ? Platform.Parse(platform) : null,
             AlwaysPull = request.QueryFlag("pull"),
             Credentials = Credentials(request.Http.Request.Headers["X-Registry-Config"].ToString()),
@@ -86,7 +87,6 @@ internal static class BuildQuery
     private static IEnumerable<string> Flags(ApiRequest request) =>
     [
         .. request.QueryFlag("nocache") ? ["--no-cache"] : (string[])[],
-        .. Map(request, "labels").Select(label => $"--label={label.Key}={label.Value}"),
         .. All(request, "cpusetcpus").Select(set => $"--cpuset-cpus={set}"),
         .. All(request, "cpusetmems").Select(set => $"--cpuset-mems={set}"),
         .. from limit in s_numbers

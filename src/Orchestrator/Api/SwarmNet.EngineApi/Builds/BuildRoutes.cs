@@ -17,7 +17,8 @@ internal sealed class BuildRoutes(EngineApiOptions options)
     private const int MaxQuietChars = 64 * 1024;
 
     private readonly ImageBuilder? builder = options is { Puller: { } puller, Networks: IContainerNetworks networks }
-        ? new ImageBuilder(puller, networks, options.Engine.StateFolder, options.Engine.CgroupParent) : null;
+        ? new ImageBuilder(puller, networks, options.Containers, options.Engine.StateFolder, options.Engine.CgroupParent, options.Time)
+        : null;
 
     public IEnumerable<ApiRoute> All => [new("POST", "/build", BuildAsync), new("POST", "/build/prune", PruneAsync)];
 

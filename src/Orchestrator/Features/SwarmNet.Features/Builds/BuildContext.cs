@@ -31,7 +31,8 @@ internal sealed record BuildContext(byte[] Dockerfile, byte[] IgnoreFile)
         var name = dockerfile.Length > 0 ? dockerfile : "Dockerfile";
         var content = Read(tree, name) ?? (name == "Dockerfile" ? Read(tree, "dockerfile") : null)
             ?? throw new ApiException(400, $"Cannot locate specified Dockerfile: {name}");
-        return content.Length > 0 ? new BuildContext(content, Read(tree, ".dockerignore") ?? [])
+        var ignored = Read(tree, ".dockerignore") ?? [];
+        return content.Length > 0 ? new BuildContext(content, ignored is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : ignored)
             : throw new ApiException(400, $"the Dockerfile ({name}) cannot be empty");
     }
 

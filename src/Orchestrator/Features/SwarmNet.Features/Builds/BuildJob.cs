@@ -14,6 +14,8 @@ namespace SwarmNet.Features.Builds;
 internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah buildah, string folder, Func<string, Task> output)
 {
     private readonly Dictionary<(string Name, Platform? Platform), string> _bases = [];
+    private readonly Dictionary<string, BaseImage> _images = [];
+    private DockerfileRewriter? _steps;
 
     private string ArchivePath => Path.Combine(folder, "image.tar");
 
@@ -24,25 +26,34 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah
             () => BuildContext.Unpack(archive, Path.Combine(folder, "context"), request.Dockerfile, cancellationToken));
         var dockerfile = await BaseImages.PinAsync(context.Dockerfile, request, async (name, platform) =>
             _bases[(name, platform)] = _bases.GetValueOrDefault((name, platform)) ?? await AddBaseAsync(name, platform, cancellationToken));
-        await File.WriteAllBytesAsync(Path.Combine(folder, "Dockerfile"), dockerfile, cancellationToken);
+        _steps = new DockerfileRewriter(dockerfile, request, _images, unique: folder);
+        await File.WriteAllBytesAsync(Path.Combine(folder, "Dockerfile"), _steps.Dockerfile, cancellationToken);
         await File.WriteAllBytesAsync(Path.Combine(folder, "ignore"), context.IgnoreFile, cancellationToken);
     }
 
     /// <summary>Runs the steps in a network and a cgroup, and returns the ID of the image.</summary>
     public async Task<string> BuildAsync(Sandbox network, string cgroup, CancellationToken cancellationToken)
     {
-        await buildah.RunAsync(
+        var steps = _steps ?? throw new InvalidOperationException("The build is not prepared.");
+        var error = await buildah.TryRunAsync(
             [
                 "build", "--format=docker", "--layers", "--force-rm", "--pull=never", "--identity-label=false", "--http-proxy=false",
                 "--file=Dockerfile", $"--ignorefile={folder}/ignore", "--iidfile=id", $"--cgroup-parent={cgroup}",
                 $"--runtime={OciRuntime.FindOnPath("crun") ?? "runc"}", "--cap-add=AUDIT_WRITE,MKNOD,NET_RAW,SYS_CHROOT",
                 .. request.Target.Length > 0 ? [$"--target={request.Target}"] : (string[])[],
                 .. request.Platform is { } platform ? [$"--platform={platform}"] : (string[])[],
-                .. request.Arguments.Select(argument => $"--build-arg={argument.Key}={argument.Value}"),
+                .. steps.CanUseCache ? [] : (string[])["--no-cache"],
+                .. steps.Arguments.Select(argument => $"--build-arg={argument.Key}={argument.Value}"),
                 .. NetworkFlags(network), .. request.Flags, "context",
             ],
             output,
             cancellationToken);
+        if (error is not null)
+        {
+            throw new ApiException(500, steps.BuildKitSyntax is not { } syntax || error.Contains("exit status", StringComparison.Ordinal) ? error
+                : $"{syntax} needs BuildKit: build this Dockerfile with `docker buildx build` and the docker-container driver");
+        }
+
         var id = (await File.ReadAllTextAsync(Path.Combine(folder, "id"), cancellationToken)).Trim();
         if (puller.Store.Find(id) is { } known)
         {
@@ -83,6 +94,7 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah
         }
 
         var id = Hex(image.Id);
+        _images[id] = new(image.Config.Config?.Shell ?? [], image.Config.Config?.OnBuild is { Count: > 0 }, buildah.HasTwin(image));
         await output($"Using {name} ({id[..12]})\n");
         if (await buildah.TryRunAsync(["inspect", "--type=image", id], null, cancellationToken) is not null)
         {

@@ -16,6 +16,8 @@ internal sealed record BuildRequest
 
     public IReadOnlyDictionary<string, string> Arguments { get; init; } = new Dictionary<string, string>();
 
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
+
     /// <summary>Null for this machine's.</summary>
     public Platform? Platform { get; init; }
 
@@ -31,6 +33,6 @@ internal sealed record BuildRequest
     /// <summary>Additional entries of <c>/etc/hosts</c>. An address may be <c>host-gateway</c>.</summary>
     public IReadOnlyList<(string Name, string Address)> Hosts { get; init; } = [];
 
-    /// <summary>Flags that go to <c>buildah build</c> as they are: labels, resource limits and cache use.</summary>
+    /// <summary>Flags that go to <c>buildah build</c> as they are: resource limits and cache use.</summary>
     public IReadOnlyList<string> Flags { get; init; } = [];
 }

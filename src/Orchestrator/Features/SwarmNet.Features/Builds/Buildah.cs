@@ -1,6 +1,9 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Images;
 
 namespace SwarmNet.Features.Builds;
 
@@ -27,6 +30,26 @@ internal sealed class Buildah(string storage, string work)
     /// <summary>Throws <see cref="ApiException"/> that says what to install.</summary>
     public static string Find() => OciRuntime.FindOnPath("buildah")
         ?? throw new ApiException(501, "building images needs buildah 1.28 or later on the daemon's host: apt-get install buildah");
+
+    /// <summary>Whether the cache has had another base image with these layers and this history, which is all that buildah compares.</summary>
+    public bool HasTwin(ImageRecord image)
+    {
+        var shape = string.Join('\n', [.. image.Config.RootFs.DiffIds, .. (image.Config.History ?? []).Select(Describe)]);
+        var folder = Directory.CreateDirectory(Path.Combine(storage, "bases")).FullName;
+        var first = new FileInfo(Path.Combine(folder, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(shape)))));
+        try
+        {
+            first.CreateAsSymbolicLink(image.Id);
+            return false;
+        }
+        catch (IOException)
+        {
+            return new FileInfo(first.FullName).LinkTarget != image.Id;
+        }
+
+        static string Describe(JsonElement step) =>
+            step.ValueKind == JsonValueKind.Object && step.TryGetProperty("created_by", out var text) ? text.ToString() : "";
+    }
 
     /// <summary>Runs a command to its end.</summary>
     /// <param name="arguments">The command and its arguments.</param>

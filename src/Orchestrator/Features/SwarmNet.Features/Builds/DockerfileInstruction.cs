@@ -11,6 +11,12 @@ internal sealed partial record DockerfileInstruction(Range Lines, string Keyword
 {
     private static readonly char[] s_blanks = [' ', '\t', '\r'];
 
+    public bool HasHereDocument => Keyword is "RUN" or "COPY" or "ADD" && HereDocument().IsMatch(Rest);
+
+    /// <summary>What it uses that Docker's classic builder and buildah 1.28 lack; null for nothing.</summary>
+    public string? BuildKitSyntax => HasHereDocument ? "a here-document"
+        : Flags.FirstOrDefault(flag => BuildKitFlag().IsMatch(flag)) is { } flag ? $"{Keyword} {flag.Split(',')[0]}" : null;
+
     public static IEnumerable<DockerfileInstruction> Read(string[] lines)
     {
         var escape = lines.Select(line => Directive().Match(line)).TakeWhile(match => match.Success)
@@ -27,7 +33,7 @@ internal sealed partial record DockerfileInstruction(Range Lines, string Keyword
 
             first = parts.Count == 0 ? at : first;
             parts.Add(line[^1] == escape ? line[..^1] : line);
-            if (line[^1] == escape && at + 1 < lines.Length)
+            if (line[^1] == escape && lines.Skip(at + 1).Any(other => other.Trim(s_blanks) is not ("" or ['#', ..])))
             {
                 continue;
             }
@@ -70,4 +76,8 @@ internal sealed partial record DockerfileInstruction(Range Lines, string Keyword
 
     [GeneratedRegex("""(?:^|\s)\d?<<-?["']?([A-Za-z_][\w.-]*)""")]
     private static partial Regex HereDocument();
+
+    [GeneratedRegex(@"^--(link|parents|exclude|checksum|keep-git-dir|unpack|network|security|device|start-interval)\b"
+        + "|^--mount=.*type=(secret|ssh)")]
+    private static partial Regex BuildKitFlag();
 }

@@ -14,6 +14,13 @@ internal sealed class ImageBuilder
 
     private const int MinFreePercent = 10;
 
+    // A cache without this file is from a release that let labels of one build into the steps that the next one reused.
+    private const string CacheMark = "keyed";
+
+    private static readonly TimeSpan s_timeLimit = TimeSpan.FromHours(6);
+
+    private readonly IContainerEngine? _containers;
+    private readonly TimeProvider _time;
     private readonly ImagePuller _puller;
     private readonly IContainerNetworks _networks;
     private readonly string _work;
@@ -27,13 +34,17 @@ internal sealed class ImageBuilder
     private volatile bool _hasLeftovers;
 
     /// <summary>Starts to remove what the builds of an earlier daemon left behind.</summary>
-    public ImageBuilder(ImagePuller puller, IContainerNetworks networks, string stateFolder, string cgroupParent)
+    public ImageBuilder(
+        ImagePuller puller, IContainerNetworks networks, IContainerEngine? containers, string stateFolder, string cgroupParent, TimeProvider time)
     {
+        (_containers, _time) = (containers, time);
         (_puller, _networks, _cgroupParent) = (puller, networks, cgroupParent.Trim('/'));
         (_work, CacheFolder) = (Path.GetFullPath($"{stateFolder}/build/work"), Path.GetFullPath($"{stateFolder}/build/cache"));
         var left = Directory.Exists(_work) ? Directory.GetDirectories(_work) : [];
         _hasLeftovers = left.Length > 0;
-        _recovered = Task.WhenAll(left.Select(folder => ReleaseAsync(Path.GetFileName(folder))));
+        var isOutdated = Directory.Exists(CacheFolder) && !File.Exists(Path.Combine(CacheFolder, CacheMark));
+        _recovered = Task.WhenAll(
+            [.. left.Select(folder => ReleaseAsync(Path.GetFileName(folder))), isOutdated ? DropCacheAsync() : Task.CompletedTask]);
     }
 
     /// <summary>Missing while the cache is empty. Its time of last change is the start of the last build.</summary>
@@ -54,15 +65,16 @@ internal sealed class ImageBuilder
         await _recovered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _slots.Writer.WriteAsync(true, cancellationToken);
         var id = NewId();
+        using var deadline = new CancellationTokenSource(s_timeLimit, _time);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         try
         {
             var folder = NewFolder(id);
             Directory.CreateDirectory(CacheFolder, LayerStore.OwnerOnly).LastWriteTimeUtc = DateTime.UtcNow;
+            await File.AppendAllTextAsync(Path.Combine(CacheFolder, CacheMark), "", ending.Token);
             var job = new BuildJob(request, _puller, new Buildah(CacheFolder, folder), folder, output);
-            await job.PrepareAsync(context, cancellationToken);
-            var config = new ContainerConfig { Name = $"build-{id[..12]}", Host = new() { NetworkMode = request.Network } };
-            var network = await _networks.JoinAsync(new() { Id = id, Config = config, State = ContainerState.Created }, cancellationToken);
-            var image = await job.BuildAsync(network, CgroupOf(id), cancellationToken);
+            await job.PrepareAsync(context, ending.Token);
+            var image = await job.BuildAsync(await JoinAsync(id, request.Network, ending.Token), CgroupOf(id), ending.Token);
             foreach (var tag in request.Tags)
             {
                 await _puller.Store.TagAsync(image, tag, CancellationToken.None);
@@ -70,9 +82,13 @@ internal sealed class ImageBuilder
 
             return image;
         }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        {
+            throw new ApiException(500, $"the build was stopped after {s_timeLimit.TotalHours} hours: look for a step that waits for input");
+        }
         finally
         {
-            if (cancellationToken.IsCancellationRequested)
+            if (ending.IsCancellationRequested)
             {
                 _hasLeftovers = true;
             }
@@ -87,6 +103,29 @@ internal sealed class ImageBuilder
     public Task<bool> PruneAsync() => WhileIdleAsync(DropCacheAsync);
 
     private static string NewId() => RandomNumberGenerator.GetHexString(64, lowercase: true);
+
+    private async Task<Sandbox> JoinAsync(string id, string network, CancellationToken cancellationToken)
+    {
+        var config = new ContainerConfig { Name = $"build-{id[..12]}", Host = new() { NetworkMode = network } };
+        var build = new ContainerRecord { Id = id, Config = config, State = ContainerState.Created };
+        if (network.Split(':', 2) is not ["container", var name])
+        {
+            return await _networks.JoinAsync(build, cancellationToken);
+        }
+
+        var all = _containers?.List() ?? [];
+        var other = all.FirstOrDefault(one => one.Name == name)
+            ?? (all.Where(one => one.Id.StartsWith(name, StringComparison.Ordinal)).ToList() is [var only] && name.Length > 0 ? only : null)
+            ?? throw new ApiException(404, $"No such container: {name}");
+        if (!other.IsRunning)
+        {
+            throw new ApiException(409, $"cannot join network of a non running container: {other.Id}");
+        }
+
+        await _networks.ShareAsync(other.Id, build, cancellationToken);
+        var resolver = Path.Combine(Path.GetDirectoryName(other.ChangesFolder)!, "resolv.conf");
+        return new Sandbox(other.NetworkNamespace, [], await File.ReadAllTextAsync(resolver, cancellationToken));
+    }
 
     private string CgroupOf(string id) => $"/{_cgroupParent}/build-{id}";
 

@@ -1,0 +1,7 @@
+namespace SwarmNet.Features.Builds;
+
+/// <summary>What rewriting a Dockerfile needs to know of an image that it builds on.</summary>
+/// <param name="Shell">Its <c>SHELL</c>; empty for the default.</param>
+/// <param name="HasTriggers">Whether it has <c>ONBUILD</c> instructions.</param>
+/// <param name="HasTwin">Whether the cache has had another image with the same layers and history.</param>
+internal sealed record BaseImage(IReadOnlyList<string> Shell, bool HasTriggers, bool HasTwin);

@@ -1,0 +1,52 @@
+using System.Text.RegularExpressions;
+
+namespace SwarmNet.Cluster.Tests.Differential;
+
+/// <summary>Changes each kind of input between two builds, beside Docker Engine. <c>builds.sh</c> has the cases.</summary>
+[Category("Kernel")]
+[Category("Peers")]
+[Category("Long")]
+internal sealed class BuildCacheTests
+{
+    private EnginePair _engines = null!;
+
+    private static IEnumerable<string> Changes => FunctionsLike("change");
+
+    private static IEnumerable<string> Mounts => FunctionsLike("mount");
+
+    [OneTimeSetUp]
+    public async Task StartAsync()
+    {
+        (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "scripts", "install-packages.sh"), ["buildah"], 600)).Ok();
+        _engines = await EnginePair.StartAsync();
+    }
+
+    [OneTimeTearDown]
+    public async Task StopAsync() => await (_engines?.DisposeAsync() ?? ValueTask.CompletedTask);
+
+    [TestCaseSource(nameof(Changes))]
+    public async Task A_changed_input_gives_the_image_that_Docker_builds(string change)
+    {
+        var outputs = await Task.WhenAll(RunAsync(_engines.Ours, $"twice {change}"), RunAsync(_engines.Docker, $"twice {change}"));
+        var docker = outputs[1].Split('\n')[..^1];
+        Assert.That(docker[..(docker.Length / 3)], Is.Not.EqualTo(docker[^(docker.Length / 3)..]), "the change has an effect");
+        Assert.That(outputs[0], Is.EqualTo(change == "change_trigger" ? outputs[1].Replace("cached", "rebuilt") : outputs[1]));
+    }
+
+    [TestCaseSource(nameof(Mounts))]
+    public async Task A_step_that_mounts_files_is_never_cached(string mount) =>
+        Assert.That(await RunAsync(_engines.Ours, $"twice {mount}"), Is.EqualTo("1\n2\n2\nrebuilt"));
+
+    [TestCase("RUN cat <<END\\nhello\\nEND", "a here-document on line 2")]
+    [TestCase("COPY --link Dockerfile /", "COPY --link on line 2")]
+    [TestCase("RUN --network=none true", "RUN --network=none on line 2")]
+    public async Task Syntax_that_needs_BuildKit_is_named(string step, string syntax) => Assert.That(
+        await RunAsync(_engines.Ours, $"cd \"$(mktemp -d -p /run)\"; build $'FROM box\\n{step}' --network none"),
+        Does.Contain($"{syntax} needs BuildKit").And.Contain("buildx"));
+
+    private static IEnumerable<string> FunctionsLike(string prefix) =>
+        Regex.Matches(File.ReadAllText(ComparedEngine.PathOf("builds.sh")), $@"^{prefix}_\w+", RegexOptions.Multiline).Select(name => name.Value);
+
+    private static Task<string> RunAsync(ComparedEngine engine, string command) =>
+        engine.RunAsync($". {ComparedEngine.PathOf("builds.sh")}; {command}");
+}
