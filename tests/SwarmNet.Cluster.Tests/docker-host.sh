@@ -21,7 +21,7 @@ rm -rf /usr/local/bin/docker ~/.docker
 DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$package" "$docker_package" >/dev/null
 hash -r
 same "$(dpkg -S "$(command -v docker)")" "swarmnet-docker: /usr/bin/docker"
-same "$(readlink /var/run/docker.sock)" /run/swarmnet/swarm.sock
+same "$(readlink /var/run/docker.sock)" swarmnet/swarm.sock
 scripts/busybox-rootfs.sh /run/busybox.tar
 docker import /run/busybox.tar busybox:test
 docker swarm init --advertise-addr 192.0.2.11 | grep 'docker swarm join --token'

@@ -33,6 +33,18 @@ public sealed class SocketTests
     }
 
     [Test]
+    public void The_link_holds_where_its_folder_has_another_name([Values] bool wasAbsolute)
+    {
+        using var ours = Listen(Ours);
+        if (wasAbsolute)
+        {
+            File.CreateSymbolicLink(Docker, Ours);
+        }
+
+        Assert.That((DockerSocket.TryClaim(Docker, Ours), new FileInfo(Docker).LinkTarget), Is.EqualTo((true, "swarm.sock")));
+    }
+
+    [Test]
     public void What_an_engine_left_that_runs_no_more_is_replaced()
     {
         using (Listen(Docker))

@@ -241,3 +241,82 @@ the_remaining_fields_have_their_effects() {
   for type in container volume; do quiet docker $type prune -f --filter label=none; done
   actions "$since" '{{.Type}}' -f event=prune
 }
+
+detaching_leaves_a_terminal_open() {
+  quiet docker create -it -a stdin -a stdout --name shell box sh
+  quiet docker start shell
+  { sleep 1; printf '\020\021'; } | quiet script -qec 'docker attach shell' /dev/null
+  sleep 1 # for an end of input that must not come
+  docker exec shell echo alive
+  show shell '{{.State.Status}} {{.Config.StdinOnce}}'
+  quiet docker rm -f shell
+}
+
+borrowed_volumes_win_over_anonymous_ones_and_the_last_source_wins() {
+  quiet docker run --name first -v /data -v /only box sh -c 'echo first >/data/note'
+  quiet docker run --name second -v /data box sh -c 'rm -r /data/*; echo second >/data/note'
+  docker run --rm --volumes-from first -v /data box cat /data/note
+  docker run --rm --volumes-from first --volumes-from second box sh -c 'cat /data/note; rm /data/note'
+  docker run --rm --volumes-from second box sh -c 'ls /data | wc -l'
+  docker run --rm --volumes-from first -v named:/data box ls /data
+  local volume; volume=$(show second '{{(index .Mounts 0).Name}}')
+  quiet docker create --name borrower --volumes-from second box
+  quiet docker rm -v first second; succeeds docker volume inspect "$volume"
+  quiet docker rm -v borrower; succeeds docker volume inspect "$volume"
+  quiet docker volume rm named
+}
+
+networks_refuse_what_they_cannot_honour() {
+  succeeds docker run --rm --ip 172.17.0.77 box true
+  quiet docker run -d --name lonely --network none box sleep 99
+  docker ps -f network=none --format '{{.Names}}'
+  succeeds docker network connect own lonely
+  succeeds docker network disconnect none lonely
+  succeeds docker network connect own lonely
+  succeeds docker network connect --ip 172.17.0.77 bridge lonely
+  quiet docker network create --internal inner
+  quiet docker run -d --name hidden --network inner -p 8083:80 box httpd -f -p 80 -h /data/part
+  succeeds curl -f http://127.0.0.1:8083/file
+  quiet docker network connect own hidden
+  await curl -f http://127.0.0.1:8083/file
+  quiet docker rm -f lonely hidden; quiet docker network rm inner
+  succeeds docker run --rm --device /etc/default:/dev/nothing box true
+}
+
+links_and_host_names_resolve() {
+  quiet docker run -d --name db box httpd -f -p 80 -h /data/part
+  await docker exec db wget -qO- http://127.0.0.1/file
+  docker run --rm --link db:store -h one.example.test box sh -c 'wget -qO- http://db/file http://store/file; grep -o "one.*" /etc/hosts'
+  quiet docker run -d --name beside --network container:db box sleep 99
+  succeeds docker run --rm --link beside box true
+  quiet docker rm -f beside db
+}
+
+events_and_lists_name_the_image() {
+  quiet docker tag full moving:1
+  quiet docker create --name moved -w /made/here moving:1
+  quiet docker tag box moving:1
+  for filter in image=moving label=from=image; do
+    docker events --until "$(date +%s.%N)" -f $filter --format '{{.Type}} {{.Action}} {{.Actor.Attributes.name}}' | grep mov | xargs
+  done
+  docker ps -af name=moved --format '{{.Image}}' | grep -cE '^[0-9a-f]{12}$'
+  docker cp moved:/made - | tar -t | xargs
+  quiet docker rm -v moved; quiet docker rmi moving:1
+  quiet docker run -d --name frozen box sleep 99; quiet docker pause frozen
+  echo $(($(docker info -f '{{.Containers}} - {{.ContainersRunning}} - {{.ContainersPaused}} - {{.ContainersStopped}}')))
+  quiet docker rm -f frozen
+}
+
+a_health_check_that_times_out_leaves_no_process() {
+  quiet docker run -d --init --name slow --health-cmd 'sleep 4343; true' --health-interval 100ms --health-timeout 500ms --health-retries 3 box sleep 99
+  await shows slow '{{.State.Health.Status}}' unhealthy
+  succeeds [ "$(docker top slow | grep -c ' sleep 4343$')" -le 1 ]
+  quiet docker rm -f slow
+}
+
+long_requests_are_taken() {
+  api "/_ping?padding=$(printf 'x%.0s' $(seq 40000))"; echo
+  quiet docker create --name many -p 20000-27999:20000-27999 box
+  show many '{{len .HostConfig.PortBindings}}'
+  quiet docker rm many
+}

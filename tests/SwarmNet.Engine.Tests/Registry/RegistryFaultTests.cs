@@ -121,6 +121,33 @@ public sealed class RegistryFaultTests : IDisposable
     }
 
     [Test]
+    public async Task A_token_server_that_fails_is_named_and_asked_again()
+    {
+        var end = TimeSpan.MaxValue;
+        await using var registry = new MockRegistry(async (http, asked) =>
+        {
+            if (asked != "/token")
+            {
+                http.Response.Headers.WWWAuthenticate = $"Bearer realm=\"http://{http.Request.Host}/token\",service=\"s\"";
+                return await Fail(http, http.Request.Headers.Authorization != "Bearer t", 401);
+            }
+
+            await (await Fail(http, _clock.Elapsed < end, 503) ? Task.CompletedTask : http.Response.WriteAsync("""{"token":"t"}"""));
+            return true;
+        });
+        Assert.That(() => PullAsync(registry), Throws.TypeOf<ImageException>().With.Message.Contains("token server answered 503"));
+
+        end = _clock.Elapsed + TimeSpan.FromMilliseconds(1);
+        Assert.That((await PullAsync(registry)).SizeBytes, Is.EqualTo(1));
+    }
+
+    [TestCase("http://ann:p@ss@proxy:3128", "http://xxxxx:xxxxx@proxy:3128")]
+    [TestCase("ann:secret@proxy", "xxxxx:xxxxx@proxy")]
+    [TestCase("http://proxy", "http://proxy")]
+    public void A_proxy_is_described_without_its_login(string given, string shown) =>
+        Assert.That(_options.WithProxies(given, given, ".lan").DescribeProxies(), Is.EqualTo((shown, shown, ".lan")));
+
+    [Test]
     public async Task A_proxy_gets_the_requests_and_the_login_from_its_address()
     {
         await using var proxy = new MockRegistry((http, _) =>

@@ -92,7 +92,7 @@ internal sealed class OwnHostEngine : HostEngine
 
     public override Task ResumeAsync(EventLog events, CancellationToken cancellationToken)
     {
-        _images.Happened += happened => events.Add(EngineEvent.Of(happened, TimeProvider.System.GetUtcNow()));
+        _images.Happened += happened => events.Add(EngineEvent.Of(happened, _images.Find(happened.Id), TimeProvider.System.GetUtcNow()));
         _containers.Happened += happened => EngineEvent.AllOf(happened, TimeProvider.System.GetUtcNow()).ToList().ForEach(events.Add);
         _containers.Volumes.Happened += (action, name) => events.Add(EngineEvent.OfVolume(action, name, TimeProvider.System.GetUtcNow()));
         _containers.PluginVolumes.Happened += (action, volume) =>

@@ -2,16 +2,20 @@ using System.Buffers;
 using System.Text.Json;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.AspNetCore.Http;
+using SwarmNet.Engine.Images;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 
 namespace SwarmNet.EngineApi.Events;
 
-/// <summary><c>GET /events</c>: one JSON object per line, the past from <c>since</c>, then what happens until <c>until</c>.</summary>
+/// <summary><c>GET /events</c>: one JSON object per line, the past if there is a <c>since</c> or <c>until</c>, then what happens until <c>until</c>.</summary>
 internal sealed class EventRoutes(EventLog log, TimeProvider time)
 {
     // RFC 7464: each text starts with a record separator.
     private const string JsonSequence = "application/json-seq";
+
+    // Each matches the start of an ID or a name, whatever the event's type is.
+    private static readonly string[] s_actors = ["service", "node", "network", "secret", "config", "container", "volume", "plugin", "daemon"];
 
     public IEnumerable<ApiRoute> All => [new("GET", "/events", StreamAsync)];
 
@@ -31,7 +35,7 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
             var body = await request.StartStreamAsync(ContentType(request));
             foreach (var happened in past)
             {
-                if (since is { } start && GoTime.UnixNanoseconds(happened.Time) >= GoTime.UnixNanoseconds(start) && IsBefore(happened.Time, until))
+                if ((since is null ? until is not null : IsBefore(since, happened.Time)) && IsBefore(happened.Time, until))
                 {
                     await WriteAsync(request, body, filters, happened, request.Aborted);
                 }
@@ -107,18 +111,16 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
         && filters.Match("event", wanted => wanted == happened.Action || happened.Action.StartsWith(wanted + ":", StringComparison.Ordinal))
         && filters.Is("scope", happened.Scope)
         && filters.HasLabels("label", happened.Attributes)
-        && IsActor(filters, "service", happened)
-        && IsActor(filters, "node", happened)
-        && IsActor(filters, "network", happened)
-        && IsActor(filters, "secret", happened)
-        && IsActor(filters, "config", happened)
-        && IsActor(filters, "container", happened)
-        && IsActor(filters, "image", happened)
-        && IsActor(filters, "volume", happened);
+        && Array.TrueForAll(s_actors, type => filters.Match(type, wanted => Begins(happened.ActorId, wanted) || Begins(Name(happened, "name"), wanted)))
+        && filters.Match("image", wanted =>
+            IsImage(happened.ActorId, wanted) || IsImage(Name(happened, happened.Type == "image" ? "name" : "image"), wanted));
 
-    private static bool IsActor(ApiFilters filters, string type, EngineEvent happened) => !filters.Has(type)
-        || (happened.Type == type && filters.Match(
-            type, wanted => happened.ActorId.StartsWith(wanted, StringComparison.Ordinal) || happened.Attributes.GetValueOrDefault("name") == wanted));
+    private static string Name(EngineEvent happened, string attribute) => happened.Attributes.GetValueOrDefault(attribute, "");
+
+    private static bool Begins(string text, string wanted) => text.StartsWith(wanted, StringComparison.Ordinal);
+
+    private static bool IsImage(string text, string wanted) =>
+        text == wanted || (ImageReference.TryParse(text, out var name, out _) && name.Repository == wanted);
 
     private static bool IsBefore(Timestamp moment, Timestamp? until) =>
         until is null || GoTime.UnixNanoseconds(moment) <= GoTime.UnixNanoseconds(until);

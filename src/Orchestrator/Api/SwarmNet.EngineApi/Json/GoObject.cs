@@ -13,8 +13,12 @@ internal readonly struct GoObject
     private readonly string type;
     private readonly string path;
 
-    private GoObject(JsonElement element, string type, string path)
+    // Of an entry of a map: the value of its only key.
+    private readonly JsonElement? only;
+
+    private GoObject(JsonElement element, string type, string path, JsonElement? only = null)
     {
+        this.only = only;
         this.element = element;
         this.type = type;
         this.path = path;
@@ -54,6 +58,18 @@ internal readonly struct GoObject
 
     /// <summary>Names of what is in it, for maps.</summary>
     public List<string> Names() => element.ValueKind == JsonValueKind.Object ? [.. element.EnumerateObject().Select(Key).Distinct()] : [];
+
+    /// <summary>Each entry of a map as an object with that key alone, so that reading all of a large map takes linear time.</summary>
+    public List<(string Name, GoObject Entry)> Entries()
+    {
+        var entries = new OrderedDictionary<string, GoObject>(StringComparer.Ordinal);
+        foreach (var property in element.ValueKind == JsonValueKind.Object ? element.EnumerateObject() : Enumerable.Empty<JsonProperty>())
+        {
+            entries[Key(property)] = new GoObject(default, type, path, property.Value);
+        }
+
+        return [.. entries.Select(entry => (entry.Key, entry.Value))];
+    }
 
     /// <summary>A string, empty when absent.</summary>
     public string String(string name)
@@ -259,7 +275,7 @@ internal readonly struct GoObject
 
     private JsonElement? Find(string name)
     {
-        JsonElement? found = null;
+        var found = only;
         if (element.ValueKind == JsonValueKind.Object)
         {
             foreach (var property in element.EnumerateObject())

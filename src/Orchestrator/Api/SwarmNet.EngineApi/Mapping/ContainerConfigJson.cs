@@ -75,19 +75,20 @@ internal static partial class ContainerConfigJson
         CheckConflicts(body, host, config);
         if (host.Bool("PublishAllPorts"))
         {
-            var exposed = ports.Concat((image(spec.Image).Config.Config?.ExposedPorts?.Keys ?? []).Select(Port)).Distinct();
+            var bound = config.Host.Ports.Select(binding => (binding.ContainerPort, binding.Protocol));
+            var exposed = ports.Concat((image(spec.Image).Config.Config?.ExposedPorts?.Keys ?? []).Select(Port)).Except(bound);
             config = config with
             {
                 Host = config.Host with
                 {
-                    Ports = [.. config.Host.Ports, .. exposed.Where(p => !config.Host.Ports.Any(b => (b.ContainerPort, b.Protocol) == p)).Select(p => new PortBinding(p.Number, p.Protocol, "", 0))],
+                    Ports = [.. config.Host.Ports, .. exposed.Select(port => new PortBinding(port.Item1, port.Protocol, "", 0))],
                 },
             };
         }
 
         var options = body.Bool("NetworkDisabled") ? config.Host with { NetworkMode = "none", Ports = [] }
             : config.Host with { Networks = ReadEndpoints(body, host, config.Host.NetworkMode) };
-        return config with { Host = options with { Sent = SentFields.Read(body, host) } };
+        return config with { Host = options with { Sent = SentFields.Read(body, host), IsOnNone = config.Host.NetworkMode == "none" } };
     }
 
     /// <summary>Throws unless the name is empty or one that a container can have.</summary>
@@ -100,7 +101,7 @@ internal static partial class ContainerConfigJson
     }
 
     /// <summary>What is wanted of an end of a network; also of <c>POST /networks/ID/connect</c>.</summary>
-    public static EndpointRequest ReadEndpoint(GoObject? settings)
+    public static EndpointRequest ReadEndpoint(string network, GoObject? settings)
     {
         if (settings is not { } body)
         {
@@ -118,6 +119,11 @@ internal static partial class ContainerConfigJson
             throw new ConversionException($"driver options of a container's end of a network are not supported: {string.Join(", ", body.Map("DriverOpts").Keys)}");
         }
 
+        if (network is "default" or "bridge" or "host" or "none" && addresses?.String("IPv4Address") + addresses?.String("IPv6Address") != "")
+        {
+            throw new ConversionException("user specified IP address is supported on user defined networks only");
+        }
+
         return new EndpointRequest
         {
             Aliases = body.Strings("Aliases"),
@@ -132,7 +138,7 @@ internal static partial class ContainerConfigJson
     public static Dictionary<string, EndpointRequest> ReadEndpoints(GoObject body, GoObject host, string mode)
     {
         var requests = body.Object("NetworkingConfig", "NetworkingConfig")?.Object("EndpointsConfig", "EndpointsConfig") is { } endpoints
-            ? endpoints.Names().ToDictionary(network => network == "default" ? "bridge" : network, network => ReadEndpoint(endpoints.Object(network, "EndpointSettings"))) : [];
+            ? endpoints.Names().ToDictionary(network => network == "default" ? "bridge" : network, network => ReadEndpoint(network, endpoints.Object(network, "EndpointSettings"))) : [];
 
         // What older clients say of the container as a whole is about its first network.
         var (mac, links) = (ReadMac(body), host.Strings("Links").Select(ReadLink).ToList());

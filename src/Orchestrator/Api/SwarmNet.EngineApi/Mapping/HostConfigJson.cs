@@ -120,10 +120,10 @@ internal static class HostConfigJson
             return ports;
         }
 
-        foreach (var port in map.Names())
+        foreach (var (port, entry) in map.Entries())
         {
             var (number, protocol) = ContainerConfigJson.Port(port);
-            foreach (var binding in map.Objects(port, "PortBinding"))
+            foreach (var binding in entry.Objects(port, "PortBinding"))
             {
                 var text = binding.String("HostPort");
                 ports.Add(text.Length == 0 ? new PortBinding(number, protocol, binding.String("HostIp"), 0)

@@ -25,13 +25,15 @@ internal static class AttachPump
     /// <param name="keys">What the client types to leave; null where that means nothing.</param>
     /// <param name="hasOutput">Whether the client wants to see it.</param>
     /// <param name="hasError">Likewise.</param>
+    /// <param name="leavesAtEnd">Whether the end of the client's input detaches it, and does not end the process's input.</param>
     /// <returns>False when the client has left before: what is written from then on is read and thrown away.</returns>
     public static async Task<bool> RunAsync(
-        HijackedConnection connection, IAttachedProcess process, bool isFramed, bool hasInput, DetachKeys? keys = null, bool hasOutput = true, bool hasError = true)
+        HijackedConnection connection, IAttachedProcess process, bool isFramed, bool hasInput, DetachKeys? keys = null, bool hasOutput = true,
+        bool hasError = true, bool leavesAtEnd = false)
     {
         using var ended = new CancellationTokenSource();
         var client = new Client(connection, new SemaphoreSlim(1));
-        var input = hasInput ? SendInputAsync(client, process, keys, ended.Token) : Task.CompletedTask;
+        var input = hasInput ? SendInputAsync(client, process, keys, leavesAtEnd, ended.Token) : Task.CompletedTask;
         var output = hasOutput ? CopyAsync(process.Output, client, isFramed ? LogFrame.Stdout : (byte)0) : DiscardAsync(process.Output);
         var error = process.Error is not { } stream ? Task.CompletedTask : hasError ? CopyAsync(stream, client, isFramed ? LogFrame.Stderr : (byte)0) : DiscardAsync(stream);
         try
@@ -75,7 +77,8 @@ internal static class AttachPump
         }
     }
 
-    private static async Task SendInputAsync(Client client, IAttachedProcess process, DetachKeys? keys, CancellationToken ended)
+    private static async Task SendInputAsync(
+        Client client, IAttachedProcess process, DetachKeys? keys, bool leavesAtEnd, CancellationToken ended)
     {
         var input = client.Connection.Input;
         try
@@ -90,7 +93,7 @@ internal static class AttachPump
 
                 await process.Input.FlushAsync(ended);
                 input.AdvanceTo(result.Buffer.End);
-                if (keys?.AreTyped == true)
+                if (keys?.AreTyped == true || (result.IsCompleted && leavesAtEnd))
                 {
                     client.Leave();
                     return;

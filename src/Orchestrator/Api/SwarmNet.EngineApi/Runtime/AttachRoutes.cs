@@ -80,7 +80,8 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
 
         if (request.QueryFlag("stream"))
         {
-            await AttachPump.RunAsync(connection, process, isFramed, hasInput, keys, hasOutput, hasError);
+            // The Docker CLI keeps the detach keys to itself, and closes the connection.
+            await AttachPump.RunAsync(connection, process, isFramed, hasInput, keys, hasOutput, hasError, container.Config.Spec.Tty);
             if (keys?.AreTyped == true)
             {
                 events.Container("detach", container);

@@ -32,7 +32,7 @@ internal static class ContainerFilter
             && filters.Is("status", ContainerJson.StateWord(container))
             && (ancestors.Count == 0 || Lineage(container.ImageId).Any(ancestors.Contains))
             && filters.Is("health", container.Health.Length == 0 ? "none" : container.Health)
-            && filters.Match("network", network => container.Endpoints.Any(
+            && filters.Match("network", network => ContainerJson.EndpointsOf(container).Any(
                 endpoint => endpoint.Network == network || endpoint.NetworkId.StartsWith(network, StringComparison.Ordinal)))
             && filters.Match("volume", volume => container.MountPoints.Any(
                 mount => ContainerJson.CleanPath(mount.Destination) == volume

@@ -25,7 +25,7 @@ internal static class ContainerJson
         json.WriteStartObject();
         json.WriteString("Id", container.Id);
         json.StringList("Names", ["/" + container.Name, .. details?.LinkNames[container.Name] ?? []]);
-        json.WriteString("Image", container.Image);
+        json.WriteString("Image", details?.ImageName(container) ?? container.Image);
         json.WriteString("ImageID", container.ImageId);
         json.WriteString("Command", string.Join(' ', container.Command.Select(Quote)));
         json.WriteNumber("Created", container.Created.ToUnixTimeSeconds());
@@ -235,7 +235,7 @@ internal static class ContainerJson
     }
 
     /// <summary>Its ends of networks; of one that does not run those that it will have.</summary>
-    private static IEnumerable<ContainerEndpoint> EndpointsOf(ContainerRecord container)
+    public static IEnumerable<ContainerEndpoint> EndpointsOf(ContainerRecord container)
     {
         var host = container.Config.Host;
 
@@ -308,4 +308,6 @@ internal static class ContainerJson
 /// <param name="LinkNames">The names <c>/OTHER/ALIAS</c> that links give to containers, by their own names.</param>
 /// <param name="HasAnnotations">Whether the client's version of the API has annotations in lists.</param>
 /// <param name="HasHealth">Whether it has their health.</param>
-internal sealed record ListDetails(ILookup<string, string> LinkNames, bool HasAnnotations, bool HasHealth);
+/// <param name="ImageName">The name that a container was made from, or its image's ID if that name has moved.</param>
+internal sealed record ListDetails(
+    ILookup<string, string> LinkNames, bool HasAnnotations, bool HasHealth, Func<ContainerRecord, string> ImageName);

@@ -27,7 +27,7 @@ internal static class InfoJson
         json.WriteNumber("Containers", containers.Count);
         json.WriteNumber("ContainersRunning", running);
         json.WriteNumber("ContainersPaused", containers.Count(container => container.State == ContainerState.Paused));
-        json.WriteNumber("ContainersStopped", containers.Count - running);
+        json.WriteNumber("ContainersStopped", containers.Count(container => !container.IsRunning));
         json.WriteNumber("Images", images);
         json.WriteString("Driver", "overlayfs");
         json.WriteStartArray("DriverStatus");
@@ -62,9 +62,10 @@ internal static class InfoJson
         }
 
         json.WriteString("DockerRootDir", engine.StateFolder);
-        json.WriteString("HttpProxy", "");
-        json.WriteString("HttpsProxy", "");
-        json.WriteString("NoProxy", "");
+        var (http, https, exceptions) = options.Puller?.Options.DescribeProxies() ?? ("", "", "");
+        json.WriteString("HttpProxy", http);
+        json.WriteString("HttpsProxy", https);
+        json.WriteString("NoProxy", exceptions);
         json.WriteString("Name", engine.Hostname);
         json.StringList("Labels", engine.Labels());
         json.WriteBoolean("ExperimentalBuild", false);

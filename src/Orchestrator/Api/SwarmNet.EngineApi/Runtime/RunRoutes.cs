@@ -25,7 +25,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
     {
         var body = await request.ReadObjectAsync("ContainerConfigWrapper");
         var config = ContainerConfigJson.Read(request.Query("name").TrimStart('/'), body, image);
-        OthersVolumes.Add(config.Spec, config.Host.VolumesFrom, name => Referenced(name, ""));
+        config = OthersVolumes.Add(config, body, name => Referenced(name, ""));
         foreach (var link in config.Host is { NetworkMode: "default" or "bridge" } ? config.Host.RequestOf("bridge").Links : [])
         {
             _ = Referenced(link.Container, $"could not get container for {link.Container}: ");
@@ -88,7 +88,8 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
 
     private static string[] EmptyBindings(GoObject body) =>
         body.Object("HostConfig", "HostConfig")?.Object("PortBindings", "PortMap") is { } bindings
-        && string.Join(", ", bindings.Names().Where(port => !bindings.HasItems(port))) is { Length: > 0 } ports
+        && string.Join(", ", bindings.Entries().Where(one => !one.Entry.HasItems(one.Name)).Select(one => one.Name))
+            is { Length: > 0 } ports
             ? [$"These ports have an empty list of bindings, which a later version of the API will drop: {ports}. Give each a binding."]
             : [];
 

@@ -27,7 +27,8 @@ internal sealed class NetworkConnections(
             throw new ApiException(403, $"endpoint with name {container.Name} already exists in network {network}{swarm}");
         }
 
-        await containers!.ConnectAsync(container.Id, network, ContainerConfigJson.ReadEndpoint(body.Object("EndpointConfig", "EndpointSettings")), request.Aborted);
+        var wanted = ContainerConfigJson.ReadEndpoint(network, body.Object("EndpointConfig", "EndpointSettings"));
+        await containers!.ConnectAsync(container.Id, network, wanted, request.Aborted);
         events.Endpoints("connect", Runtime.ContainerRoutes.Find(containers, container.Id), container);
         await request.WriteEmptyAsync(200);
     }
@@ -37,7 +38,8 @@ internal sealed class NetworkConnections(
         var (container, key) = (ContainerOf(await request.ReadObjectAsync("DisconnectOptions")), request["id"]);
 
         // Also from a network that is gone, without which it could start again.
-        var network = container.Config.Host.NetworkKeys().Contains(key) ? key : LocalName(key) ?? (await FindAsync(request))?.Spec.Annotations.Name ?? key;
+        var isOwn = container.Config.Host.NetworkKeys().Contains(key) || (key, container.Config.Host.NetworkMode) is ("none", "none");
+        var network = isOwn ? key : LocalName(key) ?? (await FindAsync(request))?.Spec.Annotations.Name ?? key;
         await containers!.DisconnectAsync(container.Id, network, request.Aborted);
         events.Endpoints("disconnect", container, Runtime.ContainerRoutes.Find(containers, container.Id));
         await request.WriteEmptyAsync(200);

@@ -337,7 +337,7 @@ internal sealed class NetworkRoutes(
             },
             request.Aborted);
         events.Network("create", network);
-        await AnswerAsync(request, network.Id);
+        await AnswerAsync(request, network.Id, string.Join("; ", network.Warnings()));
     }
 
     private static bool HasIPv6Option(Dictionary<string, string> options, IReadOnlyDictionary<string, string>? defaults)

@@ -1,3 +1,5 @@
+using SwarmNet.Engine.Images;
+
 namespace SwarmNet.Features.Sockets;
 
 /// <summary>
@@ -11,25 +13,28 @@ internal static class DockerSocket
     /// <summary>Makes the link; false when another engine answers there, or the place cannot be written.</summary>
     public static bool TryClaim(string path, string socket)
     {
-        if (ListeningSocket.IsServed(path))
+        if (ListeningSocket.IsServed(path) && !LeadsTo(path, socket))
         {
-            return LeadsTo(path, socket);
+            return false;
         }
 
         try
         {
-            File.Delete(path);
-            File.CreateSymbolicLink(path, socket);
+            // By a rename, because clients may be using the link that is there.
+            File.Delete(path + ".swarmnet");
+            File.CreateSymbolicLink(path + ".swarmnet", TargetOf(path, socket));
+            File.Move(path + ".swarmnet", path, overwrite: true);
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return false;
+            return LeadsTo(path, socket);
         }
     }
 
     /// <summary>Whether the path is our link to that socket.</summary>
-    public static bool LeadsTo(string path, string socket) => new FileInfo(path).LinkTarget == socket;
+    public static bool LeadsTo(string path, string socket) =>
+        new FileInfo(path).LinkTarget is { } target && (target == socket || target == TargetOf(path, socket));
 
     /// <summary>Whether an engine other than a daemon of ours answers there.</summary>
     public static bool HasOtherEngine(string path) => new FileInfo(path).LinkTarget is null && ListeningSocket.IsServed(path);
@@ -41,5 +46,12 @@ internal static class DockerSocket
         {
             File.Delete(path);
         }
+    }
+
+    /// <summary>Relative for a socket below the link's folder, so that it holds where a container has that folder under another name.</summary>
+    private static string TargetOf(string path, string socket)
+    {
+        var folder = ScopedPath.Resolve("/", Path.GetDirectoryName(path)!, followLast: true).TrimEnd('/') + "/";
+        return socket.StartsWith(folder, StringComparison.Ordinal) ? socket[folder.Length..] : socket;
     }
 }

@@ -128,6 +128,9 @@ internal sealed class ContainerExec : IAttachedProcess
         // Not the runtime's process: without it the other would run on.
         if (_process?.SendSignal(SIGKILL) == true)
         {
+            // The runtime has made it the leader of a process group, in which its children are.
+            _ = kill(-Pid, SIGKILL);
+
             // The runtime reaps it. Otherwise it would remain a zombie of the container's first process.
             await _process.WaitForExitAsync(CancellationToken.None);
             await Task.WhenAny(_runtime.WaitForExitAsync(), Task.Delay(TimeSpan.FromSeconds(30)));

@@ -101,8 +101,8 @@ internal sealed class ContainerMaker(
             IsChangingNetworks = false,
         });
         var (name, domain) = (container.File.Hostname, container.File.Config.Host.Domainname);
-        var hosts = sandbox.HostsFile(WithHostGateway(container.File.Config.Spec), domain.Length > 0
-            ? $"{name}.{domain} {name.Split('.')[0]}" : name);
+        var full = domain.Length > 0 ? $"{name}.{domain}" : name;
+        var hosts = sandbox.HostsFile(WithHostGateway(container.File.Config.Spec), full.Split('.') is [var first, _, ..] ? $"{full} {first}" : full);
 
         // In place: a container that runs has the files mounted, not their names.
         File.WriteAllText(Path.Combine(container.Folder, "resolv.conf"), sandbox.ResolvConf);
@@ -111,13 +111,14 @@ internal sealed class ContainerMaker(
     }
 
     /// <summary>Puts variables of linked containers into its environment, where it has none of the same name, and for those of its last start.</summary>
-    public static void SetLinked(Container container, IReadOnlyList<string> variables)
+    public void SetLinked(Container container, IReadOnlyList<string> variables)
     {
         if (variables.Count == 0)
         {
             return;
         }
 
+        CurrentBundle(container);
         var own = container.File.Environment.Select(ContainerEnvironment.Name).ToHashSet(StringComparer.Ordinal);
         var linked = variables.Where(variable => !own.Contains(ContainerEnvironment.Name(variable))).ToDictionary(ContainerEnvironment.Name, StringComparer.Ordinal);
         foreach (var name in new[] { "config.json", "process.json" })
@@ -138,6 +139,14 @@ internal sealed class ContainerMaker(
     /// <summary>Completes the bundle with what is only known at the start.</summary>
     public void PrepareStart(Container container)
     {
+        var bundle = CurrentBundle(container);
+        BundleCompletion.Apply(bundle, container, containers);
+        Container.WriteSynced(Path.Combine(container.Folder, "config.json"), Encoding.UTF8.GetBytes(bundle.ToJsonString()));
+    }
+
+    /// <summary>Reads the bundle. One that is unreadable or out of date is made again, since all of it follows from the record.</summary>
+    private JsonObject CurrentBundle(Container container)
+    {
         if (container.File.IsFromFormat1)
         {
             // That bundle has other paths for secrets, and leaves it to the shim to fill volumes.
@@ -147,20 +156,21 @@ internal sealed class ContainerMaker(
         }
 
         var path = Path.Combine(container.Folder, "config.json");
-        if (TryReadBundle(path) is not { } bundle)
+        var bundle = TryReadBundle(path);
+        var limits = OciBundle.Rlimits(container.File.Config.Spec, options.Ulimits).ToJsonString();
+        if (bundle is not null && (bundle["process"]!["rlimits"]?.ToJsonString() ?? "[]") == limits)
         {
-            // All of it follows from the container's record. An empty file, as a power cut leaves one, has nothing to keep.
-            if (new FileInfo(path) is { Exists: true, Length: > 0 })
-            {
-                File.Move(path, path + ".damaged", overwrite: true);
-            }
-
-            Remake(container);
-            bundle = JsonNode.Parse(File.ReadAllText(path))!.AsObject();
+            return bundle;
         }
 
-        BundleCompletion.Apply(bundle, container, containers);
-        Container.WriteSynced(path, Encoding.UTF8.GetBytes(bundle.ToJsonString()));
+        // An empty file, as a power cut leaves one, has nothing to keep.
+        if (bundle is null && new FileInfo(path) is { Exists: true, Length: > 0 })
+        {
+            File.Move(path, path + ".damaged", overwrite: true);
+        }
+
+        Remake(container);
+        return JsonNode.Parse(File.ReadAllText(path))!.AsObject();
     }
 
     private static JsonObject? TryReadBundle(string path)

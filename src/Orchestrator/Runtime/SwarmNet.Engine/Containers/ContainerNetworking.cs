@@ -7,7 +7,9 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
 {
     public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) => ChangeNetworksAsync(
         id,
-        host => host with
+        host => host.IsOnNone ? throw new ContainerException(
+            "container cannot be connected to multiple networks with one of the networks in private (none) mode: disconnect it from none first")
+        : host with
         {
             NetworkMode = host.NetworkMode == "none" ? network : host.NetworkMode,
             Networks = new Dictionary<string, EndpointRequest>(host.Networks.Where(n => n.Key != "none")) { [network] = request },
@@ -23,7 +25,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
             var others = host.Networks.Where(n => !end.IsOf(n.Key)).ToDictionary();
             var isMain = end.IsOf(host.NetworkMode == "default" ? "bridge" : host.NetworkMode);
             return isMain || others.Count < host.Networks.Count
-                ? host with { NetworkMode = isMain ? others.Keys.FirstOrDefault("none") : host.NetworkMode, Networks = others }
+                ? host with { NetworkMode = isMain ? others.Keys.FirstOrDefault("none") : host.NetworkMode, Networks = others, IsOnNone = false }
                 : throw new ContainerException($"container {id} is not connected to network {network}", ContainerError.Conflict);
         },
         cancellationToken);
@@ -65,7 +67,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
     {
         if (container.Owner.Length == 0)
         {
-            ContainerMaker.SetLinked(container, [.. LinkedVariables(container)]);
+            maker.SetLinked(container, [.. LinkedVariables(container)]);
             maker.Connect(container, await SandboxOfAsync(container, cancellationToken));
         }
     }
@@ -95,7 +97,9 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
         return host is not { NetworkMode: "default" or "bridge" } ? [] : host.RequestOf("bridge").Links.SelectMany(link =>
         {
             var other = containers.Resolve(link.Container);
-            return other.IsRunning && other.File.Endpoints is [{ Addresses.Count: > 0 }, ..] ? LinkVariables.Of(name, link.Alias, other.Record())
+            var endpoints = (containers.SharedBy(other.File.Config.Host.NetworkMode) ?? other).File.Endpoints;
+            return other.IsRunning && endpoints is [{ Addresses.Count: > 0 }, ..]
+                ? LinkVariables.Of(name, link.Alias, other.Record() with { Endpoints = endpoints })
                 : throw new ContainerException($"Cannot link to a non running container: /{link.Container} AS /{name}/{link.Alias}", ContainerError.Conflict);
         });
     }

@@ -70,7 +70,15 @@ internal sealed class ContainerRemoval(
         }
 
         await networking.LeaveAsync(container);
-        await Task.Run(() => Delete(container));
+        await Task.Run(() =>
+        {
+            if (withVolumes)
+            {
+                volumes.RemoveBorrowed(container);
+            }
+
+            Delete(container);
+        });
     }
 
     public void Delete(Container container)

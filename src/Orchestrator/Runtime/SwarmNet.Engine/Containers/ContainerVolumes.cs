@@ -37,6 +37,15 @@ internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts p
         return !own.Exists(volume => store.Find(volume.Name)?.ContainerId == id);
     }
 
+    /// <summary>Removes the anonymous volumes that a container has borrowed, unless another container may use them.</summary>
+    public void RemoveBorrowed(Container container)
+    {
+        foreach (var name in container.File.Config.Host.BorrowedVolumes)
+        {
+            TryRemove(() => store.TryRemove(name, () => MayBeUsed(name, but: container.Id)));
+        }
+    }
+
     /// <summary>What cannot be removed stays, and is tried again when the engine starts: no container keeps its host from working by what it leaves behind.</summary>
     public void TryRemove(Action remove)
     {
@@ -50,10 +59,12 @@ internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts p
         }
     }
 
+    private bool MayBeUsed(string name, string but) => store.IsProtected(name)
+        || containers.All.Any(other => other.Id != but && other.File.MountPoints.Any(mount => mount.Volume == name));
+
     private void RemoveUnlessShared(VolumeRecord volume) => TryRemove(() =>
     {
-        if (!store.TryRemove(volume.Name, () => store.IsProtected(volume.Name) || containers.All.Any(
-            other => other.Id != volume.ContainerId && other.File.MountPoints.Any(mount => mount.Volume == volume.Name))))
+        if (!store.TryRemove(volume.Name, () => MayBeUsed(volume.Name, but: volume.ContainerId)))
         {
             store.Keep(volume.Name);
         }

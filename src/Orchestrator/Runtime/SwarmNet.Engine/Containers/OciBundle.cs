@@ -78,10 +78,7 @@ internal sealed record OciBundle
             ["cwd"] = WorkingFolder,
             ["capabilities"] = CapabilitySets(Capabilities),
             ["noNewPrivileges"] = Spec.Privileges?.NoNewPrivileges ?? false,
-            ["rlimits"] = new JsonArray([.. Spec.Ulimits.UnionBy(DefaultUlimits, u => u.Name).Select(u => (JsonNode)new JsonObject
-            {
-                ["type"] = "RLIMIT_" + u.Name.ToUpperInvariant(), ["soft"] = (ulong)u.Soft, ["hard"] = (ulong)u.Hard,
-            })]),
+            ["rlimits"] = Rlimits(Spec, DefaultUlimits),
             ["oomScoreAdj"] = Spec.OomScoreAdj,
         };
         SetTerminal(process, hasTerminal, Host.ConsoleSize);
@@ -98,6 +95,12 @@ internal sealed record OciBundle
     /// </summary>
     public static JsonObject CapabilitySets(IReadOnlyList<string> names) =>
         new() { ["bounding"] = Strings(names), ["effective"] = Strings(names), ["permitted"] = Strings(names) };
+
+    public static JsonArray Rlimits(ContainerSpec spec, IEnumerable<ContainerSpec.Types.Ulimit> defaults) =>
+        new([.. spec.Ulimits.UnionBy(defaults, u => u.Name).Select(u => (JsonNode)new JsonObject
+        {
+            ["type"] = "RLIMIT_" + u.Name.ToUpperInvariant(), ["soft"] = (ulong)u.Soft, ["hard"] = (ulong)u.Hard,
+        })]);
 
     public static void SetTerminal(JsonObject process, bool hasTerminal, IReadOnlyList<ushort> size)
     {

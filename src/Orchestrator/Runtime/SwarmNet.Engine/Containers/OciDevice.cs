@@ -26,8 +26,10 @@ internal sealed partial record OciDevice(string Path, string Type, long Major, l
     {
         if (Directory.Exists(wanted.PathOnHost))
         {
-            return Directory.EnumerateFiles(wanted.PathOnHost, "*", SearchOption.AllDirectories)
+            var all = Directory.EnumerateFiles(wanted.PathOnHost, "*", SearchOption.AllDirectories)
                 .Select(file => Of(file, wanted.PathInContainer + file[wanted.PathOnHost.Length..], wanted.CgroupPermissions)).OfType<OciDevice>().ToList();
+            return all.Count > 0 ? all : throw new ContainerException(
+                $"error gathering device information while adding custom device \"{wanted.PathOnHost}\": not a device node");
         }
 
         // The names that stay the same over reboots are links: /dev/serial/by-id, /dev/disk/by-uuid.

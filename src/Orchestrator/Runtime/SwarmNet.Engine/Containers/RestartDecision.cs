@@ -18,7 +18,7 @@ internal static class RestartDecision
         if (file.IsStopped || (file.Error.Length > 0 && file.Restarts == 0) || !(policy.Name switch
         {
             "always" or "unless-stopped" => true,
-            "on-failure" => file.ExitCode != 0 && (policy.MaximumRetryCount == 0 || file.Restarts < policy.MaximumRetryCount),
+            "on-failure" => IsRetried(file),
             _ => false,
         }))
         {
@@ -42,7 +42,10 @@ internal static class RestartDecision
     {
         "always" => true,
         "unless-stopped" => !file.IsStopped,
-        "on-failure" => !file.IsStopped && file.ExitCode != 0,
+        "on-failure" => !file.IsStopped && IsRetried(file),
         _ => false,
     };
+
+    private static bool IsRetried(ContainerFile file) =>
+        file.ExitCode != 0 && file.Config.Host.RestartPolicy.MaximumRetryCount is var most && (most == 0 || file.Restarts < most);
 }

@@ -43,6 +43,9 @@ public sealed record LocalNetwork
     /// <summary>It has no way out.</summary>
     public bool IsInternal { get; init; }
 
+    /// <summary>A sentence for each of its options that has no effect.</summary>
+    public IEnumerable<string> Warnings() => Driver == "bridge" ? BridgeOptions.Warnings(Options) : [];
+
     /// <summary>Only stored and shown: every container can join a local network.</summary>
     public bool IsAttachable { get; init; }
 

@@ -438,14 +438,13 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     private List<PortBinding> Publish(LocalSandbox sandbox, ContainerRecord container, List<LocalNetwork> networks)
     {
         var wanted = container.Config.Host.Ports;
-        if (wanted.Count == 0 || (sandbox.GatewayAddress is null && (container.IsRunning || networks.Exists(n => n.IsLan) || sandbox.Leased.Any(end => end.Lease!.IsLan))))
+        if (wanted.Count == 0 || sandbox.GatewayAddress is not { } backend)
         {
-            // On the host's LAN all of its ports answer at its own address. One that was taken off its last way out has them again with the next.
+            // On the host's LAN all of its ports answer at its own address. As in Docker, one without a way out has them with the next.
             _edge.Ports.Release(PathOf(container.Id));
             return [];
         }
 
-        var backend = sandbox.GatewayAddress ?? throw new ContainerException("ports cannot be published for a container on internal networks alone");
         var defaultIp = networks.Find(n => !n.IsInternal && !n.IsLan)?.Options.GetValueOrDefault(BridgeOptions.HostBinding) ?? "";
         return ContainerPorts.Claim(
             _edge.Ports, PathOf(container.Id), container, backend, defaultIp, sandbox.Result?.Ports ?? container.Ports);
@@ -481,6 +480,12 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         NetworkNamespace.Delete(PathOf(sandbox.ContainerId));
     }
 
+    /// <summary>On the default bridge a linked container is also known by its own name.</summary>
+    private static IEnumerable<ContainerLink> LinksOf(ContainerRecord container, LocalNetwork network) =>
+        RequestOf(container, network).Links is var links && network.IsPredefined
+            ? links.UnionBy(links.Where(link => link.Container.Length < 64).Select(link => link with { Alias = link.Container }), link => link.Alias)
+            : links;
+
     /// <summary>Its networks, then its links. On the default bridge only links see names.</summary>
     private List<NetworkView> ViewsOf(LocalSandbox sandbox, List<LocalNetwork> networks) =>
     [
@@ -491,7 +496,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
                 IsHidden = true,
                 Member = NameEntry.Of([sandbox.Container.Name, sandbox.ContainerId[..12]], [sandbox.GatewayAddress, sandbox.GatewayAddress6]),
             }),
-        .. networks.SelectMany(network => RequestOf(sandbox.Container, network).Links, (network, link) => new NetworkView
+        .. networks.SelectMany(network => LinksOf(sandbox.Container, network), (network, link) => new NetworkView
         {
             Id = network.Id,
             Name = network.Name,

@@ -21,6 +21,7 @@ internal static class ContainerPorts
         HostPorts ports, string ownerId, ContainerRecord container, IPAddress backend, string defaultIp, IReadOnlyList<PortBinding> before)
     {
         List<PortBinding> bound = [];
+        var (earlier, taken) = (before.ToLookup(old => (old.ContainerPort, old.Protocol)), new HashSet<PortBinding>());
         try
         {
             ports.Claim(new PortOwner(ownerId, $"container {container.Name}", ClaimKind.Exclusive), free =>
@@ -29,6 +30,7 @@ internal static class ContainerPorts
                     .Select(port => port.HostIp.Length > 0 ? port : port with { HostIp = defaultIp }))
                 {
                     bound.Add(port.HostPort != 0 ? port : port with { HostPort = Earlier(port) ?? free(ProtocolOf(port)) });
+                    taken.Add(bound[^1]);
                 }
 
                 return IPv6Bindings.AsScopes(bound.Select(port =>
@@ -46,7 +48,7 @@ internal static class ContainerPorts
         }
 
         ushort? Earlier(PortBinding port) =>
-            before.Except(bound).FirstOrDefault(old => old.ContainerPort == port.ContainerPort && old.Protocol == port.Protocol)?.HostPort;
+            earlier[(port.ContainerPort, port.Protocol)].FirstOrDefault(old => !taken.Contains(old))?.HostPort;
     }
 
     private static ProtocolType ProtocolOf(PortBinding port) => port.Protocol switch

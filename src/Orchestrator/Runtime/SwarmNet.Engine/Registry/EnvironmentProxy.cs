@@ -21,6 +21,7 @@ internal sealed class EnvironmentProxy : IWebProxy
         _http = Parse(Read("HTTP_PROXY") ?? Read("ALL_PROXY"));
         _https = Parse(Read("HTTPS_PROXY") ?? Read("ALL_PROXY"));
         _exceptions = (Read("NO_PROXY") ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        Description = (Masked(Read("HTTP_PROXY") ?? Read("ALL_PROXY")), Masked(Read("HTTPS_PROXY") ?? Read("ALL_PROXY")), Read("NO_PROXY") ?? "");
 
         string? Read(string name) => new[] { name, name.ToLowerInvariant() }.Select(environment).FirstOrDefault(text => text?.Length > 0);
 
@@ -50,6 +51,8 @@ internal sealed class EnvironmentProxy : IWebProxy
 
     public ICredentials? Credentials { get; set; }
 
+    public (string Http, string Https, string Exceptions) Description { get; }
+
     public Uri? GetProxy(Uri destination) => destination.Scheme == Uri.UriSchemeHttps ? _https : _http;
 
     public bool IsBypassed(Uri host)
@@ -58,6 +61,9 @@ internal sealed class EnvironmentProxy : IWebProxy
         return GetProxy(host) is null || host.IdnHost == "localhost" || (address is not null && IPAddress.IsLoopback(address))
             || _exceptions.Any(exception => Matches(exception, host, address));
     }
+
+    private static string Masked(string? url) => url?.LastIndexOf('@') is not (>= 0 and var at) ? url ?? ""
+        : $"{(url.IndexOf("://", StringComparison.Ordinal) is >= 0 and var end && end < at ? url[..(end + 3)] : "")}xxxxx:xxxxx{url[at..]}";
 
     private static bool Matches(string exception, Uri host, IPAddress? address)
     {

@@ -144,7 +144,13 @@ internal sealed class RegistryConnection : IDisposable
         }
         catch (ResponseException e)
         {
-            throw Refused(what, e.StatusCode ?? 0, "the login was refused"); // by the server that gives out tokens
+            // The answer is that of the server that gives out tokens.
+            throw e.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+                ? Refused(what, e.StatusCode.Value, "the login was refused")
+                : new ImageException(ImageError.Refused, $"{what}: the registry's token server answered {(int?)e.StatusCode}", e)
+                {
+                    IsTransient = IsTransient(e.StatusCode),
+                };
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or FormatException)
         {
@@ -159,6 +165,9 @@ internal sealed class RegistryConnection : IDisposable
             throw Refused(what, HttpStatusCode.Unauthorized, _endpoint.Credentials is null ? "no basic auth credentials" : e.Message);
         }
     }
+
+    private static bool IsTransient(HttpStatusCode? status) =>
+        status is HttpStatusCode.RequestTimeout or (>= HttpStatusCode.InternalServerError and not HttpStatusCode.NotImplemented);
 
     private static string Reason(HttpRequestException error, string trust) => error.InnerException switch
     {
@@ -181,7 +190,7 @@ internal sealed class RegistryConnection : IDisposable
             status == HttpStatusCode.NotFound ? ImageError.NotFound : ImageError.Refused,
             $"{what}: the registry answered {(int)status}{(errors is null ? "" : $": {errors}")}")
         {
-            IsTransient = status is HttpStatusCode.RequestTimeout or (>= HttpStatusCode.InternalServerError and not HttpStatusCode.NotImplemented),
+            IsTransient = IsTransient(status),
         },
     };
 

@@ -46,6 +46,9 @@ public sealed record RegistryOptions
             ?? Environment.GetEnvironmentVariable(name)),
     };
 
+    /// <summary>The proxies and their exceptions as they were given, with logins masked.</summary>
+    public (string Http, string Https, string Exceptions) DescribeProxies() => (Proxy as EnvironmentProxy)?.Description ?? ("", "", "");
+
     /// <summary>Whether nobody has to vouch for a registry. Names are not resolved for that: who forges an answer would have the credentials.</summary>
     internal bool IsInsecure(string host)
     {
