@@ -33,6 +33,10 @@ internal sealed class BuildCacheTests
         Assert.That(outputs[0], Is.EqualTo(change == "change_trigger" ? outputs[1].Replace("cached", "rebuilt") : outputs[1]));
     }
 
+    [Test]
+    public async Task A_changed_link_is_copied() =>
+        Assert.That(await RunAsync(_engines.Ours, "twice link_target"), Is.EqualTo("1\n2\n2\ncached"));
+
     [TestCaseSource(nameof(Mounts))]
     public async Task A_step_that_mounts_files_is_never_cached(string mount) =>
         Assert.That(await RunAsync(_engines.Ours, $"twice {mount}"), Is.EqualTo("1\n2\n2\nrebuilt"));

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2016 # Dockerfiles expand their own variables
 # Each change_* function builds with the input $1, and prints what the image has of it. For BuildCacheTests.
 export DOCKER_BUILDKIT=0
-build() { printf '%s\n' "$1" >Dockerfile; docker build -q -t built "${@:2}" . >>../ids; }
+build() { printf '%s\n' "$1" >Dockerfile; docker build -q -t built "${@:2}" . 2>&1 >>../ids | sed '/^DEPRECATED/,/^$/d'; }
 config() { docker inspect -f "{{json .Config.$1}}" built; }
 inside() { docker run --rm --network none --entrypoint sh built -c "$1"; }
 
@@ -27,7 +27,6 @@ change_destination() { echo x >file; build $'FROM box\nARG V\nCOPY file /out/$V'
 change_file() { echo "$1" >file; touch -d @1 file; build $'FROM box\nCOPY file /out'; inside 'cat /out'; }
 change_file_name() { rm -f f*; echo x >"f$1"; build $'FROM box\nCOPY f* /out/'; inside 'ls /out'; }
 change_file_mode() { echo x >file; chmod "64$1" file; build $'FROM box\nCOPY file /out'; inside 'stat -c %a /out'; }
-change_link() { mkdir -p links; ln -sfn "$1" links/one; build $'FROM box\nCOPY links /out'; inside 'readlink /out/one'; }
 change_owner() { echo x >file; build $'FROM box\nCOPY --chown='"$1"' file /out'; inside 'stat -c %u /out'; }
 change_ignored() { touch f1 f2; printf '\xef\xbb\xbff%s\n' "$1" >.dockerignore; build $'FROM box\nCOPY f* /out/'; inside 'ls /out'; }
 change_stage() {
@@ -60,6 +59,9 @@ change_network() {
   docker run -d --name "peer$1" --stop-signal KILL box sh -c "mkdir /www; echo $1 >/www/index.html; httpd -f -h /www" >/dev/null 2>&1
   build $'FROM box\nRUN until wget -qO /out 127.0.0.1; do sleep 0.1; done # '"$1" --network "container:peer$1"; inside 'cat /out'
 }
+
+# Docker 20.10 itself keeps the old target of a link that leads nowhere.
+link_target() { mkdir -p links; ln -sfn "$1" links/one; build $'FROM box\nCOPY links /out'; inside 'readlink /out/one'; }
 
 # Docker's classic builder has no RUN --mount.
 mount_file() { echo "$1" >file; build $'FROM box\nRUN --mount=type=bind,source=file,target=/in cp /in /out' --network none; inside 'cat /out'; }

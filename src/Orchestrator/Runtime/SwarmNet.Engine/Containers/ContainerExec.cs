@@ -126,10 +126,10 @@ internal sealed class ContainerExec : IAttachedProcess
     public async ValueTask DisposeAsync()
     {
         // Not the runtime's process: without it the other would run on.
-        if (_process?.SendSignal(SIGKILL) == true)
+        if (_process?.SendSignal(SIGSTOP) == true)
         {
-            // The runtime has made it the leader of a process group, in which its children are.
-            _ = kill(-Pid, SIGKILL);
+            KillTree(Pid);
+            _process.SendSignal(SIGKILL);
 
             // The runtime reaps it. Otherwise it would remain a zombie of the container's first process.
             await _process.WaitForExitAsync(CancellationToken.None);
@@ -144,6 +144,20 @@ internal sealed class ContainerExec : IAttachedProcess
         _process?.Dispose();
         _runtime.Dispose();
         _terminal?.Dispose();
+    }
+
+    /// <summary>By parentage, because the runtime may not have given the process a group of its own.</summary>
+    private static void KillTree(int pid)
+    {
+        try
+        {
+            using var process = Process.GetProcessById(pid);
+            process.Kill(entireProcessTree: true);
+        }
+        catch (Exception e) when (e is ArgumentException or InvalidOperationException or AggregateException)
+        {
+            // It has ended.
+        }
     }
 
     /// <summary>0 until the runtime has written it. crun creates the file before that.</summary>
