@@ -33,6 +33,21 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
     }
 
     [Test]
+    public void Masquerading_uses_its_ports()
+    {
+        var batch = new NfTablesBatch();
+        batch.AddTable(Table).AddBaseChain(Table, "post", NfChainType.Nat, NfHook.Postrouting, 100);
+        batch.AddRule(Table, "post").L4ProtocolIs(17).Immediate(NfRegister.R0, [3, 0xe8]).Immediate(NfRegister.R4, [3, 0xe9])
+            .Masquerade(NfRegister.R0, NfRegister.R4).End();
+        Scope.Exec("ip", "address add 192.0.2.1/32 dev lo");
+        Socket.Execute(batch);
+
+        Scope.Exec("bash", "-c \"exec 3<>/dev/udp/192.0.2.1/8080; echo x >&3\"");
+
+        Assert.That(Scope.Exec("conntrack", "-L -p udp --dport 8080"), Does.Match("sport=8080 dport=100[01] "));
+    }
+
+    [Test]
     public void Device_chains_write_the_frame()
     {
         var table = new NfTable(NfFamily.NetDev, "dev");

@@ -166,7 +166,9 @@ public readonly ref partial struct NfRule
     public NfRule Masquerade(NfRegister? portMin, NfRegister? portMax = null, NfNatFlags flags = NfNatFlags.None)
     {
         Expression expression = Begin("masq"u8);
-        PutNatFlags(NFTA_MASQ_FLAGS, flags);
+
+        // Unlike nat, masq does not set this flag by itself, and ignores the ports without it.
+        PutNatFlags(NFTA_MASQ_FLAGS, portMin is null ? flags : flags | (NfNatFlags)NF_NAT_RANGE_PROTO_SPECIFIED);
         PutRegister(NFTA_MASQ_REG_PROTO_MIN, portMin);
         PutRegister(NFTA_MASQ_REG_PROTO_MAX, portMax);
         return Close(expression);

@@ -17,7 +17,6 @@ internal sealed class HostTrafficRules(ushort tunnelPort, ushort gossipPort, str
     private const string Dropped = "dropped";
     private const byte Esp = 50;
     private const byte Icmp6 = 58;
-    private const NfNatFlags HasPorts = (NfNatFlags)2; // NF_NAT_RANGE_PROTO_SPECIFIED
     private const int BeforeReassembly = -450; // NF_IP_PRI_RAW_BEFORE_DEFRAG
 
     private readonly (byte Protocol, ushort Port)[] _ports =
@@ -97,7 +96,7 @@ internal sealed class HostTrafficRules(ushort tunnelPort, ushort gossipPort, str
         {
             // Masquerading keeps the source port. A socket that has such a one by chance gets a dynamic port (RFC 6335 §6) instead.
             Rule("keep_ports").Protocol(protocol).SourcePort(port)
-                .Immediate(R0, [0xc0, 0x00]).Immediate(R1, [0xff, 0xff]).Masquerade(R0, R1, HasPorts).End();
+                .Immediate(R0, [0xc0, 0x00]).Immediate(R1, [0xff, 0xff]).Masquerade(R0, R1).End();
             Rule("translated").Protocol(protocol).SourcePort(port).Goto("refuse");
             Rule("published_port").Protocol(protocol).Conntrack(NfCtKey.DestinationPort, R0, NfCtDirection.Original)
                 .Equal(R0, [(byte)(port >> 8), (byte)port]).Goto("refuse");
