@@ -11,6 +11,7 @@ internal enum BpfCommand
     ObjPin = 6,
     ObjGet = 7,
     ProgTestRun = 10,
+    MapGetFdById = 14,
     ObjGetInfoByFd = 15,
     BtfLoad = 18,
     MapLookupBatch = 24,

@@ -4,6 +4,7 @@ namespace SwarmNet.Bpf;
 internal static class BpfFields
 {
     public const int map_type = 0, key_size = 4, value_size = 8, max_entries = 12, map_flags = 16, map_name = 28, btf_fd = 48, btf_key_type_id = 52, btf_value_type_id = 56;
+    public const int map_id = 0;
     public const int map_fd = 0, key = 8, value = 16, flags = 24;
     public const int batch__in_batch = 0, batch__out_batch = 8, batch__keys = 16, batch__values = 24, batch__count = 32, batch__map_fd = 36;
     public const int prog_type = 0, insn_cnt = 4, insns = 8, license = 16, log_level = 24, log_size = 28, log_buf = 32, prog_name = 48, expected_attach_type = 68;

@@ -28,6 +28,19 @@ public static unsafe class BpfMap
         where TKey : unmanaged
         where TValue : unmanaged => BpfMap<TKey, TValue>.Find(path);
 
+    /// <summary>Opens the map with this <see cref="BpfObject.Id"/>, which may be another process's; null when there is none.</summary>
+    /// <exception cref="BpfException">It has keys or values of other sizes, or the caller lacks CAP_SYS_ADMIN.</exception>
+    public static BpfMap<TKey, TValue>? FindById<TKey, TValue>(int id)
+        where TKey : unmanaged
+        where TValue : unmanaged
+    {
+        var call = default(BpfCall);
+        call.Set(map_id, id);
+        return call.Run(BpfCommand.MapGetFdById) is >= 0 and var descriptor ? BpfMap<TKey, TValue>.Checked(descriptor, $"map {id}")
+            : LinuxException.LastErrno is var errno and not Errno.ENOENT ? throw new BpfException($"open map {id}", errno)
+            : null;
+    }
+
     internal static int Create(BpfMapType type, int keySize, int valueSize, int capacity, string name)
     {
         var call = default(BpfCall);

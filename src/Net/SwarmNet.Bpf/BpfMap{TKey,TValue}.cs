@@ -96,13 +96,11 @@ public sealed unsafe class BpfMap<TKey, TValue> : BpfObject
         }
     }
 
-    internal static BpfMap<TKey, TValue>? Find(string path)
-    {
-        if (OpenPin(path, "map") is not { } descriptor)
-        {
-            return null;
-        }
+    internal static BpfMap<TKey, TValue>? Find(string path) => OpenPin(path, "map") is { } descriptor ? Checked(descriptor, path) : null;
 
+    /// <summary>Takes over the descriptor of a map that somebody else has made.</summary>
+    internal static BpfMap<TKey, TValue> Checked(int descriptor, string path)
+    {
         var map = new BpfMap<TKey, TValue>(descriptor, Path.GetFileName(path));
         (int keys, int values) = (map.ReadInfo<int>(8), map.ReadInfo<int>(12));
 

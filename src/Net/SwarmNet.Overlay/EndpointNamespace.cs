@@ -11,7 +11,8 @@ public static class EndpointNamespace
     /// and until then the networks count them as attached, and their addresses stay taken. A namespace that is gone is no error.
     /// </summary>
     /// <param name="path">Its pin.</param>
-    /// <exception cref="LinuxException">The pin cannot be removed.</exception>
+    /// <exception cref="LinuxException">The pin cannot be removed, or something else is at that path.</exception>
+    /// <exception cref="ArgumentException">It is the namespace of this process.</exception>
     public static void Delete(string path)
     {
         if (TryOpen(path) is { } ns)
@@ -19,6 +20,11 @@ public static class EndpointNamespace
             using (ns)
             using (Rtnetlink links = Rtnetlink.Open(ns))
             {
+                if (ns.Id == NetworkNamespace.HomeId)
+                {
+                    throw new ArgumentException($"{path} is the namespace of this process, not an endpoint's.", nameof(path));
+                }
+
                 var batch = new RtnetlinkBatch();
                 foreach (LinkEntry link in links.GetLinks())
                 {
@@ -45,7 +51,7 @@ public static class EndpointNamespace
             ns.Run(static () => 0);
             return ns;
         }
-        catch (LinuxException e) when (e.Errno is Errno.ENOENT or Errno.EINVAL)
+        catch (LinuxException e) when (e.Errno is Errno.ENOENT or Errno.EINVAL or Errno.ENXIO)
         {
             ns?.Dispose();
             return null;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
@@ -14,6 +15,8 @@ internal sealed record VethPair
 {
     // IFA_F_NODAD of linux/if_addr.h.
     private const uint NoDuplicateDetection = 0x02;
+
+    private static readonly TimeSpan _cleanupTime = TimeSpan.FromSeconds(2);
 
     /// <summary>Prefix of the port's name; eight hexadecimal digits follow.</summary>
     public required string PortPrefix { get; init; }
@@ -76,8 +79,8 @@ internal sealed record VethPair
         }
     }
 
-    // Read back by a process that did not attach it.
-    private string Alias => Address6 is null ? $"{Address}" : $"{Address} {Address6}";
+    // Read back by a process that did not attach it. Earlier releases read the second word only.
+    private string Alias => $"{Address}{(Mac == Address.ToMac() ? "" : $",{Mac}")}{(Address6 is null ? "" : $" {Address6}")}";
 
     public static string PortOf(string prefix, IPAddress address) => $"{prefix}{address.ToUInt32():x8}";
 
@@ -92,9 +95,33 @@ internal sealed record VethPair
     public static IPAddress? Address6Of(LinkEntry port) =>
         port.Alias?.Split(' ') is [_, var text] && IPAddress.TryParse(text, out IPAddress? address) ? address : null;
 
+    /// <summary>The MAC address of a port's target; null when it is the derived one, or an earlier release made the port.</summary>
+    public static MacAddress? MacOf(LinkEntry port) =>
+        port.Alias?.Split(' ')[0].Split(',') is [_, var text] && MacAddress.TryParse(text, out MacAddress mac) ? mac : null;
+
+    /// <summary>Whether a port stays. The kernel removes the links of a deleted namespace in the background, so this waits for that.</summary>
+    public static bool IsInUse(Rtnetlink portSide, string port)
+    {
+        for (long start = Stopwatch.GetTimestamp(); portSide.FindLink(port) is { Kind: "veth" }; Thread.Sleep(10))
+        {
+            if (Stopwatch.GetElapsedTime(start) > _cleanupTime)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>The name under which the target has the port's other end; null when there is no port, or it leads elsewhere.</summary>
+    public string? FindEnd(Rtnetlink portSide, Rtnetlink targetSide) =>
+        portSide.FindLink(PortName) is { Kind: "veth" } port && targetSide.FindLink(port.Link) is { } end && end.Link == port.Index
+            ? end.Name
+            : null;
+
     /// <summary>
-    /// Makes the pair, or completes what is there. A port of that name whose other end is not the wanted interface is left over
-    /// from a target that is gone, and replaced. Addresses and routes that the target has beside are its own matter.
+    /// Makes the pair, or completes what is there. A port of that name whose other end is not the wanted interface is replaced, so the
+    /// caller first makes sure that nobody uses it. Addresses and routes that the target has beside are its own matter.
     /// </summary>
     /// <param name="portSide">Socket in the port's namespace.</param>
     /// <param name="targetSide">Socket in the target's namespace.</param>

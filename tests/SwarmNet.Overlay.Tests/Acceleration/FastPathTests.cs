@@ -139,6 +139,29 @@ public sealed class FastPathTests
     }
 
     [Test]
+    public async Task A_second_object_leaves_the_fast_path_to_the_first_and_may_change_its_endpoints()
+    {
+        using var lab = new FastPathLab(LongLease);
+        TestHost host = lab.Hosts[0];
+        using var second = OverlayNetwork.Open(host.Demo.Options);
+        second.UseFastPath(null);
+        Assert.That(() => second.UseFastPath(host.FastPath), Throws.TypeOf<OverlayException>().With.Message.Contains("runs the fast path"));
+        Assert.That(host.Demo.Inspect(), Is.Empty);
+        await ExchangeAsync(await lab.ConnectAsync("a", "c"));
+        Assert.That(host.Demo.FastPathCounts!.Value.Sent, Is.Not.Zero);
+
+        // The first object is not asked in between, and its programs must not deliver to the port that is gone.
+        second.DetachEndpoint(AddressOf("b"));
+        second.AttachEndpoint(lab.Net["b"], "eth0", AddressOf("b"));
+        await ExchangeAsync(await lab.ConnectAsync("a", "b"));
+        Assert.That(host.Demo.Repair(), Is.Empty);
+
+        host.Demo.Dispose();
+        second.UseFastPath(host.FastPath);
+        Assert.That(second.FastPathCounts, Is.Not.Null);
+    }
+
+    [Test]
     public void A_peer_that_moves_is_followed_at_once()
     {
         using var lab = new FastPathLab(LongLease);

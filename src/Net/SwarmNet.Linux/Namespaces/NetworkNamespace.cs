@@ -92,10 +92,10 @@ public sealed partial class NetworkNamespace : IDisposable
             {
                 return Open(path);
             }
-            catch (LinuxException error) when (error.Errno == Errno.EINVAL && new FileInfo(path) is { Exists: true, Length: 0 })
+            catch (LinuxException error) when (error.Errno == Errno.EINVAL && IsEmptyFile(path))
             {
                 // Fails with EBUSY if this is the pin of another kind of namespace.
-                File.Delete(path);
+                Unlink(path);
             }
         }
 
@@ -111,7 +111,7 @@ public sealed partial class NetworkNamespace : IDisposable
 
     /// <summary>Opens a pinned namespace, or one of a process (<c>/proc/PID/ns/net</c>).</summary>
     public static NetworkNamespace Open(string path) =>
-        new(FileDescriptor.Open(path, O_RDONLY), path);
+        new(FileDescriptor.Open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY), path); // a named pipe would block
 
     /// <summary>Opens the namespace that the process itself lives in.</summary>
     public static NetworkNamespace OpenCurrent() => Open("/proc/self/ns/net");
@@ -119,15 +119,26 @@ public sealed partial class NetworkNamespace : IDisposable
     /// <summary>
     /// Removes the pin at <paramref name="path"/>; the namespace dies with its last process and descriptor. Absence is not an error.
     /// </summary>
-    public static unsafe void Delete(string path)
+    /// <exception cref="LinuxException">Something other than a network namespace or an empty file is there. It is left alone.</exception>
+    public static void Delete(string path)
     {
-        // Nothing is mounted on a plain file, left by a Create that was interrupted between its two steps.
-        MountTable.Unmount(path);
-        using CString name = new(path);
-        if (unlink(name) != 0 && LinuxException.LastErrno != Errno.ENOENT)
+        if (!System.IO.Path.Exists(path))
         {
-            LinuxException.ThrowLast($"unlink {path}");
+            return;
         }
+
+        using FolderLock held = new(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) ?? "/");
+        if (IsPin(path))
+        {
+            MountTable.Unmount(path);
+        }
+        else if (System.IO.Path.Exists(path) && !IsEmptyFile(path))
+        {
+            throw new LinuxException($"delete {path}, which is not a network namespace", Errno.EINVAL);
+        }
+
+        // An empty file is left by a reboot, or by a Create that was interrupted between its two steps.
+        Unlink(path);
     }
 
     /// <summary>
@@ -255,6 +266,35 @@ public sealed partial class NetworkNamespace : IDisposable
 
     internal static string SysctlPath(string name) =>
         "/proc/sys/" + (name.Contains('/', StringComparison.Ordinal) ? name : name.Replace('.', '/'));
+
+    private static bool IsPin(string path)
+    {
+        try
+        {
+            Open(path).Dispose();
+            return true;
+        }
+        catch (LinuxException error) when (error.Errno is Errno.EINVAL or Errno.ENOENT or Errno.ENXIO or Errno.EACCES)
+        {
+            return false;
+        }
+    }
+
+    private static unsafe bool IsEmptyFile(string path)
+    {
+        using CString name = new(path);
+        stat status;
+        return lstat(name, &status) == 0 && (status.st_mode & S_IFMT) == S_IFREG && status.st_size == 0;
+    }
+
+    private static unsafe void Unlink(string path)
+    {
+        using CString name = new(path);
+        if (unlink(name) != 0 && LinuxException.LastErrno != Errno.ENOENT)
+        {
+            LinuxException.ThrowLast($"unlink {path}");
+        }
+    }
 
     private static string CreateFolderOf(string path)
     {

@@ -107,6 +107,10 @@ internal sealed class AcceleratedNetwork : IDisposable
         }
     }
 
+    /// <summary>False when a port's entry has been removed by another object, which detached or replaced its endpoint.</summary>
+    public bool StillHas(string port) =>
+        !_endpoints.TryGetValue(port, out var endpoint) || Path.Maps.Endpoints.TryGetValue(FastPathMaps.Key.Of(_vni, endpoint.Mac), out _);
+
     /// <summary>Ends the lease of a remote endpoint that has moved or gone.</summary>
     public void Forget(MacAddress peer) => Path.Maps.Routes.Remove(FastPathMaps.Key.Of(_vni, peer));
 

@@ -1,4 +1,5 @@
 using System.Net;
+using SwarmNet.Bpf;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Networks;
@@ -8,9 +9,10 @@ namespace SwarmNet.Overlay.Acceleration;
 
 /// <summary>
 /// Whether a network uses a fast path, and what it must know of the endpoints to begin at any time. Only the first subnet is accelerated.
-/// Not thread-safe; its owner locks.
+/// Of the objects that have the network open, one at a time runs the fast path. Not thread-safe; its owner locks.
 /// </summary>
-internal sealed class NetworkAcceleration(OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links) : IDisposable
+internal sealed class NetworkAcceleration(OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links, NetworkLocks locks)
+    : IDisposable
 {
     private readonly Dictionary<IPAddress, (string Port, MacAddress Mac, bool MayForward)> _endpoints = [];
     private FastPath? _wanted;
@@ -26,10 +28,18 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
             throw new ArgumentException($"The network {options.Id} needs a tunnel with the fast path's address and port.", nameof(path));
         }
 
+        if (locks.OtherFastPath is not null)
+        {
+            _wanted = path is null ? null : throw new OverlayException(
+                $"Another OverlayNetwork object runs the fast path of network {options.Id}: dispose that one, or end its process, first.");
+            return;
+        }
+
         _wanted = path;
         if (path is null)
         {
             Stop();
+            locks.ReleaseFastPath();
             TransitLink.Delete(links);
         }
         else if (_active?.Path != path)
@@ -37,6 +47,42 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
             Restart();
         }
     }
+
+    /// <summary>Removes the programs that an ended object has left, whose table nobody keeps current.</summary>
+    public void RemoveAbandoned()
+    {
+        if (locks.OtherFastPath is null)
+        {
+            AcceleratedNetwork.RemovePrograms(links);
+        }
+    }
+
+    /// <summary>The ports of these MAC addresses are about to change: another object's fast path must not deliver to the old ones.</summary>
+    public void Invalidate(params ReadOnlySpan<MacAddress> macs)
+    {
+        if (_wanted is not null)
+        {
+            return;
+        }
+
+        if (locks.OtherFastPath is { } id)
+        {
+            using var map = FastPath.Explained(() => BpfMap.FindById<FastPathMaps.Key, FastPathMaps.Endpoint>(id));
+            foreach (MacAddress mac in macs)
+            {
+                map?.Remove(FastPathMaps.Key.Of(options.Vni, mac));
+            }
+        }
+        else if (links.FindLink(TransitLink.Name) is not null)
+        {
+            // Its owner may have been killed since this object was opened.
+            Use(null);
+        }
+    }
+
+    /// <summary>Drops the endpoints for which another object has called <see cref="Invalidate"/>.</summary>
+    public void DropInvalidated() =>
+        _endpoints.Where(endpoint => _active?.StillHas(endpoint.Value.Port) == false).ToList().ForEach(endpoint => Remove(endpoint.Key));
 
     /// <summary>An endpoint's interface exists, perhaps anew.</summary>
     public void Set(VethPair pair)
@@ -96,7 +142,9 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
     private void Restart()
     {
         Stop();
-        _active = FastPath.Explained(() => new AcceleratedNetwork(_wanted!, options, ns, links));
+        locks.ReleaseFastPath();
+        locks.ClaimFastPath(_wanted!.Maps.Endpoints.Id);
+        _active = FastPath.Explained(() => new AcceleratedNetwork(_wanted, options, ns, links));
         foreach ((string port, MacAddress mac, bool mayForward) in _endpoints.Values)
         {
             _active.Set(port, mac, mayForward);

@@ -161,6 +161,7 @@ public sealed partial class HostGateway : IDisposable
     /// <param name="inspectOnly">Change nothing.</param>
     /// <param name="isOpen">As it was attached.</param>
     /// <returns>What was different.</returns>
+    /// <exception cref="OverlayException">Another namespace has the address.</exception>
     public IReadOnlyList<Repair> RepairAttached(NetworkNamespace target, string interfaceName, IPAddress address, bool inspectOnly = false, bool isOpen = false)
     {
         lock (_lock)
@@ -169,6 +170,11 @@ public sealed partial class HostGateway : IDisposable
             using Rtnetlink targetSide = Rtnetlink.Open(target);
             bool hasIPv6 = _ipv6?.RouteOf(address) is not null;
             VethPair pair = PairOf(target, interfaceName, address, isOpen) with { IsInspection = inspectOnly, PortHasIPv6 = hasIPv6 };
+            if (!inspectOnly && pair.FindEnd(_links, targetSide) is null && VethPair.IsInUse(_links, pair.PortName))
+            {
+                throw new OverlayException($"The gateway address {address} is another namespace's now: attach {target.Path} again.");
+            }
+
             pair.Ensure(_links, targetSide, repairs);
             string port = PortOf(address, isOpen);
             if (_links.FindLink(port) is not { } link || !_links.GetRoutes().Any(route => route.Link == link.Index && route.Destination.Equals(new IPNetwork(address, 32))))

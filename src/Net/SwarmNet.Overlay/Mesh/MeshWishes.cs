@@ -66,6 +66,7 @@ internal sealed class MeshWishes
         for (int i = 0; i < a.Count; i++)
         {
             if (a[i].Protocol != b[i].Protocol || a[i].Port != b[i].Port || a[i].LastPort != b[i].LastPort || !Equals(a[i].HostIp, b[i].HostIp)
+                || a[i].IsReserved != b[i].IsReserved
                 || a[i].Scope != b[i].Scope || !AreSame(a[i].Except, b[i].Except) || !AreTreatedAlike(a[i], b[i]))
             {
                 return false;
@@ -201,7 +202,7 @@ internal sealed class MeshWishes
                     anywhere.Add((port.Protocol, number), port.Except);
                 }
 
-                if (port.Except.Count == 0)
+                if (port.Except.Count == 0 && !port.IsReserved)
                 {
                     Guarded.Add(guarded);
                 }

@@ -32,6 +32,12 @@ public sealed record PublishedPort(ProtocolType Protocol, ushort Port, IReadOnly
     public IReadOnlyList<IPAddress> Except { get; init; } = [];
 
     /// <summary>
+    /// The caller, or a runtime such as Podman, holds the port with a socket of its own. The mesh then binds none for IPv4, and does not
+    /// test whether the port is free. Traffic goes to the backends, not to that socket.
+    /// </summary>
+    public bool IsReserved { get; init; }
+
+    /// <summary>
     /// To which addresses and clients it is confined, of both families; null = to none. New flows beyond it are refused. The port is held on every address all the same, so this does not
     /// go with <see cref="HostIp"/>.
     /// </summary>

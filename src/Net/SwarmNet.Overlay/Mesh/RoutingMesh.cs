@@ -112,7 +112,9 @@ public sealed class RoutingMesh : IDisposable
     /// </summary>
     /// <returns>Number of map elements that changed.</returns>
     /// <exception cref="ArgumentException">A port makes no sense.</exception>
-    /// <exception cref="PortConflictException">A port is there twice, or a process of the host has bound it.</exception>
+    /// <exception cref="PortConflictException">
+    /// A port is there twice, or a process of the host has bound one that is not <see cref="PublishedPort.IsReserved"/>.
+    /// </exception>
     /// <exception cref="OverlayException">There are more than 16,384 ports, or one is wanted on an address that the host does not have.</exception>
     public int SetPorts(IReadOnlyList<PublishedPort> ports)
     {

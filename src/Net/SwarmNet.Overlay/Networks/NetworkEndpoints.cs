@@ -13,12 +13,19 @@ internal sealed class NetworkEndpoints(
     OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links, NetworkPeers peers, NetworkAcceleration acceleration) : IDisposable
 {
     private const string PortPrefix = "ep";
+    private const int LoopbackIndex = 1; // LOOPBACK_IFINDEX
 
     private readonly IReadOnlyList<OverlaySubnet> _subnets = options.Subnets;
     private readonly SenderGuard? _senders = SenderGuard.TryOpen(ns);
 
-    /// <summary>IPv4 address, and IPv6 address where there is one.</summary>
-    private readonly Dictionary<IPAddress, IPAddress?> _endpoints = [];
+    /// <summary>By their IPv4 addresses.</summary>
+    private readonly Dictionary<IPAddress, Identity> _endpoints = [];
+
+    /// <summary>
+    /// The alias of the namespace's loopback link as this object last saw it. Whoever changes an endpoint first writes a new one, which tells
+    /// the other objects to read the endpoints again.
+    /// </summary>
+    private string? _revision;
 
     public bool HasSenderGuard => _senders is not null;
 
@@ -34,29 +41,54 @@ internal sealed class NetworkEndpoints(
     /// <summary>Names of their ports, each with the subnet on whose bridge it belongs.</summary>
     public Dictionary<string, OverlaySubnet> Ports() => _endpoints.Keys.ToDictionary(PortOf, address => SubnetOf(address)!);
 
-    /// <summary>Goes on with those that an earlier process attached.</summary>
+    /// <summary>Whether a port's endpoint has an address outside of these options' subnets.</summary>
+    public bool IsOutside(LinkEntry link) => VethPair.AddressOf(link, PortPrefix) is { } address && SubnetOf(address.ToIPAddress()) is null;
+
+    /// <summary>Goes on with those that an earlier process or another object attached.</summary>
     public void Adopt()
     {
+        string? revision = links.FindLink(LoopbackIndex)!.Alias;
         Reload();
-        foreach ((IPAddress address, IPAddress? address6) in _endpoints)
+        foreach ((IPAddress address, Identity identity) in _endpoints)
         {
-            // Of a process that kept no such list; one that has another Ethernet address is attached again by its owner.
+            // Of a process that kept no such list; one whose Ethernet address is unknown is attached again by its owner.
             if (_senders?.Has(PortOf(address)) == false)
             {
-                _senders.Set(PortOf(address), address.ToMac(), address, address6);
+                _senders.Set(PortOf(address), identity.Mac, address, identity.Address6);
             }
+        }
+
+        _revision = revision;
+    }
+
+    /// <summary>Adopts what other objects have changed since this one last looked.</summary>
+    public void CatchUp()
+    {
+        if (links.FindLink(LoopbackIndex)!.Alias != _revision)
+        {
+            _senders?.Reload();
+            acceleration.DropInvalidated();
+            Adopt();
         }
     }
 
     public void Attach(VethPair pair)
     {
-        bool isNew = !_endpoints.ContainsKey(pair.Address);
-        Enter(pair.Address, pair.Address6);
+        using Rtnetlink targetSide = Rtnetlink.Open(pair.Target);
+        var identity = new Identity(pair.Mac, pair.Address6);
+        bool isNew = !_endpoints.TryGetValue(pair.Address, out Identity before);
+        bool exists = pair.FindEnd(links, targetSide) == pair.InterfaceName;
+        if (!exists || isNew || before != identity)
+        {
+            CheckAddresses(pair, exists);
+            BeginChange(pair.Address, pair.Mac);
+        }
+
+        Enter(pair.Address, identity);
         try
         {
             peers.Apply(); // it may have been a peer until now
             _senders?.Set(pair.PortName, pair.Mac, pair.Address, pair.Address6);
-            using Rtnetlink targetSide = Rtnetlink.Open(pair.Target);
             pair.Ensure(links, targetSide);
             acceleration.Set(pair);
         }
@@ -70,6 +102,7 @@ internal sealed class NetworkEndpoints(
 
     public void Detach(IPAddress address)
     {
+        BeginChange(address, address.ToMac());
         acceleration.Remove(address);
         Forget(address);
         links.Execute(new RtnetlinkBatch().DeleteLink(PortOf(address), ignoreMissing: true));
@@ -81,8 +114,8 @@ internal sealed class NetworkEndpoints(
     /// <returns>Number of endpoints whose links are gone.</returns>
     public int Reload()
     {
-        Dictionary<IPAddress, IPAddress?> found = links.GetLinks().Where(IsPort)
-            .ToDictionary(static link => VethPair.AddressOf(link, PortPrefix)!.Value.ToIPAddress(), VethPair.Address6Of);
+        Dictionary<IPAddress, LinkEntry> found = links.GetLinks().Where(IsPort)
+            .ToDictionary(static link => VethPair.AddressOf(link, PortPrefix)!.Value.ToIPAddress());
         List<IPAddress> lost = [.. _endpoints.Keys.Where(address => !found.ContainsKey(address))];
         foreach (IPAddress address in lost)
         {
@@ -91,9 +124,9 @@ internal sealed class NetworkEndpoints(
             _senders?.Remove(PortOf(address));
         }
 
-        foreach ((IPAddress address, IPAddress? address6) in found)
+        foreach ((IPAddress address, LinkEntry port) in found)
         {
-            Enter(address, address6);
+            Enter(address, new Identity(VethPair.MacOf(port) ?? address.ToMac(), VethPair.Address6Of(port)));
         }
 
         peers.Apply();
@@ -105,6 +138,13 @@ internal sealed class NetworkEndpoints(
     {
         var repairs = new List<Repair>();
         using Rtnetlink targetSide = Rtnetlink.Open(pair.Target);
+        if (!pair.IsInspection && pair.FindEnd(links, targetSide) is var end && end != pair.InterfaceName)
+        {
+            // An interface that its own namespace has renamed is made anew.
+            CheckAddresses(pair, exists: end is not null);
+            BeginChange(pair.Address, pair.Mac);
+        }
+
         pair.Ensure(links, targetSide, repairs);
         if (!pair.IsInspection)
         {
@@ -155,12 +195,49 @@ internal sealed class NetworkEndpoints(
 
     private OverlaySubnet? SubnetOf(IPAddress address) => _subnets.FirstOrDefault(subnet => options.IsIn(subnet, address));
 
-    private void Enter(IPAddress address, IPAddress? address6)
+    /// <summary>Refuses addresses that no endpoint may have, or that another one has.</summary>
+    /// <param name="pair">The interface that is wanted.</param>
+    /// <param name="exists">The port of its IPv4 address is its own.</param>
+    private void CheckAddresses(VethPair pair, bool exists)
+    {
+        if (!exists && options.ReservedAs(pair.Address) is { } role)
+        {
+            throw new ArgumentException($"{pair.Address} is {role} in network {options.Id}: give the endpoint another address.");
+        }
+
+        if (options.ReplacesEndpoints)
+        {
+            return;
+        }
+
+        foreach ((IPAddress address, Identity other) in _endpoints)
+        {
+            string? shared = address.Equals(pair.Address) ? (exists ? null : $"{address}")
+                : other.Mac == pair.Mac ? $"{pair.Mac}"
+                : pair.Address6?.Equals(other.Address6) == true ? $"{pair.Address6}"
+                : null;
+            if (shared is not null && VethPair.IsInUse(links, PortOf(address)))
+            {
+                throw new OverlayException(
+                    $"The address {shared} of network {options.Id} is in use on this host: detach the endpoint {address}, or use another.");
+            }
+        }
+    }
+
+    /// <summary>Tells the other objects that the endpoint of this address is about to change.</summary>
+    private void BeginChange(IPAddress address, MacAddress mac)
+    {
+        acceleration.Invalidate(mac, _endpoints.TryGetValue(address, out Identity before) ? before.Mac : mac);
+        _revision = Guid.NewGuid().ToString("N");
+        links.Execute(new RtnetlinkBatch().SetAlias(LoopbackIndex, _revision));
+    }
+
+    private void Enter(IPAddress address, Identity identity)
     {
         Forget(address);
-        _endpoints.Add(address, address6);
+        _endpoints.Add(address, identity);
         peers.SetLocal(address, isLocal: true);
-        if (address6 is not null)
+        if (identity.Address6 is { } address6)
         {
             peers.SetLocal(address6, isLocal: true);
         }
@@ -171,9 +248,12 @@ internal sealed class NetworkEndpoints(
         peers.SetLocal(address, isLocal: false);
 
         // A new endpoint may have the IPv6 address of one whose loss is noticed later.
-        if (_endpoints.Remove(address, out IPAddress? address6) && address6 is not null && !_endpoints.ContainsValue(address6))
+        if (_endpoints.Remove(address, out Identity gone) && gone.Address6 is { } address6
+            && !_endpoints.Values.Any(other => address6.Equals(other.Address6)))
         {
             peers.SetLocal(address6, isLocal: false);
         }
     }
+
+    private readonly record struct Identity(MacAddress Mac, IPAddress? Address6);
 }

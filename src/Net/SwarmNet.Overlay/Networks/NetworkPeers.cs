@@ -185,7 +185,8 @@ internal sealed class NetworkPeers(OverlayNetworkOptions options, Rtnetlink link
         {
             if (options.IsIn(subnet, address))
             {
-                return claims;
+                // The gateway is on every host. As a peer, it would lead this host's endpoints away from their bridge.
+                return address.Equals(subnet.Gateway) ? null : claims;
             }
         }
 

@@ -8,48 +8,76 @@ namespace SwarmNet.Overlay.Networks;
 /// <summary>The beginning and the end of an <see cref="OverlayNetwork"/>'s own namespace.</summary>
 internal static class OverlayNamespace
 {
-    /// <exception cref="OverlayException">It would be new, and its addresses collide with a route or an address of the host.</exception>
+    /// <returns>The namespace, and whether there was none when the call began. Concurrent callers get the same one.</returns>
+    /// <exception cref="OverlayException">
+    /// Something else is at its path; or it would be new, and its addresses collide with a route or an address of the host.
+    /// </exception>
     public static (NetworkNamespace Namespace, bool IsNew) OpenOrCreate(OverlayNetworkOptions options)
     {
+        if (EndpointNamespace.TryOpen(options.NamespacePath) is { } found)
+        {
+            return (found, false);
+        }
+
+        CheckCollisions(options);
         try
         {
-            return (NetworkNamespace.Open(options.NamespacePath), false);
+            return (NetworkNamespace.OpenOrCreate(options.NamespacePath), true);
         }
-        catch (LinuxException e) when (e.Errno is Errno.ENOENT or Errno.EINVAL)
+        catch (LinuxException e) when (e.Errno is Errno.EINVAL or Errno.EBUSY or Errno.ENXIO)
         {
-            using Rtnetlink host = Rtnetlink.Open(options.HostNamespace);
-            IEnumerable<IPNetwork> subnets = options.Subnets.Where(_ => !options.IsIngress)
-                .Select(static subnet => new IPNetwork(subnet.Subnet.Network, subnet.Subnet.Length));
-            foreach (IPNetwork subnet in options.IPv6Subnet is { } ipv6 ? subnets.Append(ipv6) : subnets)
-            {
-                if (HostRoutes.FindCollision(subnet, host.GetRoutes(), host.GetAddresses(), host.GetLinks()) is { } collision)
-                {
-                    throw new OverlayException(
-                        $"The subnet {subnet} of network {options.Id} overlaps {collision} of this host, which its endpoints could not reach then: give the network another subnet.");
-                }
-            }
-
-            NetworkNamespace.Delete(options.NamespacePath); // a plain file, when an earlier process died in between
-            return (NetworkNamespace.Create(options.NamespacePath), true);
+            throw new OverlayException(
+                $"Network {options.Id} cannot be made at {options.NamespacePath}, which is something other than a network namespace: "
+                + "give it another NamespacePath.", e);
         }
     }
 
-    /// <summary>Removes it with its links. Those would go later, in the background; until then the VNI would count as in use and endpoints would keep their interfaces.</summary>
-    /// <param name="path">Its pin.</param>
-    /// <param name="links">A socket in it; null when nothing has been made there.</param>
-    public static void Delete(string path, Rtnetlink? links)
+    /// <summary>False once the pin has been removed, or leads to a later namespace.</summary>
+    public static bool IsPinned(NetworkNamespace ns)
     {
-        if (links is not null)
-        {
-            RtnetlinkBatch batch = new RtnetlinkBatch().DeleteGroup(NetworkPlanner.EndpointGroup);
-            foreach (LinkEntry tunnel in links.GetLinks().Where(static link => link.Kind == "vxlan" || link.Name == TransitLink.Name))
-            {
-                batch.DeleteLink(tunnel.Name, ignoreMissing: true);
-            }
+        using NetworkNamespace? pinned = EndpointNamespace.TryOpen(ns.Path);
+        return pinned?.Id == ns.Id;
+    }
 
-            links.Execute(batch);
+    /// <summary>Whether it is a host's or a container's: it is the caller's own, or has links in use and none of a network's.</summary>
+    public static bool IsForeign(NetworkNamespace ns, IReadOnlyList<LinkEntry> links) =>
+        ns.Id == NetworkNamespace.HomeId || (!links.Any(IsOurs) && links.Any(static link => link.IsUp && link.Name != "lo"));
+
+    /// <summary>Whether a network has made this link.</summary>
+    public static bool IsOurs(LinkEntry link) => NetworkEndpoints.IsPort(link)
+        || link is { Name: "vxlan0", Vxlan.Proxy: true } or { Name: TransitLink.Name, Kind: "veth" }
+        || (link is { Name: "br0", Kind: "bridge" } && $"{link.Address}".StartsWith("02:42:", StringComparison.Ordinal));
+
+    /// <summary>Removes it with its links. Those would go later, in the background; until then the VNI would count as in use and endpoints would keep their interfaces.</summary>
+    /// <param name="ns">The namespace.</param>
+    /// <param name="links">A socket in it.</param>
+    public static void Delete(NetworkNamespace ns, Rtnetlink links)
+    {
+        RtnetlinkBatch batch = new RtnetlinkBatch().DeleteGroup(NetworkPlanner.EndpointGroup);
+        foreach (LinkEntry tunnel in links.GetLinks().Where(static link => link.Kind == "vxlan" || link.Name == TransitLink.Name))
+        {
+            batch.DeleteLink(tunnel.Name, ignoreMissing: true);
         }
 
-        NetworkNamespace.Delete(path);
+        links.Execute(batch);
+        if (IsPinned(ns))
+        {
+            NetworkNamespace.Delete(ns.Path);
+        }
+    }
+
+    private static void CheckCollisions(OverlayNetworkOptions options)
+    {
+        using Rtnetlink host = Rtnetlink.Open(options.HostNamespace);
+        IEnumerable<IPNetwork> subnets = options.Subnets.Where(_ => !options.IsIngress)
+            .Select(static subnet => new IPNetwork(subnet.Subnet.Network, subnet.Subnet.Length));
+        foreach (IPNetwork subnet in options.IPv6Subnet is { } ipv6 ? subnets.Append(ipv6) : subnets)
+        {
+            if (HostRoutes.FindCollision(subnet, host.GetRoutes(), host.GetAddresses(), host.GetLinks()) is { } collision)
+            {
+                throw new OverlayException(
+                    $"The subnet {subnet} of network {options.Id} overlaps {collision} of this host, which its endpoints could not reach then: give the network another subnet.");
+            }
+        }
     }
 }

@@ -14,7 +14,9 @@ namespace SwarmNet.Overlay.Networks;
 /// </summary>
 /// <remarks>
 /// Everything is found by its namespace path and link names, so an object opened over what an earlier process left goes on with
-/// it and traffic is not interrupted. Thread-safe; calls block for microseconds to a few milliseconds.
+/// it and traffic is not interrupted. Thread-safe; calls block for microseconds to a few milliseconds. Several objects, also of several
+/// processes, may have a network open with the same options: they take turns and see each other's endpoints. One of them at a time runs the
+/// fast path, and only one should set the peers.
 /// </remarks>
 public sealed class OverlayNetwork : IDisposable
 {
@@ -23,23 +25,26 @@ public sealed class OverlayNetwork : IDisposable
 
     private readonly Lock _lock = new();
     private readonly Rtnetlink _links;
+    private readonly NetworkLocks _locks;
     private readonly NetworkKernel _kernel;
     private readonly NetworkPeers _peers;
     private readonly NetworkEndpoints _endpoints;
     private readonly NetworkAcceleration _acceleration;
 
-    private OverlayNetwork(OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links)
+    private OverlayNetwork(OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links, NetworkLocks locks)
     {
-        (Options, Namespace, _links) = (options, ns, links);
+        (Options, Namespace, _links, _locks) = (options, ns, links, locks);
         _kernel = new NetworkKernel(options, ns, links);
-        _acceleration = new NetworkAcceleration(options, ns, links);
+        _acceleration = new NetworkAcceleration(options, ns, links, locks);
         _peers = new NetworkPeers(options, links) { Moved = _acceleration.Forget };
         _endpoints = new NetworkEndpoints(options, ns, links, _peers, _acceleration);
         try
         {
-            AcceleratedNetwork.RemovePrograms(links);
+            CheckSameNetwork();
+            _acceleration.RemoveAbandoned();
             Converge();
             _endpoints.Adopt();
+            locks.DeclareOpen();
         }
         catch
         {
@@ -64,6 +69,7 @@ public sealed class OverlayNetwork : IDisposable
         {
             lock (_lock)
             {
+                using NetworkLocks.Turn turn = TakeTurn();
                 return [.. _endpoints.Addresses.OrderBy(static address => address.ToUInt32())];
             }
         }
@@ -87,47 +93,45 @@ public sealed class OverlayNetwork : IDisposable
     /// <summary>Makes the network on this host, or adopts what is there; a tunnel device with other settings is replaced. Of a network that cannot be made nothing is left.</summary>
     /// <exception cref="ArgumentException">The options contradict each other.</exception>
     /// <exception cref="OverlayException">
-    /// The VNI is in use, a new network's addresses collide with a route or an address of the host, or the kernel lacks a feature; the message names it and the way out.
+    /// The VNI is in use, a new network's addresses collide with a route or an address of the host, the path holds something else, or the
+    /// kernel lacks a feature; the message names it and the way out.
     /// </exception>
     public static OverlayNetwork Open(OverlayNetworkOptions options)
     {
         options.Check();
-        (NetworkNamespace ns, bool isNew) = OverlayNamespace.OpenOrCreate(options);
-        Rtnetlink? links = null;
-        try
+        while (true)
         {
-            links = Rtnetlink.Open(ns);
-            return new OverlayNetwork(options, ns, links);
-        }
-        catch (Exception e)
-        {
-            using (ns)
-            using (links)
+            (NetworkNamespace ns, bool isNew) = OverlayNamespace.OpenOrCreate(options);
+            if (Start(ns, (links, locks) => OpenPinned(options, ns, isNew, links, locks)) is { } network)
             {
-                if (isNew)
-                {
-                    OverlayNamespace.Delete(options.NamespacePath, links);
-                }
+                return network;
             }
-
-            KernelSupport.ThrowIfExplained($"Network {options.Id} cannot be made", e);
-            throw;
         }
     }
 
     /// <summary>Removes a network that an earlier process left and to which nothing is attached any more.</summary>
     /// <param name="namespacePath">Its namespace.</param>
-    /// <returns>False when an endpoint is attached: the network stays.</returns>
+    /// <returns>False when it stays: an endpoint is attached, an object has it open, or the namespace is not a network's.</returns>
+    /// <exception cref="LinuxException">Something other than a network namespace or an empty file is at that path.</exception>
     public static bool DeleteUnused(string namespacePath)
     {
         using NetworkNamespace? ns = EndpointNamespace.TryOpen(namespacePath);
-        using Rtnetlink? links = ns is null ? null : Rtnetlink.Open(ns);
-        if (links?.GetLinks().Any(NetworkEndpoints.IsPort) == true)
+        if (ns is null)
+        {
+            NetworkNamespace.Delete(namespacePath);
+            return true;
+        }
+
+        using Rtnetlink links = Rtnetlink.Open(ns);
+        using var locks = new NetworkLocks(ns);
+        using NetworkLocks.Turn turn = locks.TakeTurn();
+        IReadOnlyList<LinkEntry> found = links.GetLinks();
+        if (locks.IsOpenElsewhere || found.Any(NetworkEndpoints.IsPort) || OverlayNamespace.IsForeign(ns, found))
         {
             return false;
         }
 
-        OverlayNamespace.Delete(namespacePath, links);
+        OverlayNamespace.Delete(ns, links);
         return true;
     }
 
@@ -165,7 +169,11 @@ public sealed class OverlayNetwork : IDisposable
     /// <param name="address">Its IPv4 address, inside a subnet and not used elsewhere.</param>
     /// <param name="mac">Its MAC address; null = <see cref="MacOf"/>.</param>
     /// <param name="address6">Its IPv6 address, inside <see cref="OverlayNetworkOptions.IPv6Subnet"/>; null = none.</param>
-    /// <exception cref="OverlayException">The target has another interface of that name.</exception>
+    /// <exception cref="ArgumentException">An address is outside the network, or is its gateway's, its own or its broadcast address.</exception>
+    /// <exception cref="OverlayException">
+    /// The target has another interface of that name, or another endpoint of this host has one of the addresses. The call first waits two
+    /// seconds for that one to vanish, as it does soon after its namespace was deleted.
+    /// </exception>
     public void AttachEndpoint(
         NetworkNamespace target, string interfaceName, IPAddress address, MacAddress? mac = null, IPAddress? address6 = null) =>
         Attach(() => _endpoints.PairOf(target, interfaceName, address, mac, address6));
@@ -183,6 +191,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             return _endpoints.Repair(HostPair(host, interfaceName, address) with { IsInspection = inspectOnly });
         }
     }
@@ -196,6 +205,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             OverlayNetworkOptions changed = Options with { Mtu = mtu };
             changed.Check();
             (Options, _endpoints.Mtu) = (changed, mtu);
@@ -209,11 +219,14 @@ public sealed class OverlayNetwork : IDisposable
     /// </summary>
     /// <remarks>Never for an encrypted network: the fast path does not pass IPsec.</remarks>
     /// <exception cref="ArgumentException">The network has no tunnel, or another tunnel end or port than the fast path.</exception>
-    /// <exception cref="OverlayException">The kernel refuses. Traffic takes its path, and <see cref="Repair"/> tries again.</exception>
+    /// <exception cref="OverlayException">
+    /// Another object runs the network's fast path. Or the kernel refuses: traffic takes its path, and <see cref="Repair"/> tries again.
+    /// </exception>
     public void UseFastPath(FastPath? path)
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             _acceleration.Use(path);
         }
     }
@@ -226,6 +239,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             _acceleration.DeclareNoForwarding(address);
         }
     }
@@ -235,6 +249,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             _endpoints.Detach(address);
         }
     }
@@ -248,6 +263,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             return [.. Converge(), .. _endpoints.RepairGuard(inspectOnly: false), .. _acceleration.Repair(inspectOnly: false)];
         }
     }
@@ -257,6 +273,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             List<Repair> found = [.. Plan().Select(static change => change.Repair)];
             _peers.Apply(found, inspectOnly: true);
             return [.. found, .. _endpoints.RepairGuard(inspectOnly: true), .. _acceleration.Repair(inspectOnly: true)];
@@ -279,6 +296,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             return _endpoints.Repair(_endpoints.PairOf(target, interfaceName, address, mac, address6) with { IsInspection = inspectOnly });
         }
     }
@@ -291,6 +309,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             return _endpoints.Reload();
         }
     }
@@ -301,7 +320,11 @@ public sealed class OverlayNetwork : IDisposable
         lock (_lock)
         {
             _acceleration.Dispose();
-            OverlayNamespace.Delete(Options.NamespacePath, _links);
+            using (_locks.TakeTurn())
+            {
+                OverlayNamespace.Delete(Namespace, _links);
+            }
+
             Dispose();
         }
     }
@@ -313,6 +336,7 @@ public sealed class OverlayNetwork : IDisposable
         {
             _acceleration.Dispose();
             _endpoints.Dispose();
+            _locks.Dispose();
             _links.Dispose();
             Namespace.Dispose();
         }
@@ -322,16 +346,90 @@ public sealed class OverlayNetwork : IDisposable
     internal static OverlayNetwork OpenUnpinned(OverlayNetworkOptions options)
     {
         NetworkNamespace ns = NetworkNamespace.CreateUnpinned();
+        return Start(ns, (links, locks) => new OverlayNetwork(options, ns, links, locks))!;
+    }
+
+    /// <summary>Opens what a network needs in its namespace. That and the namespace are closed unless a network comes of it.</summary>
+    private static OverlayNetwork? Start(NetworkNamespace ns, Func<Rtnetlink, NetworkLocks, OverlayNetwork?> open)
+    {
         Rtnetlink? links = null;
+        NetworkLocks? locks = null;
+        OverlayNetwork? network = null;
         try
         {
-            links = Rtnetlink.Open(ns);
-            return new OverlayNetwork(options, ns, links);
+            return network = open(links = Rtnetlink.Open(ns), locks = new NetworkLocks(ns));
+        }
+        finally
+        {
+            if (network is null)
+            {
+                locks?.Dispose();
+                links?.Dispose();
+                ns.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Null when another caller has removed the namespace while this one waited for its turn.</summary>
+    private static OverlayNetwork? OpenPinned(OverlayNetworkOptions options, NetworkNamespace ns, bool isNew, Rtnetlink links, NetworkLocks locks)
+    {
+        using NetworkLocks.Turn turn = locks.TakeTurn();
+        if (!OverlayNamespace.IsPinned(ns))
+        {
+            return null;
+        }
+
+        IReadOnlyList<LinkEntry> found = links.GetLinks();
+        if (ns.Id == options.HostNamespace?.Id || OverlayNamespace.IsForeign(ns, found))
+        {
+            throw new OverlayException(
+                $"{ns.Path} is the namespace of a host or a container: give network {options.Id} a NamespacePath of its own.");
+        }
+
+        try
+        {
+            return new OverlayNetwork(options, ns, links, locks);
+        }
+        catch (Exception e)
+        {
+            // A concurrent caller may have had the first turn.
+            if (isNew && !found.Any(OverlayNamespace.IsOurs))
+            {
+                OverlayNamespace.Delete(ns, links);
+            }
+
+            KernelSupport.ThrowIfExplained($"Network {options.Id} cannot be made", e);
+            throw;
+        }
+    }
+
+    /// <summary>Refuses to rebuild a network that is in use with other options.</summary>
+    private void CheckSameNetwork()
+    {
+        string? difference = _links.GetLinks().FirstOrDefault(_endpoints.IsOutside) is { } port
+            ? $"its endpoint {port.Alias ?? port.Name} is outside of {Options.Subnet}"
+            : !_locks.IsOpenElsewhere ? null
+            : Plan().Find(static change => change is NetworkChange.DeleteLink or NetworkChange.Address { Add: false }
+                or NetworkChange.Link { Mtu: not null } or NetworkChange.Sysctl { Name: "net.ipv4.ip_forward" })?.Repair.ToString();
+        if (difference is not null)
+        {
+            throw new OverlayException($"The network at {Namespace.Path} is in use with other options ({difference}): "
+                + $"use the same ones, or give network {Options.Id} another NamespacePath.");
+        }
+    }
+
+    /// <summary>Waits until no other object works on the network, and adopts what they have changed.</summary>
+    private NetworkLocks.Turn TakeTurn()
+    {
+        NetworkLocks.Turn turn = _locks.TakeTurn();
+        try
+        {
+            _endpoints.CatchUp();
+            return turn;
         }
         catch
         {
-            links?.Dispose();
-            ns.Dispose();
+            turn.Dispose();
             throw;
         }
     }
@@ -340,6 +438,7 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            using NetworkLocks.Turn turn = TakeTurn();
             try
             {
                 _endpoints.Attach(pair());

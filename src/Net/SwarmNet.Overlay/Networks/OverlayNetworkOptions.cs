@@ -57,7 +57,13 @@ public sealed record OverlayNetworkOptions
     /// <summary>UDP port of the tunnel packets, the same on all hosts.</summary>
     public ushort Port { get; init; } = 4789;
 
-    /// <summary>Where the network's own namespace is pinned; the folder must exist.</summary>
+    /// <summary>
+    /// For a caller that allocates the addresses, and knows that an earlier holder has lost its claim: attaching an address that an endpoint
+    /// of this host has removes that endpoint's interface. Default false: the attachment is refused.
+    /// </summary>
+    public bool ReplacesEndpoints { get; init; }
+
+    /// <summary>Where the network's own namespace is pinned. Nothing else may be there, except an empty file.</summary>
     public required string NamespacePath { get; init; }
 
     /// <summary>The host's namespace, which sends the tunnel packets; null = the one of this process.</summary>
@@ -72,6 +78,18 @@ public sealed record OverlayNetworkOptions
     internal bool IsIn(OverlaySubnet subnet, IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork
         ? subnet.Subnet.Contains(address) || (IsIngress && subnet.Number == 0 && !MoreSubnets.Any(other => other.Subnet.Contains(address)))
         : subnet.Number == 0 && IPv6Subnet?.Contains(address) == true;
+
+    /// <summary>What an IPv4 address is if no endpoint may have it; null for any other.</summary>
+    internal string? ReservedAs(IPAddress address)
+    {
+        // An ingress network grows beyond its subnet, and two addresses leave none to spare (RFC 3021).
+        uint value = address.ToUInt32();
+        return Subnets.Select(subnet => address.Equals(subnet.Gateway) ? "the gateway's address"
+            : IsIngress || subnet.Subnet.Length > 30 ? null
+            : value == subnet.Subnet.NetworkValue ? "the subnet's own address"
+            : value == subnet.Subnet.BroadcastValue ? "the broadcast address"
+            : null).FirstOrDefault(static role => role is not null);
+    }
 
     /// <exception cref="ArgumentException">A value is out of its range, or two contradict each other.</exception>
     internal void Check()

@@ -21,6 +21,15 @@ public sealed record OverlayPeer(IPAddress EndpointIp, MacAddress Mac, IPAddress
     /// </summary>
     public ulong Generation { get; init; }
 
+    /// <summary>
+    /// The peers for all addresses of a prefix that belongs to one host, with derived MAC addresses. Hosts then announce their prefixes
+    /// once, instead of each endpoint. Every address takes three kernel entries, whether it is in use or not.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The prefix has more than 4,096 addresses.</exception>
+    public static IReadOnlyList<OverlayPeer> InPrefix(IPv4Prefix prefix, IPAddress vtep) => prefix.Length >= 20
+        ? [.. Enumerable.Range(0, 1 << (32 - prefix.Length)).Select(i => new OverlayPeer((prefix.NetworkValue + (uint)i).ToIPAddress(), vtep))]
+        : throw new ArgumentOutOfRangeException(nameof(prefix), prefix, "A host's prefix must be /20 or longer.");
+
     /// <summary>Of peers that claim the same, the first one counts. Only equal peers compare as equal.</summary>
     internal static IComparer<OverlayPeer> Precedence { get; } = Comparer<OverlayPeer>.Create(static (a, b) =>
         b.Generation.CompareTo(a.Generation) is not 0 and int byAge ? byAge

@@ -68,6 +68,9 @@ internal sealed class SenderGuard : IDisposable
 
     public void Remove(string port) => _guard.Remove(Key(port));
 
+    /// <inheritdoc cref="GuardTable.Reload"/>
+    public void Reload() => _guard.Reload();
+
     public IReadOnlyList<Repair> Repair(bool inspectOnly) => _guard.Repair(inspectOnly);
 
     public void Dispose() => _guard.Dispose();

@@ -77,6 +77,14 @@ internal sealed class GuardTable : IDisposable
         return _elements.Remove(new NfBytes(owner));
     }
 
+    /// <summary>Another object has changed the elements: they are read from the kernel again.</summary>
+    public void Reload()
+    {
+        _elements.Clear();
+        _isKnown = false;
+        Adopt();
+    }
+
     /// <inheritdoc cref="ManagedTable{TDifference}.Repair"/>
     public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => _isKnown ? _table.Repair(inspectOnly) : [];
 

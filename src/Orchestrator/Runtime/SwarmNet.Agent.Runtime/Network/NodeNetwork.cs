@@ -326,7 +326,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
             }
             catch (LinuxException)
             {
-                NetworkNamespace.Delete(path);
+                File.Delete(path);
             }
         }
     }

@@ -224,8 +224,21 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 LocalVtep = _options.TunnelAddress,
                 OmitsUdpChecksum = parameters.IsEncrypted,
                 NamespacePath = PathOf(parameters.Id),
+
+                // The manager may give an address to a new task before the old one's namespace is gone.
+                ReplacesEndpoints = true,
             });
-            _security.Mark(parameters, overlay);
+            try
+            {
+                _security.Mark(parameters, overlay);
+            }
+            catch
+            {
+                // A network that is open cannot be removed as unused.
+                overlay.Dispose();
+                throw;
+            }
+
             state = new OverlayState(parameters, message.ToByteArray(), overlay, _options.AdvertisedTunnelAddress)
             {
                 Remembered = remembered,

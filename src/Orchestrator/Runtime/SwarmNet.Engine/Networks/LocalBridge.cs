@@ -23,6 +23,7 @@ internal sealed class LocalBridge : LocalSegment
             Gateway = IPAddress.Parse(network.Gateway),
             Mtu = network.Options.TryGetValue(BridgeOptions.Mtu, out var text) && int.TryParse(text, out var mtu) ? mtu : 1500,
             NamespacePath = path,
+            ReplacesEndpoints = true, // the segment allocates the addresses
         });
 
     public override void Delete() => _bridge.Delete();

@@ -287,7 +287,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             catch (LinuxException)
             {
                 // A power cut takes the mount away and leaves its file.
-                NetworkNamespace.Delete(PathOf(containerId));
+                File.Delete(PathOf(containerId));
             }
         }
 
