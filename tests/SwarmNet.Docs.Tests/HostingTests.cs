@@ -142,7 +142,8 @@ public sealed class HostingTests
             string address = $"{RunningSample.LoopbackAddress()}:27000";
             builder.Services.AddGossip(name, Section("BindAddress=127.0.0.1 Port=0"))
                 .AddDnsServer(name, Section($"Listen=127.0.0.1:0 MaxTcpConnections={10 + name.Length}"), _ => new DnsZone("a"))
-                .AddRaftCluster<WithOptions, int>(name, Section($"Address={address} Members={address} Directory={_folder}/m{name} Certificates=none"));
+                .AddRaftCluster<WithOptions, int>(
+                    name, Section($"Address={address} Members={address} Directory={_folder}/m{name} Certificates=none"));
         }
 
         Assert.That(() => builder.Services.AddGossip("second", Section("Port=0")), Throws.InvalidOperationException);
@@ -155,13 +156,15 @@ public sealed class HostingTests
         Assert.That(health.Status, Is.EqualTo(HealthStatus.Healthy));
 
         // A node's name is random, so only the options that it runs with have the same.
-        Assert.That(all.GetRequiredService<IOptions<GossipOptions>>().Value.Name, Is.EqualTo(all.GetRequiredService<GossipNode>().Self.Name));
+        Assert.That(
+            all.GetRequiredService<IOptions<GossipOptions>>().Value.Name, Is.EqualTo(all.GetRequiredService<GossipNode>().Self.Name));
         Assert.That(Named<GossipOptions>().Name, Is.EqualTo(all.GetRequiredKeyedService<GossipNode>("second").Self.Name));
         Assert.That(Named<DnsServerOptions>().MaxTcpConnections, Is.EqualTo(16));
         Assert.That(all.GetRequiredKeyedService<DnsServer>("second"), Is.Not.SameAs(all.GetRequiredService<DnsServer>()));
         Assert.That(all.GetRequiredService<WithOptions>().Directory, Is.EqualTo($"{_folder}/m"));
         await all.GetRequiredKeyedService<RaftCluster<int>>("second").ProposeAsync(new byte[1], cancellationToken);
-        Assert.That((all.GetRequiredService<WithOptions>().Count, all.GetRequiredKeyedService<WithOptions>("second").Count), Is.EqualTo((0, 1)));
+        Assert.That(
+            (all.GetRequiredService<WithOptions>().Count, all.GetRequiredKeyedService<WithOptions>("second").Count), Is.EqualTo((0, 1)));
         await host.StopAsync(cancellationToken);
 
         T Named<T>() => all.GetRequiredService<IOptionsMonitor<T>>().Get("second");

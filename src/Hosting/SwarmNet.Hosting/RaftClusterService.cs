@@ -86,7 +86,8 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
         }
     }
 
-    internal static RaftClusterOptions ReadOptions(IConfiguration section, Func<RaftClusterOptions, RaftClusterOptions> configure, ILogger logger)
+    internal static RaftClusterOptions ReadOptions(
+        IConfiguration section, Func<RaftClusterOptions, RaftClusterOptions> configure, ILogger logger)
     {
         SettingsReader settings = new(section);
         RaftClusterOptions options = configure(Read(settings) with { Logger = logger });

@@ -160,7 +160,8 @@ public sealed class NamespaceDnsServer : IAsyncDisposable
         }
     }
 
-    private async Task SendLaterAsync(ValueTask<ReadOnlyMemory<byte>> answer, DnsListener listener, byte[] client, byte[] source, DnsExchange exchange)
+    private async Task SendLaterAsync(
+        ValueTask<ReadOnlyMemory<byte>> answer, DnsListener listener, byte[] client, byte[] source, DnsExchange exchange)
     {
         _pending.Begin();
         listener.Pending.Begin();

@@ -99,7 +99,9 @@ internal sealed record VethPair
     public static MacAddress? MacOf(LinkEntry port) =>
         port.Alias?.Split(' ')[0].Split(',') is [_, var text] && MacAddress.TryParse(text, out MacAddress mac) ? mac : null;
 
-    /// <summary>Whether a port stays. The kernel removes the links of a deleted namespace in the background, so this waits for that.</summary>
+    /// <summary>
+    /// Whether a port stays. The kernel removes the links of a deleted namespace in the background, so this waits for that.
+    /// </summary>
     public static bool IsInUse(Rtnetlink portSide, string port)
     {
         for (long start = Stopwatch.GetTimestamp(); portSide.FindLink(port) is { Kind: "veth" }; Thread.Sleep(10))

@@ -55,7 +55,9 @@ public class ZoneRuleTests
         var zone = new DnsZone("a") { "old TXT here" };
         File.WriteAllText(_path, file.Text);
 
-        Assert.That(() => zone.Load(_path), file.Refusal is null ? Throws.Nothing : Throws.TypeOf<FormatException>().With.Message.Contains(file.Refusal));
+        Assert.That(
+            () => zone.Load(_path),
+            file.Refusal is null ? Throws.Nothing : Throws.TypeOf<FormatException>().With.Message.Contains(file.Refusal));
         Assert.That(zone.Any(record => record.Type == DnsType.TXT), Is.EqualTo(file.Refusal is not null));
     }
 

@@ -40,7 +40,8 @@ public class ZoneTests
     {
         var name = string.Join('.', Enumerable.Repeat(new string('x', 60), 3)) + ".long.example";
 
-        Assert.That(Show(Ask(Example(), Query(name))), Does.StartWith("NameExists Authoritative |1 long.example.").And.Not.Contain("CNAME"));
+        Assert.That(
+            Show(Ask(Example(), Query(name))), Does.StartWith("NameExists Authoritative |1 long.example.").And.Not.Contain("CNAME"));
     }
 
     [Test]

@@ -227,7 +227,8 @@ public sealed class OwnershipTests
     {
         Open().SetPeers(OverlayPeer.InPrefix(IPv4Prefix.Parse("10.0.1.0/29"), Parse("10.99.0.2")));
 
-        Assert.That(_net.Exec("demo", "ip neigh show dev vxlan0"), Does.Contain("10.0.1.7 ").And.Not.Contain("10.0.1.1 ").And.Not.Contain(".8 "));
+        Assert.That(
+            _net.Exec("demo", "ip neigh show dev vxlan0"), Does.Contain("10.0.1.7 ").And.Not.Contain("10.0.1.1 ").And.Not.Contain(".8 "));
         Assert.That(() => OverlayPeer.InPrefix(IPv4Prefix.Parse("10.0.0.0/19"), _a), Throws.TypeOf<ArgumentOutOfRangeException>());
     }
 

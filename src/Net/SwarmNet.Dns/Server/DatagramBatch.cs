@@ -20,7 +20,9 @@ internal sealed unsafe partial class DatagramBatch : IDisposable
     private int _received = Capacity;
     private int _answers;
 
-    /// <summary>Sends an answer that comes after its batch, with copies of its query's <see cref="Sender"/> and <see cref="Source"/>.</summary>
+    /// <summary>
+    /// Sends an answer that comes after its batch, with copies of its query's <see cref="Sender"/> and <see cref="Source"/>.
+    /// </summary>
     public static void SendOne(SafeHandle socket, ReadOnlySpan<byte> answer, ReadOnlySpan<byte> client, ReadOnlySpan<byte> source)
     {
         using BorrowedFd fd = new(socket);

@@ -44,7 +44,8 @@ public sealed partial class DnsServer : IAsyncDisposable
     /// <param name="stopping">Stops the server as disposing does.</param>
     /// <exception cref="SocketException">The address is in use, not this host's, or not permitted.</exception>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
-    public static DnsServer Start(IPEndPoint endPoint, IDnsHandler handler, DnsServerOptions? options = null, CancellationToken stopping = default) =>
+    public static DnsServer Start(
+        IPEndPoint endPoint, IDnsHandler handler, DnsServerOptions? options = null, CancellationToken stopping = default) =>
         StartWith((type, protocol) => new(endPoint.AddressFamily, type, protocol), endPoint, handler, options, stopping);
 
     /// <summary>Cancels the handlers that are at work, and waits for <see cref="Completion"/>.</summary>

@@ -65,12 +65,15 @@ internal enum Field : byte
 /// <summary>The fields of each type's RDATA: the one table for compression, expansion, and zone files in both directions.</summary>
 internal static class RecordLayout
 {
-    /// <summary>Empty for a type that is unknown, and therefore opaque (RFC 3597). The names of old types may come compressed (§4).</summary>
+    /// <summary>
+    /// Empty for a type that is unknown, and therefore opaque (RFC 3597). The names of old types may come compressed (§4).
+    /// </summary>
     public static ReadOnlySpan<Field> Of(DnsType type) => type switch
     {
         DnsType.A => [Field.IPv4],
         DnsType.AAAA => [Field.IPv6],
-        DnsType.NS or DnsType.CNAME or DnsType.PTR or DnsType.DNAME or DnsType.MD or DnsType.MF or (>= DnsType.MB and <= DnsType.MR) => [Field.Name],
+        DnsType.NS or DnsType.CNAME or DnsType.PTR or DnsType.DNAME or DnsType.MD or DnsType.MF or (>= DnsType.MB and <= DnsType.MR) =>
+            [Field.Name],
         DnsType.SOA => [Field.Name, Field.Name, Field.UInt32, Field.UInt32, Field.UInt32, Field.UInt32, Field.UInt32],
         DnsType.HINFO => [Field.Text, Field.Text],
         DnsType.MINFO or DnsType.RP => [Field.Name, Field.Name],

@@ -4,9 +4,10 @@ using System.Collections;
 namespace SwarmNet.Dns;
 
 /// <summary>
-/// Answers with authority for the names at and below its origin (RFC 1034 §4.3.2): aliases, DNAME (RFC 6672), wildcards (RFC 4592), delegations, negative answers (RFC 2308, RFC 8020).
-/// Other names are left to the next handler. May be changed from any thread while it serves; answering takes no lock and allocates nothing.
-/// DNSSEC's records are data like any other: the zone signs nothing, and adds no signatures or proofs to its answers.
+/// Answers with authority for the names at and below its origin (RFC 1034 §4.3.2): aliases, DNAME (RFC 6672), wildcards (RFC 4592),
+/// delegations, negative answers (RFC 2308, RFC 8020). Other names are left to the next handler. May be changed from any thread while it
+/// serves; answering takes no lock and allocates nothing. DNSSEC's records are data like any other: the zone signs nothing, and adds no
+/// signatures or proofs to its answers.
 /// </summary>
 public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
 {
@@ -47,7 +48,9 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
     }
 
     /// <summary>Adds a record. It replaces one with the same data, and an SOA, a CNAME or a DNAME replaces the name's last one.</summary>
-    /// <exception cref="FormatException">It is outside of the zone, an SOA below the apex, or makes a name an alias and something else (RFC 2181 §10.1).</exception>
+    /// <exception cref="FormatException">
+    /// It is outside of the zone, an SOA below the apex, or makes a name an alias and something else (RFC 2181 §10.1).
+    /// </exception>
     public void Add(DnsRecord record)
     {
         lock (_writing)
@@ -65,10 +68,13 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
     public void Replace(string zoneFile) => Rebuild("the zone's text", add => ZoneFile.Read(zoneFile, Origin, add));
 
     /// <summary>
-    /// Replaces all records at once by those of a file, which is read as by <see cref="ZoneFile.Load"/>. It must have records, and at most one
-    /// SOA, CNAME or DNAME for a name. If it has an SOA, it also needs NS records, and the addresses of those servers that are in the zone.
+    /// Replaces all records at once by those of a file, which is read as by <see cref="ZoneFile.Load"/>. It must have records, and at most
+    /// one SOA, CNAME or DNAME for a name. If it has an SOA, it also needs NS records, and the addresses of those servers that are in the
+    /// zone.
     /// </summary>
-    /// <exception cref="FormatException">The message starts with the file, and the line where one is at fault. The old records stay.</exception>
+    /// <exception cref="FormatException">
+    /// The message starts with the file, and the line where one is at fault. The old records stay.
+    /// </exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">The file may not be read.</exception>
     public void Load(string path) => Rebuild(path, add => ZoneFile.Read(ZoneSource.Open(path), Origin, add));
@@ -115,7 +121,9 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
         return new(true);
     }
 
-    /// <summary>Answers for one name. If an alias is to be followed, writes its target to <paramref name="next"/> and returns its length.</summary>
+    /// <summary>
+    /// Answers for one name. If an alias is to be followed, writes its target to <paramref name="next"/> and returns its length.
+    /// </summary>
     private int Answer(ZoneNodes nodes, DnsExchange exchange, ReadOnlySpan<byte> name, Span<byte> next)
     {
         var (cut, node) = nodes.Lookup(name, exchange.Type);
@@ -162,7 +170,8 @@ public sealed class DnsZone : IDnsHandler, IEnumerable<DnsRecord>
         Span<byte> target = stackalloc byte[prefix.Length + dname.Data.Length];
         prefix.CopyTo(target);
         dname.Data.CopyTo(target[prefix.Length..]);
-        return exchange.Add(DnsSection.Answer, name, DnsType.CNAME, dname.Ttl, target) && exchange.Type is not (DnsType.CNAME or DnsType.Any)
+        return exchange.Add(DnsSection.Answer, name, DnsType.CNAME, dname.Ttl, target)
+            && exchange.Type is not (DnsType.CNAME or DnsType.Any)
             ? Lower(target, next).Length
             : 0;
     }

@@ -13,7 +13,8 @@ internal sealed class IrregularText(DnsType type, Queue<string> words, DnsName o
     {
         DnsType.WKS => [.. Address(Next(), 4), Protocol(Next()), .. SecurityText.Bits(Rest().Select(Port))],
         DnsType.ISDN => [.. WithLength(Unquote(Next())), .. words.Count > 0 ? WithLength(Unquote(Next())) : []],
-        DnsType.NSAP => Next() is ['0', 'x' or 'X', _, ..] and var word ? Hex(WithoutDots(word[2..])) : throw Wrong("0x and hexadecimal digits"),
+        DnsType.NSAP =>
+            Next() is ['0', 'x' or 'X', _, ..] and var word ? Hex(WithoutDots(word[2..])) : throw Wrong("0x and hexadecimal digits"),
         DnsType.NXT => [.. Name(), .. SecurityText.Bits(Rest().Select(word => (int)TypeOrNumber(word)))],
         DnsType.ATMA => Next() is var text && text[0] == '+' ? [1, .. Digits(WithoutDots(text[1..]))] : [0, .. Hex(WithoutDots(text))],
         DnsType.A6 => A6(Byte(128)),
@@ -35,7 +36,8 @@ internal sealed class IrregularText(DnsType type, Queue<string> words, DnsName o
 
     private static string WithoutDots(string text) => text.Replace(".", "", StringComparison.Ordinal);
 
-    private static byte Protocol(string word) => (byte)(word.ToUpperInvariant() switch { "TCP" => 6u, "UDP" => 17u, _ => Number(word, 255) });
+    private static byte Protocol(string word) =>
+        (byte)(word.ToUpperInvariant() switch { "TCP" => 6u, "UDP" => 17u, _ => Number(word, 255) });
 
     // The services that RFC 1035's hosts had. Any other is given by its number.
     private static int Port(string word) => word.ToUpperInvariant() switch
@@ -60,7 +62,8 @@ internal sealed class IrregularText(DnsType type, Queue<string> words, DnsName o
 
     private FormatException Wrong(string expected) => new($"expected {expected} in the data of {NameOf(type)}");
 
-    private byte[] Digits(string text) => text.Length > 0 && text.All(char.IsAsciiDigit) ? Encoding.ASCII.GetBytes(text) : throw Wrong("digits");
+    private byte[] Digits(string text) =>
+        text.Length > 0 && text.All(char.IsAsciiDigit) ? Encoding.ASCII.GetBytes(text) : throw Wrong("digits");
 
     private byte[] Groups(char separator, int count, int digits) =>
         Next().Split(separator) is var groups && groups.Length == count && groups.All(group => group.Length > 0 && group.Length <= digits)
@@ -83,14 +86,16 @@ internal sealed class IrregularText(DnsType type, Queue<string> words, DnsName o
     private byte[] Prefix(string word)
     {
         var isNegated = word[0] == '!';
-        if (word[(isNegated ? 1 : 0)..] is not [('1' or '2') and var family, ':', .. var rest] || rest.Split('/') is not [var text, var bits])
+        if (word[(isNegated ? 1 : 0)..] is not [('1' or '2') and var family, ':', .. var rest]
+            || rest.Split('/') is not [var text, var bits])
         {
             throw Wrong("1: or 2:, an address and /LENGTH");
         }
 
         var address = Address(text, family == '1' ? 4 : 16);
         var used = address.AsSpan().TrimEnd((byte)0);
-        return [0, (byte)(family - '0'), (byte)Number(bits, 8 * (uint)address.Length), (byte)(used.Length | (isNegated ? 0x80 : 0)), .. used];
+        return [0, (byte)(family - '0'), (byte)Number(bits, 8 * (uint)address.Length), (byte)(used.Length | (isNegated ? 0x80 : 0)),
+            .. used];
     }
 
     /// <summary>RFC 4025 §2.1.</summary>
@@ -98,7 +103,8 @@ internal sealed class IrregularText(DnsType type, Queue<string> words, DnsName o
         [precedence, kind, algorithm, .. Gateway(kind), .. Base64(string.Concat(Rest()))];
 
     /// <summary>RFC 8777 §4.2.</summary>
-    private byte[] AmtRelay(byte precedence, byte isOptional, byte kind) => [precedence, (byte)((isOptional << 7) | kind), .. Gateway(kind)];
+    private byte[] AmtRelay(byte precedence, byte isOptional, byte kind) =>
+        [precedence, (byte)((isOptional << 7) | kind), .. Gateway(kind)];
 
     private byte[] Gateway(byte kind) => kind switch
     {

@@ -12,7 +12,8 @@ internal static class RecordText
     public static DnsType Type(string word) =>
         word.StartsWith("TYPE", StringComparison.OrdinalIgnoreCase) ? (DnsType)Number(word[4..], ushort.MaxValue)
         : word.Equals("NSAP-PTR", StringComparison.OrdinalIgnoreCase) ? DnsType.NSAPPTR
-        : char.IsAsciiLetter(word[0]) && word.All(char.IsAsciiLetterOrDigit) && Enum.TryParse<DnsType>(word, ignoreCase: true, out var type) ? type
+        : char.IsAsciiLetter(word[0]) && word.All(char.IsAsciiLetterOrDigit) && Enum.TryParse<DnsType>(word, ignoreCase: true, out var type)
+            ? type
         : throw new FormatException($"expected a type like A or MX, or TYPE and its number, found \"{word}\"");
 
     public static uint TypeOrNumber(string word) => char.IsAsciiDigit(word[0]) ? Number(word, ushort.MaxValue) : (uint)Type(word);

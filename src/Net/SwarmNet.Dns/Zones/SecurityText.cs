@@ -38,7 +38,8 @@ internal static class SecurityText
             ? (uint)time.ToUnixTimeSeconds()
             : throw new FormatException($"expected a time as YYYYMMDDHHMMSS, found \"{word}\"");
 
-    public static string WriteTime(uint seconds) => DateTimeOffset.FromUnixTimeSeconds(seconds).ToString(TimeFormat, CultureInfo.InvariantCulture);
+    public static string WriteTime(uint seconds) =>
+        DateTimeOffset.FromUnixTimeSeconds(seconds).ToString(TimeFormat, CultureInfo.InvariantCulture);
 
     /// <summary>A type bitmap (RFC 4034 §4.1.2): for each block of 256 types that has any, its number, a length and the bits.</summary>
     public static byte[] ReadTypes(IEnumerable<DnsType> types) =>

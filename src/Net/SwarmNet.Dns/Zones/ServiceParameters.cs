@@ -49,7 +49,8 @@ internal static class ServiceParameters
 
     /// <summary>Why a zone file may not have these parameters; null when it may.</summary>
     public static string? Mistake(byte[] data) => Write(data) is not { } text ? "has malformed parameters"
-        : text.Split(' ') is var words && words.Contains("no-default-alpn") && !words.Any(word => word.StartsWith("alpn=", StringComparison.Ordinal))
+        : text.Split(' ') is var words && words.Contains("no-default-alpn")
+            && !words.Any(word => word.StartsWith("alpn=", StringComparison.Ordinal))
             ? "has no-default-alpn without alpn"
             : null;
 

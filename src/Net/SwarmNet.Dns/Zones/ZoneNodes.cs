@@ -18,7 +18,9 @@ internal sealed class ZoneNodes
     public Node? Find(ReadOnlySpan<byte> name) => _nodes.TryGetValue(name, out var node) ? node : null;
 
     /// <summary>What answers for a name within the zone (RFC 1034 §4.3.2, RFC 6672 §3.2).</summary>
-    /// <returns>The NS or DNAME set that leads elsewhere, the highest one; or else the name's node or its wildcard's, if there is one.</returns>
+    /// <returns>
+    /// The NS or DNAME set that leads elsewhere, the highest one; or else the name's node or its wildcard's, if there is one.
+    /// </returns>
     public (DnsRecord[]? Cut, Node? Node) Lookup(ReadOnlySpan<byte> name, DnsType type)
     {
         var encloser = name;

@@ -1,6 +1,8 @@
 namespace SwarmNet.Dns;
 
-/// <summary>What BIND's <c>named-checkzone</c> demands of a zone file beyond its syntax. A violation throws <see cref="FormatException"/>.</summary>
+/// <summary>
+/// What BIND's <c>named-checkzone</c> demands of a zone file beyond its syntax. A violation throws <see cref="FormatException"/>.
+/// </summary>
 internal static class ZoneRules
 {
     /// <summary>Whether a name has at most one record of this type.</summary>
@@ -27,10 +29,12 @@ internal static class ZoneRules
             DnsType.MD or DnsType.MF => $"cannot have the obsolete type {type}: use MX",
             DnsType.DS when record.Name.Equals(origin) => "cannot have a DS, which belongs in the parent zone",
             DnsType.NS when record.Name.Wire is [1, (byte)'*', ..] => "is a wildcard, which cannot have NS records",
-            DnsType.NSEC3 when SecurityText.TryReadBase32($"{record.Name}".Split('.')[0]) is null => "must begin with a hash to have an NSEC3",
+            DnsType.NSEC3 when SecurityText.TryReadBase32($"{record.Name}".Split('.')[0]) is null =>
+                "must begin with a hash to have an NSEC3",
             _ when !RecordLayout.Fits(RecordLayout.InText(record.Type), record.Data) => $"has bytes that are not the data of {type}",
             _ when DigestBytes(record) is var (found, wanted) && found != wanted => $"has a digest of {found} bytes instead of {wanted}",
-            DnsType.CAA when record.GetData() is DnsRecordData.Caa { Tag: var tag } && !(tag.Length > 0 && tag.All(char.IsAsciiLetterOrDigit))
+            DnsType.CAA when record.GetData() is DnsRecordData.Caa { Tag: var tag }
+                && !(tag.Length > 0 && tag.All(char.IsAsciiLetterOrDigit))
                 => "must have a CAA tag of letters and digits",
             DnsType.SVCB or DnsType.HTTPS => ServiceParameters.Mistake(record.Data[(2 + WireName.Measure(record.Data[2..]))..].ToArray()),
             _ => null,

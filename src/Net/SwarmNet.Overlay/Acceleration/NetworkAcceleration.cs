@@ -57,7 +57,9 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
         }
     }
 
-    /// <summary>The ports of these MAC addresses are about to change: another object's fast path must not deliver to the old ones.</summary>
+    /// <summary>
+    /// The ports of these MAC addresses are about to change: another object's fast path must not deliver to the old ones.
+    /// </summary>
     public void Invalidate(params ReadOnlySpan<MacAddress> macs)
     {
         if (_wanted is not null)

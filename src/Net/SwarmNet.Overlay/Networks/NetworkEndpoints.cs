@@ -22,8 +22,8 @@ internal sealed class NetworkEndpoints(
     private readonly Dictionary<IPAddress, Identity> _endpoints = [];
 
     /// <summary>
-    /// The alias of the namespace's loopback link as this object last saw it. Whoever changes an endpoint first writes a new one, which tells
-    /// the other objects to read the endpoints again.
+    /// The alias of the namespace's loopback link as this object last saw it. Whoever changes an endpoint first writes a new one, which
+    /// tells the other objects to read the endpoints again.
     /// </summary>
     private string? _revision;
 

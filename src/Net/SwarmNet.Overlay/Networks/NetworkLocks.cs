@@ -32,7 +32,8 @@ internal sealed partial class NetworkLocks(NetworkNamespace ns) : IDisposable
     public bool IsOpenElsewhere => Control(F_OFD_GETLK, F_WRLCK, OpenByte, 1).Type != F_UNLCK;
 
     /// <summary>The id of the endpoint map of the other object that runs the fast path; null when none does.</summary>
-    public int? OtherFastPath => Control(F_OFD_GETLK, F_WRLCK, FirstMapByte, ToTheEnd) is { Type: not F_UNLCK } held ? (int)held.Start : null;
+    public int? OtherFastPath =>
+        Control(F_OFD_GETLK, F_WRLCK, FirstMapByte, ToTheEnd) is { Type: not F_UNLCK } held ? (int)held.Start : null;
 
     /// <summary>Waits until no other object works on the network. Turns do not nest.</summary>
     /// <exception cref="OverlayException">Another one does not end its turn.</exception>

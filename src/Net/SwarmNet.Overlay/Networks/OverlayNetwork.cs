@@ -169,7 +169,9 @@ public sealed class OverlayNetwork : IDisposable
     /// <param name="address">Its IPv4 address, inside a subnet and not used elsewhere.</param>
     /// <param name="mac">Its MAC address; null = <see cref="MacOf"/>.</param>
     /// <param name="address6">Its IPv6 address, inside <see cref="OverlayNetworkOptions.IPv6Subnet"/>; null = none.</param>
-    /// <exception cref="ArgumentException">An address is outside the network, or is its gateway's, its own or its broadcast address.</exception>
+    /// <exception cref="ArgumentException">
+    /// An address is outside the network, or is its gateway's, its own or its broadcast address.
+    /// </exception>
     /// <exception cref="OverlayException">
     /// The target has another interface of that name, or another endpoint of this host has one of the addresses. The call first waits two
     /// seconds for that one to vanish, as it does soon after its namespace was deleted.
@@ -371,7 +373,8 @@ public sealed class OverlayNetwork : IDisposable
     }
 
     /// <summary>Null when another caller has removed the namespace while this one waited for its turn.</summary>
-    private static OverlayNetwork? OpenPinned(OverlayNetworkOptions options, NetworkNamespace ns, bool isNew, Rtnetlink links, NetworkLocks locks)
+    private static OverlayNetwork? OpenPinned(
+        OverlayNetworkOptions options, NetworkNamespace ns, bool isNew, Rtnetlink links, NetworkLocks locks)
     {
         using NetworkLocks.Turn turn = locks.TakeTurn();
         if (!OverlayNamespace.IsPinned(ns))

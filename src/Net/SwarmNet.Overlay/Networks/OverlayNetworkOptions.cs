@@ -58,8 +58,8 @@ public sealed record OverlayNetworkOptions
     public ushort Port { get; init; } = 4789;
 
     /// <summary>
-    /// For a caller that allocates the addresses, and knows that an earlier holder has lost its claim: attaching an address that an endpoint
-    /// of this host has removes that endpoint's interface. Default false: the attachment is refused.
+    /// For a caller that allocates the addresses, and knows that an earlier holder has lost its claim: attaching an address that an
+    /// endpoint of this host has removes that endpoint's interface. Default false: the attachment is refused.
     /// </summary>
     public bool ReplacesEndpoints { get; init; }
 

@@ -27,7 +27,8 @@ public sealed record OverlayPeer(IPAddress EndpointIp, MacAddress Mac, IPAddress
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The prefix has more than 4,096 addresses.</exception>
     public static IReadOnlyList<OverlayPeer> InPrefix(IPv4Prefix prefix, IPAddress vtep) => prefix.Length >= 20
-        ? [.. Enumerable.Range(0, 1 << (32 - prefix.Length)).Select(i => new OverlayPeer((prefix.NetworkValue + (uint)i).ToIPAddress(), vtep))]
+        ? [.. Enumerable.Range(0, 1 << (32 - prefix.Length)).Select(i =>
+            new OverlayPeer((prefix.NetworkValue + (uint)i).ToIPAddress(), vtep))]
         : throw new ArgumentOutOfRangeException(nameof(prefix), prefix, "A host's prefix must be /20 or longer.");
 
     /// <summary>Of peers that claim the same, the first one counts. Only equal peers compare as equal.</summary>
