@@ -68,6 +68,12 @@ public sealed partial class PackageTests
         MiniSwarmScenario.RunAsync(_feed.SampleOf("mini-swarm"), cancellationToken);
 
     [Test]
+    [Category("Kernel")]
+    [CancelAfter(240_000)]
+    public Task Podman_containers_on_two_hosts_take_the_fast_path_and_outlive_the_CNI_agent(CancellationToken cancellationToken) =>
+        CniScenario.RunAsync(_feed.SampleOf("swarmnet-cni"), cancellationToken);
+
+    [Test]
     [CancelAfter(120_000)]
     public Task The_key_value_store_grows_shrinks_and_recovers(CancellationToken cancellationToken) =>
         KeyValueScenario.RunAsync(_feed.SampleOf("key-value"), cancellationToken);

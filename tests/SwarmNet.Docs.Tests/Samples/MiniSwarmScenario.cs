@@ -84,7 +84,8 @@ internal static class MiniSwarmScenario
         return listener;
     }
 
-    private static void ConnectHosts(string folder)
+    /// <summary>Makes the namespaces <c>host1</c> (192.168.0.1) and <c>host2</c> (192.168.0.2) in a folder.</summary>
+    public static void ConnectHosts(string folder)
     {
         using NetworkNamespace one = NetworkNamespace.Create($"{folder}/host1"), two = NetworkNamespace.Create($"{folder}/host2");
         using (Rtnetlink links = Rtnetlink.Open(one))

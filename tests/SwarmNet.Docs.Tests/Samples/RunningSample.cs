@@ -12,7 +12,12 @@ internal sealed class RunningSample : IDisposable
 
     public RunningSample(string program, params string[] arguments)
     {
-        _process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        _process = Process.Start(new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
         _reading = ReadAllAsync(TestContext.Out);
     }
 
@@ -34,6 +39,8 @@ internal sealed class RunningSample : IDisposable
 
         Assert.Fail($"The sample ended before it printed \"{text}\".");
     }
+
+    public void WriteLine(string line) => _process.StandardInput.WriteLine(line);
 
     public Task WaitForExitAsync(CancellationToken cancellationToken) => _process.WaitForExitAsync(cancellationToken);
 
