@@ -76,12 +76,7 @@ internal sealed class Lab : IDisposable
             Remove(name);
         }
 
-        foreach (string path in Directory.GetFiles(Folder))
-        {
-            NetworkNamespace.Delete(path);
-            File.Delete(path);
-        }
-
+        MountTable.UnmountBelow(Folder);
         Directory.Delete(Folder, recursive: true);
     }
 }

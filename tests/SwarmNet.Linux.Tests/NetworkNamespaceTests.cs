@@ -16,11 +16,7 @@ public sealed class NetworkNamespaceTests
     [TearDown]
     public void DeleteFolder()
     {
-        foreach (string file in Directory.GetFiles(_folder, "*", SearchOption.AllDirectories))
-        {
-            NetworkNamespace.Delete(file);
-        }
-
+        MountTable.UnmountBelow(_folder);
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -83,12 +79,13 @@ public sealed class NetworkNamespaceTests
     }
 
     [Test]
-    public void OpenOrCreate_keeps_a_file_with_content()
+    public void OpenOrCreate_and_Delete_keep_a_file_with_content()
     {
         File.WriteAllText(PathOf("a"), "data");
 
         Assert.That(
             () => NetworkNamespace.OpenOrCreate(PathOf("a")), Throws.TypeOf<LinuxException>().With.Message.Contains("not a network"));
+        Assert.That(() => NetworkNamespace.Delete(PathOf("a")), Throws.TypeOf<LinuxException>().With.Message.Contains("not a network"));
         Assert.That(File.ReadAllText(PathOf("a")), Is.EqualTo("data"));
     }
 
