@@ -15,8 +15,8 @@ internal static class DockerCli
     private static readonly string[] s_shared =
     [
         "build", "completion", "config", "container", "context", "events", "history", "image", "images", "import", "info", "inspect",
-        "load", "login", "logout", "network", "node", "ps", "pull", "push", "rmi", "save", "search", "secret", "service", "stack",
-        "swarm", "system", "tag", "version", "volume",
+        "load", "login", "logout", "network", "node", "plugin", "ps", "pull", "push", "rmi", "save", "search", "secret", "service",
+        "stack", "swarm", "system", "tag", "version", "volume",
     ];
 
     public static Command Root
@@ -41,7 +41,6 @@ internal static class DockerCli
                         .Select(command => WithDockerDefaults(command, command.Name)),
                     .. containers.Commands.Where(command => shortcuts.Contains(command.Name)),
                     BuilderCommands.Group.With([.. swarm.Commands.Where(command => command.Name == "build")]),
-                    EnginePluginCommands.Group,
                     CompletionCommands.Complete(() => Root),
                 ],
             };

@@ -47,6 +47,7 @@ internal static class SwarmCli
             AccessCommands.Group,
             AuditCommand.Command,
             VolumeCommands.Group,
+            EnginePluginCommands.Group,
             ContainerCommands.Group,
             ContainerCommands.Ps,
             .. ContainerCommands.Both,

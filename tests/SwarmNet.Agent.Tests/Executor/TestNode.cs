@@ -219,6 +219,7 @@ internal sealed class TestNode : IAsyncDisposable
             Shim = [TestShim.Program],
             PluginSocketFolder = Plugins,
             PluginSpecFolders = [Plugins],
+            PluginWait = TimeSpan.Zero,
         };
         Format1Migration.Run(options, _images, NullLogger.Instance);
         Engine = new ContainerEngine(change?.Invoke(options) ?? options, _images);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using SwarmNet.Engine;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
@@ -90,6 +91,78 @@ public sealed class VolumePluginTests
         Assert.That(node.Engine.PluginVolumes.Drivers.Single(), Is.EqualTo("silent"));
     }
 
+    [Test]
+    public async Task The_volume_driver_of_a_container_gets_its_anonymous_volumes_and_may_start_late()
+    {
+        await using var node = await TestNode.StartAsync(options => options with { PluginWait = TimeSpan.FromMinutes(1) });
+        var spec = Writer("", "echo one >/v/file").Spec.Container;
+        spec.Mounts[0].Source = "";
+        var creating = node.Engine.CreateAsync(new ContainerConfig { Spec = spec, Host = new() { VolumeDriver = "fake" } }, default);
+        await TestNode.UntilAsync(() => node.Engine.List() is [{ MountPoints.Count: 1 }]);
+        using var plugin = new FakePlugin(node);
+        var id = (await creating).Id;
+        await node.Engine.StartAsync(id, default);
+        await node.Engine.WaitAsync(id, WaitCondition.NotRunning, default);
+        await node.Engine.RemoveAsync(id, force: false, default);
+
+        Assert.That(await File.ReadAllTextAsync(Path.Combine(node.Plugins, "data/file")), Is.EqualTo("one\n"));
+        Assert.That(string.Join(' ', plugin.Calls), Does.EndWith(" Mount Unmount Remove"));
+        Assert.That(node.Engine.Volumes.List(), Is.Empty);
+    }
+
+    [Test]
+    public async Task A_mount_without_a_driver_gets_the_volume_that_a_plugin_has_and_not_an_empty_one()
+    {
+        await using var node = await TestNode.StartAsync();
+        using var plugin = new FakePlugin(node);
+        await RunAsync(node, Writer("", "true"), TaskState.Complete);
+        Assert.That((plugin.MountCalls, node.Engine.Volumes.List().Count), Is.EqualTo(("Mount Unmount", 0)));
+        Assert.That((await node.Engine.PluginVolumes.InspectAsync("data", default))!.Status!.Value.GetPropertyCount(), Is.EqualTo(2));
+    }
+
+    [TestCase("""{"Err": "busy"}""", "busy", "Mount")]
+    [TestCase("""{"Err": "\ud800"}""", "no JSON object", "Mount")]
+    [TestCase("""{"Mountpoint": "here"}""", "is not absolute", "Mount Unmount")]
+    public async Task Only_a_mount_that_the_plugin_has_made_is_unmounted(string reply, string reason, string calls)
+    {
+        await using var node = await TestNode.StartAsync();
+        using var plugin = new FakePlugin(node) { Replies = { ["Mount"] = reply } };
+        Assert.That((await RunAsync(node, Writer("fake", "true"), TaskState.Failed)).Err, Does.Contain(reason));
+        await node.Worker.RemoveAllAsync(default);
+        Assert.That(plugin.MountCalls, Is.EqualTo(calls));
+    }
+
+    [Test]
+    public async Task A_refused_unmount_is_not_repeated_and_is_reported_until_the_volume_is_removed()
+    {
+        await using var node = await TestNode.StartAsync();
+        using var plugin = new FakePlugin(node) { Replies = { ["Unmount"] = """{"Err": "busy"}""" } };
+        await RunAsync(node, Writer("fake", "true"), TaskState.Complete);
+        await node.Worker.RemoveAllAsync(default);
+        await node.RestartAsync();
+        var volumes = node.Engine.PluginVolumes;
+        Assert.That(volumes.Problems.Select(problem => problem.Text).Single(), Does.Match("could not be released.*busy$"));
+        await volumes.TryRemoveAsync(volumes.Find("data")!, force: false, () => false, default);
+        Assert.That((plugin.MountCalls, volumes.Problems.Count), Is.EqualTo(("Mount Unmount", 0)));
+    }
+
+    [Test]
+    public async Task An_unmount_that_the_plugin_has_missed_is_reported_and_arrives_before_the_next_mount()
+    {
+        await using var node = await TestNode.StartAsync();
+        using (new FakePlugin(node))
+        {
+            await RunAsync(node, Writer("fake", "exec sleep 999"), TaskState.Running);
+        }
+
+        await node.Worker.RemoveAllAsync(default);
+        await node.RestartAsync();
+        Assert.That(node.Engine.PluginVolumes.Problems.Single().Remedy, Does.StartWith("start or enable the plugin fake"));
+        using var plugin = new FakePlugin(node);
+        await RunAsync(node, Writer("fake", "true"), TaskState.Complete);
+        Assert.That((plugin.MountCalls, node.Engine.PluginVolumes.Problems.Count), Is.EqualTo(("Unmount Mount Unmount", 0)));
+    }
+
     [TestCase("other.spec", "", "plugin \"p\" not found")]
     [TestCase("p.spec", "nowhere", "must begin with unix://")]
     [TestCase("p.json", "[", "p.json")]
@@ -105,11 +178,17 @@ public sealed class VolumePluginTests
         Assert.That(node.Engine.PluginVolumes.Find("data"), Is.Null);
     }
 
-    private static SwarmTask Writer(string driver, string line) => TestNode.Shell(line, task => task.Spec.Container.Mounts.Add(new Mount
+    internal static SwarmTask Writer(string driver, string line) => TestNode.Shell(line, task => task.Spec.Container.Mounts.Add(new Mount
     {
         Type = Mount.Types.MountType.Volume,
         Source = "data",
         Target = "/v",
         VolumeOptions = new() { DriverConfig = new() { Name = driver } },
     }));
+
+    private static async Task<TaskStatus> RunAsync(TestNode node, SwarmTask task, TaskState state)
+    {
+        await node.AssignAsync(task);
+        return await node.ReachesAsync(task, state);
+    }
 }

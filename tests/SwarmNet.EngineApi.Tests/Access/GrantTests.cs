@@ -21,6 +21,9 @@ internal sealed class GrantTests
         "GET /v1.24//swarm/unlockkey/", "GET /swarm/%75nlockkey", "GET /services/../swarm/backup", "GET /v1.41.0/swarm", "GET /swarmnet.for/reader/swarm",
         "GET /swarmnet/nodes/node1/api/swarm", "GET /swarmnet/nodes/node1/api/v1.41/swarmnet/node/audit", "POST /swarmnet/nodes/node1/api/containers/x/exec",
         "DELETE /swarmnet/nodes/node1/api/volumes/x", "POST /swarmnet/cluster/prune?volumes=1",
+        "GET /plugins", "GET /plugins/a/b/json", "GET /plugins/privileges", "POST /plugins/pull", "POST /plugins/create",
+        "DELETE /plugins/x", "GET /swarmnet/nodes/node1/api/plugins",
+        "POST /plugins/x/enable", "POST /plugins/x/disable", "POST /plugins/x/set", "POST /plugins/x/upgrade", "POST /plugins/x/push",
     ];
 
     [TestCase("read-only", "")]

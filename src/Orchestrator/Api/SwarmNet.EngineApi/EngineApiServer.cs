@@ -212,6 +212,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. new ContainerRoutes(options.Containers, name => (options.Images
                 ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,
             .. new DiskUsageRoutes(options.Images, options.Containers, options.Volumes, options.Time, builds.CacheUsage).All,
+            .. new PluginRoutes(options.PluginVolumes?.Managed).All,
             .. new VolumeRoutes(options.Volumes, options.PluginVolumes, options.Containers, options.LocalEvents).All,
         ];
     }

@@ -97,6 +97,8 @@ internal sealed class OwnHostEngine : HostEngine
         _containers.Volumes.Happened += (action, name) => events.Add(EngineEvent.OfVolume(action, name, TimeProvider.System.GetUtcNow()));
         _containers.PluginVolumes.Happened += (action, volume) =>
             events.Add(EngineEvent.OfVolume(action, volume.Name, volume.Driver, TimeProvider.System.GetUtcNow()));
+        _containers.PluginVolumes.Managed.Happened += (action, plugin) =>
+            events.Add(EngineEvent.OfPlugin(action, plugin.Id, plugin.Name, TimeProvider.System.GetUtcNow()));
         ContainerNetworks.Local.LeaseRevoked += _containers.ForgetLease;
         return _containers.ResumeAsync(cancellationToken);
     }

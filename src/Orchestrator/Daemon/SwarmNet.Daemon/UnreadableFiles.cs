@@ -4,11 +4,15 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Daemon;
 
-/// <summary>Reports what the daemon has kept because it could not read it, until an operator has repaired or deleted it.</summary>
+/// <summary>
+/// Reports what the daemon has kept because it could not read it, until an operator has repaired or deleted it, and the problems of
+/// volume plugins.
+/// </summary>
 internal sealed class UnreadableFiles(string dataRoot, ContainerEngine containers, ImageStore images, NodeProblems problems)
 {
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(30);
-    private static readonly string[] s_folders = ["", "images", "images/configs", "networks", "swarm", "worker"];
+    private static readonly string[] s_folders =
+        ["", "images", "images/configs", "networks", "plugins/images", "plugins/images/configs", "swarm", "worker"];
 
     /// <summary>Reports now, and then until the result is disposed.</summary>
     public ITimer Start(TimeProvider time) => time.CreateTimer(_ => Report(), null, TimeSpan.Zero, s_period);
@@ -20,6 +24,7 @@ internal sealed class UnreadableFiles(string dataRoot, ContainerEngine container
     {
         try
         {
+            problems.Set("volume plugins", containers.PluginVolumes.Problems);
             var volumes = Path.Combine(dataRoot, "volumes");
             var damaged = s_folders.Select(folder => Path.Combine(dataRoot, folder))
                 .Concat(Directory.Exists(volumes) ? Directory.GetDirectories(volumes) : []).Where(Directory.Exists)

@@ -53,6 +53,7 @@ internal static class RouteTable
         .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes", "GET /swarmnet/nodes/{id}/drain-warnings"),
         .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes/{name}", "GET /swarmnet/cluster/volumes/{name}/move"),
         .. For(Admin | Quiet, "GET /swarmnet/invitations"),
+        .. For(Admin | Quiet, "GET /plugins/{name*}/json"),
         .. For(Admin | Quiet, "OPTIONS /", "OPTIONS /{path*}"),
     ];
 

@@ -50,13 +50,17 @@ public sealed record EngineEvent(
         var isStart = happened.Action == "start";
         var networks = container.Endpoints.Select(end => OfEndpoint(isStart ? "connect" : "disconnect", container, end, time));
         var volumes = container.MountPoints.Where(mount => mount.Volume.Length > 0).Select(mount => isStart
-            ? OfVolume("mount", mount.Volume, time).With(
+            ? OfVolume("mount", mount.Volume, mount.Driver ?? "local", time).With(
                 ("container", container.Id), ("destination", Runtime.ContainerJson.CleanPath(mount.Destination)), ("propagation", ""),
                 ("read/write", mount.IsReadOnly ? "false" : "true"))
-            : OfVolume("unmount", mount.Volume, time).With(("container", container.Id)));
+            : OfVolume("unmount", mount.Volume, mount.Driver ?? "local", time).With(("container", container.Id)));
         var seconds = (long)(container.FinishedAt - container.StartedAt).GetValueOrDefault().TotalSeconds;
         return [.. networks, .. volumes, isStart ? own : own.With(("execDuration", $"{seconds}"))];
     }
+
+    /// <summary>A managed plugin's.</summary>
+    public static EngineEvent OfPlugin(string action, string id, string name, DateTimeOffset time) =>
+        Local("plugin", action, id, time).With(("name", name));
 
     /// <summary>A plugin's volume's.</summary>
     public static EngineEvent OfVolume(string action, string name, string driver, DateTimeOffset time) =>

@@ -23,9 +23,11 @@ internal sealed class RegistryRoutes(ImagePuller? puller, ImageRoutes images)
 
     private ImagePuller Puller => puller ?? throw new ApiException(501, "this engine does not talk to registries: load or import images");
 
-    private static RegistryCredentials? Credentials(ApiRequest request) => RegistryCredentials.Parse(request.Http.Request.Headers["X-Registry-Auth"].ToString());
+    internal static RegistryCredentials? Credentials(ApiRequest request) =>
+        RegistryCredentials.Parse(request.Http.Request.Headers["X-Registry-Auth"].ToString());
 
-    private static ImageReference Name(string text) => ImageReference.TryParse(text, out var name, out var error) ? name : throw new ApiException(400, error);
+    internal static ImageReference Name(string text) =>
+        ImageReference.TryParse(text, out var name, out var error) ? name : throw new ApiException(400, error);
 
     /// <summary>The name in a request, and whether it has neither tag nor digest: then all tags are meant here, unlike in Docker's commands.</summary>
     private static (ImageReference Name, bool IsWhole) Name(string image, string tag) => (
@@ -83,7 +85,7 @@ internal sealed class RegistryRoutes(ImagePuller? puller, ImageRoutes images)
     }
 
     /// <summary>Answers with what the work says while it goes on. A failure before its first word is the answer's status.</summary>
-    private static async Task TellAsync(ApiRequest request, Func<Action<TransferProgress>, CancellationToken, Task> work)
+    internal static async Task TellAsync(ApiRequest request, Func<Action<TransferProgress>, CancellationToken, Task> work)
     {
         var messages = Channel.CreateUnbounded<TransferProgress>(new UnboundedChannelOptions { SingleReader = true });
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
@@ -105,7 +107,7 @@ internal sealed class RegistryRoutes(ImagePuller? puller, ImageRoutes images)
             {
                 await working;
             }
-            catch (Exception e) when (e is ImageException or IOException)
+            catch (Exception e) when (e is ImageException or IOException or SwarmNet.Engine.ContainerException)
             {
                 await request.WriteMessageAsync(body, json => ImageJson.WriteError(json, e.Message));
             }

@@ -16,7 +16,6 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
         new("OPTIONS", "/{path*}", static request => request.WriteEmptyAsync(200)),
         new("GET", "/version", VersionAsync),
         new("GET", "/info", tunnel is null ? InfoAsync : OtherInfoAsync),
-        .. tunnel is null ? [new ApiRoute("GET", "/plugins", PluginsAsync)] : (ApiRoute[])[],
     ];
 
     private async Task PingAsync(ApiRequest request)
@@ -128,6 +127,4 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
             json.WriteEndObject();
         });
     }
-
-    private Task PluginsAsync(ApiRequest request) => request.WriteListAsync(Array.Empty<string>(), (json, name) => json.WriteStringValue(name));
 }

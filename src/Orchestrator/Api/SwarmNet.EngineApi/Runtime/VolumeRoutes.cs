@@ -27,16 +27,16 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
         var filters = request.Filters().Allow("name", "label", "driver", "dangling");
         var dangling = filters.Flag("dangling");
         var (others, warnings) = plugins is null ? ([], []) : await plugins.ListAsync(request.Aborted);
-        var volumes = (store?.List() ?? []).Select(volume => (Volume: volume, Driver: "local"))
-            .Concat(others.Select(volume => (Volume: RecordOf(volume, ""), volume.Driver)))
+        var volumes = (store?.List() ?? []).Select(volume => (Volume: volume, Told: (PluginVolume?)null))
+            .Concat(others.Select(volume => (Volume: RecordOf(volume), Told: (PluginVolume?)(volume with { Status = null }))))
             .Where(one => filters.IsMatch("name", one.Volume.Name)
-                && filters.Is("driver", one.Driver)
+                && filters.Match("driver", name => (one.Told?.Driver ?? "local") is var own && (own == name || own == name + ":latest"))
                 && (dangling is null || dangling == (User(one.Volume.Name) is null))
                 && filters.HasLabels("label", one.Volume.Labels));
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            json.List("Volumes", volumes, (json, one) => Write(json, one.Volume, driver: one.Driver));
+            json.List("Volumes", volumes, (json, one) => Write(json, one.Volume, told: one.Told));
             if (warnings.Count == 0)
             {
                 json.WriteNull("Warnings");
@@ -52,7 +52,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
 
     private async Task InspectAsync(ApiRequest request)
     {
-        if (await FindInPluginsAsync(request) is { } other)
+        if (await InspectInPluginsAsync(request) is { } other)
         {
             await DescribeAsync(request, 200, other);
             return;
@@ -62,19 +62,14 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
         await request.WriteJsonAsync(200, json => Write(json, volume));
     }
 
-    private async Task<PluginVolume?> FindInPluginsAsync(ApiRequest request) =>
-        plugins is null || store?.Find(request["name"]) is not null ? null
-        : plugins.Find(request["name"])
-            ?? (await plugins.ListAsync(request.Aborted)).Volumes.FirstOrDefault(one => one.Name == request["name"]);
+    private async Task<PluginVolume?> InspectInPluginsAsync(ApiRequest request) =>
+        plugins is null || store?.Find(request["name"]) is not null ? null : await plugins.InspectAsync(request["name"], request.Aborted);
 
-    private async Task DescribeAsync(ApiRequest request, int status, PluginVolume volume)
-    {
-        var (path, scope) = await plugins!.DescribeAsync(volume, request.Aborted);
-        await request.WriteJsonAsync(status, json => Write(json, RecordOf(volume, path), driver: volume.Driver, scope: scope));
-    }
+    private static Task DescribeAsync(ApiRequest request, int status, PluginVolume volume) =>
+        request.WriteJsonAsync(status, json => Write(json, RecordOf(volume), told: volume));
 
-    private static VolumeRecord RecordOf(PluginVolume volume, string path) =>
-        new(volume.Name, path, volume.Created, volume.Labels, volume.ContainerId) { Options = volume.Options };
+    private static VolumeRecord RecordOf(PluginVolume volume) =>
+        new(volume.Name, volume.Mountpoint, volume.Created, volume.Labels, volume.ContainerId) { Options = volume.Options };
 
     private async Task CreateAsync(ApiRequest request)
     {
@@ -86,7 +81,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
 
         var known = plugins?.Find(body.String("Name"))?.Driver;
         var driver = body.String("Driver") is { Length: > 0 } named ? named : known ?? "local";
-        if (driver != "local" || known is not null)
+        if (driver != "local")
         {
             var created = plugins is null
                 ? throw new ApiException(404, $"error looking up volume plugin {driver}: plugin \"{driver}\" not found")
@@ -95,6 +90,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
             return;
         }
 
+        await (known is null ? Task.CompletedTask : plugins!.FreeNameAsync(body.String("Name"), request.Aborted));
         var volume = Store.Create(body.String("Name"), body.Map("Labels"), body.Map("DriverOpts"));
         await request.WriteJsonAsync(201, json => Write(json, volume));
     }
@@ -102,7 +98,8 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
     private async Task RemoveAsync(ApiRequest request)
     {
         ContainerRecord? user = null;
-        if (await FindInPluginsAsync(request) is { } other)
+        var recorded = Store.Find(request["name"]) is null ? plugins?.Find(request["name"]) : null;
+        if ((recorded ?? await InspectInPluginsAsync(request)) is { } other)
         {
             var isRemoved = await plugins!.TryRemoveAsync(
                 other, request.QueryFlag("force"), () => (user = User(other.Name)) is not null, request.Aborted);
@@ -154,17 +151,22 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
         (containers?.List() ?? []).FirstOrDefault(container => container.MountPoints.Any(mount => mount.Volume == name));
 
     /// <summary>A volume; with its bytes and its containers where somebody asked for them.</summary>
-    internal static void Write(
-        Utf8JsonWriter json, VolumeRecord volume, (long Bytes, int Users)? usage = null, string driver = "local", string scope = "local")
+    internal static void Write(Utf8JsonWriter json, VolumeRecord volume, (long Bytes, int Users)? usage = null, PluginVolume? told = null)
     {
         json.WriteStartObject();
         json.WriteString("CreatedAt", GoTime.Format(volume.Created));
-        json.WriteString("Driver", driver);
+        json.WriteString("Driver", told?.Driver ?? "local");
         json.MapOrNull("Labels", volume.Labels);
         json.WriteString("Mountpoint", volume.Path);
         json.WriteString("Name", volume.Name);
         json.MapOrNull("Options", volume.Options);
-        json.WriteString("Scope", scope);
+        json.WriteString("Scope", told?.IsGlobal == true ? "global" : "local");
+        if (told?.Status is { } status && status.GetPropertyCount() > 0)
+        {
+            json.WritePropertyName("Status");
+            status.WriteTo(json);
+        }
+
         if (usage is { } known)
         {
             json.WriteStartObject("UsageData");

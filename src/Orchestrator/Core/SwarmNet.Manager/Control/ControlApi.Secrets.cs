@@ -125,7 +125,8 @@ public sealed partial class ControlApi
             throw string.IsNullOrEmpty(driver.Name)
                 ? Refuse.Invalid("secret driver must have a name")
                 : Refuse.Unimplemented(
-                    $"secret driver {driver.Name} is not supported, for no engine plugins run here: have the vault's client pipe the value into 'swarm secret create NAME -', "
+                    $"secret driver {driver.Name} is not supported, because only volume plugins are: "
+                    + "have the vault's client pipe the value into 'swarm secret create NAME -', "
                     + "and later into 'swarm secret update NAME -', which rolls the services that use it");
         }
 

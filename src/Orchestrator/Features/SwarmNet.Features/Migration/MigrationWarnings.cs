@@ -50,14 +50,14 @@ internal static class MigrationWarnings
     {
         var volumes = spec.Task.Container?.Mounts.Where(mount => mount.Type == Mount.Types.MountType.Volume).ToList() ?? [];
         var plugins = volumes.Select(mount => mount.VolumeOptions?.DriverConfig?.Name).Where(name => name is not (null or "" or "local"));
-        if (spec.Task.LogDriver is { Name.Length: > 0 } log && !LogDriverOptions.Drivers.Contains(log.Name))
-        {
-            plugins = plugins.Append(log.Name);
-        }
-
         foreach (var plugin in plugins.Distinct())
         {
-            yield return $"uses the driver {plugin}, which only a Docker Engine has. Keep one for it, or change the service.";
+            yield return $"uses the volume driver {plugin}. If that is a managed plugin, install it again with 'swarm plugin install'.";
+        }
+
+        if (spec.Task.LogDriver is { Name.Length: > 0 } log && !LogDriverOptions.Drivers.Contains(log.Name))
+        {
+            yield return $"uses the driver {log.Name}, which only a Docker Engine has. Keep one for it, or change the service.";
         }
 
         var constraints = spec.Task.Placement?.Constraints ?? [];

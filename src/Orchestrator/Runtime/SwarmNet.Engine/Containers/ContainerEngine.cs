@@ -55,8 +55,8 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         Volumes = new VolumeStore(Path.Combine(options.StateFolder, "volumes"), clock, log);
 
         var runtime = new OciRuntimes(options);
-        PluginVolumes = new PluginVolumes(options, Volumes, clock);
-        _plugins = new(PluginVolumes, _containers, log, _stopping.Token);
+        PluginVolumes = new PluginVolumes(options, Volumes, _containers, puller, clock, log, _stopping.Token);
+        _plugins = new(PluginVolumes, _containers, _stopping.Token);
         var volumes = new ContainerVolumes(Volumes, _plugins, _containers, log);
         _maker = new(options, images, Volumes, PluginVolumes, _containers, runtime, clock);
         _execs = new(options, runtime);
@@ -134,6 +134,8 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     /// </summary>
     public async Task ResumeAsync(CancellationToken cancellationToken)
     {
+        PluginVolumes.Managed.Resume();
+        PluginVolumes.Releases.Resume();
         await _removal.RemoveLeftoversAsync(_leftovers, cancellationToken);
         foreach (var container in _containers.All.Where(c => c.Process is null && PluginMounts.Of(c).Any()))
         {
@@ -170,6 +172,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     /// <inheritdoc />
     public async Task<ContainerRecord> CreateAsync(ContainerConfig config, string image, CancellationToken cancellationToken)
     {
+        await _plugins.DiscoverAsync(config, cancellationToken);
         var container = await Task.Run(() => _maker.Make(config, _images.Inspect(image), _removal.Delete), cancellationToken);
         try
         {
@@ -177,6 +180,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         }
         catch
         {
+            await _plugins.RemoveAnonymousAsync(container);
             _removal.Delete(container);
             throw;
         }
@@ -376,6 +380,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
+        await PluginVolumes.Managed.CloseAsync();
         foreach (var container in _containers.All.Concat(_removal.Orphans))
         {
             container.Health?.Dispose();

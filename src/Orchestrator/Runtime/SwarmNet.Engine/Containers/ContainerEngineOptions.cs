@@ -71,4 +71,7 @@ public sealed record ContainerEngineOptions
 
     /// <summary>Folders of the files that give volume plugins' addresses.</summary>
     public IReadOnlyList<string> PluginSpecFolders { get; init; } = ["/etc/docker/plugins", "/usr/lib/docker/plugins"];
+
+    /// <summary>How long creating or mounting a volume waits for a plugin that is not there or does not listen yet.</summary>
+    public TimeSpan PluginWait { get; init; } = TimeSpan.FromSeconds(15);
 }

@@ -21,9 +21,10 @@ internal sealed partial class ContainerSupervisor(
     ILogger logger) : IDisposable
 {
     private readonly EventThread _events = new();
-    private readonly string _bootId = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
     private readonly Lock _loading = new();
     private bool _hasLoadedAppArmor;
+
+    public static string BootId { get; } = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
 
     public void Launch(Container container, bool isByPolicy)
     {
@@ -41,7 +42,7 @@ internal sealed partial class ContainerSupervisor(
         {
             StartedAt = time.GetUtcNow(),
             FinishedAt = null,
-            BootId = _bootId,
+            BootId = BootId,
             ExitCode = 0,
             Error = "",
             IsOutOfMemory = false,
@@ -90,7 +91,7 @@ internal sealed partial class ContainerSupervisor(
         }
 
         var log = LogOf(container);
-        if (file.FinishedAt is not null || file.BootId != _bootId)
+        if (file.FinishedAt is not null || file.BootId != BootId)
         {
             if (file.FinishedAt is null)
             {
@@ -122,7 +123,7 @@ internal sealed partial class ContainerSupervisor(
             ImageId = "",
             Created = time.GetUtcNow(),
             StartedAt = time.GetUtcNow(),
-            BootId = _bootId,
+            BootId = BootId,
             Cgroup = Cgroups.PathOf(options.CgroupParent, id),
 
             // The script's lock is a folder.

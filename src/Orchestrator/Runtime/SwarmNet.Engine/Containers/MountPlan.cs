@@ -216,6 +216,7 @@ internal sealed class MountPlan
             : known ?? (_volumes.Find(name) is null ? _container.File.Config.Host.VolumeDriver : "");
         if (driver is not ("" or "local"))
         {
+            driver = _plugins.Client.FullName(driver);
             var link = PluginMounts.LinkOf(_container, name);
             var bound = Part(link, options.Subpath);
             _mounts.Add(new OciMount(target, "bind", bound, ["rbind", "rprivate", .. mount.Readonly ? ReadOnly(mount, "/") : []]));

@@ -1,7 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json.Nodes;
-using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Volumes.Plugins;
 using SwarmNet.Protocol;
@@ -12,7 +10,7 @@ namespace SwarmNet.Engine.Containers;
 /// Has plugins mount a container's volumes while it runs. The bundle binds a symbolic link in the container's folder, which leads to the
 /// plugin's mount. The link exists from before the Mount call until after the Unmount call, so the next daemon knows what to release.
 /// </summary>
-internal sealed partial class PluginMounts(PluginVolumes volumes, ContainerTable containers, ILogger logger, CancellationToken stopping)
+internal sealed class PluginMounts(PluginVolumes volumes, ContainerTable containers, CancellationToken stopping)
 {
     private const string NotMounted = "not-mounted";
 
@@ -21,6 +19,12 @@ internal sealed partial class PluginMounts(PluginVolumes volumes, ContainerTable
 
     public static IEnumerable<MountPoint> Of(Container container) =>
         container.File.MountPoints.Where(mount => mount.Driver is not null).DistinctBy(mount => mount.Volume);
+
+    /// <summary>As in Docker, asks the plugins about new names whose mounts have no driver.</summary>
+    public Task DiscoverAsync(ContainerConfig config, CancellationToken cancellationToken) => Task.WhenAll(config.Spec.Mounts
+        .Where(mount => mount is { Type: Mount.Types.MountType.Volume, Source.Length: > 0 }
+            && string.IsNullOrEmpty(mount.VolumeOptions?.DriverConfig?.Name) && config.Host.VolumeDriver.Length == 0)
+        .Select(mount => volumes.DiscoverAsync(mount.Source, cancellationToken)));
 
     public async Task CreateAsync(Container container, CancellationToken cancellationToken)
     {
@@ -48,50 +52,39 @@ internal sealed partial class PluginMounts(PluginVolumes volumes, ContainerTable
         await ReleaseAsync(container);
         foreach (var mount in Of(container))
         {
-            Link(mount.Source, NotMounted);
-            var path = PluginClient.Text((await CallAsync("Mount", container, mount, cancellationToken))["Mountpoint"]);
-            Link(mount.Source, path.StartsWith('/') ? path : throw new ContainerException(
-                $"volume plugin {mount.Driver} gave no absolute path for volume {mount.Volume}", ContainerError.NotStarted));
+            var path = await MountAsync(container, mount, cancellationToken);
             if (container.File.StartedAt is null
                 && Asked(container, mount).VolumeOptions is not ({ Nocopy: true } or { Subpath.Length: > 0 })
                 && image() is var view && view.FindFolder(mount.Destination) is { } folder)
             {
                 // A remote file system may block.
-                await ImageStore.OnThread(() => Fill(view, folder, path));
+                await ImageStore.OnThread(() => Fill(view, folder, path)).WaitAsync(cancellationToken);
             }
         }
     }
 
-    /// <summary>Unmounts them. If a plugin does not answer, that is tried again at the container's next start, or its removal.</summary>
-    public async Task ReleaseAsync(Container container)
+    /// <summary>Unmounts them. The calls are queued before this returns, so they precede any later mount of the same volumes.</summary>
+    public Task ReleaseAsync(Container container) => Task.WhenAll(Of(container).Select(async mount =>
     {
-        foreach (var mount in Of(container).Where(mount => new FileInfo(mount.Source).LinkTarget is not null))
+        try
         {
-            try
+            if (new FileInfo(mount.Source).LinkTarget is { } target)
             {
-                await CallAsync("Unmount", container, mount, stopping);
+                var mayBeUnmounted = target == NotMounted || container.File.BootId != ContainerSupervisor.BootId;
+                await volumes.Releases.UnmountAsync(new(mount.Driver!, mount.Volume, container.Id, mayBeUnmounted));
+                File.Delete(mount.Source);
             }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-            catch (ContainerException e)
-            {
-                LogFailed(mount.Volume, e.Message);
-                if (e.Error != ContainerError.NotStarted)
-                {
-                    continue;
-                }
-            }
-
-            File.Delete(mount.Source);
         }
-    }
+        catch (OperationCanceledException)
+        {
+            // The link tells the next daemon.
+        }
+    }));
 
     /// <summary>Removes the container's anonymous volumes, unless another container uses them.</summary>
     public async Task RemoveAnonymousAsync(Container container)
     {
-        foreach (var name in Of(container).Select(mount => mount.Volume))
+        foreach (var (name, driver) in Of(container).Select(mount => (mount.Volume, mount.Driver!)))
         {
             try
             {
@@ -104,7 +97,7 @@ internal sealed partial class PluginMounts(PluginVolumes volumes, ContainerTable
             }
             catch (ContainerException e)
             {
-                LogFailed(name, e.Message);
+                volumes.Releases.Report(new(driver, name, "", MayBeUnmounted: false, Error: e.Message));
             }
         }
     }
@@ -138,9 +131,28 @@ internal sealed partial class PluginMounts(PluginVolumes volumes, ContainerTable
         }
     }
 
-    private Task<JsonNode> CallAsync(string method, Container container, MountPoint mount, CancellationToken cancellationToken) =>
-        volumes.Client.CallAsync(mount.Driver!, method, new() { ["Name"] = mount.Volume, ["ID"] = container.Id }, cancellationToken);
+    /// <summary>Returns the volume's path on the host.</summary>
+    private async Task<string> MountAsync(Container container, MountPoint mount, CancellationToken cancellationToken)
+    {
+        string told;
+        try
+        {
+            var reply = await volumes.Releases.MountAsync(
+                mount.Driver!, mount.Volume, container.Id, () => Link(mount.Source, NotMounted), cancellationToken);
+            told = PluginClient.Text(reply, "Mountpoint");
+        }
+        catch (ContainerException e) when (!PluginClient.IsUnanswered(e))
+        {
+            // Nothing was mounted, so an Unmount call would count against another container's mount.
+            File.Delete(mount.Source);
+            throw e.Error == ContainerError.NotFound ? new ContainerException(e.Message, ContainerError.NotStarted, e) : e;
+        }
 
-    [LoggerMessage(4243, LogLevel.Error, "Volume {Volume} could not be released: {Error}")]
-    private partial void LogFailed(string volume, string error);
+        var path = volumes.Client.HostPath(mount.Driver!, told);
+        Link(mount.Source, path.StartsWith('/') && !path.Contains('\0', StringComparison.Ordinal) ? path : throw new ContainerException(
+            $"volume plugin {mount.Driver} gave the path \"{Printable.Of(told)}\" for volume {mount.Volume}, which "
+                + (path == told ? "is not absolute" : "is outside its propagatedMount"),
+            ContainerError.NotStarted));
+        return path;
+    }
 }

@@ -116,7 +116,12 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         var (manifest, chain) = await ForPlatformAsync(
             document, platform, digest => repository.ManifestAsync(digest, cancellationToken),
             e => e is ImageException { Error: ImageError.NotFound });
-        var configJson = await repository.DocumentAsync(manifest.Config!, cancellationToken);
+        if (manifest.Config!.MediaType == Volumes.Plugins.PluginConfig.MediaType)
+        {
+            throw new ImageException(ImageError.Invalid, $"{name} is a plugin and not an image: use 'plugin install'");
+        }
+
+        var configJson = await repository.DocumentAsync(manifest.Config, cancellationToken);
         var config = ImageStore.ParseConfig(configJson);
         if (Platform.Of(config).Os != "linux")
         {

@@ -40,7 +40,8 @@ public sealed class ImagePusher(ImageStore store, Func<RegistryOptions> options)
         {
             foreach (var (tag, image) in images)
             {
-                await PushAsync(repository, name with { Tag = tag }, image, progress, cancellationToken);
+                await PushAsync(
+                    repository, name with { Tag = tag }, image, (ConfigType, image.ConfigJson.ToArray()), progress, cancellationToken);
             }
         }
         catch (IOException e) when (ImageException.IsNoSpace(e))
@@ -49,6 +50,18 @@ public sealed class ImagePusher(ImageStore store, Func<RegistryOptions> options)
         }
 
         store.Report(new ImageEvent("push", name.ToString(), name.Repository));
+    }
+
+    /// <summary>Sends an image's layers with another kind of configuration.</summary>
+    internal async Task PushAsync(
+        ImageReference name, ImageRecord image, (string Type, byte[] Json) config, RegistryCredentials? credentials,
+        Action<TransferProgress> progress, CancellationToken cancellationToken)
+    {
+        progress(new TransferProgress($"The push refers to repository [{name.Domain}/{name.Path}]"));
+        var (repository, _) = await RegistryRepository.AskAsync(
+            name, credentials, options() with { Mirrors = [] }, r => r.PingAsync(cancellationToken), RegistryAccess.Push);
+        using var owned = repository;
+        await PushAsync(repository, name, image, config, progress, cancellationToken);
     }
 
     private List<(string Tag, ImageRecord Image)> Images(ImageReference name)
@@ -67,7 +80,8 @@ public sealed class ImagePusher(ImageStore store, Func<RegistryOptions> options)
     }
 
     private async Task PushAsync(
-        RegistryRepository repository, ImageReference name, ImageRecord image, Action<TransferProgress> progress, CancellationToken cancellationToken)
+        RegistryRepository repository, ImageReference name, ImageRecord image, (string Type, byte[] Json) config,
+        Action<TransferProgress> progress, CancellationToken cancellationToken)
     {
         var diffIds = image.Config.RootFs.DiffIds;
         foreach (var diffId in diffIds.Reverse())
@@ -84,17 +98,17 @@ public sealed class ImagePusher(ImageStore store, Func<RegistryOptions> options)
                 store.Layers.AddBlob(diffId, blob);
             });
 
-        var config = image.ConfigJson.ToArray();
-        if (!await repository.HasBlobAsync(image.Id, cancellationToken))
+        var configDigest = ImageStore.Digest(config.Json);
+        if (!await repository.HasBlobAsync(configDigest, cancellationToken))
         {
-            await repository.UploadAsync(image.Id, new MemoryStream(config), _ => { }, cancellationToken);
+            await repository.UploadAsync(configDigest, new MemoryStream(config.Json), _ => { }, cancellationToken);
         }
 
         var manifest = JsonSerializer.SerializeToUtf8Bytes(
             new OciManifest
             {
                 MediaType = ManifestType,
-                Config = new OciDescriptor { MediaType = ConfigType, Digest = image.Id, Size = config.Length },
+                Config = new OciDescriptor { MediaType = config.Type, Digest = configDigest, Size = config.Json.Length },
                 Layers = [.. diffIds.Select(diffId => new OciDescriptor { MediaType = LayerType, Digest = sent[diffId].Digest, Size = sent[diffId].Size })],
             },
             ImageJson.Plain.OciManifest);

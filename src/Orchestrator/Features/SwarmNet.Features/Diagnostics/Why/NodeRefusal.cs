@@ -69,7 +69,9 @@ internal sealed record NodeRefusal(string Need, string Fact, string Remedy)
     {
         var (type, name) = Filter.MissingPlugin(task, node)!.Value;
         var others = node.Node.Description.Engine.Plugins.Where(plugin => plugin.Type == type).Select(plugin => plugin.Name);
-        return [new($"the {type.ToLowerInvariant()} driver {name}", $"has {Wording.List(others.DefaultIfEmpty("none"), 10)}", "install the plugin on a node with a Docker engine, or use a driver that the nodes have")];
+        var place = type == "Volume" ? "a node" : "a node with a Docker engine";
+        var remedy = $"install the plugin on {place}, or use a driver that the nodes have";
+        return [new($"the {type.ToLowerInvariant()} driver {name}", $"has {Wording.List(others.DefaultIfEmpty("none"), 10)}", remedy)];
     }
 
     private static IEnumerable<NodeRefusal> Constraints(SwarmTask task, NodeInfo node)

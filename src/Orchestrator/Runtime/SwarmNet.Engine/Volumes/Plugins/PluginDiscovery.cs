@@ -9,12 +9,15 @@ internal sealed class PluginDiscovery(string socketFolder, IReadOnlyList<string>
     private const int MaxPlugins = 64;
     private const int MaxSpecBytes = 64 << 10;
 
+    public static Uri SocketUrl { get; } = new("http://plugin.moby.localhost");
+
     private IEnumerable<(string Folder, string Suffix)> Places =>
         specFolders.SelectMany(folder => new[] { (folder, ".spec"), (folder, ".json") }).Prepend((socketFolder, ".sock"));
 
     public IReadOnlyList<string> Names() =>
     [
-        .. Places.SelectMany(place => Entries(place.Folder).Select(entry => entry.Replace(place.Suffix, "", StringComparison.Ordinal)))
+        .. Places.SelectMany(place => Entries(place.Folder)
+                .Select(entry => entry.EndsWith(place.Suffix, StringComparison.Ordinal) ? entry[..^place.Suffix.Length] : entry))
             .Distinct().Where(name => FileOf(name) is not null).Order(StringComparer.Ordinal).Take(MaxPlugins),
     ];
 
@@ -29,12 +32,12 @@ internal sealed class PluginDiscovery(string socketFolder, IReadOnlyList<string>
             var address = file.EndsWith(".sock", StringComparison.Ordinal) ? "unix://" + file : Read(file);
             return address.Split("://", 2) switch
             {
-                ["unix", var path] => (path, new Uri("http://plugin.moby.localhost")),
+                ["unix", var path] => (path, SocketUrl),
                 ["tcp" or "http", var host] => (null, new Uri("http://" + host)),
                 _ => throw new FormatException("its address must begin with unix://, tcp:// or http://"),
             };
         }
-        catch (Exception e) when (e is IOException or FormatException or JsonException or InvalidOperationException)
+        catch (Exception e) when (e is IOException or FormatException or JsonException or InvalidOperationException or ArgumentException)
         {
             throw new ContainerException($"error looking up volume plugin {name}: {file}: {e.Message}", inner: e);
         }

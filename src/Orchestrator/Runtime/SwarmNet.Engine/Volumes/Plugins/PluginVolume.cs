@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace SwarmNet.Engine.Volumes.Plugins;
@@ -11,8 +12,23 @@ namespace SwarmNet.Engine.Volumes.Plugins;
 /// <param name="ContainerId">The container that an anonymous volume goes with; empty for a named one.</param>
 public sealed record PluginVolume(
     string Name, string Driver, DateTimeOffset Created, IReadOnlyDictionary<string, string> Labels,
-    IReadOnlyDictionary<string, string> Options, string ContainerId);
+    IReadOnlyDictionary<string, string> Options, string ContainerId)
+{
+    /// <summary>Where the host sees it, if the plugin was asked and has said so; otherwise empty.</summary>
+    [JsonIgnore]
+    public string Mountpoint { get => field ?? ""; init; }
 
+    /// <summary>Whether the plugin was asked and has said that all nodes see the same volumes.</summary>
+    [JsonIgnore]
+    public bool IsGlobal { get; init; }
+
+    /// <summary>What else the plugin has said of it; null for nothing.</summary>
+    [JsonIgnore]
+    public JsonElement? Status { get; init; }
+}
+
+[JsonSerializable(typeof(PluginFile))]
+[JsonSerializable(typeof(PluginRelease))]
 [JsonSerializable(typeof(PluginVolume))]
 [JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 internal sealed partial class PluginVolumeJson : JsonSerializerContext;
