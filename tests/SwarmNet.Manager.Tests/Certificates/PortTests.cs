@@ -70,6 +70,15 @@ public sealed class PortTests
             Assert.That(response.StatusCode, Is.EqualTo(HttpStatusCode.Forbidden));
         }
 
+        // The old certificate of a node that is a worker now.
+        var former = await managers.EnterAsync(NodeRole.Worker, leader.LocalEndPoint!.ToString());
+        var demoted = Sign(leader, new PeerIdentity(manager.Identity.ClusterId, SwarmRoles.Manager, former.Identity.NodeId));
+        using (var response = await SendAsync(leader, demoted, HttpMethod.Get, _apiPaths[0], cancellationToken))
+        {
+            Assert.That((response.StatusCode, managers.ApiRequests.Count), Is.EqualTo((HttpStatusCode.ServiceUnavailable, 1)));
+            Assert.That(await response.Content.ReadAsStringAsync(cancellationToken), Does.Contain("has been demoted"));
+        }
+
         // A certificate of this swarm, for a node that a restore has forgotten.
         var forgotten = Sign(leader, new PeerIdentity(manager.Identity.ClusterId, SwarmRoles.Manager, "forgotten"));
         using (var response = await SendAsync(leader, forgotten, HttpMethod.Get, _apiPaths[0], cancellationToken))

@@ -243,7 +243,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
     {
         if (isForwarded || !IsManager(http.Features.Get<PeerIdentity>()))
         {
-            http.Response.StatusCode = StatusCodes.Status403Forbidden;
+            await RefuseApiAsync(http);
             return;
         }
 
@@ -255,7 +255,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
             {
                 if (!IsKnownManager(http))
                 {
-                    http.Response.StatusCode = StatusCodes.Status403Forbidden;
+                    await RefuseApiAsync(http);
                     return;
                 }
 
@@ -266,14 +266,30 @@ public sealed class ManagerEndpoint : IAsyncDisposable
 
             if (!await IsChangedAsync(changed, started, http.RequestAborted))
             {
-                // Nothing was done.
-                http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-                http.Response.ContentType = "application/json";
-                var message = JsonEncodedText.Encode($"rpc error: code = Unavailable desc = {StoreException.NotLeader().Message}");
-                await http.Response.WriteAsync($"{{\"message\":\"{message}\"}}\n", http.RequestAborted);
+                await AnswerUnavailableAsync(http, StoreException.NotLeader().Message);
                 return;
             }
         }
+    }
+
+    // A manager that was just demoted does not know it yet. Its client has done nothing wrong, and may ask another.
+    private Task RefuseApiAsync(HttpContext http)
+    {
+        if (http.Features.Get<PeerIdentity>() is { } peer && HasManagerCertificate(peer) && !IsManager(peer))
+        {
+            return AnswerUnavailableAsync(http, "This node has been demoted, and nothing was done: use another manager.");
+        }
+
+        http.Response.StatusCode = StatusCodes.Status403Forbidden;
+        return Task.CompletedTask;
+    }
+
+    private static Task AnswerUnavailableAsync(HttpContext http, string reason)
+    {
+        http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        http.Response.ContentType = "application/json";
+        var message = JsonEncodedText.Encode($"rpc error: code = Unavailable desc = {reason}");
+        return http.Response.WriteAsync($"{{\"message\":\"{message}\"}}\n", http.RequestAborted);
     }
 
     private static Status NotLeader => new(StatusCode.Unavailable, StoreException.NotLeader().Message);
