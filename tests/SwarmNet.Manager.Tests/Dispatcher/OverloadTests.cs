@@ -70,6 +70,23 @@ public sealed class OverloadTests
     }
 
     [Test]
+    public void Many_nodes_that_reconnect_are_a_storm_but_new_nodes_and_one_restless_node_are_not()
+    {
+        var table = new SessionTable();
+        var sessions = Enumerable.Range(0, 100).Select(i => table.Register($"n{i}", "s", TimeSpan.Zero, s_grace)!).ToList();
+        sessions.ForEach(_ => table.Resume(sessions[0], TimeSpan.Zero, s_grace));
+        Assert.That(table.IsStorm(TimeSpan.Zero), Is.False);
+
+        var now = TimeSpan.FromSeconds(10);
+        sessions[..10].ForEach(session => table.Register(session.NodeId, "again", now, s_grace));
+        Assert.That(table.IsStorm(now));
+        table.AwaitReconnections(now, s_grace);
+        Assert.That(table.TakeExpired(TimeSpan.FromSeconds(32)), Is.Empty);
+        Assert.That(table.IsStorm(TimeSpan.FromSeconds(32)), Is.False);
+        Assert.That(table.TakeExpired(TimeSpan.FromSeconds(33)), Has.Count.EqualTo(100));
+    }
+
+    [Test]
     public async Task Handshakes_that_would_come_too_late_are_not_begun_and_silent_clients_block_nobody()
     {
         var time = new ManualTime();

@@ -135,7 +135,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             sessions.Excuse(late, now, Grace(Period));
         }
 
-        if (store.Load.IsOverloaded)
+        if (sessions.IsStorm(now) || store.Load.IsOverloaded)
         {
             sessions.AwaitReconnections(now, Grace(Period));
         }

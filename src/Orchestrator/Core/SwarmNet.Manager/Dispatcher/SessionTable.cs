@@ -12,6 +12,9 @@ internal sealed class SessionTable
     /// <summary>A pause of this length since its last registration clears a node's count.</summary>
     public static readonly TimeSpan RegistrationWindow = TimeSpan.FromSeconds(8);
 
+    // So many nodes that reconnect together, and at least one in fifty, are a storm.
+    private const int MinStorm = 10;
+
     // An agent gives a heartbeat up after 5 s, and then waits up to 8 s between two attempts at a new session.
     private static readonly TimeSpan s_agentTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_agentBackoff = TimeSpan.FromSeconds(8);
@@ -19,6 +22,8 @@ internal sealed class SessionTable
     private readonly Lock _lock = new();
     private readonly Dictionary<string, NodeSession> _sessions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (int Count, TimeSpan Last)> _registrations = new(StringComparer.Ordinal);
+
+    private readonly Dictionary<string, TimeSpan> _reconnectedAt = new(StringComparer.Ordinal);
 
     // After an election, thousands of nodes take a while to return. While they do, the rest may just not have had their turn.
     private TimeSpan _returningUntil;
@@ -73,6 +78,11 @@ internal sealed class SessionTable
             _registrations[nodeId] = (count + 1, now);
             _sessions.Remove(nodeId, out replaced);
             _sessions[nodeId] = session = new NodeSession(nodeId, sessionId, now + grace);
+            if (replaced is not null)
+            {
+                _reconnectedAt[nodeId] = now;
+            }
+
             if (replaced is { IsExpected: true })
             {
                 _returningUntil = now + s_agentTimeout + s_agentBackoff;
@@ -158,7 +168,24 @@ internal sealed class SessionTable
         }
     }
 
-    /// <summary>The leader is overloaded. Overdue nodes may have given their sessions up, and get the time to reconnect.</summary>
+    /// <summary>
+    /// Whether many nodes have reconnected lately. Then others are probably still trying, even if the leader itself keeps up: they may
+    /// be waiting at another manager.
+    /// </summary>
+    public bool IsStorm(TimeSpan now)
+    {
+        lock (_lock)
+        {
+            foreach (var (nodeId, time) in _reconnectedAt)
+            {
+                _ = now - time > s_agentTimeout + s_agentBackoff && _reconnectedAt.Remove(nodeId);
+            }
+
+            return _reconnectedAt.Count >= Math.Max(MinStorm, _sessions.Count / 50);
+        }
+    }
+
+    /// <summary>The managers are overloaded. Overdue nodes may have given their sessions up, and get the time to reconnect.</summary>
     public void AwaitReconnections(TimeSpan now, TimeSpan grace)
     {
         lock (_lock)
@@ -176,6 +203,7 @@ internal sealed class SessionTable
     {
         lock (_lock)
         {
+            _reconnectedAt[session.NodeId] = now;
             Extend(session, now + grace);
         }
     }
