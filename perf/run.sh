@@ -199,7 +199,7 @@ scale() { # scale [nodes=N] [tasks=N] [idle=SECONDS] [managers=3] [docker]
         trap '"$stock" down >/dev/null 2>&1' EXIT
         { "$stock" up "$managers" && "$stock" swarm "$managers"; } >&2 || exit 1
         for n in $(seq "$managers"); do sockets+=("$("$stock" sock "$n")"); done
-        switch=/run/netns/rs-sw-$REFSWARM_NAME disrupt="'$stock' crash 1"
+        switch=/run/netns/rs-sw-$REFSWARM_NAME disrupt="'$stock' crash \$1"
         [ "$managers" != 1 ] || disrupt="'$stock' stop 1 && '$stock' start 1"
     else
         prepare_lab s
@@ -210,7 +210,7 @@ scale() { # scale [nodes=N] [tasks=N] [idle=SECONDS] [managers=3] [docker]
             for n in $(seq 2 "$managers"); do on "$n" join --token "$(on 1 join-token -q manager)" 10.77.0.11:2377; done
         } >&2
         for n in $(seq "$managers"); do sockets+=("$(host "$n" Socket)"); done
-        switch=$folder/switch.netns disrupt="'$swarm' lab stop --name $lab --power-off node1"
+        switch=$folder/switch.netns disrupt="'$swarm' lab stop --name $lab --power-off node\$1"
         [ "$managers" != 1 ] || disrupt="'$swarm' lab stop --name $lab node1 && '$swarm' lab start --name $lab node1"
     fi
     echo "machine: $(nproc) processors, $(uname -r), load $(cut -d' ' -f1 /proc/loadavg)"

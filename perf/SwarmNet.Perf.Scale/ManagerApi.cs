@@ -57,8 +57,8 @@ internal sealed class ManagerApi : IDisposable
         return response.IsSuccessStatusCode ? body : throw new HttpRequestException($"{method} {path}: {Encoding.UTF8.GetString(body)}");
     }
 
-    /// <summary>Tells the id of each node that is declared Down, also after a restart of the daemon.</summary>
-    public async Task WatchDownAsync(Action<string> down, CancellationToken cancellationToken)
+    /// <summary>Tells of each node that is declared Down, also after a restart of the daemon.</summary>
+    public async Task WatchDownAsync(Action down, CancellationToken cancellationToken)
     {
         while (!cancellationToken.IsCancellationRequested)
         {
@@ -69,7 +69,7 @@ internal sealed class ManagerApi : IDisposable
                 {
                     if (JsonNode.Parse(line)?["Actor"] is { } actor && (string?)actor["Attributes"]?["state.new"] == "down")
                     {
-                        down((string)actor["ID"]!);
+                        down();
                     }
                 }
             }

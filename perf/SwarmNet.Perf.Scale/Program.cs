@@ -13,7 +13,7 @@ switch (args)
         }
 
     default:
-        Console.Error.WriteLine("usage: run FOLDER NODES TASKS IDLE-SECONDS DISRUPT-COMMAND SOCKET...   (the leader's socket first)");
+        Console.Error.WriteLine("usage: run FOLDER NODES TASKS IDLE-SECONDS DISRUPT-COMMAND SOCKET...   (in the order of the hosts)");
         return 2;
 }
 

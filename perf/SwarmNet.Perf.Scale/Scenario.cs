@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace SwarmNet.Perf.Scale;
@@ -9,20 +8,24 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
     private static readonly TimeSpan s_stepLimit = TimeSpan.FromMinutes(20);
 
     private readonly Fleet _fleet = new(folder);
-    private readonly ConcurrentQueue<string> _down = [];
+    private readonly int[] _verdicts = new int[managers.Length];
     private ManagerApi _api = managers[0];
     private int _vanished;
     private int _running;
 
+    // Every manager sees every verdict, for as long as it lives.
+    private int Down => _verdicts.Max();
+
     /// <summary>Returns false if a living node was declared Down, or a task was replaced after the disruption.</summary>
     /// <param name="idle">The length of the idle step.</param>
-    /// <param name="disrupt">A shell command that restarts the only manager, or kills the leader of several.</param>
+    /// <param name="disrupt">A shell command that restarts the only manager, or kills the one of several whose number is $1.</param>
     public async Task<bool> RunAsync(TimeSpan idle, string disrupt)
     {
         var workload = new Workload(_api);
         await workload.PrepareAsync();
         using var ending = new CancellationTokenSource();
-        var watching = managers[^1].WatchDownAsync(_down.Enqueue, ending.Token);
+        var watching = Task.WhenAll(
+            managers.Select((manager, i) => manager.WatchDownAsync(() => Interlocked.Increment(ref _verdicts[i]), ending.Token)));
         var large = Math.Max(1, tasks / 15);
         var services = Math.Max(1, (tasks - large - nodes) / Workload.SmallReplicas);
 
@@ -52,7 +55,7 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         Console.WriteLine($"memory per node: {(joined - empty) / 1024.0 / nodes:F0} KiB");
         Console.WriteLine($"memory per task: {(loaded - joined) / 1024.0 / created:F1} KiB");
         Console.WriteLine($"tasks: {created:N0}; replaced in the last step: {replaced}; nodes left by failed joins: {ghosts}");
-        return _down.Count == _vanished && replaced == 0;
+        return Down == _vanished && replaced == 0;
     }
 
     public void Dispose()
@@ -88,9 +91,9 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
     /// <summary>Prints a row, and returns the memory after the step.</summary>
     private async Task<long> StepAsync(string title, Func<Task> step)
     {
-        var (clock, before, down) = (Stopwatch.StartNew(), Usage().Seconds, _down.Count - _vanished);
+        var (clock, before, down) = (Stopwatch.StartNew(), Usage().Seconds, Down - _vanished);
         await step();
-        var ((seconds, bytes), lost) = (Usage(), _down.Count - _vanished - down);
+        var ((seconds, bytes), lost) = (Usage(), Down - _vanished - down);
         var lag = await _fleet.TakeLagAsync();
         Console.WriteLine($"| {title} | {clock.Elapsed.TotalSeconds:F1} | {seconds - before:F2} | {bytes >> 20:N0} | {lost} | {lag:F1} |");
         return bytes;
@@ -125,26 +128,29 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
 
     private async Task VanishAsync()
     {
-        var down = _down.Count;
+        var down = Down;
         _vanished = Math.Max(1, nodes / 10);
         await _fleet.VanishAsync(_vanished);
 
         // The global service's tasks are not replaced.
         _running -= _vanished;
         await UntilAsync(
-            "their tasks run elsewhere", async () => _down.Count >= down + _vanished && (await _fleet.CountAsync()).Running == _running);
+            "their tasks run elsewhere", async () => Down >= down + _vanished && (await _fleet.CountAsync()).Running == _running);
     }
 
     private async Task DisruptAsync(string command)
     {
-        using var shell = Process.Start("sh", ["-c", $"{{ {command}; }} >&2"]);
+        // The leader may have changed since the start.
+        var leader = ((string)(await _api.GetAsync("nodes")).AsArray()
+            .First(node => (bool?)node!["ManagerStatus"]?["Leader"] == true)!["Description"]!["Hostname"]!)["node".Length..];
+        using var shell = Process.Start("sh", ["-c", $"{{ {command}; }} >&2", "sh", leader]);
         await shell.WaitForExitAsync();
         if (shell.ExitCode != 0)
         {
             throw new InvalidOperationException($"failed: {command}");
         }
 
-        _api = managers[^1];
+        _api = managers[leader == "1" ? ^1 : 0];
         var living = nodes - _vanished;
 
         // A new leader first marks all nodes as unknown.
@@ -155,6 +161,6 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
                 .Count(node => (string?)node!["Status"]!["State"] == "ready") == living + managers.Length - lost,
             2000);
         _vanished += lost;
-        await UntilAsync("the killed leader is Down", () => Task.FromResult(_down.Count >= _vanished));
+        await UntilAsync("the killed leader is Down", () => Task.FromResult(Down >= _vanished));
     }
 }
