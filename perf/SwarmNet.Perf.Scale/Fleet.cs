@@ -16,8 +16,11 @@ internal sealed class Fleet(string folder) : IDisposable
         {
             var own = Path.Combine(folder, $"w{_processes.Count}");
             string[] arguments = [typeof(Fleet).Assembly.Location, "workers", own, manager, token];
-            _processes.Add(Process.Start(
-                new ProcessStartInfo(Environment.ProcessPath!, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
+            _processes.Add(Process.Start(new ProcessStartInfo(Environment.ProcessPath!, arguments)
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            })!);
             await AskAsync(_processes[^1], $"join {Math.Min(left, WorkersPerProcess)}");
         }
     }

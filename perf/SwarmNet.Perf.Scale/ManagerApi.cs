@@ -54,7 +54,8 @@ internal sealed class ManagerApi : IDisposable
         request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
         using var response = await _http.SendAsync(request);
         var body = await response.Content.ReadAsByteArrayAsync();
-        return response.IsSuccessStatusCode ? body : throw new HttpRequestException($"{method} {path}: {Encoding.UTF8.GetString(body)}");
+        return response.IsSuccessStatusCode ? body
+            : throw new HttpRequestException($"{method} {path}: {Encoding.UTF8.GetString(body)}", null, response.StatusCode);
     }
 
     /// <summary>Tells of each node that is declared Down, also after a restart of the daemon.</summary>

@@ -95,7 +95,8 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         await step();
         var ((seconds, bytes), lost) = (Usage(), Down - _vanished - down);
         var lag = await _fleet.TakeLagAsync();
-        Console.WriteLine($"| {title} | {clock.Elapsed.TotalSeconds:F1} | {seconds - before:F2} | {bytes >> 20:N0} | {lost} | {lag:F1} |");
+        Console.WriteLine(
+            $"| {title} | {clock.Elapsed.TotalSeconds:F1} | {seconds - before:F2} | {bytes >> 20:N0} | {lost} | {lag:F1} |");
         return bytes;
     }
 

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json.Nodes;
 
 namespace SwarmNet.Perf.Scale;
@@ -18,7 +19,7 @@ internal sealed class Workload(ManagerApi api)
         }
 
         await InsistAsync(() => api.SendAsync(HttpMethod.Delete, "networks/ingress"));
-        await InsistAsync(() => CreateNetworkAsync("wide-ingress", "10.255.0.0/16", isIngress: true));
+        await CreateNetworkAsync("wide-ingress", "10.255.0.0/16", isIngress: true);
     }
 
     /// <summary>Twenty services share an overlay network, and every tenth publishes a port.</summary>
@@ -65,14 +66,19 @@ internal sealed class Workload(ManagerApi api)
         await api.SendAsync(HttpMethod.Get, """tasks?filters={"service":["large"]}""");
     }
 
-    /// <summary>Docker removes the ingress network in the background, and a new node's object still changes.</summary>
-    private static async Task InsistAsync(Func<Task> request)
+    /// <summary>Docker removes the ingress network in the background, and a busy swarm may elect another leader.</summary>
+    private static async Task InsistAsync(Func<Task> request, bool mayExist = false)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
                 await request();
+                return;
+            }
+            catch (HttpRequestException e) when (mayExist && attempt > 1 && e.StatusCode == HttpStatusCode.Conflict)
+            {
+                // The attempt before was stored after all.
                 return;
             }
             catch (HttpRequestException) when (attempt < 30)
@@ -89,17 +95,20 @@ internal sealed class Workload(ManagerApi api)
         await api.SendAsync(HttpMethod.Post, $"{path}/update?version={stored["Version"]!["Index"]}", stored["Spec"]!.ToJsonString());
     }
 
-    private Task<byte[]> CreateNetworkAsync(string name, string subnet, bool isIngress = false) => api.SendAsync(
-        HttpMethod.Post,
+    private Task CreateAsync(string path, bool mayExist, string json) =>
+        InsistAsync(() => api.SendAsync(HttpMethod.Post, path, json), mayExist);
+
+    private Task CreateNetworkAsync(string name, string subnet, bool isIngress = false) => CreateAsync(
         "networks/create",
+        mayExist: !isIngress,
         $$"""
         { "Name": "{{name}}", "Driver": "overlay", "Ingress": {{(isIngress ? "true" : "false")}},
           "IPAM": { "Driver": "default", "Config": [{ "Subnet": "{{subnet}}" }] } }
         """);
 
-    private Task<byte[]> CreateServiceAsync(string name, int? replicas, string? network, int? port) => api.SendAsync(
-        HttpMethod.Post,
+    private Task CreateServiceAsync(string name, int? replicas, string? network, int? port) => CreateAsync(
         "services/create",
+        mayExist: true,
         $$"""
         { "Name": "{{name}}", "Labels": { "traefik.enable": "true" },
           "TaskTemplate": {
