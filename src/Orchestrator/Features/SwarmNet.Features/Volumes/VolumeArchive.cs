@@ -55,6 +55,7 @@ internal static class VolumeArchive
             }
 
             await target.WriteAsync(Trailer(hash), cancellationToken);
+            await target.FlushAsync(cancellationToken);
         }
         finally
         {

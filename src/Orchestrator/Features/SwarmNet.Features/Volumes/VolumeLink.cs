@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -36,7 +37,7 @@ internal sealed class VolumeLink : IDisposable
         async Task<SslStream> ConnectAsync(CancellationToken token)
         {
             await socket.ConnectAsync(source, token);
-            var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            var tls = new SslStream(new BatchingStream(socket));
             await tls.AuthenticateAsClientAsync(
                 new SslClientAuthenticationOptions
                 {
@@ -54,7 +55,7 @@ internal sealed class VolumeLink : IDisposable
         }
     }
 
-    /// <summary>Waits for the target, and then stops listening. The stream only writes.</summary>
+    /// <summary>Waits for the target, and then stops listening. The stream only writes, and must be flushed.</summary>
     public async Task<Stream> AcceptAsync(string targetId, NodeCertificate own, CancellationToken cancellationToken)
     {
         while (true)
@@ -69,7 +70,7 @@ internal sealed class VolumeLink : IDisposable
 
         async Task<SslStream> GreetAsync(Socket socket, CancellationToken token)
         {
-            var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+            var tls = new SslStream(new BatchingStream(socket));
             await tls.AuthenticateAsServerAsync(
                 new SslServerAuthenticationOptions
                 {
@@ -81,6 +82,7 @@ internal sealed class VolumeLink : IDisposable
                 },
                 token);
             await tls.WriteAsync(new byte[1], token);
+            await tls.FlushAsync(token);
             return tls;
         }
     }
@@ -107,5 +109,23 @@ internal sealed class VolumeLink : IDisposable
             cancellationToken.ThrowIfCancellationRequested();
             return null;
         }
+    }
+
+    /// <summary>SslStream reads and writes one record of 16 KiB at a time, each with a system call of its own.</summary>
+    [SuppressMessage("Usage", "CA2213", Justification = "The buffers hold only memory, and disposing one would block to flush it.")]
+    private sealed class BatchingStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
+    {
+        private const int BatchBytes = 256 << 10;
+
+        private readonly BufferedStream _input = new(new NetworkStream(socket), BatchBytes);
+        private readonly BufferedStream _output = new(new NetworkStream(socket), BatchBytes);
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            _input.ReadAsync(buffer, cancellationToken);
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            _output.WriteAsync(buffer, cancellationToken);
+
+        public override Task FlushAsync(CancellationToken cancellationToken) => _output.FlushAsync(cancellationToken);
     }
 }
