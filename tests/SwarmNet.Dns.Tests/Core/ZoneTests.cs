@@ -28,6 +28,9 @@ public class ZoneTests
     [TestCase("x.old", DnsType.TXT, Yes + Dname + " |1 x.old.example. 3600 CNAME x.wild.example. |1 x.wild.example. 3600 TXT \"wild\"")]
     [TestCase("x.old", DnsType.CNAME, Yes + Dname + " |1 x.old.example. 3600 CNAME x.wild.example.")]
     [TestCase("x.b.old", DnsType.A, "NameError Authoritative" + Dname + " |1 x.b.old.example. 3600 CNAME x.b.wild.example." + Soa)]
+    [TestCase("x.old", DnsType.Any, Yes + Dname + " |1 x.old.example. 3600 CNAME x.wild.example.")]
+    [TestCase("x.old", DnsType.DNAME, Yes + Dname + " |1 x.old.example. 3600 CNAME x.wild.example." + Soa)]
+    [TestCase("old", DnsType.CNAME, Yes + Soa)]
     [TestCase("old", DnsType.DNAME, Yes + Dname)]
     [TestCase("old", DnsType.TXT, Yes + Soa)]
     [TestCase("signed", DnsType.A, Yes + " |1 signed.example. 3600 CNAME www.example. |1 www.example. 30 A 192.0.2.1")]
@@ -36,12 +39,12 @@ public class ZoneTests
     public void A_zone_answers(string name, DnsType type, string expected) => Assert.That(Show(Ask(Example(), Query(DnsName.Parse(name, "example"), type))), Is.EqualTo(expected));
 
     [Test]
-    public void A_DNAME_that_makes_too_long_a_name_answers_YXDOMAIN()
+    public void A_DNAME_that_makes_too_long_a_name_answers_YXDOMAIN([Values(DnsType.A, DnsType.CNAME)] DnsType type)
     {
         var name = string.Join('.', Enumerable.Repeat(new string('x', 60), 3)) + ".long.example";
 
         Assert.That(
-            Show(Ask(Example(), Query(name))), Does.StartWith("NameExists Authoritative |1 long.example.").And.Not.Contain("CNAME"));
+            Show(Ask(Example(), Query(name, type))), Does.StartWith("NameExists Authoritative |1 long.example.").And.Not.Contain("CNAME"));
     }
 
     [Test]
