@@ -310,7 +310,7 @@ events_and_lists_name_the_image() {
 a_health_check_that_times_out_leaves_no_process() {
   quiet docker run -d --init --name slow --health-cmd 'sleep 4343; true' --health-interval 100ms --health-timeout 500ms --health-retries 3 box sleep 99
   await shows slow '{{.State.Health.Status}}' unhealthy
-  [ "$(docker top slow | grep -c ' sleep 4343$')" -le 1 ] && echo yes || docker top slow
+  if [ "$(docker top slow | grep -c ' sleep 4343$')" -le 1 ]; then echo yes; else docker top slow; fi
   quiet docker rm -f slow
 }
 

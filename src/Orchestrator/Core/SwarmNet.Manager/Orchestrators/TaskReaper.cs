@@ -12,7 +12,7 @@ internal sealed class TaskReaper : IReconciler
 {
     private const int ManyDirty = 1000;
     private const long DefaultHistory = 5;
-    
+
     // From the first change on, and not from the last: a swarm may never be quiet.
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(250);
 
