@@ -13,7 +13,8 @@ if (args is ["tables"])
         var (idle, join) = (tables.IdleBytes(), tables.Join());
 
         // One message of Docker's protocol holds about 32,000.
-        var whole = endpoints > 32_000 ? "" : $"{new TableExperiment(members, endpoints, comparesDigests: false, seed: 1).IdleBytes():N0} B/s";
+        var whole = endpoints > 32_000 ? ""
+            : $"{new TableExperiment(members, endpoints, comparesDigests: false, seed: 1).IdleBytes():N0} B/s";
         Console.WriteLine($"| {members} | {endpoints:N0} | {idle:N0} B/s | {whole} | {join:0.0} s |");
     }
 

@@ -124,7 +124,8 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         await workload.UpdateLargeAsync();
         await UntilAsync("the new tasks run", async () => (await _fleet.CountAsync()).Started >= started);
         await UntilAsync(
-            "the update is complete", async () => (string?)(await _api.GetAsync("services/large"))["UpdateStatus"]?["State"] == "completed");
+            "the update is complete",
+            async () => (string?)(await _api.GetAsync("services/large"))["UpdateStatus"]?["State"] == "completed");
     }
 
     private async Task VanishAsync()

@@ -49,7 +49,8 @@ internal sealed class BuildCacheTests
         Does.Contain($"{syntax} needs BuildKit").And.Contain("buildx"));
 
     private static IEnumerable<string> FunctionsLike(string prefix) =>
-        Regex.Matches(File.ReadAllText(ComparedEngine.PathOf("builds.sh")), $@"^{prefix}_\w+", RegexOptions.Multiline).Select(name => name.Value);
+        Regex.Matches(File.ReadAllText(ComparedEngine.PathOf("builds.sh")), $@"^{prefix}_\w+", RegexOptions.Multiline)
+            .Select(name => name.Value);
 
     private static Task<string> RunAsync(ComparedEngine engine, string command) =>
         engine.RunAsync($". {ComparedEngine.PathOf("builds.sh")}; {command}");

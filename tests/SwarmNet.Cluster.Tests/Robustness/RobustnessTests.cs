@@ -19,7 +19,7 @@ public sealed class RobustnessTests
 
     [Test]
     [Category("Long")]
-    public Task No_record_is_lost_when_a_fault_strikes_in_the_middle_of_a_move() => Tester.RunAsync("moves", TestSeed.Next(), async tester =>
+    public Task No_record_is_lost_when_a_fault_strikes_during_a_move() => Tester.RunAsync("moves", TestSeed.Next(), async tester =>
     {
         foreach (var fault in (Fault[])[Fault.KillDaemon, Fault.FullDisk, Fault.PowerOff])
         {

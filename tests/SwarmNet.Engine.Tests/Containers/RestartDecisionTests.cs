@@ -17,7 +17,7 @@ public sealed class RestartDecisionTests
             Cgroup = "",
             Created = DateTimeOffset.UnixEpoch,
             StartedAt = DateTimeOffset.UnixEpoch,
-            Config = new ContainerConfig { Spec = new ContainerSpec(), Host = new() { RestartPolicy = new RestartPolicy("on-failure", most) } },
+            Config = new() { Spec = new ContainerSpec(), Host = new() { RestartPolicy = new RestartPolicy("on-failure", most) } },
             Restarts = restarts,
             ExitCode = exitCode,
         };

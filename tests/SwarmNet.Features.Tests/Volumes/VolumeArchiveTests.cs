@@ -55,7 +55,9 @@ public sealed class VolumeArchiveTests
         foreach (var kept in Enumerable.Range(0, blocks).Where(kept => kept < 8 || kept % 7 == 0 || kept > blocks - 4))
         {
             Assert.That(
-                () => UnpackAsync(_archive[..(kept * 512)], $"import{kept}", needsChecksum: false), Throws.TypeOf<ApiException>(), $"{kept}");
+                () => UnpackAsync(_archive[..(kept * 512)], $"import{kept}", needsChecksum: false),
+                Throws.TypeOf<ApiException>(),
+                $"{kept}");
         }
     }
 

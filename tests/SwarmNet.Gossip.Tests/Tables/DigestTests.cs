@@ -53,7 +53,8 @@ public sealed class DigestTests
         lone.Hear(Sync("engine", isQuestion: true));
         lone.Run(31);
         Assert.That((lone.Questions.Any(), lone.Answers.Any()), Is.EqualTo((true, true)));
-        Assert.That(lone.Questions.Concat(lone.Answers).Select(sync => Parts(sync).OfType<Proto.TableEvent>().Count()), Is.All.EqualTo(500));
+        Assert.That(
+            lone.Questions.Concat(lone.Answers).Select(sync => Parts(sync).OfType<Proto.TableEvent>().Count()), Is.All.EqualTo(500));
     }
 
     [Test]
@@ -97,7 +98,8 @@ public sealed class DigestTests
         pool.Run(200);
         var attached = pool.Nodes.FindAll(node => node.Network is not null);
         Assert.That(attached.Select(node => node.Text), Is.All.EqualTo(TableNode.TextOf(model)));
-        Assert.That(attached.Select(node => TableDigests.Total(node.Network!)).Distinct().Count(), Is.AtMost(1), "nothing is left to repair");
+        Assert.That(
+            attached.Select(node => TableDigests.Total(node.Network!)).Distinct().Count(), Is.AtMost(1), "nothing is left to repair");
     }
 
     private static string Key(TableNode node, int number) => $"{node.Name} {number}";

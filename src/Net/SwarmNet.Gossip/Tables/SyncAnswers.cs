@@ -43,7 +43,9 @@ internal sealed class SyncAnswers(TableContext context) : IScheduled
         Answer(question.Bytes(BulkSync.NodeField), parts);
     }
 
-    /// <summary>A comparison of a node that is not known yet, or about a network that this one is not on, is answered as a question.</summary>
+    /// <summary>
+    /// A comparison of a node that is not known yet, or about a network that this one is not on, is answered as a question.
+    /// </summary>
     public void AddComparison(ReadOnlySpan<byte> question)
     {
         var name = question.Bytes(Comparison.NodeField);

@@ -12,7 +12,9 @@ internal static class TableDigests
 
     private const int ItemsPerBucket = 16;
 
-    /// <summary>The delegate version of a member that compares digests. It speaks 0, so Docker Engines and earlier releases admit it.</summary>
+    /// <summary>
+    /// The delegate version of a member that compares digests. It speaks 0, so Docker Engines and earlier releases admit it.
+    /// </summary>
     public static GossipVersion Version => new(0, 100, 0);
 
     public static bool AreUnderstoodBy(Peer peer) => peer.Member.DelegateVersion is { Min: 0, Max: >= 100, Current: 0 };

@@ -35,7 +35,10 @@ public sealed record EngineEvent(
     /// <summary>An image's, with its labels if it still exists.</summary>
     public static EngineEvent Of(ImageEvent happened, ImageRecord? image, DateTimeOffset time) => Of(happened, time) with
     {
-        Attributes = new Dictionary<string, string>(image?.Config.Config?.Labels ?? new Dictionary<string, string>()) { ["name"] = happened.Name },
+        Attributes = new Dictionary<string, string>(image?.Config.Config?.Labels ?? new Dictionary<string, string>())
+        {
+            ["name"] = happened.Name,
+        },
     };
 
     /// <summary>A container's, after those of its networks and volumes when it starts or exits.</summary>

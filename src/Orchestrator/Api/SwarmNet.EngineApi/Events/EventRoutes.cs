@@ -8,14 +8,17 @@ using SwarmNet.EngineApi.Json;
 
 namespace SwarmNet.EngineApi.Events;
 
-/// <summary><c>GET /events</c>: one JSON object per line, the past if there is a <c>since</c> or <c>until</c>, then what happens until <c>until</c>.</summary>
+/// <summary>
+/// <c>GET /events</c>: one JSON object per line, the past if there is a <c>since</c> or <c>until</c>, then what happens until <c>until</c>.
+/// </summary>
 internal sealed class EventRoutes(EventLog log, TimeProvider time)
 {
     // RFC 7464: each text starts with a record separator.
     private const string JsonSequence = "application/json-seq";
 
     // Each matches the start of an ID or a name, whatever the event's type is.
-    private static readonly string[] s_actors = ["service", "node", "network", "secret", "config", "container", "volume", "plugin", "daemon"];
+    private static readonly string[] s_actors =
+        ["service", "node", "network", "secret", "config", "container", "volume", "plugin", "daemon"];
 
     public IEnumerable<ApiRoute> All => [new("GET", "/events", StreamAsync)];
 
@@ -111,7 +114,8 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
         && filters.Match("event", wanted => wanted == happened.Action || happened.Action.StartsWith(wanted + ":", StringComparison.Ordinal))
         && filters.Is("scope", happened.Scope)
         && filters.HasLabels("label", happened.Attributes)
-        && Array.TrueForAll(s_actors, type => filters.Match(type, wanted => Begins(happened.ActorId, wanted) || Begins(Name(happened, "name"), wanted)))
+        && Array.TrueForAll(s_actors, type =>
+            filters.Match(type, wanted => Begins(happened.ActorId, wanted) || Begins(Name(happened, "name"), wanted)))
         && filters.Match("image", wanted =>
             IsImage(happened.ActorId, wanted) || IsImage(Name(happened, happened.Type == "image" ? "name" : "image"), wanted));
 

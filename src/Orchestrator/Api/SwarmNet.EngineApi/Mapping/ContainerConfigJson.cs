@@ -119,7 +119,8 @@ internal static partial class ContainerConfigJson
             throw new ConversionException($"driver options of a container's end of a network are not supported: {string.Join(", ", body.Map("DriverOpts").Keys)}");
         }
 
-        if (network is "default" or "bridge" or "host" or "none" && addresses?.String("IPv4Address") + addresses?.String("IPv6Address") != "")
+        if (network is "default" or "bridge" or "host" or "none"
+            && addresses?.String("IPv4Address") + addresses?.String("IPv6Address") != "")
         {
             throw new ConversionException("user specified IP address is supported on user defined networks only");
         }
@@ -138,7 +139,8 @@ internal static partial class ContainerConfigJson
     public static Dictionary<string, EndpointRequest> ReadEndpoints(GoObject body, GoObject host, string mode)
     {
         var requests = body.Object("NetworkingConfig", "NetworkingConfig")?.Object("EndpointsConfig", "EndpointsConfig") is { } endpoints
-            ? endpoints.Names().ToDictionary(network => network == "default" ? "bridge" : network, network => ReadEndpoint(network, endpoints.Object(network, "EndpointSettings"))) : [];
+            ? endpoints.Names().ToDictionary(network => network == "default" ? "bridge" : network,
+                network => ReadEndpoint(network, endpoints.Object(network, "EndpointSettings"))) : [];
 
         // What older clients say of the container as a whole is about its first network.
         var (mac, links) = (ReadMac(body), host.Strings("Links").Select(ReadLink).ToList());

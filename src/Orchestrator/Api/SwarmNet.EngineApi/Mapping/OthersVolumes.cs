@@ -9,7 +9,9 @@ namespace SwarmNet.EngineApi.Mapping;
 /// <summary><c>--volumes-from CONTAINER[:ro]</c>: what another container has mounted, at the same places.</summary>
 internal static class OthersVolumes
 {
-    /// <summary>As in Docker, binds and mounts win over borrowed volumes, a later source over an earlier one, and both over <c>-v PATH</c>.</summary>
+    /// <summary>
+    /// As in Docker, binds and mounts win over borrowed volumes, a later source over an earlier one, and both over <c>-v PATH</c>.
+    /// </summary>
     /// <param name="config">The container that is to be made.</param>
     /// <param name="body">The request.</param>
     /// <param name="find">Finds a container by its name or id, or throws.</param>

@@ -28,8 +28,8 @@ internal static class AttachPump
     /// <param name="leavesAtEnd">Whether the end of the client's input detaches it, and does not end the process's input.</param>
     /// <returns>False when the client has left before: what is written from then on is read and thrown away.</returns>
     public static async Task<bool> RunAsync(
-        HijackedConnection connection, IAttachedProcess process, bool isFramed, bool hasInput, DetachKeys? keys = null, bool hasOutput = true,
-        bool hasError = true, bool leavesAtEnd = false)
+        HijackedConnection connection, IAttachedProcess process, bool isFramed, bool hasInput, DetachKeys? keys = null,
+        bool hasOutput = true, bool hasError = true, bool leavesAtEnd = false)
     {
         using var ended = new CancellationTokenSource();
         var client = new Client(connection, new SemaphoreSlim(1));

@@ -95,7 +95,8 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
         var now = time.GetUtcNow();
         var details = new ListDetails(
             LinksOf(engine?.List() ?? []).ToLookup(l => l.Target, l => l.Name), request.Has(46), request.Has(52),
-            one => one.Config.Owner.Length > 0 || one.ImageId.Length == 0 || FindImage(one.Image)?.Id == one.ImageId ? one.Image : one.ImageId);
+            one => one.Config.Owner.Length > 0 || one.ImageId.Length == 0 || FindImage(one.Image)?.Id == one.ImageId
+                ? one.Image : one.ImageId);
         var hasSize = request.QueryFlag("size");
         return request.WriteListAsync(
             containers.Take(limit),

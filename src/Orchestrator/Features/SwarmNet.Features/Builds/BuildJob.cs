@@ -50,7 +50,8 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah
             cancellationToken);
         if (error is not null)
         {
-            throw new ApiException(500, steps.BuildKitSyntax is not { } syntax || error.Contains("exit status", StringComparison.Ordinal) ? error
+            var hasRun = error.Contains("exit status", StringComparison.Ordinal);
+            throw new ApiException(500, steps.BuildKitSyntax is not { } syntax || hasRun ? error
                 : $"{syntax} needs BuildKit: build this Dockerfile with `docker buildx build` and the docker-container driver");
         }
 

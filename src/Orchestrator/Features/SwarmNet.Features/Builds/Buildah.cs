@@ -31,7 +31,9 @@ internal sealed class Buildah(string storage, string work)
     public static string Find() => OciRuntime.FindOnPath("buildah")
         ?? throw new ApiException(501, "building images needs buildah 1.28 or later on the daemon's host: apt-get install buildah");
 
-    /// <summary>Whether the cache has had another base image with these layers and this history, which is all that buildah compares.</summary>
+    /// <summary>
+    /// Whether the cache has had another base image with these layers and this history, which is all that buildah compares.
+    /// </summary>
     public bool HasTwin(ImageRecord image)
     {
         var shape = string.Join('\n', [.. image.Config.RootFs.DiffIds, .. (image.Config.History ?? []).Select(Describe)]);

@@ -35,7 +35,8 @@ internal sealed class ImageBuilder
 
     /// <summary>Starts to remove what the builds of an earlier daemon left behind.</summary>
     public ImageBuilder(
-        ImagePuller puller, IContainerNetworks networks, IContainerEngine? containers, string stateFolder, string cgroupParent, TimeProvider time)
+        ImagePuller puller, IContainerNetworks networks, IContainerEngine? containers, string stateFolder, string cgroupParent,
+        TimeProvider time)
     {
         (_containers, _time) = (containers, time);
         (_puller, _networks, _cgroupParent) = (puller, networks, cgroupParent.Trim('/'));
@@ -84,7 +85,8 @@ internal sealed class ImageBuilder
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            throw new ApiException(500, $"the build was stopped after {s_timeLimit.TotalHours} hours: look for a step that waits for input");
+            throw new ApiException(
+                500, $"the build was stopped after {s_timeLimit.TotalHours} hours: look for a step that waits for input");
         }
         finally
         {

@@ -48,7 +48,9 @@ internal static class DockerSocket
         }
     }
 
-    /// <summary>Relative for a socket below the link's folder, so that it holds where a container has that folder under another name.</summary>
+    /// <summary>
+    /// Relative for a socket below the link's folder, so that it holds where a container has that folder under another name.
+    /// </summary>
     private static string TargetOf(string path, string socket)
     {
         var folder = ScopedPath.Resolve("/", Path.GetDirectoryName(path)!, followLast: true).TrimEnd('/') + "/";

@@ -45,6 +45,9 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         (_options, _edge, _logger) = (options, edge, logger);
         time ??= TimeProvider.System;
         Directory.CreateDirectory(options.NamespaceDirectory);
+
+        // Whoever can open a namespace or its folder can lock it, and so hold up the daemon.
+        File.SetUnixFileMode(options.NamespaceDirectory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         RemoveDeadPins(options.NamespaceDirectory);
         _memory = new NetworkMemory(options.MemoryDirectory);
         var before = _memory.Node;

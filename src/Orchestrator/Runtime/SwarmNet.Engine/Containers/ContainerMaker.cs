@@ -102,7 +102,8 @@ internal sealed class ContainerMaker(
         });
         var (name, domain) = (container.File.Hostname, container.File.Config.Host.Domainname);
         var full = domain.Length > 0 ? $"{name}.{domain}" : name;
-        var hosts = sandbox.HostsFile(WithHostGateway(container.File.Config.Spec), full.Split('.') is [var first, _, ..] ? $"{full} {first}" : full);
+        var names = full.Split('.') is [var first, _, ..] ? $"{full} {first}" : full;
+        var hosts = sandbox.HostsFile(WithHostGateway(container.File.Config.Spec), names);
 
         // In place: a container that runs has the files mounted, not their names.
         File.WriteAllText(Path.Combine(container.Folder, "resolv.conf"), sandbox.ResolvConf);

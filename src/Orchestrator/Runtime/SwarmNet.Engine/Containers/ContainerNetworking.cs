@@ -8,7 +8,8 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
     public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) => ChangeNetworksAsync(
         id,
         host => host.IsOnNone ? throw new ContainerException(
-            "container cannot be connected to multiple networks with one of the networks in private (none) mode: disconnect it from none first")
+            "container cannot be connected to multiple networks with one of the networks in private (none) mode: "
+            + "disconnect it from none first")
         : host with
         {
             NetworkMode = host.NetworkMode == "none" ? network : host.NetworkMode,
@@ -25,7 +26,12 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
             var others = host.Networks.Where(n => !end.IsOf(n.Key)).ToDictionary();
             var isMain = end.IsOf(host.NetworkMode == "default" ? "bridge" : host.NetworkMode);
             return isMain || others.Count < host.Networks.Count
-                ? host with { NetworkMode = isMain ? others.Keys.FirstOrDefault("none") : host.NetworkMode, Networks = others, IsOnNone = false }
+                ? host with
+                {
+                    NetworkMode = isMain ? others.Keys.FirstOrDefault("none") : host.NetworkMode,
+                    Networks = others,
+                    IsOnNone = false,
+                }
                 : throw new ContainerException($"container {id} is not connected to network {network}", ContainerError.Conflict);
         },
         cancellationToken);

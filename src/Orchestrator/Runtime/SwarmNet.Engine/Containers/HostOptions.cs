@@ -39,10 +39,14 @@ public sealed record HostOptions
     /// <summary>The containers whose volumes it has, <c>NAME[:ro]</c>, to show. The volumes are among its mounts.</summary>
     public IReadOnlyList<string> VolumesFrom { get => field ?? []; init; }
 
-    /// <summary>The anonymous volumes that it has from those containers. The last of their users that is removed takes them along.</summary>
+    /// <summary>
+    /// The anonymous volumes that it has from those containers. The last of their users that is removed takes them along.
+    /// </summary>
     public IReadOnlyList<string> BorrowedVolumes { get => field ?? []; init; }
 
-    /// <summary>It was put on the network <c>none</c>, which it must leave before it joins another. One that has left all networks is not.</summary>
+    /// <summary>
+    /// It was put on the network <c>none</c>, which it must leave before it joins another. One that has left all networks is not.
+    /// </summary>
     public bool IsOnNone { get; init; }
 
     /// <summary>Ports that it listens on, <c>80/tcp</c>, beside those that its image names.</summary>

@@ -34,6 +34,9 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         edge.TakenSubnets = _store.Subnets;
         edge.HasOwnContainers = () => Directory.EnumerateFiles(options.NamespaceFolder).Any();
         Directory.CreateDirectory(options.NamespaceFolder);
+
+        // Whoever can open a namespace or its folder can lock it, and so hold up the daemon.
+        File.SetUnixFileMode(options.NamespaceFolder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
     /// <summary>A running container has lost its interface on a network of the swarm: the ids of the container and of the lease.</summary>
@@ -483,7 +486,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     /// <summary>On the default bridge a linked container is also known by its own name.</summary>
     private static IEnumerable<ContainerLink> LinksOf(ContainerRecord container, LocalNetwork network) =>
         RequestOf(container, network).Links is var links && network.IsPredefined
-            ? links.UnionBy(links.Where(link => link.Container.Length < 64).Select(link => link with { Alias = link.Container }), link => link.Alias)
+            ? links.UnionBy(
+                links.Where(link => link.Container.Length < 64).Select(link => link with { Alias = link.Container }), link => link.Alias)
             : links;
 
     /// <summary>Its networks, then its links. On the default bridge only links see names.</summary>

@@ -21,7 +21,8 @@ internal sealed class EnvironmentProxy : IWebProxy
         _http = Parse(Read("HTTP_PROXY") ?? Read("ALL_PROXY"));
         _https = Parse(Read("HTTPS_PROXY") ?? Read("ALL_PROXY"));
         _exceptions = (Read("NO_PROXY") ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        Description = (Masked(Read("HTTP_PROXY") ?? Read("ALL_PROXY")), Masked(Read("HTTPS_PROXY") ?? Read("ALL_PROXY")), Read("NO_PROXY") ?? "");
+        Description =
+            (Masked(Read("HTTP_PROXY") ?? Read("ALL_PROXY")), Masked(Read("HTTPS_PROXY") ?? Read("ALL_PROXY")), Read("NO_PROXY") ?? "");
 
         string? Read(string name) => new[] { name, name.ToLowerInvariant() }.Select(environment).FirstOrDefault(text => text?.Length > 0);
 
