@@ -14,7 +14,9 @@ namespace SwarmNet.Features.Volumes;
 /// </summary>
 internal sealed class VolumeLink : IDisposable
 {
+    // Short, because a firewall that drops the connection delays every move by this.
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_handshakeTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TcpListener _listener = TcpListener.Create(0);
 
@@ -36,7 +38,9 @@ internal sealed class VolumeLink : IDisposable
 
         async Task<SslStream> ConnectAsync(CancellationToken token)
         {
-            await socket.ConnectAsync(source, token);
+            using var connecting = CancellationTokenSource.CreateLinkedTokenSource(token);
+            connecting.CancelAfter(s_connectTimeout);
+            await socket.ConnectAsync(source, connecting.Token);
             var tls = new SslStream(new BatchingStream(socket));
             await tls.AuthenticateAsClientAsync(
                 new SslClientAuthenticationOptions
@@ -98,7 +102,7 @@ internal sealed class VolumeLink : IDisposable
         Socket socket, Func<CancellationToken, Task<SslStream>> open, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(s_connectTimeout);
+        deadline.CancelAfter(s_handshakeTimeout);
         try
         {
             return await open(deadline.Token);
