@@ -53,7 +53,7 @@ internal static class DockerSocket
     /// </summary>
     private static string TargetOf(string path, string socket)
     {
-        var folder = ScopedPath.Resolve("/", Path.GetDirectoryName(path)!, followLast: true).TrimEnd('/') + "/";
+        var folder = Path.GetFullPath(ScopedPath.Resolve("/", Path.GetDirectoryName(path)!, followLast: true)).TrimEnd('/') + "/";
         return socket.StartsWith(folder, StringComparison.Ordinal) ? socket[folder.Length..] : socket;
     }
 }
