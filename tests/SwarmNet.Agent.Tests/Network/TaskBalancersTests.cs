@@ -153,6 +153,8 @@ public sealed class TaskBalancersTests
         await TakeUpAsync(_tasks);
         Array.ForEach(Connect("plain"), socket => socket.Dispose());
         Assert.That(TablesOf("plain"), Does.Contain("swarmnet_balancer").And.Contain("swarmnet_dns"));
+        await _network.ResetAsync(default);
+        Assert.That(await File.ReadAllTextAsync(HooksFolder), Is.EqualTo("no folder"));
     }
 
     [Test]

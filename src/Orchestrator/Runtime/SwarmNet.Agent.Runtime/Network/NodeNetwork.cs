@@ -244,7 +244,9 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _fastPath.Close();
         _edge.RemoveUnused();
         _security.Delete();
-        foreach (var path in Directory.GetFiles(_options.NamespaceDirectory))
+
+        // A namespace's pin is empty. A file with content is somebody else's, and must not keep the node in its swarm.
+        foreach (var path in Directory.GetFiles(_options.NamespaceDirectory).Where(path => new FileInfo(path).Length == 0))
         {
             Overlay.EndpointNamespace.Delete(path);
         }
