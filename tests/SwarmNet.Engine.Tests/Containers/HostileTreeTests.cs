@@ -86,8 +86,11 @@ internal sealed class HostileTreeTests
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var swapping = Task.Run(() => Swap(ending.Token), CancellationToken.None);
         var read = 0;
-        for (var round = 0; round < Rounds; round++)
+
+        // On a busy machine the swapping thread can be off the processor for all the rounds, with the folder missing.
+        for (var round = 0; round < Rounds || read == 0; round++)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             var archive = new MemoryStream();
             using (var tar = new TreeArchive(_tree, archive))
             {
@@ -108,7 +111,6 @@ internal sealed class HostileTreeTests
 
         ending.Cancel();
         swapping.Wait(CancellationToken.None);
-        Assert.That(read, Is.Positive);
         Assert.That(Directory.GetFileSystemEntries(_host["secret"]), Is.EqualTo(new[] { _host["secret/file"] }));
     }
 
