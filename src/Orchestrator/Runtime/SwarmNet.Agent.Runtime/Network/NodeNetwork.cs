@@ -244,9 +244,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _fastPath.Close();
         _edge.RemoveUnused();
         _security.Delete();
-
-        // A namespace's pin is empty. A file with content is somebody else's, and must not keep the node in its swarm.
-        foreach (var path in Directory.GetFiles(_options.NamespaceDirectory).Where(path => new FileInfo(path).Length == 0))
+        foreach (var path in PinsIn(_options.NamespaceDirectory))
         {
             Overlay.EndpointNamespace.Delete(path);
         }
@@ -319,10 +317,13 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         return _overlays.CatchUp(networkId);
     }
 
+    /// <summary>A namespace's pin is an empty file. A file with content is somebody else's.</summary>
+    private static string[] PinsIn(string folder) => [.. Directory.GetFiles(folder).Where(path => new FileInfo(path).Length == 0)];
+
     /// <summary>A power cut takes the mounts away and leaves their files.</summary>
     private static void RemoveDeadPins(string folder)
     {
-        foreach (var path in Directory.GetFiles(folder))
+        foreach (var path in PinsIn(folder))
         {
             try
             {
