@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Ca;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Tests.Volumes;
 
@@ -17,7 +18,6 @@ public sealed class VolumeLinkTests
 
         Assert.That(await TryConnectAsync("source", Issue(root, "third")), Is.Null, "another node");
         Assert.That(await TryConnectAsync("source", Issue(otherRoot, "target")), Is.Null, "another swarm's node");
-        Assert.That(await TryConnectAsync("third", Issue(root, "target")), Is.Null, "the target expects another source");
         Assert.That(accepting.IsCompleted, Is.False);
 
         await using var reader = await TryConnectAsync("source", Issue(root, "target"));
@@ -29,6 +29,14 @@ public sealed class VolumeLinkTests
 
         using var text = new StreamReader(reader!);
         Assert.That(await text.ReadToEndAsync(cancellationToken), Is.EqualTo("data"));
+
+        using var impostor = new VolumeLink();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        address = new IPEndPoint(IPAddress.Loopback, impostor.Port);
+        var posing = impostor.AcceptAsync("target", Issue(root, "third"), ending.Token);
+        Assert.That(await TryConnectAsync("source", Issue(root, "target")), Is.Null, "the target expects another source");
+        await ending.CancelAsync();
+        await ((Task)posing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         async Task<Stream?> TryConnectAsync(string sourceId, NodeCertificate own)
         {
