@@ -22,6 +22,15 @@ public sealed class BenchReportTests
         Does.Contain("<h2>&lt;script&gt;&quot;&amp; to node2</h2>").And.Contain("<rect width=\"80.0%\"")
             .And.Not.Contain("<script").And.Not.Match("src=|href=|url\\("));
 
+    [Test]
+    public void Both_forms_have_a_summary_and_the_cells_of_the_page_name_their_columns()
+    {
+        const string Summary = "task, compared with host: 0.80x requests";
+        var report = Report("node1", 700, 800, 900);
+        Assert.That(ReportText.Of(report), Does.Contain($"Summary (more is better)\n{Summary}\n"));
+        Assert.That(ReportHtml.Of(report), Does.Contain($"<p>{Summary}</p>\n<section>").And.Contain("<td data-label=\"requests/s\">800 "));
+    }
+
     [TestCase(1000, 1100, 1200, @"\+38% +0\.80x to 1\.10x +better", "better")]
     [TestCase(300, 400, 500, @"-50% +0\.80x to 0\.40x +worse", "worse")]
     [TestCase(850, 1100, 1200, @"\+38% +0\.80x to 1\.10x +within noise", "within noise")]

@@ -43,6 +43,17 @@ internal sealed class HostileInputTests
     }
 
     [Test]
+    public void Service_logs_escape_host_names_and_details_but_not_the_output()
+    {
+        var line = "com.docker.swarm.node.id=n1,com.docker.swarm.service.id=s,com.docker.swarm.task.id=t,k=%1B%0A \e[1mbold\n"u8;
+        using var engine = new CannedEngine().On("GET /nodes/n1", Node).On("GET /services/s?insertDefaults=false", """{"ID":"s"}""")
+            .On("GET /tasks/t", """{"ID":"t","Slot":1}""")
+            .On("GET /services/s/logs?details=1&stderr=1&stdout=1&tail=all", [1, 0, 0, 0, 0, 0, 0, (byte)line.Length, .. line]);
+        var result = new Cli().Run(engine, "service", "logs", "--details", "s");
+        Assert.That(result.Out, Does.EndWith(@"@\u001b[2J\u009b1m\u000dx    | k=\u001b\n " + "\e[1mbold\n"), result.Error);
+    }
+
+    [Test]
     public void The_conditions_of_nodes_get_a_column() =>
         Assert.That(RunWithNode("node ls", isTerminal: false).Out, Does.Contain("CONDITIONS\n").And.EndWith("DiskFull\n"));
 

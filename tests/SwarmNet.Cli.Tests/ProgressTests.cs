@@ -63,6 +63,44 @@ internal sealed class ProgressTests
     }
 
     [Test]
+    public void A_crash_loop_is_shown_and_explained_and_only_docker_waits_it_out([Values] bool isDocker)
+    {
+        using var engine = Engine("""{"Replicated":{"Replicas":1}}""").On(
+            "GET /swarmnet/why/web?type=service",
+            """{"Reasons":[{"Subject":"web.1","Text":"exit 3","Lines":["no db"],"Cure":"fix it"}]}""");
+        for (var n = 1; n <= 5; n++)
+        {
+            engine.On(TasksPath, $$"""
+                [{"ID":"t{{n}}","Slot":1,"NodeID":"n1","DesiredState":"ready","Status":{"State":"ready"} },
+                 {"ID":"t{{n - 1}}","Slot":1,"NodeID":"n1","DesiredState":"shutdown","Status":{"State":"failed","Err":"exit 3"} }]
+                """);
+        }
+
+        engine.On(TasksPath, $"[{Task(1, "running")}]");
+        var result = new Cli("swarm", new SteppingTime()) { IsDocker = isDocker }.Run(engine, "service", "update", "--force", "web");
+
+        Assert.That(result.Out, Does.Contain("1/1: ended once: exit 3\n").And.Contain("1/1: ended 3 times: exit 3\n"));
+        Assert.That(result.ExitCode, Is.EqualTo(isDocker ? 0 : 1));
+        Assert.That(result.Error, isDocker ? Is.Empty : Does.StartWith(
+            "service web did not converge: ended 3 times: exit 3\n  web.1: exit 3\n    | no db\n    -> fix it\n"));
+    }
+
+    [TestCase("shutdown", "failed", 1)]
+    [TestCase("shutdown", "shutdown", 0)]
+    [TestCase("running", "pending", 0)]
+    public void Only_a_failure_ends_the_wait_for_a_task_that_is_not_replaced(string desired, string state, int exitCode)
+    {
+        using var engine = Engine("""{"Replicated":{"Replicas":1}}""");
+        var stuck = $$"""[{"ID":"t0","Slot":1,"NodeID":"n1","DesiredState":"{{desired}}","Status":{"State":"{{state}}","Err":"boom"} }]""";
+        engine.On(TasksPath, stuck).On(TasksPath, stuck).On(TasksPath, stuck).On(TasksPath, $"[{Task(1, "running")}]");
+
+        var result = new Cli(time: new SteppingTime()).Run(engine, "service", "update", "--force", "web");
+
+        Assert.That(result.ExitCode, Is.EqualTo(exitCode));
+        Assert.That(result.Error, exitCode == 0 ? Is.Empty : Does.StartWith("service web did not converge: failed for good: boom\n"));
+    }
+
+    [Test]
     public void A_job_is_complete_when_all_its_tasks_are()
     {
         using var engine = Engine("""{"ReplicatedJob":{"MaxConcurrent":2,"TotalCompletions":2}}""");
@@ -108,10 +146,13 @@ internal sealed class ProgressTests
     private sealed class SteppingTime : TimeProvider
     {
         private long _seconds;
+        private DateTimeOffset _now = DateTimeOffset.UnixEpoch;
 
         public override long TimestampFrequency => 1;
 
         public override long GetTimestamp() => ++_seconds;
+
+        public override DateTimeOffset GetUtcNow() => _now += TimeSpan.FromSeconds(10);
     }
 
     private static string Task(int slot, string state, string error = "")

@@ -156,6 +156,46 @@ internal sealed class UsageTests
         });
     }
 
+    [TestCase("node update --availability ", "active drain pause")]
+    [TestCase("node update --availability = d", "drain")]
+    [TestCase("node update --availability =", "active drain pause")]
+    [TestCase("node update --availability=p", "--availability=pause")]
+    [TestCase("node update --availability drain ", "node1")]
+    [TestCase("node update -d ", "node1")]
+    [TestCase("node update --label-add ", "")]
+    [TestCase("node ps -f ", "")]
+    [TestCase("--config node serv", "service")]
+    [TestCase("service update --volume-policy ", "anywhere follow stay")]
+    [TestCase("create --pull ", "always missing never")]
+    public void Completion_knows_the_value_of_a_flag_from_an_argument(string typed, string offered)
+    {
+        using var engine = new CannedEngine().On("GET /nodes", """[{"ID":"x","Description":{"Hostname":"node1"}}]""");
+        var result = new Cli("swarm").Run(engine, ["__complete", "--", .. typed.Split(' ')]);
+        Assert.That(result.Out.ReplaceLineEndings(" ").Trim(), Is.EqualTo(offered));
+    }
+
+    [Test]
+    public void The_top_level_help_has_short_sections_and_every_command_is_in_one()
+    {
+        var sections = Regex.Matches(new Cli("swarm").Run(null, "--help").Out, @"^\w+ Commands:\n(  .*\n)+", RegexOptions.Multiline)
+            .Select(section => section.Groups[1].Captures.Count).ToList();
+        Assert.That(sections, Has.All.LessThan(25));
+        Assert.That(sections.Sum(), Is.EqualTo(SwarmCli.Root.Commands.Count(command => !command.Hidden)));
+    }
+
+    [TestCase(EngineApi.Swarm.SwarmTexts.NoSwarm, "Use \"swarm init\" or \"swarm join\"")]
+    [TestCase(EngineApi.Swarm.SwarmTexts.AlreadyInSwarm, "Use \"swarm leave\"")]
+    [TestCase(EngineApi.Swarm.SwarmTexts.Locked, "use \"swarm unlock\"")]
+    [TestCase(EngineApi.Swarm.SwarmTexts.JoinTimeout, "the \"swarm info\" command")]
+    [TestCase("\"docker kill\" or \"docker service rm\"", "\"swarm kill\" or \"swarm service rm\"")]
+    public void An_error_advises_the_program_that_was_run(string message, string advice)
+    {
+        using var engine = new CannedEngine()
+            .On("GET /nodes", new System.Text.Json.Nodes.JsonObject { ["message"] = message }.ToJsonString(), 503);
+        Assert.That(new Cli("swarm").Run(engine, "node", "ls").Error, Does.Contain(advice).And.Not.Contain("docker"));
+        Assert.That(new Cli("docker").Run(engine, "node", "ls").Error, Does.Contain(message));
+    }
+
     private static IEnumerable<(string[] Path, CommandLine.Command Command)> Walk(CommandLine.Command parent, string[] path)
     {
         foreach (var command in parent.Commands.Where(command => !command.Hidden && !command.RawArguments))

@@ -10,6 +10,8 @@ public sealed class LockTests
 {
     private const string Locked = "Swarm is encrypted and needs to be unlocked before it can be used. Please use \"docker swarm unlock\" to unlock it.";
 
+    private static readonly string _lockedForSwarm = Locked.Replace("docker swarm", "swarm", StringComparison.Ordinal);
+
     [Test]
     public async Task A_locked_manager_waits_for_its_key_after_a_restart()
     {
@@ -133,7 +135,7 @@ public sealed class LockTests
         await lab.KillAsync("node1");
         await lab.StartAsync("node1");
         var refused = await lab.SwarmAsync("node1", "init", "--force-new-cluster");
-        Assert.That((refused.ExitCode, refused.Error), Is.EqualTo((1, $"Error response from daemon: {Locked}\n")));
+        Assert.That((refused.ExitCode, refused.Error), Is.EqualTo((1, $"Error response from daemon: {_lockedForSwarm}\n")));
         Assert.That((await lab.SwarmAsync("node1", "info", "--format", "{{.Swarm.LocalNodeState}}")).Ok().Text, Is.EqualTo("locked"));
         (await UnlockAsync(lab, key)).Ok();
         Assert.That((await lab.SwarmAsync("node1", "init", "--force-new-cluster")).Ok().Output, Does.Contain("Swarm initialized: current node ("));
@@ -143,7 +145,7 @@ public sealed class LockTests
 
         await RestartAsync(lab);
         refused = await lab.SwarmAsync("node1", "node", "ls");
-        Assert.That((refused.ExitCode, refused.Error), Is.EqualTo((1, $"Error response from daemon: {Locked}\n")));
+        Assert.That((refused.ExitCode, refused.Error), Is.EqualTo((1, $"Error response from daemon: {_lockedForSwarm}\n")));
         Assert.That((await UnlockAsync(lab, oldKey)).ExitCode, Is.EqualTo(1));
         (await UnlockAsync(lab, key)).Ok();
         await AloneAsync();

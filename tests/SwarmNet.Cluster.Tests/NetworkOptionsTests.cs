@@ -89,7 +89,7 @@ public sealed class NetworkOptionsTests
         var container = (await _lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=open1")).Ok().Text;
         var connect = await _lab.OnAsync("node1", "swarm", "network", "connect", "open", container);
         Assert.That((connect.ExitCode, connect.Error), Is.EqualTo(
-            (1, "Error response from daemon: tasks of a swarm get their networks from their service: \"docker service update --network-add\" changes them\n")));
+            (1, "Error response from daemon: tasks of a swarm get their networks from their service: \"swarm service update --network-add\" changes them\n")));
     }
 
     [Test]

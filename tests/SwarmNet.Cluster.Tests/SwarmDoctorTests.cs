@@ -14,6 +14,8 @@ public sealed class SwarmDoctorTests
         const string Lost = "no overlay frames (4789/udp) get from node1 and node2 to node3";
         await using var lab = await LabHarness.UpAsync(3, "swarmdoctor");
         await Task.WhenAll(lab.InitAsync(2), lab.ImportAsync("node3"), DropAsync("node3", "input", "udp dport 4789"));
+        var alone = await lab.SwarmAsync("node3", "doctor");
+        Assert.That(alone.Text, Does.Contain("blocks 4789/udp from other nodes").And.Contain("This host is in no swarm"), alone.Error);
         await lab.ServeAsync("node1", "web", "2/2", "--mode", "global", "-p", "8080:80", "busybox", "httpd", "-f", "-p", "80");
 
         var token = (await lab.SwarmAsync("node1", "join-token", "-q", "worker")).Ok().Text;

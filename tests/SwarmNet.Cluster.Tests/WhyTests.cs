@@ -24,7 +24,7 @@ public sealed class WhyTests
         await WhyAsync("hog.1", "out of memory (its limit is 16 MiB)");
         await WhyAsync("sick", "nocheck: not found");
         await WhyAsync("lost", "refused");
-        await WhyAsync("web", "update of Env: paused because");
+        await WhyAsync("web", "update of Env: paused: task: non-zero exit (3)");
         Assert.That((await RunAsync("service history web")).Lines[^1], Does.Match("updated +busybox.* Env +paused"));
 
         await lab.CutAsync("node3");
@@ -32,7 +32,7 @@ public sealed class WhyTests
         await WhyAsync("", "1 node, 5 services in trouble");
         Assert.That(
             (await RunAsync("events --since 1h --until 0s --filter scope=swarm")).Text,
-            Does.Contain("reason=needs node.labels").And.Contain("reason=paused because").And.Contain("reason=down for").And.Not.Contain("unknown mode"));
+            Does.Contain("reason=needs node.labels").And.Contain("reason=paused: ").And.Contain("reason=down for").And.Not.Contain("unknown mode"));
 
         await lab.KillAsync("node1");
         Assert.That(await WhyAsync("web --format json", "may be out of date"), Does.Contain("\"Lines\":[\"unknown mode fast\"]"));

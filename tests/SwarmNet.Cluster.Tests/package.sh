@@ -48,6 +48,9 @@ group=$(grep -m 1 -E '^(0::|[0-9]+:memory:)' "/proc/$pid/cgroup" | cut -d: -f3)
 
 echo "# the page is off until it is asked for, and then the daemon judges its tokens"
 [ "$(systemctl is-enabled swarm-ui)" = disabled ]
+{ systemctl start swarm-ui 2>&1 || true; } | grep -i "assertion failed"
+# As on a minimal Debian, which lacks libnss-systemd: the unit's dynamic user has no passwd entry.
+sed -i 's/ systemd//' /etc/nsswitch.conf
 for part in cert key; do install -m 640 -g swarmnet "$hub/$part.pem" /etc/swarmnet/ui-$part.pem; done
 systemctl start swarm-ui
 page=https://registry-1.docker.io:8443 token=$(swarm access create viewer --role read-only)

@@ -5,6 +5,16 @@ namespace SwarmNet.Grammar.Tests;
 public sealed class LabelRegistryTests
 {
     [Test]
+    public void The_examples_in_a_refusal_are_accepted()
+    {
+        foreach (var label in KnownLabels.All.OfType<DurationLabel>().Append(new("x", TimeSpan.Zero, TimeSpan.FromSeconds(5))))
+        {
+            var examples = label.Expected.Split("such as ")[1].Split(", of at most")[0].Split([", ", " or "], StringSplitOptions.None);
+            Assert.That(examples, Has.All.Matches<string>(text => label.Accepts(text!)), label.Name);
+        }
+    }
+
+    [Test]
     public void Defaults_are_values_of_their_labels() =>
         Assert.That(KnownLabels.All.Where(label => label.Default is { } text && !label.Accepts(text)), Is.Empty);
 

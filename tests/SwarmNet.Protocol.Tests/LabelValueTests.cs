@@ -11,7 +11,7 @@ public sealed class LabelValueTests
 
     [Test]
     public void Others_are_refused_with_what_would_be_right([Values("", "5", "-1s", "1.5", "1s\n", "2d1ms", "999999999999d", "9999999999999s")] string text) =>
-        Assert.That(() => Read(text), Throws.TypeOf<FormatException>().With.Message.EndsWith("where a time such as 90s, 1h30m or 7d, of at most 2d, is expected"));
+        Assert.That(() => Read(text), Throws.TypeOf<FormatException>().With.Message.EndsWith("where a time such as 90s or 1h30m, of at most 2d, is expected"));
 
     private static TimeSpan? Read(string text) => LabelValue.Duration(new Dictionary<string, string> { ["x"] = text }, "x", TimeSpan.FromDays(2));
 }

@@ -30,54 +30,33 @@ internal static class SwarmCli
         Flags = GlobalFlags,
         Commands =
         [
-            .. SwarmCommands.All,
-            new Command { Use = "swarm", Short = "Manage Swarm", Commands = SwarmCommands.All },
-            SwarmBackupCommands.Backup,
-            SwarmBackupCommands.Restore,
-            MigrateCommand.Command,
-            NodeCommands.Group,
-            ServiceCommands.Group,
-            StackCommands.Group,
-            NetworkCommands.Group,
-            WhyCommand.Command,
-            DoctorCommand.Command,
-            BenchCommands.Group,
-            SecretCommands.SecretGroup,
-            SecretCommands.ConfigGroup,
-            AccessCommands.Group,
-            AuditCommand.Command,
-            VolumeCommands.Group,
-            EnginePluginCommands.Group,
-            ContainerCommands.Group,
-            ContainerCommands.Ps,
-            .. ContainerCommands.Both,
-            TopCommand.Command,
-            ImageCommands.Group,
-            ImageCommands.Images,
-            ImageBuild.Command,
-            ImageCommands.Load,
-            ImageCommands.Import,
-            ImageCommands.Pull,
-            ImageTransfer.Push,
-            ImageTransfer.Save,
-            ImageUpkeep.History,
-            ImageCommands.Tag,
-            ImageCommands.RemoveImage,
-            ImageSearch.Command,
-            ClusterPrune.Command,
-            RegistryCommands.Login,
-            RegistryCommands.Logout,
-            ContextCommands.Group,
-            SystemCommands.Group,
-            SystemCommands.Info,
-            SystemCommands.Version,
-            SystemCommands.Events,
-            SystemCommands.Inspect,
+            .. Under(
+                "Cluster",
+                [
+                    .. SwarmCommands.All, new Command { Use = "swarm", Short = "Manage Swarm", Commands = SwarmCommands.All },
+                    NodeCommands.Group, SwarmBackupCommands.Backup, SwarmBackupCommands.Restore, MigrateCommand.Command,
+                ]),
+            .. Under(
+                "Application",
+                StackCommands.Group, ServiceCommands.Group, SecretCommands.SecretGroup, SecretCommands.ConfigGroup, NetworkCommands.Group,
+                VolumeCommands.Group),
+            .. Under(
+                "Troubleshooting",
+                WhyCommand.Command, DoctorCommand.Command, TopCommand.Command, Ui.UiCommand.Command, BenchCommands.Group,
+                SystemCommands.Events, SystemCommands.Inspect),
+            .. Under("Access", AccessCommands.Group, AuditCommand.Command, ContextCommands.Group),
+            .. Under("Container", [ContainerCommands.Group, ContainerCommands.Ps, .. ContainerCommands.Both]),
+            .. Under(
+                "Image",
+                ImageCommands.Group, ImageCommands.Images, ImageBuild.Command, ImageCommands.Load, ImageCommands.Import, ImageCommands.Pull,
+                ImageTransfer.Push, ImageTransfer.Save, ImageUpkeep.History, ImageCommands.Tag, ImageCommands.RemoveImage,
+                ImageSearch.Command, RegistryCommands.Login, RegistryCommands.Logout),
+
             // Commands that parse their own arguments and live long (the lab) set RawArguments and RunAsync.
-            DaemonCommand.Command,
-            LabCommand.Command,
-            Ui.UiCommand.Command,
-            CompletionCommands.Completion,
+            .. Under(
+                "Host",
+                DaemonCommand.Command, SystemCommands.Group, SystemCommands.Info, SystemCommands.Version, ClusterPrune.Command,
+                EnginePluginCommands.Group, LabCommand.Command, CompletionCommands.Completion),
             CompletionCommands.Complete(() => Root),
             ManPages.Command(() => Root),
         ],
@@ -85,6 +64,7 @@ internal static class SwarmCli
 
     public static async Task<int> RunAsync(string[] args)
     {
+        EnsureHome();
         using var output = new StreamWriter(new StandardOutput(1), new UTF8Encoding(false), 16 * 1024) { NewLine = "\n" };
         using var error = new StreamWriter(new StandardOutput(2), new UTF8Encoding(false)) { AutoFlush = true, NewLine = "\n" };
         var outputIsTerminal = !Console.IsOutputRedirected;
@@ -106,6 +86,21 @@ internal static class SwarmCli
             Width = TerminalSize.OfInput().ws_col is > 0 and var columns ? columns : 80,
         };
         return await new CommandRunner(context, isDocker ? DockerCli.Root : Root).RunAsync(args, CancellationToken.None);
+    }
+
+    private static IEnumerable<Command> Under(string heading, params Command[] commands) =>
+        commands.Select(command => command with { Heading = heading });
+
+    /// <summary>
+    /// .NET looks for certificate stores in the home directory at every TLS handshake, and fails for a user who has neither <c>HOME</c>
+    /// nor a passwd entry: systemd's dynamic users on a minimal host, or any <c>--user</c> of a container.
+    /// </summary>
+    private static void EnsureHome()
+    {
+        if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable("HOME")) && Environment.UserName.Length == 0)
+        {
+            Environment.SetEnvironmentVariable("HOME", "/");
+        }
     }
 
     /// <summary>The real argv[0]. Where the program is not native, the runtime reports the assembly's path in its place.</summary>

@@ -146,6 +146,37 @@ internal sealed class SwarmDoctorTests
         Assert.That(NodeFindings.Of([.. nodes], new Dictionary<string, string?>(), repair: false, default), Is.Empty);
     }
 
+    [TestCase(NodeState.Down, Reachability.Unreachable)]
+    [TestCase(NodeState.Down, Reachability.Reachable)]
+    [TestCase(NodeState.Unknown, Reachability.Unreachable)]
+    public async Task A_dead_manager_is_one_finding_that_blames_no_firewall(NodeState state, Reachability reachability)
+    {
+        var swarm = new SimulatedSwarm(3) { IsOpen = port => port.EndPoint != "192.0.2.3:2377" };
+        swarm.Store.Nodes[1].ManagerStatus = new() { Addr = "192.0.2.2:2377", Reachability = Reachability.Reachable };
+        swarm.Store.Nodes[2].ManagerStatus = new() { Addr = "192.0.2.3:2377", Reachability = reachability };
+        swarm.Store.Nodes[2].Status.State = state;
+        var report = await swarm.ExamineAsync();
+        Expect(report, "error quorum n3: the manager n3 is down: the swarm can lose no more of its 3 managers");
+        Assert.That(report.Findings[0].Cure, Does.StartWith("start its host").And.Not.Contain("firewall"));
+    }
+
+    [Test]
+    public void A_host_in_no_swarm_is_judged_alone()
+    {
+        var collisions = new Dictionary<string, string?> { ["10.0.2.0/24"] = "a route" };
+        var facts = new HostFacts("1", "/state", 5L << 30, 10L << 30, [new("no VXLAN", "modprobe vxlan")], collisions)
+        {
+            FirewallBlocks = [new("chain INPUT", "4789/udp", "open it", false, true), new("chain b", "2377/tcp", "open it", false, false)],
+        };
+        Expect(
+            HostDoctor.Judge("h", facts, ["22/tcp", "2377/tcp", "2377/udp", "7946/udp"]),
+            "error kernel h: h: no VXLAN",
+            "error port h: h: another program uses 7946/udp",
+            "warning route h: h: the subnet 10.0.2.0/24",
+            "warning firewall h: h: the chain INPUT blocks 4789/udp",
+            "warning port h: h: another program uses 2377/tcp");
+    }
+
     [Test]
     public async Task Without_a_leader_the_store_and_the_own_node_still_tell()
     {
@@ -164,7 +195,6 @@ internal sealed class SwarmDoctorTests
             await swarm.ExamineAsync(hasLeader: false),
             "error quorum : there is no leader: 2 of the 2 managers",
             "error port n2: no connections to the managers' port succeed from n1 to n2",
-            "error node : n2 and n3: not examined",
             "error certificate n3: n3: its certificate has expired",
             "error pool : network net has 0 of 1 addresses left",
             "warning certificate n2: n2: its certificate expires in 5 days",

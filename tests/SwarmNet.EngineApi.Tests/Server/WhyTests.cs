@@ -47,7 +47,7 @@ internal sealed class WhyTests
         var (events, change) = (new TroubleEvents(), new StoreEvent(StoreEventKind.Updated, new SwarmTask(), Failed(2)));
         var told = Enumerable.Range(0, 15).Select(second => events.Explain(null, change, engine.Store.View, DateTimeOffset.UnixEpoch.AddSeconds(second)))
             .Where(happened => happened is not null).Select(happened => $"{happened!.Type} {happened.Action} {string.Join(' ', happened.Attributes.Values)}").ToList();
-        Assert.That(told, Has.Count.EqualTo(2).And.All.Match("^task failed shop_web.1 shop_web .*: boom$"));
+        Assert.That(told, Has.Count.EqualTo(2).And.All.Match("^task failed shop_web.1 shop_web boom; task .* ago$"));
         Assert.That((await engine.SendAsync("GET", "/tasks")).Body, Does.Contain("boom").And.Not.Contain("private"));
     }
 

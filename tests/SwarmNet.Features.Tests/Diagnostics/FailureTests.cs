@@ -9,8 +9,8 @@ namespace SwarmNet.Features.Tests.Diagnostics;
 
 internal sealed class FailureTests : WhyFixture
 {
-    [TestCase(FailureAction.Pause, "BAD 2/2 running, update paused\nupdate of Image: paused because task ")]
-    [TestCase(FailureAction.Rollback, "ok 2/2 running, rolled back\nupdate of Image: rolled back because task ")]
+    [TestCase(FailureAction.Pause, "BAD 2/2 running, update paused\nupdate of Image: paused: task: non-zero exit (3); task ")]
+    [TestCase(FailureAction.Rollback, "ok 2/2 running, rolled back\nupdate of Image: rolled back: task: non-zero exit (3); task ")]
     public async Task What_broke_an_update_outlives_its_task_its_node_and_the_leader(FailureAction action, string start)
     {
         Swarm.KeepHistory(0);
@@ -21,7 +21,7 @@ internal sealed class FailureTests : WhyFixture
         Swarm.Elect();
         Pass(60);
         Assert.That(Swarm.View.Tasks.Get(broken.Id), Is.Null);
-        Assert.That(Why("web"), Does.StartWith(start + broken.Id).And.Contain("on the removed node").And.Contain("non-zero exit (3)\n| no config\n"));
+        Assert.That(Why("web"), Does.StartWith(start + broken.Id).And.Contain("on the removed node").And.Contain(" ago\n| no config\n"));
 
         await UpdateAsync("web", spec => spec.Task.Container.Image = "busybox:3");
         Pass(20);
@@ -52,7 +52,8 @@ internal sealed class FailureTests : WhyFixture
             Pass(6);
         }
 
-        Assert.That(Why("web"), Does.StartWith("BAD 1/1 running\nweb.1: 3 tasks in a row have ended").And.Contain("(its limit is 64 MiB)\n-> raise the limit"));
+        Assert.That(Why("web"), Does.StartWith("BAD 1/1 running\nweb.1: task: non-zero exit (3) (its limit is 64 MiB); task ")
+            .And.Contain("; 3 tasks in a row have ended\n-> raise the limit"));
         Pass(120);
         Assert.That(Why("web"), Does.StartWith("ok 1/1"));
     }
@@ -68,7 +69,7 @@ internal sealed class FailureTests : WhyFixture
         await CreateAsync(Specs.Replicated("web", 1));
         var task = End("web", error, state: state);
         var reason = Ask.Of(Named("web")).Reasons[0];
-        Assert.That(reason.Text, Does.EndWith(error.Length > 0 ? error : "exit code 0"));
+        Assert.That(reason.Text, Does.StartWith(error.Length > 0 ? error : "exit code 0"));
         Assert.That(reason.Remedy, Does.Contain(remedy));
         Assert.That(reason.LogOf, Is.EqualTo(state == TaskState.Rejected ? "" : task.Id), "as from a stock engine");
     }

@@ -34,6 +34,9 @@ internal sealed class EngineClient : IDisposable
         _apiVersion = apiVersion;
     }
 
+    /// <summary>Whether errors advise <c>swarm</c> commands instead of <c>docker</c> commands.</summary>
+    public bool AdvisesSwarm { get; init; }
+
     /// <summary>Has the daemon narrow every request to the role read-only.</summary>
     public bool IsReadOnly { get; init; }
 
@@ -156,7 +159,8 @@ internal sealed class EngineClient : IDisposable
 
         using (response)
         {
-            throw new EngineException((int)response.StatusCode, ErrorMessage(response));
+            var message = ErrorMessage(response);
+            throw new EngineException((int)response.StatusCode, AdvisesSwarm ? DockerAdvice.ForSwarm(message) : message);
         }
     }
 

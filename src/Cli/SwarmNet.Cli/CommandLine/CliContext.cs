@@ -52,7 +52,10 @@ internal sealed class CliContext : IDisposable
     /// <summary>The client, made on first use unless one is given.</summary>
     public EngineClient Client
     {
-        get => _client ??= new EngineClient(EngineChoice.Find(), NullIfEmpty(Environment("DOCKER_API_VERSION")));
+        get => _client ??= new EngineClient(EngineChoice.Find(), NullIfEmpty(Environment("DOCKER_API_VERSION")))
+        {
+            AdvisesSwarm = ProgramName == "swarm",
+        };
         init => _client = value;
     }
 

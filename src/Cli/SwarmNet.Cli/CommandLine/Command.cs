@@ -31,6 +31,9 @@ internal sealed record Command
     /// <summary>False: everything after the first argument belongs to the command inside the container.</summary>
     public bool Interspersed { get; init; } = true;
 
+    /// <summary>Of a top-level command: its heading in <c>swarm --help</c>.</summary>
+    public string Heading { get; init; } = "";
+
     public bool Hidden { get; init; }
 
     /// <summary>True: flags are not parsed here but by the command itself (the daemon, the lab).</summary>

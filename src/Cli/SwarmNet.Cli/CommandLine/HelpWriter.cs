@@ -128,13 +128,11 @@ internal static class HelpWriter
     {
         var visible = command.Commands.Where(child => !child.Hidden).ToList();
         var pad = Math.Max(11, visible.Max(child => child.Name.Length) + 1);
-        var plain = command.Name == DockerCli.Name ? "" : "Swarm";
-        foreach (var (title, members) in isRoot
-            ? [(plain, visible.Where(child => child.Commands.Length == 0)),
-                ("Management", visible.Where(child => child.Commands.Length > 0))]
-            : new[] { ("", visible.AsEnumerable()) })
+        foreach (var members in !isRoot ? visible.GroupBy(_ => "")
+            : command.Name != DockerCli.Name ? visible.GroupBy(child => child.Heading)
+            : visible.OrderBy(child => child.Commands.Length > 0).GroupBy(child => child.Commands.Length > 0 ? "Management" : ""))
         {
-            text.Append('\n').Append(title.Length > 0 ? $"{title} Commands:\n" : "Commands:\n");
+            text.Append('\n').Append(members.Key.Length > 0 ? $"{members.Key} Commands:\n" : "Commands:\n");
             foreach (var child in members.OrderBy(child => child.Name, StringComparer.Ordinal))
             {
                 text.Append("  ").Append(child.Name.PadRight(pad)).Append(' ').Append(child.Short).Append('\n');

@@ -6,7 +6,7 @@ using static SwarmNet.Cli.Commands.Bench.ReportWords;
 
 namespace SwarmNet.Cli.Commands.Bench;
 
-/// <summary>A report as one page, which has no script and loads nothing. All text passes <see cref="Element"/>.</summary>
+/// <summary>A report as one page, which has no script and loads nothing. All text is encoded.</summary>
 internal static class ReportHtml
 {
     private const string Head = """
@@ -31,6 +31,14 @@ internal static class ReportHtml
         svg { display: block; width: 100%; height: 14px; }
         rect { fill: #3b82d6; } .baseline rect { fill: #98a2ad; } line { stroke: currentColor; stroke-width: 1.5; }
         small { display: block; font-size: .75rem; }
+        @media (max-width: 56rem) {
+          thead, td:empty { display: none; }
+          table, tbody { display: block; white-space: normal; }
+          tr { display: grid; grid-template-columns: repeat(auto-fill, minmax(9rem, 1fr)); border-bottom: 1px solid #8883; }
+          th, td { text-align: left; border: 0; padding: .2rem .5rem .2rem 0; }
+          th:first-child, .chart { grid-column: 1 / -1; width: auto; font-weight: bold; }
+          td[data-label]::before { content: attr(data-label); display: block; font-size: .75rem; opacity: .75; }
+        }
         </style>
         <h1>swarm bench</h1>
         """;
@@ -44,6 +52,11 @@ internal static class ReportHtml
             lines.Add(Element("h2", Title(pair)));
             lines.AddRange(Hosts(pair).Select(host => Element("p", host)));
             lines.AddRange(Warnings(pair).Select(warning => Element("p", warning, "warning")));
+            if (Summary(pair).ToList() is { Count: > 0 } summary)
+            {
+                lines.AddRange([Element("h3", "Summary (more is better)"), .. summary.Select(line => Element("p", line))]);
+            }
+
             lines.AddRange(Tables(pair, report.Settings).SelectMany(Table));
         }
 
@@ -79,11 +92,14 @@ internal static class ReportHtml
         string Share(double part) => (100 * part / longest).ToString("F1", CultureInfo.InvariantCulture) + "%";
     }
 
+    /// <summary>A narrow screen shows each row as a card, whose cells carry their own headings.</summary>
+    private static string Start(Figure figure) => $"<td data-label=\"{WebUtility.HtmlEncode(Heading(figure))}\">";
+
     private static string Cell(Figure? figure) => figure switch
     {
         null => "<td></td>",
-        { Ratio: { } ratio } => $"<td>{Number(figure.Value.Median)} <b>{Ratio(ratio.Median)}</b>"
+        { Ratio: { } ratio } => $"{Start(figure)}{Number(figure.Value.Median)} <b>{Ratio(ratio.Median)}</b>"
             + $"<small>{Range(figure.Value)}, {RatioRange(ratio)}x</small></td>",
-        _ => $"<td>{Number(figure.Value.Median)}<small>{Range(figure.Value)}</small></td>",
+        _ => $"{Start(figure)}{Number(figure.Value.Median)}<small>{Range(figure.Value)}</small></td>",
     };
 }

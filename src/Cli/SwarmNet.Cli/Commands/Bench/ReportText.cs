@@ -21,6 +21,11 @@ internal static class ReportText
                 lines.AddRange(table.Rows.Select(row => Row(row.Path, row.Cells[0]!, row.Cells[1..])));
                 lines.Add("");
             }
+
+            if (Summary(pair).ToList() is { Count: > 0 } summary)
+            {
+                lines.AddRange(["Summary (more is better)", .. summary, ""]);
+            }
         }
 
         lines.AddRange([.. Legend.Replace(": ", ":\n", StringComparison.Ordinal).Split('\n'), ""]);

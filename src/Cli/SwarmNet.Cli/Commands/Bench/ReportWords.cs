@@ -60,6 +60,14 @@ internal static class ReportWords
         }
     }
 
+    /// <summary>A line for each path that has a baseline: its rates as ratios.</summary>
+    public static IEnumerable<string> Summary(PairReport pair) =>
+        from path in pair.Paths
+        let ratios = path.Figures.Where(figure => figure is { Measure: Figures.Rate, Ratio: not null })
+            .Select(figure => $"{Ratio(figure.Ratio!.Median)} {Quantity(figure.Test)}").ToList()
+        where ratios.Count > 0
+        select $"{path.Name}, compared with {path.Baseline}: {string.Join(", ", ratios)}";
+
     public static IEnumerable<TestTable> Tables(PairReport pair, BenchSettings settings) =>
         from test in pair.Paths.SelectMany(path => path.Figures).GroupBy(figure => figure.Test)
         let columns = test.DistinctBy(figure => figure.Measure).ToList()
@@ -72,6 +80,16 @@ internal static class ReportWords
     /// <summary>The path's figure of the same test and measure.</summary>
     public static Figure? Find(PathReport? path, Figure like) =>
         path?.Figures.FirstOrDefault(figure => figure.Test == like.Test && figure.Measure == like.Measure);
+
+    private static string Quantity(string test) => test switch
+    {
+        LoadTest.Stream => "throughput",
+        LoadTest.Streams => "parallel throughput",
+        LoadTest.RequestResponse => "requests",
+        LoadTest.Connect => "new connections",
+        LoadTest.Udp => "UDP packets",
+        _ => test,
+    };
 
     private static string Title(string test, BenchSettings settings) => test switch
     {

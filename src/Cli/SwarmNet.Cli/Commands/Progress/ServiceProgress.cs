@@ -1,4 +1,5 @@
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Why;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
@@ -50,7 +51,15 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
         var tasks = context.Client.Get(new Filters().Add("service", service.Text("ID")).Add("_up-to-date", "true").AppendTo("/tasks"))
             .Items();
         var wasConverged = _converged;
-        _converged = _lines.Update(service, tasks, Convergence.NodesUp(context), _rollback);
+        _converged = _lines.Update(service, tasks, Convergence.NodesUp(context), _rollback, context.Time.GetUtcNow());
+
+        // Docker's CLI waits for ever. An update has its own failure action.
+        var isUpdating = service.Text("UpdateStatus", "State") is "updating" or "rollback_started";
+        if (!_converged && !isUpdating && !context.IsDocker && _lines.Failure is { } failure)
+        {
+            throw Explain(service.Text("Spec", "Name"), failure);
+        }
+
         if (_converged && _lines.IsJob)
         {
             display.Message("job complete");
@@ -74,6 +83,15 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
 
         void Show(string text) => display.Show("verify", text);
     }
+
+    private CliException Explain(string service, string failure) => new(string.Join(
+        '\n',
+        [
+            $"service {service} did not converge: {failure}",
+            .. ReasonText.OfService(context.Client, service).SelectMany(reason => ReasonText.Lines(reason, context.Client))
+                .Select(line => "  " + line),
+            $"The swarm goes on with the service: see `{context.ProgramName} service ps --no-trunc {service}`.",
+        ]));
 
     private bool IsUpdateOver(string state, string message)
     {

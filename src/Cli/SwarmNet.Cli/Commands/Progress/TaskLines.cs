@@ -1,4 +1,5 @@
 using System.Globalization;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 
@@ -13,16 +14,22 @@ internal sealed class TaskLines(ProgressDisplay display)
     private readonly ConvergenceTracker _tracker = new();
     private readonly Dictionary<string, int> _lines = [];
     private HashSet<string>? _jobNodes;
+    private DateTimeOffset? _movedAt;
     private bool _isStarted;
     private bool _isDone;
 
     public bool IsJob => _tracker.IsJob;
 
+    /// <summary>The failure of a slot that a deploy would no longer wait for; null if the last update found none.</summary>
+    public string? Failure { get; private set; }
+
     /// <summary>Draws the lines; true when the service is as wanted. <paramref name="nodes"/> are those that are not down.</summary>
-    public bool Update(Json service, List<Json> tasks, HashSet<string> nodes, bool rollback)
+    public bool Update(Json service, List<Json> tasks, HashSet<string> nodes, bool rollback, DateTimeOffset now)
     {
         var isReplicated = service.At("Spec", "Mode", "Replicated").Exists;
-        _tracker.Observe(service, tasks.Where(task => TaskState.IsKnown(task) && (!isReplicated || IsReachable(task))));
+        var counted = tasks.Where(task => TaskState.IsKnown(task) && (!isReplicated || IsReachable(task)));
+        var isFurther = _tracker.Observe(service, counted, now);
+        (_movedAt, Failure) = (isFurther ? now : _movedAt ?? now, null);
         var slots = _tracker.Slots.Where(slot => !_tracker.IsGlobal || (_jobNodes?.Contains(slot.Key) ?? slot.Key.Length > 0)).ToList();
         if (!_isStarted && _tracker.IsGlobal && slots.Count == 0 && (!IsJob || nodes.Count > 0))
         {
@@ -51,9 +58,13 @@ internal sealed class TaskLines(ProgressDisplay display)
             var (state, line) = (TaskState.Actual(slot.Current), IsJob ? slot.Current.Number("Slot") + 1 : _lines[key]);
             done += (IsJob ? state == TaskState.Complete : slot.IsRunning) ? 1 : 0;
             active += state < TaskState.Complete ? 1 : 0;
+            var crash = SlotCheck.JudgeCrash(slot, _movedAt.Value, now);
+            Failure ??= crash?.Standing == Standing.Failed ? crash.Text : null;
             if (!_isDone && wanted <= MaxLines && (!isReplicated || line <= wanted))
             {
-                Show(_tracker.IsGlobal ? GoText.ShortId(key) : $"{line}/{wanted}", slot.Current, rollback && !IsJob);
+                // The replacement of a crashed task spends the restart delay in the state "ready", which says nothing.
+                var note = state == TaskState.Ready ? crash?.Text : null;
+                Show(_tracker.IsGlobal ? GoText.ShortId(key) : $"{line}/{wanted}", slot.Current, note, rollback && !IsJob);
             }
         }
 
@@ -88,10 +99,10 @@ internal sealed class TaskLines(ProgressDisplay display)
     }
 
     /// <summary>A task's error, or its state with a bar; nothing for a task that is on its way out.</summary>
-    private void Show(string id, Json task, bool rollback)
+    private void Show(string id, Json task, string? crash, bool rollback)
     {
         var state = TaskState.Actual(task);
-        if (task.Text("Status", "Err") is { Length: > 0 } error)
+        if ((crash ?? task.Text("Status", "Err")) is { Length: > 0 } error)
         {
             display.Show(id, GoText.Ellipsis(error.Replace('\n', ' '), 75));
         }

@@ -5,6 +5,7 @@ namespace SwarmNet.Cli.Commands.Progress;
 /// <summary>Task states, numbered from 1 in the order in which a task passes them. An unknown one is 0.</summary>
 internal static class TaskState
 {
+    public const int Ready = 7;
     public const int Running = 9;
     public const int Complete = 10;
 

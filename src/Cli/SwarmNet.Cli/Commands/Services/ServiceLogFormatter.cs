@@ -53,14 +53,17 @@ internal sealed class ServiceLogFormatter
         details.Remove(ServiceLabel);
         details.Remove(TaskLabel);
         var shown = _flags.IsSet("details") ? string.Join(',', details.Select(pair => $"{pair.Key}={pair.Value}")) + " " : "";
-        return $"{time}{Prefix(node, service, task)}    | {shown}{text}";
+        return $"{time}{Prefix(node, service, task)}    | {Escape(shown)}{text}";
     }
+
+    /// <summary>The task's own output stays as it is. Host names and labels must not steer the terminal or forge a line.</summary>
+    private static string Escape(string text) => PrintableWriter.Escape(text).ReplaceLineEndings("\\n");
 
     private string Prefix(string node, string service, string task)
     {
         if (!_prefixes.TryGetValue(task, out var prefix))
         {
-            _prefixes[task] = prefix = BuildPrefix(node, service, task);
+            _prefixes[task] = prefix = Escape(BuildPrefix(node, service, task));
         }
 
         return prefix;

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
@@ -68,6 +69,17 @@ internal static class SlotCheck
 
         Standing After(TimeSpan timeout) => now - movedAt >= timeout && now - slot.StateSince >= timeout
             ? Standing.Failed : Standing.Stalled;
+    }
+
+    /// <summary>The verdict on a slot whose tasks fail or keep exiting; null for any other, such as one that waits for a node.</summary>
+    public static Verdict? JudgeCrash(SlotTracker slot, DateTimeOffset movedAt, DateTimeOffset now)
+    {
+        var hasCrashed = !TaskState.IsWanted(slot.Current) ? HasFailed(slot.Current)
+            : slot.Current.Text("Status", "State") is not ("new" or "pending") && (HasFailed(slot.Ended) || slot.Ends > 1);
+        var verdict = hasCrashed ? Judge(slot, mustComplete: false, FrozenSet<string>.Empty, movedAt, now) : null;
+        return verdict?.Standing == Standing.Done ? null : verdict;
+
+        static bool HasFailed(Json task) => task.Text("Status", "State") is "failed" or "rejected";
     }
 
     /// <summary>Whether a task of this template that ends with 0 is left at that.</summary>

@@ -1,16 +1,17 @@
+using System.Text.RegularExpressions;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 
 namespace SwarmNet.Cli.Commands;
 
 /// <summary>Shell completion: scripts that ask this program (<c>__complete</c>) what may follow.</summary>
-internal static class CompletionCommands
+internal static partial class CompletionCommands
 {
     private const string Bash = """
         # bash completion for {0}: source <({0} completion bash)
         _{0}_complete() {
             local cur="${COMP_WORDS[COMP_CWORD]}" IFS=$'\n'
-            COMPREPLY=($(compgen -W "$({0} __complete -- "${COMP_WORDS[@]:1:COMP_CWORD-1}" "$cur" 2>/dev/null)" -- "$cur"))
+            COMPREPLY=($(compgen -W "$({0} __complete -- "${COMP_WORDS[@]:1:COMP_CWORD-1}" "$cur" 2>/dev/null)" -- "${cur#=}"))
             [[ ${COMPREPLY[0]} == *= ]] && compopt -o nospace
             return 0
         }
@@ -77,34 +78,37 @@ internal static class CompletionCommands
     /// <summary>What may stand in place of the last word.</summary>
     internal static IEnumerable<string> Candidates(CliContext context, Command root, IReadOnlyList<string> words)
     {
-        var command = root;
-        var at = 0;
-        while (at < words.Count - 1)
+        var (command, flags) = (root, root.DeclareFlags());
+        Flag? awaiting = null;
+        foreach (var word in words.SkipLast(1))
         {
-            if (command == root && words[at] is "-H" or "--host")
+            if (awaiting is not null)
             {
-                at += 2;
+                // Bash makes three words of --name=value.
+                awaiting = word == "=" ? awaiting : null;
             }
-            else if (words[at].StartsWith('-'))
+            else if (word.StartsWith('-'))
             {
-                at++;
+                awaiting = WithValue(flags, word);
             }
-            else if (command.Find(words[at]) is { } child)
+            else if (command.Find(word) is { } child)
             {
-                command = child;
-                at++;
-            }
-            else
-            {
-                break;
+                (command, flags) = (child, child.DeclareFlags());
             }
         }
 
         var current = words.Count == 0 ? "" : words[^1];
+        if (awaiting is not null)
+        {
+            return Choices(awaiting).Where(choice => current == "=" || choice.StartsWith(current, StringComparison.Ordinal));
+        }
+
         if (current.StartsWith('-'))
         {
-            return command.DeclareFlags().All.Where(flag => !flag.Hidden).Select(flag => "--" + flag.Name).Append("--help")
-                .Where(name => name.StartsWith(current, StringComparison.Ordinal));
+            var names = current.Split('=') is [var name, _] && WithValue(flags, name) is { } joined
+                ? Choices(joined).Select(choice => $"{name}={choice}")
+                : flags.All.Where(flag => !flag.Hidden).Select(flag => "--" + flag.Name).Append("--help");
+            return names.Where(candidate => candidate.StartsWith(current, StringComparison.Ordinal));
         }
 
         if (command.Commands.Length > 0)
@@ -122,4 +126,16 @@ internal static class CompletionCommands
             return [];
         }
     }
+
+    /// <summary>The flag that a word names, if the next word is its value.</summary>
+    private static Flag? WithValue(FlagSet flags, string word) =>
+        flags.All.FirstOrDefault(flag => flag.Kind != FlagKind.Bool
+            && (word == "--" + flag.Name || (flag.Shorthand.Length > 0 && word == "-" + flag.Shorthand)));
+
+    /// <summary>The values that a flag's help lists, as in <c>("active", "pause", "drain")</c>.</summary>
+    private static IEnumerable<string> Choices(Flag flag) => ChoiceList().Match(flag.Usage).Groups[1].Captures.Select(word => word.Value);
+
+    // Docker's help for "create --pull" has a stray bar.
+    [GeneratedRegex("""\((?:"\|?([a-z-]+)"(?:, )?){2,}\)""")]
+    private static partial Regex ChoiceList();
 }

@@ -17,6 +17,7 @@ internal static class DoctorCommand
             + "Between every two nodes: small, full-size and checksum-offloaded overlay frames, the MTU, and the ports of\n"
             + "gossip and managers. On each node: clock, version, disk, certificate, kernel, routes, and all that\n"
             + "\"network doctor\" compares. Of the swarm: quorum, root certificate, addresses and subnets left.\n"
+            + "On a host that is in no swarm, it checks that host: kernel, disk, routes, firewall and free ports.\n"
             + "The exit code is 1 when an error is left; warnings do not count.",
         Example = "{0} doctor\n{0} doctor --repair\n{0} doctor --format json",
         Flags = flags =>
@@ -63,7 +64,9 @@ internal static class DoctorCommand
             invocation.Out.WriteLine($"The fast path is off on {Count(report.Number("Nodes") - fast, "node")}; 'swarm info' there says why.");
         }
 
-        invocation.Out.WriteLine($"{Count(report.Number("Nodes"), "node")} and {Count(report.Number("Pairs"), "pair")} examined: {string.Join(", ", counts)}");
+        var scope = report.IsTrue("HostOnly") ? "This host is in no swarm, and only it was"
+            : $"{Count(report.Number("Nodes"), "node")} and {Count(report.Number("Pairs"), "pair")}";
+        invocation.Out.WriteLine($"{scope} examined: {string.Join(", ", counts)}");
         return exitCode;
     }
 

@@ -15,6 +15,7 @@ internal static class InvitationCommands
     public static Command Group => new()
     {
         Use = "invitation",
+        Heading = "Access",
         Short = "Manage join tokens with labels, an expiry or a use limit",
         Long = "Manage join tokens with labels, an expiry or a use limit\n\nThey are made by join-token with --label, --expires or --uses.",
         Commands =

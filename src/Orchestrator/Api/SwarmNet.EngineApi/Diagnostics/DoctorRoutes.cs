@@ -35,13 +35,15 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
     /// <summary>Who asks while an examination is under way gets its result, and who goes away does not end it: so askers cannot multiply the nodes' work.</summary>
     private async Task ExamineAsync(ApiRequest request, bool repair)
     {
-        var access = cluster();
+        var access = node.Status.State == LocalNodeState.Inactive ? null : cluster();
         Task<DoctorReport>? report;
         lock (gate)
         {
             if (!running.TryGetValue(repair, out report) || report.IsCompleted)
             {
-                running[repair] = report = doctor.ExamineAsync(access.View, access.NodeId, node.Manager?.HasLeader != false, repair, CancellationToken.None);
+                running[repair] = report = access is null
+                    ? Task.Run(() => HostDoctor.Examine(engine.Hostname, engine.Version, engine.StateFolder))
+                    : doctor.ExamineAsync(access.View, access.NodeId, node.Manager?.HasLeader != false, repair, CancellationToken.None);
             }
         }
 

@@ -8,13 +8,15 @@ namespace SwarmNet.Grammar.Labels;
 /// <param name="most">The highest value.</param>
 public sealed partial class DurationLabel(string name, TimeSpan least, TimeSpan most) : LabelDefinition(name)
 {
+    private static readonly string[] s_examples = ["90s", "1h30m", "7d"];
+
     /// <inheritdoc/>
     public override string TypeName => "duration";
 
     /// <inheritdoc/>
     public override string Expected => (AcceptsNever ? "never, or " : "") + (least > TimeSpan.Zero
-        ? $"a time from {InOneUnit(least, withDays: true)} to {InOneUnit(most, withDays: true)}, such as 90s, 1h30m or 7d"
-        : $"a time such as 90s, 1h30m or 7d, of at most {InOneUnit(most, withDays: true)}");
+        ? $"a time from {InOneUnit(least, withDays: true)} to {InOneUnit(most, withDays: true)}, such as {Examples}"
+        : $"a time such as {Examples}, of at most {InOneUnit(most, withDays: true)}");
 
     /// <summary>The word <c>never</c> is a value too, and reads as null.</summary>
     internal bool AcceptsNever { get; init; }
@@ -23,6 +25,14 @@ public sealed partial class DurationLabel(string name, TimeSpan least, TimeSpan 
     /// Values are rounded up to whole seconds, and earlier releases read only one number with <c>s</c>, <c>m</c> or <c>h</c>.
     /// </summary>
     internal bool IsInSeconds { get; init; }
+
+    /// <summary>Only values that are within the limits.</summary>
+    private string Examples => s_examples.Where(Accepts).ToList() switch
+    {
+        [] => InOneUnit(most, withDays: true),
+        [var one] => one,
+        var some => $"{string.Join(", ", some.SkipLast(1))} or {some[^1]}",
+    };
 
     /// <inheritdoc/>
     public override bool Accepts(string text) => Parse(text) is not null || (AcceptsNever && text == "never");

@@ -7,6 +7,9 @@ internal sealed record DoctorReport(int Nodes, int Pairs, IReadOnlyList<Finding>
 {
     /// <summary>How many of the nodes use the fast path.</summary>
     public int FastPathNodes { get; init; }
+
+    /// <summary>True when the host is in no swarm and was examined alone; otherwise absent.</summary>
+    public bool? HostOnly { get; init; }
 }
 
 internal sealed record FactsQuestion(IReadOnlyList<string> Subnets, bool HasEncrypted)

@@ -3,6 +3,9 @@ namespace SwarmNet.Features.Diagnostics.Doctor;
 /// <summary>A node, and what it has answered so far.</summary>
 internal sealed class ExaminedNode(Node node, int number)
 {
+    /// <summary>The <see cref="Silence"/> of all other nodes while there is no leader, which the quorum finding reports.</summary>
+    public const string NoLeader = "other nodes are reached through the leader";
+
     public Node Node => node;
 
     /// <summary>Names it in its frames.</summary>
@@ -12,6 +15,9 @@ internal sealed class ExaminedNode(Node node, int number)
 
     /// <summary>Why it has not answered a question; it is asked nothing more then, and no loss counts against it or its peers. Null while it answers.</summary>
     public string? Silence { get; set; }
+
+    /// <summary>A manager that the leader has lost and that does not answer either. The quorum finding alone reports that.</summary>
+    public bool IsDeadManager { get; set; }
 
     public ProbeEnd? End { get; set; }
 

@@ -23,35 +23,41 @@ internal static class FirewallFindings
         .GroupBy(finding => finding with { Node = "" }, finding => finding.Node)
         .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Finding.Names(same)}: {same.Key.Text}" });
 
-    private static IEnumerable<Finding> OfNode(Survey survey, ExaminedNode node)
+    /// <summary>Of one host. <paramref name="matters"/> chooses among the blocked ports.</summary>
+    public static IEnumerable<Finding> OfHost(string name, HostFacts? facts, Func<FirewallBlock, bool> matters, bool hasPeers)
     {
-        var blocks = (node.Facts?.FirewallBlocks ?? []).OfType<FirewallBlock>().Take(MaxItems)
-            .Where(block => block.IsForwarded
-                || (Needs(survey, node, block.Traffic) && (block.IsCertain || HasFailed(survey, node, block))));
+        var blocks = (facts?.FirewallBlocks ?? []).OfType<FirewallBlock>().Take(MaxItems)
+            .Where(block => block.IsForwarded || matters(block));
         foreach (var chain in blocks.GroupBy(block => (block.Chain, block.IsForwarded)))
         {
             // A closed port that matters now is an error of the probes already. They do not try ESP.
-            var isError = chain.Key.IsForwarded || (survey.Nodes.Count > 1 && chain.Any(block => block.Traffic == "esp"));
+            var isError = chain.Key.IsForwarded || (hasPeers && chain.Any(block => block.Traffic == "esp"));
             var verb = chain.All(block => block.IsCertain) ? "blocks" : "may block";
             yield return new Finding(
                 isError ? Finding.Error : Finding.Warning,
                 "firewall",
-                node.Name,
+                name,
                 $"the {chain.Key.Chain} {verb} {Finding.Names(chain.Select(block => block.Traffic))}"
                     + (chain.Key.IsForwarded ? "" : " from other nodes"),
                 string.Join("; ", chain.Select(block => block.Command).Distinct()));
         }
 
-        foreach (var error in (node.Facts?.FirewallErrors ?? []).OfType<string>().Take(MaxItems))
+        foreach (var error in (facts?.FirewallErrors ?? []).OfType<string>().Take(MaxItems))
         {
             yield return new Finding(
                 Finding.Warning,
                 "firewall",
-                node.Name,
+                name,
                 $"its firewall cannot be checked or opened for containers: {error}",
                 "install or repair iptables on that host");
         }
     }
+
+    private static IEnumerable<Finding> OfNode(Survey survey, ExaminedNode node) => OfHost(
+        node.Name,
+        node.Facts,
+        block => Needs(survey, node, block.Traffic) && (block.IsCertain || HasFailed(survey, node, block)),
+        survey.Nodes.Count > 1);
 
     private static string[] NodePorts(Survey survey) =>
         [$"{GossipOptions.DefaultPort}/tcp", $"{GossipOptions.DefaultPort}/udp", $"{survey.DataPort}/udp"];

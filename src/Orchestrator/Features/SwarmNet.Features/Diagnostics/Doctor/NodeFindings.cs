@@ -15,13 +15,19 @@ internal static class NodeFindings
     /// <param name="repair">Whether repairs were asked for.</param>
     /// <param name="now">This manager's time.</param>
     public static IEnumerable<Finding> Of(IReadOnlyList<ExaminedNode> nodes, IReadOnlyDictionary<string, string?> subnets, bool repair, DateTimeOffset now) => nodes
-        .SelectMany(node => State(node).Concat(Host(node, subnets)).Concat(Networks(node, repair)).Concat(CertificateFindings.OfNode(node, now)).Distinct())
+        .SelectMany(node => State(node).Concat(Host(node.Name, node.Facts, subnets)).Concat(Networks(node, repair))
+            .Concat(CertificateFindings.OfNode(node, now)).Distinct())
         .GroupBy(finding => finding with { Node = "" }, finding => finding.Node)
         .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Finding.Names(same)}: {same.Key.Text}" })
         .Concat(Clocks(nodes));
 
     private static IEnumerable<Finding> State(ExaminedNode node)
     {
+        if (node.IsDeadManager)
+        {
+            yield break;
+        }
+
         if (node.Node.Status is { State: NodeState.Down } status)
         {
             yield return new(Finding.Error, "node", node.Name, $"down ({status.Message})",
@@ -35,7 +41,7 @@ internal static class NodeFindings
             yield return new(severity, check, node.Name, $"{problem.Subject}: {problem.Text}", problem.Remedy);
         }
 
-        if (node.Silence is { } silence)
+        if (node.Silence is { } silence and not ExaminedNode.NoLeader)
         {
             yield return node.Node.Description is { AnswersProbes: false }
                 ? new(Finding.Warning, "node", node.Name, "not examined: a Docker engine, or an older version", "check it by hand, or run this version there")
@@ -78,9 +84,10 @@ internal static class NodeFindings
         }
     }
 
-    private static IEnumerable<Finding> Host(ExaminedNode node, IReadOnlyDictionary<string, string?> subnets)
+    /// <summary>What needs no swarm: disk, kernel and routes.</summary>
+    public static IEnumerable<Finding> Host(string name, HostFacts? facts, IReadOnlyDictionary<string, string?> subnets)
     {
-        if (node.Facts is not { } facts)
+        if (facts is null)
         {
             yield break;
         }
@@ -91,19 +98,19 @@ internal static class NodeFindings
             yield return new(
                 isFull ? Finding.Error : Finding.Warning,
                 "disk",
-                node.Name,
+                name,
                 $"{facts.FreeBytes / MiB} MiB of {facts.TotalBytes / MiB} MiB are free for {facts.Folder}",
                 "free disk space; on that node 'swarm system df' shows what uses it, and 'swarm system prune' removes what is not used");
         }
 
         foreach (var lack in facts.Lacks.OfType<KernelLack>().Take(MaxItems))
         {
-            yield return new(Finding.Error, "kernel", node.Name, lack.Text, lack.Cure);
+            yield return new(Finding.Error, "kernel", name, lack.Text, lack.Cure);
         }
 
         foreach (var lack in (facts.OptionalLacks ?? []).OfType<KernelLack>().Take(MaxItems))
         {
-            yield return new(Finding.Warning, "kernel", node.Name, lack.Text, lack.Cure);
+            yield return new(Finding.Warning, "kernel", name, lack.Text, lack.Cure);
         }
 
         // Of the subnets that no network has yet, the first.
@@ -111,8 +118,8 @@ internal static class NodeFindings
         {
             var other = facts.Collisions[subnet];
             yield return network is null
-                ? new(Finding.Warning, "route", node.Name, $"the subnet {subnet}, which one of the next networks gets, overlaps {other}", "create networks with a --subnet of your choice")
-                : new(Finding.Error, "route", node.Name, $"the subnet {subnet} of network {network} overlaps {other}", "create the network again with another --subnet, or remove that from the host");
+                ? new(Finding.Warning, "route", name, $"the subnet {subnet}, which one of the next networks gets, overlaps {other}", "create networks with a --subnet of your choice")
+                : new(Finding.Error, "route", name, $"the subnet {subnet} of network {network} overlaps {other}", "create the network again with another --subnet, or remove that from the host");
         }
     }
 

@@ -30,7 +30,16 @@ internal static class PathFindings
             Finding.Error,
             "port",
             $"no {what} succeed {group.Way}",
-            $"allow {(kind == PortKind.GossipUdp ? "UDP" : "TCP")} to {group.Names(path => path.Ports[kind].EndPoint)} in the firewalls, and check that the daemon is listening there"));
+            PortRemedy(group, kind)));
+
+    private static string PortRemedy(PathGroup group, PortKind kind)
+    {
+        var protocol = kind == PortKind.GossipUdp ? "UDP" : "TCP";
+        var allow = $"allow {protocol} to {group.Names(path => path.Ports[kind].EndPoint)} in the firewalls";
+        return group.Paths.All(path => path.To.Silence is not null)
+            ? $"start the host and daemon of {group.Names(path => path.To.Name)}; only if they run already, {allow}"
+            : $"{allow}, and check that the daemon is listening there";
+    }
 
     private static Finding Mtu(PathGroup group)
     {

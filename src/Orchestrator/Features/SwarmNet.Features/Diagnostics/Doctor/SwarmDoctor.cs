@@ -8,14 +8,14 @@ namespace SwarmNet.Features.Diagnostics.Doctor;
 internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
 {
     /// <summary>Not the whole pool is compared with the hosts' routes: the default one overlaps most private networks somewhere.</summary>
-    private const int SubnetsAhead = 16;
+    public const int SubnetsAhead = 16;
 
     public async Task<DoctorReport> ExamineAsync(StoreView view, string ownId, bool hasLeader, bool repair, CancellationToken cancellationToken)
     {
         var survey = new Survey(view, view.Nodes.All.OrderBy(node => node.Description?.Hostname, StringComparer.Ordinal), ask, time);
         foreach (var node in survey.Nodes.Where(node => node.Node.Id != ownId))
         {
-            node.Silence = !hasLeader ? "other nodes are reached through the leader"
+            node.Silence = !hasLeader ? ExaminedNode.NoLeader
                 : node.Node is { Status.State: NodeState.Ready, Description.AnswersProbes: true } ? null : "it has no session";
         }
 
@@ -27,8 +27,13 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
             .Concat(AddressSupply.NextSubnets(view, SubnetsAhead).Select(subnet => (Subnet: $"{subnet}", (string?)null))).DistinctBy(use => use.Subnet).ToDictionary();
         await survey.ProbeAsync(cancellationToken);
 
+        foreach (var node in survey.Nodes.Where(node => hasLeader && node is { Silence: not null, Node.ManagerStatus: not null }))
+        {
+            node.IsDeadManager = node.Node is { Status.State: NodeState.Down } or { ManagerStatus.Reachability: Reachability.Unreachable };
+        }
+
         // Now: a node whose broken paths make its later answers late has still shown them.
-        var paths = PathFindings.Of(survey.Paths, survey.DataPort);
+        var paths = PathFindings.Of([.. survey.Paths.Where(path => !path.To.IsDeadManager)], survey.DataPort);
         var pairs = survey.Paths.Where(path => path.HasFrames).DistinctBy(path => (Math.Min(path.From.Number, path.To.Number), Math.Max(path.From.Number, path.To.Number))).Count();
         var hasEncrypted = overlays.Exists(network => network.DriverState.Options.ContainsKey("encrypted"));
         var question = new FactsQuestion([.. subnets.Keys], hasEncrypted) { Ports = FirewallFindings.Ports(survey, hasEncrypted) };

@@ -8,7 +8,9 @@ internal static class SwarmFindings
     public static IEnumerable<Finding> Quorum(IReadOnlyList<ExaminedNode> nodes, bool hasLeader)
     {
         var managers = nodes.Where(node => node.Node.ManagerStatus is not null).ToList();
-        var lost = managers.Where(node => node.Node.ManagerStatus is { Leader: false, Reachability: Reachability.Unreachable }).Select(node => node.Name).ToList();
+        var lost = managers
+            .Where(node => node.IsDeadManager || node.Node.ManagerStatus is { Leader: false, Reachability: Reachability.Unreachable })
+            .Select(node => node.Name).ToList();
         var majority = (managers.Count / 2) + 1;
         if (!hasLeader)
         {
@@ -16,18 +18,23 @@ internal static class SwarmFindings
                 Finding.Error,
                 "quorum",
                 "",
-                $"there is no leader: {majority} of the {managers.Count} managers must reach each other; the findings about other nodes may be out of date",
+                $"there is no leader: {majority} of the {managers.Count} managers must reach each other; other nodes were not examined",
                 "restart the missing managers; if they are lost permanently, run this on a remaining one: swarm init --force-new-cluster");
         }
         else if (lost.Count > 0)
         {
             var spare = managers.Count - lost.Count - majority;
+            var dead = managers.Count(node => node.IsDeadManager);
+            var cause = dead < lost.Count ? $"the leader does not reach {Finding.Names(lost)}"
+                : dead == 1 ? $"the manager {lost[0]} is down" : $"the managers {Finding.Names(lost)} are down";
             yield return new(
-                spare > 0 ? Finding.Warning : Finding.Error,
+                spare > 0 && dead == 0 ? Finding.Warning : Finding.Error,
                 "quorum",
                 lost.Count == 1 ? lost[0] : "",
-                $"the leader does not reach {Finding.Names(lost)}: the swarm can lose {(spare > 0 ? $"{spare}" : "no")} more of its {managers.Count} managers",
-                "bring them back, or demote them and promote other nodes");
+                $"{cause}: the swarm can lose {(spare > 0 ? $"{spare}" : "no")} more of its {managers.Count} managers",
+                dead < lost.Count ? "bring them back, or demote them and promote other nodes"
+                    : "start its host and daemon; if it is lost permanently, run 'swarm node demote NODE' and 'swarm node rm NODE', "
+                        + "and promote another node");
         }
         else if (managers.Count > 0 && managers.Count % 2 == 0)
         {

@@ -13,8 +13,10 @@ internal static class FailureReason
         var hasLogThere = failure is { Details: null, State: not TaskState.Rejected } && view.Tasks.Get(failure.TaskId) is not null
             && view.Nodes.Get(failure.NodeId)?.Status?.State == NodeState.Ready;
         var id = failure.TaskId[..Math.Min(12, failure.TaskId.Length)];
-        return new(subject,
-            $"task {id} {verb} on {node} {Wording.Span(now - failure.At.ToDateTimeOffset())} ago: {error}{limit}", Remedy(failure, service, node))
+
+        // The cause comes first, because the dashboard and `top` show only the beginning.
+        var text = $"{error}{limit}; task {id} {verb} on {node} {Wording.Span(now - failure.At.ToDateTimeOffset())} ago";
+        return new(subject, text, Remedy(failure, service, node))
         {
             Lines = [.. details.LogLines, .. details.HealthLines.Select(line => "health check: " + line)],
             LogOf = hasLogThere ? failure.TaskId : "",

@@ -52,7 +52,8 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
         {
             var subject = change.Kind == ServiceChange.Types.Kind.RolledBack ? "rollback" : change.Fields.Count > 0 ? $"update of {Wording.List(change.Fields)}" : "update";
             var reason = FailureReason.Of(view, subject, name, change.Failure, now);
-            reasons.Add(reason with { Text = $"{(change.State == State.UpdateRollbackStarted ? "rolled back" : "paused")} because {reason.Text}", IsNote = status!.State == State.UpdateRollbackCompleted });
+            var outcome = change.State == State.UpdateRollbackStarted ? "rolled back" : "paused";
+            reasons.Add(reason with { Text = $"{outcome}: {reason.Text}", IsNote = status!.State == State.UpdateRollbackCompleted });
         }
 
         if (isPaused)

@@ -112,7 +112,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         }
 
         var count = ends.Max(end => end.InARow);
-        return reason with { Text = (count > 1 ? $"{count} tasks in a row have ended; " : "") + reason.Text, IsNote = last.IsOver };
+        return reason with { Text = reason.Text + (count > 1 ? $"; {count} tasks in a row have ended" : ""), IsNote = last.IsOver };
     }
 
     private Reason GivenUp(List<SwarmTask> tasks)
@@ -130,7 +130,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         {
             _ when !IsHeard(task) => new(Subject(tasks), $"was {Wording.Of(task.Status.State)} when {node} last reported", $"see `swarm why {node}`"),
             { Details.Obstacle: { Length: > 0 } obstacle } => new(Subject(tasks),
-                $"{node} has been retrying for {Wording.Span(age)}: {obstacle}", $"fix that on {node}, and the task continues"),
+                $"{obstacle}; {node} has been retrying for {Wording.Span(age)}", $"fix that on {node}, and the task continues"),
             { State: TaskState.Running } => null,
             { State: TaskState.Ready } when task.DesiredState == TaskState.Ready
                 && tasks.SelectMany(one => ExplainingFeature.Collect(view, feature => feature.ExplainWait(view, one, now))).ToList()
