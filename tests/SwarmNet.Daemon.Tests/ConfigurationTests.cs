@@ -30,7 +30,7 @@ public sealed class ConfigurationTests
               "metrics-addr": "127.0.0.1:9323", "metrics-port-bytes": true, "metrics-otlp-endpoint": "http://collector:4318",
               "node-generic-resources": ["GPU=UUID1", "SSD=2"], "swarm-default-advertise-addr": "eth1",
               "bip": "172.26.0.1/16", "mtu": 1450, "log-level": "warn", "init": true, "ipv6": true, "fixed-cidr-v6": "fd00:1::/64",
-              "default-ipc-mode": "shareable", "default-cgroupns-mode": "private",
+              "default-ipc-mode": "shareable", "default-cgroupns-mode": "private", "default-shm-size": "128M",
               "dns": ["192.0.2.53"], "dns-opts": ["ndots:2"], "dns-search": ["lan"], "host-gateway-ips": ["192.0.2.1"], "pidfile": "/run/pid",
               "default-network-opts": {"overlay": {"com.docker.network.driver.mtu": "1400"}}, "cdi-spec-dirs": ["/cdi"],
               "runtimes": {"gpu": {"path": "gpu-runtime", "args": []}}, "default-runtime": "gpu", "seccomp-profile": "unconfined",
@@ -80,6 +80,22 @@ public sealed class ConfigurationTests
     public void Each_setting_without_an_effect_is_one_warning() => Assert.That(
         Load("""{"storage-driver": "zfs", "exec-opts": ["a=b", "c=d"], "features": {"buildkit": true}}""").Warnings.Select(text => text.Split(' ')[0]),
         Is.EqualTo(new[] { "storage-driver", "exec-opts", "features" }));
+
+    [TestCase("\"128M\"", 128 << 20)]
+    [TestCase("\"1.5kb\"", 1536)]
+    [TestCase("67108864", 64 << 20)]
+    public void The_size_of_shared_memory_is_reloaded_and_a_reload_is_announced(string json, long bytes)
+    {
+        var (current, reloads) = (new CurrentOptions(new(_file, new Dictionary<DaemonSetting, IReadOnlyList<string>>()), Load("{}")), 0);
+        current.Reloaded += () => reloads++;
+        foreach (var value in new[] { json, "\"1mm\"" })
+        {
+            File.WriteAllText(_file, $$"""{"default-shm-size": {{value}}}""");
+            current.Reload(NullLogger.Instance);
+        }
+
+        Assert.That((current.ShmSize, reloads), Is.EqualTo((bytes, 1)));
+    }
 
     [Test]
     public void The_log_level_is_reloaded()

@@ -7,6 +7,14 @@ namespace SwarmNet.Engine.Tests.Containers;
 public class ContainerEnvironmentTests
 {
     [Test]
+    public void An_empty_home_is_the_users()
+    {
+        var file = new ContainerFile { Id = "i", Config = new(), ImageId = "", Created = default, Cgroup = "", Environment = ["HOME="] };
+
+        Assert.That(ContainerEnvironment.Of(file, "/root"), Does.Contain("HOME=/root"));
+    }
+
+    [Test]
     public void A_name_alone_is_kept_and_takes_the_images_variable_away()
     {
         var spec = new ContainerSpec { Env = { "A=1", "B" } };

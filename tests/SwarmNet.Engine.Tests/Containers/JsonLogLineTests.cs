@@ -10,6 +10,16 @@ public sealed class JsonLogLineTests
     private static readonly DateTimeOffset s_time = new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero).AddTicks(1234567);
 
     [Test]
+    public void Attributes_are_in_each_line_for_log_shippers()
+    {
+        var output = new ArrayBufferWriter<byte>();
+        JsonLogLine.Write(output, "a\n"u8, JsonLogLine.Suffix("stdout", s_time, """{"tag":"web"}"""));
+
+        Assert.That((string?)JsonNode.Parse(output.WrittenSpan)!["attrs"]!["tag"], Is.EqualTo("web"));
+        Assert.That(JsonLogLine.TryParse(output.WrittenSpan, out _), Is.True);
+    }
+
+    [Test]
     public void A_line_is_written_as_Docker_writes_it() => Assert.That(
         Encoding.UTF8.GetString(Write("say \"ö\"\n"u8)), Is.EqualTo("""{"log":"say \"ö\"\n","stream":"stderr","time":"2026-01-02T03:04:05.123456700Z"}""" + "\n"));
 

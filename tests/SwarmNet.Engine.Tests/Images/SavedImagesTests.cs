@@ -20,6 +20,38 @@ public sealed class SavedImagesTests : IDisposable
     }
 
     [Test]
+    public async Task A_load_restores_parents_and_names_the_image_that_loses_a_tag()
+    {
+        var parent = await ImportAsync("base", new TarBuilder().File("a", "a").ToArray());
+        var child = await CommitAsync(parent);
+        var archive = await SaveAsync("base", "child");
+        await _store.RemoveAsync(child.Id, force: true, default);
+        await _store.TagAsync("base:1", "child:1", default);
+
+        var loaded = await _store.LoadAsync(new MemoryStream(archive), default);
+
+        Assert.That(loaded.Select(one => one.Replaced), Is.EqualTo(new[] { null, parent.Id }));
+        Assert.That((_store.Inspect(child.Id).Parent, _store.Inspect(parent.Id).Parent), Is.EqualTo((parent.Id, "")));
+    }
+
+    [Test]
+    public async Task A_built_image_is_created_with_its_parent_and_never_becomes_its_own_ancestor()
+    {
+        var parent = await ImportAsync("base", new TarBuilder().File("a", "a").ToArray());
+        var child = await CommitAsync(parent);
+        var (ofParent, ofChild) = (await SaveAsync(parent.Id), await SaveAsync(child.Id));
+        await _store.RemoveAsync(child.Id, force: true, default);
+        List<string> events = [];
+        _store.Happened += happened => events.Add(happened.Action);
+
+        await _store.AddBuiltAsync(new MemoryStream(ofChild), parent.Id, default);
+        await _store.AddBuiltAsync(new MemoryStream(ofParent), child.Id, default);
+
+        Assert.That((_store.Inspect(child.Id).Parent, _store.Inspect(parent.Id).Parent), Is.EqualTo((parent.Id, "")));
+        Assert.That(string.Join(' ', events), Is.EqualTo("create create"));
+    }
+
+    [Test]
     public async Task What_is_saved_is_loaded_with_its_names_by_both_layouts()
     {
         var first = await ImportAsync("app", new TarBuilder().Folder("d/").File("d/a", "a").ToArray());
@@ -88,6 +120,10 @@ public sealed class SavedImagesTests : IDisposable
     }
 
     private Task<ImageRecord> ImportAsync(string name, byte[] tar) => _store.ImportAsync(new MemoryStream(tar), name, "1", [], null, default);
+
+    private Task<ImageRecord> CommitAsync(ImageRecord parent) => _store.CommitAsync(
+        parent, layer => layer.Write(new TarBuilder().File("b", "b").ToArray()), config => config,
+        new() { Repository = "child", Tag = "1" }, "touch b", default);
 
     private async Task<byte[]> SaveAsync(params string[] names)
     {

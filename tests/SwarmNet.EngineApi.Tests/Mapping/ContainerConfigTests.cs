@@ -11,6 +11,69 @@ namespace SwarmNet.EngineApi.Tests.Mapping;
 [TestFixture]
 internal sealed class ContainerConfigTests
 {
+    [Test]
+    public void The_swap_limit_of_a_container_of_an_earlier_release_follows_its_memory_limit()
+    {
+        var stored = new ContainerConfig { Resources = new() { Limits = new() { MemoryBytes = 300_000_000 } } };
+
+        var updated = ContainerLimitsJson.Read(GoObject.Parse("""{"Memory":800000000}"""u8.ToArray(), "UpdateConfig"), stored);
+
+        Assert.That(ContainerLimitsJson.SwapOf(updated.Resources), Is.EqualTo(1_600_000_000));
+    }
+
+    [Test]
+    public void Binds_may_replace_files_in_proc_and_the_highest_id_is_a_user() => Assert.That(
+        Read("""{"Image":"a","User":"2147483647","Volumes":{"/process":{}},"HostConfig":{"Binds":["/a:/proc/meminfo"]}}""").Spec.Mounts,
+        Has.Count.EqualTo(2));
+
+    [TestCase("""{"Memory":400000000}""", "600000000")]
+    [TestCase("""{"Memory":800000000,"MemorySwap":900000000}""", "900000000")]
+    [TestCase("""{"Memory":800000000,"MemorySwap":-1}""", "-1")]
+    [TestCase("""{"Memory":800000000}""", "Memory limit should be smaller than already set memoryswap limit")]
+    [TestCase("""{"CpuQuota":80000}""", "Conflicting options: CPU Quota cannot be updated as NanoCPUs has already been set")]
+    public void An_update_keeps_the_swap_limit_and_the_kind_of_processor_limit(string update, string expected)
+    {
+        var config = Read("""{"Image":"a","HostConfig":{"Memory":300000000,"NanoCpus":500000000}}""");
+        string outcome;
+        try
+        {
+            config = ContainerLimitsJson.Read(GoObject.Parse(Encoding.UTF8.GetBytes(update), "UpdateConfig"), config);
+            outcome = $"{ContainerLimitsJson.SwapOf(config.Resources)}";
+        }
+        catch (ConversionException e)
+        {
+            outcome = e.Message;
+        }
+
+        Assert.That(outcome, Does.StartWith(expected));
+    }
+
+    [TestCase("default", "db id-db fred")]
+    [TestCase("host", ContainerConfigJson.HostAndLinks)]
+    [TestCase("container:child", "cannot link to child: none of the containers that share its network owns one")]
+    public void A_link_on_the_default_bridge_is_bound_to_the_owner_of_the_network(string mode, string expected)
+    {
+        var modes = new Dictionary<string, string> { ["child"] = "container:parent", ["parent"] = "container:db", ["db"] = mode };
+        string outcome;
+        try
+        {
+            var config = BridgeLinks.Bind(Read("""{"Image":"a","HostConfig":{"Links":["child:x"]}}"""), name => new ContainerRecord
+            {
+                Id = "id-" + name,
+                Config = new() { Name = name, Host = new() { NetworkMode = modes[name] } },
+                State = ContainerState.Running,
+                Hostname = "fred",
+            });
+            outcome = config.Host.RequestOf("bridge").Links.Select(link => $"{link.Container} {link.Id} {link.Hostname}").Single();
+        }
+        catch (ConversionException e)
+        {
+            outcome = e.Message;
+        }
+
+        Assert.That(outcome, Is.EqualTo(expected));
+    }
+
     [TestCase("/a//b/../c/", ExpectedResult = "/a/c")]
     [TestCase("/", ExpectedResult = "/")]
     [TestCase("", ExpectedResult = "")]
@@ -31,7 +94,19 @@ internal sealed class ContainerConfigTests
     }
 
     [TestCase("\"MacAddress\":\"01:00:5e:00:00:01\"", "invalid MAC address: 01:00:5e:00:00:01")]
-    [TestCase("\"HostConfig\":{\"NetworkMode\":\"host\",\"Links\":[\"db\"]}", "conflicting options: links and MAC addresses need a network of the container's own, and not \"host\"")]
+    [TestCase("\"HostConfig\":{\"NetworkMode\":\"host\",\"Links\":[\"db\"]}", ContainerConfigJson.HostAndLinks)]
+    [TestCase("\"User\":\"2147483648\"", "uids and gids must be in range 0-2147483647")]
+    [TestCase("\"User\":\"1:-1\"", "uids and gids must be in range 0-2147483647")]
+    [TestCase("\"Volumes\":{\"/proc//sys\":{}}", "/proc//sys cannot be mounted because it is inside /proc")]
+    [TestCase(
+        "\"ExposedPorts\":{\"80\":{}},\"HostConfig\":{\"NetworkMode\":\"container:a\"}",
+        "conflicting options: port exposing and the container type network mode")]
+    [TestCase(
+        "\"NetworkingConfig\":{\"EndpointsConfig\":{\"default\":{\"Aliases\":[\"a\"]}}}",
+        "network-scoped alias is supported only for containers in user defined networks")]
+    [TestCase(
+        "\"NetworkingConfig\":{\"EndpointsConfig\":{\"n\":{\"IPAMConfig\":{\"IPv6Address\":\"::ffff:10.0.0.1\"}}}}",
+        "invalid IPv6 address: ::ffff:10.0.0.1")]
     [TestCase("\"HostConfig\":{\"Links\":[\"db:\"]}", "bad format for links: db:")]
     [TestCase("\"HostConfig\":{\"Isolation\":\"hyperv\"}", "invalid isolation 'hyperv': on Linux there is \"default\" alone")]
     [TestCase(

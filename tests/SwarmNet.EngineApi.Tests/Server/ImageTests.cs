@@ -1,6 +1,8 @@
 using System.Formats.Tar;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Tests.Images;
@@ -32,6 +34,33 @@ internal sealed class ImageTests
     {
         (store as IDisposable)?.Dispose();
         folder.Delete(recursive: true);
+    }
+
+    [Test]
+    public async Task An_import_downloads_its_URL_and_a_login_that_cannot_be_read_is_none()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(System.Net.IPAddress.Loopback, 0));
+        await using var server = builder.Build();
+        server.Run(async http =>
+        {
+            var isAllowed = http.Request.Headers.Authorization == "Basic YTpi";
+            http.Response.StatusCode = isAllowed ? 200 : 404;
+            await http.Response.Body.WriteAsync(isAllowed ? Archive() : []);
+        });
+        await server.StartAsync();
+        var host = new Uri(server.Urls.Single()).Authority;
+        var puller = new Engine.Registry.ImagePuller(store, () => new());
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Images = store, Puller = puller });
+        engine.Http.DefaultRequestHeaders.TryAddWithoutValidation("X-Registry-Auth", "{}");
+
+        var fetched = await engine.SendAsync("POST", $"/images/create?repo=got&fromSrc=http://a:b@{host}/root.tar");
+        var missing = await engine.SendAsync("POST", $"/images/create?fromSrc=http://{host}/root.tar");
+        var local = await engine.SendAsync("POST", "/images/create?fromSrc=/root.tar");
+        var pulled = await engine.SendAsync("POST", $"/images/create?fromImage={host}/app&tag=1");
+
+        Assert.That(new[] { fetched.Status, missing.Status, local.Status, pulled.Status }, Is.EqualTo(new[] { 200, 500, 400, 404 }));
+        Assert.That(store.List().Single().Config.Comment, Is.EqualTo($"Imported from http://{host}/root.tar"));
     }
 
     [Test]

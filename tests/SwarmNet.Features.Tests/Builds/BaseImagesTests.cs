@@ -29,8 +29,23 @@ public sealed class BaseImagesTests
     [TestCase("\nFROM a b", "", "dockerfile parse error on line 2: FROM requires either one or three arguments")]
     [TestCase("FROM $UNSET", "", "dockerfile parse error on line 1: base name ($UNSET) should not be blank")]
     [TestCase("FROM a\nCOPY --from=0 x y", "", "invalid from flag value 0: index out of bounds")]
+    [TestCase("FROM a\nARG", "", "dockerfile parse error on line 2: ARG requires at least one argument")]
+    [TestCase("FROM a\nLABEL =", "", "dockerfile parse error on line 2: LABEL names can not be blank")]
     public void A_mistake_is_named(string dockerfile, string target, string message) =>
         Assert.That(() => PinAsync(dockerfile, target), Throws.TypeOf<ApiException>().With.Message.EqualTo(message));
+
+    [Test]
+    public void The_rewriter_spells_steps_as_buildah_needs_them_and_finds_the_parent()
+    {
+        var steps = new DockerfileRewriter(
+            "FROM a AS one\nRUN []\nEXPOSE 53/UDP 80\nFROM one AS Two\nFROM b"u8.ToArray(),
+            new BuildRequest { Target = "tWO" },
+            new Dictionary<string, BaseImage> { ["a"] = new([], HasTriggers: false, HasTwin: false) { Id = "id-a" } },
+            "unique");
+
+        Assert.That(Encoding.UTF8.GetString(steps.Dockerfile), Is.EqualTo("FROM a AS one\n\nEXPOSE 53/udp 80\nFROM one AS Two\nFROM b"));
+        Assert.That((steps.Target, steps.ParentId), Is.EqualTo(("Two", "id-a")));
+    }
 
     private static async Task<string> PinAsync(string dockerfile, string target = "") => Encoding.UTF8.GetString(await BaseImages.PinAsync(
         Encoding.UTF8.GetBytes(dockerfile),

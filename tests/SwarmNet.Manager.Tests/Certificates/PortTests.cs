@@ -21,6 +21,20 @@ public sealed class PortTests
     ];
 
     [Test]
+    public async Task A_follower_forwards_a_request_with_a_long_query()
+    {
+        await using var managers = await TestManagers.StartAsync(2);
+        var http = new Microsoft.AspNetCore.Http.DefaultHttpContext
+        {
+            Request = { Method = "GET", Path = "/v1.47/tasks", QueryString = new("?filters=" + new string('~', 120_000)) },
+        };
+
+        Assert.That(await managers.Followers.Single().TryForwardApiAsync(http));
+
+        Assert.That((http.Response.StatusCode, managers.ApiRequests.Count), Is.EqualTo((200, 1)));
+    }
+
+    [Test]
     public async Task The_api_is_closed_to_strangers_and_workers_whichever_manager_they_ask(CancellationToken cancellationToken)
     {
         await using var managers = await TestManagers.StartAsync(2);

@@ -84,8 +84,9 @@ internal static class ManagerHost
         options.Limits.MaxRequestBodySize = null;
         options.Limits.MaxConcurrentConnections = null;
 
-        // For API requests that a follower forwards; it fits the default limit of 32 KiB for all headers.
-        options.Limits.MaxRequestLineSize = 30 << 10;
+        // For API requests that a follower forwards. The API's own limit is larger, but this port takes unauthenticated calls.
+        options.Limits.MaxRequestLineSize = options.Limits.Http2.MaxRequestHeaderFieldSize = 128 << 10;
+        options.Limits.MaxRequestHeadersTotalSize += options.Limits.MaxRequestLineSize;
 
         // A peer that is frozen or cut off loses its streams after the sum of both.
         options.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(10);

@@ -8,11 +8,16 @@ internal sealed partial class CurrentOptions(DaemonConfiguration configuration, 
 {
     private volatile DaemonOptions _options = atStart;
 
+    /// <summary>The configuration was read again, and was right.</summary>
+    public event Action? Reloaded;
+
     public DaemonOptions AtStart { get; } = atStart;
 
     public IReadOnlyDictionary<string, string> Labels => _options.Labels;
 
     public RegistryOptions Registries => _options.Registries;
+
+    public long ShmSize => _options.ShmSize;
 
     public LogLevel MinLogLevel => _options.IsDebug ? LogLevel.Debug : _options.LogLevel;
 
@@ -22,8 +27,15 @@ internal sealed partial class CurrentOptions(DaemonConfiguration configuration, 
         try
         {
             var read = configuration.Load();
-            _options =
-                AtStart with { IsDebug = read.IsDebug, LogLevel = read.LogLevel, Labels = read.Labels, Registries = read.Registries };
+            _options = AtStart with
+            {
+                IsDebug = read.IsDebug,
+                LogLevel = read.LogLevel,
+                Labels = read.Labels,
+                Registries = read.Registries,
+                ShmSize = read.ShmSize,
+            };
+            Reloaded?.Invoke();
             LogReloaded(logger, configuration.File, string.Join(", ", DaemonSetting.All.Where(setting => setting.IsReloadable).Select(setting => setting.Key)));
         }
         catch (FormatException e)

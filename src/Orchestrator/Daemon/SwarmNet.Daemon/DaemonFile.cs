@@ -92,7 +92,7 @@ internal sealed class DaemonFile(string path, List<string> problems)
     {
         (SettingKind.Switch, JsonValueKind.True or JsonValueKind.False) => [value.GetRawText()],
         (SettingKind.Text, JsonValueKind.String) => [value.GetString()!],
-        (SettingKind.Text, JsonValueKind.Number) when setting.TypeName == "int" => [value.GetRawText()],
+        (SettingKind.Text, JsonValueKind.Number) when setting.TypeName is "int" or "bytes" => [value.GetRawText()],
         (SettingKind.List, JsonValueKind.Array) => [.. value.EnumerateArray().Select(item => Item(setting.Key, item))],
         (SettingKind.List, JsonValueKind.Object) => [.. value.EnumerateObject().SelectMany(entry => Entry(setting.Key, entry))],
         (SettingKind.Switch, _) => throw new FormatException($"\"{setting.Key}\" in {path} takes true or false"),

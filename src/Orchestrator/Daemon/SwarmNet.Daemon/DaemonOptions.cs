@@ -126,6 +126,9 @@ public sealed record DaemonOptions
     /// <summary>Whether containers get an init process by default.</summary>
     public bool Init { get; init; }
 
+    /// <summary>Bytes of <c>/dev/shm</c> in new containers that name no size; 0 for 64 MiB.</summary>
+    public long ShmSize { get; init; }
+
     /// <summary>The IPC mode of containers that name none; empty for <c>private</c>.</summary>
     public string IpcMode { get; init; } = "";
 
@@ -244,6 +247,7 @@ public sealed record DaemonOptions
             ("insecure-registries and registry-mirrors", Registries.InsecureRegistries.Count + Registries.Mirrors.Count > 0),
             ("init", Init),
             ("ipv6", BridgeHasIPv6),
+            ("default-shm-size", ShmSize is not (0 or 64 << 20)),
             ("default-ipc-mode", IpcMode == "shareable"),
             ("default-cgroupns-mode", CgroupnsMode.Length > 0 && CgroupnsMode != HostOptions.DefaultCgroupnsMode),
             ("seccomp-profile", Seccomp is not null),

@@ -44,6 +44,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
             SettingValues.NetworkDefault) with { Flag = "default-network-opt" },
         Text("default-runtime", "string", "OCI runtime of containers that name none (default crun, else runc)",
             SettingValues.DefaultRuntime),
+        Text("default-shm-size", "bytes", "Size of /dev/shm in new containers that name none (default 64M)",
+            (o, v) => o with { ShmSize = SettingValues.Bytes(v) }) with { IsReloadable = true },
         List("default-ulimits", "ulimit", "Default ulimits for containers: nofile=1024:2048", (o, v) => o with { Ulimits = [.. o.Ulimits, UlimitOption.Parse(v)] }) with { Flag = "default-ulimit" },
         List("dns", "list", "Default DNS servers of containers",
             (o, v) => SettingValues.Dns(o, dns => dns.Nameservers.Add($"{SettingValues.Address(v)}"))),

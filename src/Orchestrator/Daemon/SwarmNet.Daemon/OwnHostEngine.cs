@@ -59,6 +59,7 @@ internal sealed class OwnHostEngine : HostEngine
                 LogDriver = options.LogDriver,
                 Ulimits = options.Ulimits,
                 Init = options.Init,
+                ShmSize = () => current.ShmSize,
                 IpcMode = options.IpcMode,
                 CgroupnsMode = options.CgroupnsMode,
                 Seccomp = options.Seccomp,

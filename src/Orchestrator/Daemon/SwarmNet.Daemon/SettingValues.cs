@@ -39,6 +39,18 @@ internal static class SettingValues
         ? mtu > 0 ? mtu : null
         : throw new FormatException($"it takes an MTU from 68 to 65535, not \"{text}\"");
 
+    /// <summary>Docker's notation, in which every unit is binary; 0 for an empty text.</summary>
+    public static long Bytes(string text)
+    {
+        var digits = text.TrimEnd([.. "bBikKmMgGtT"]);
+        var unit = text[digits.Length..].ToLowerInvariant();
+        var power = unit is "" or "b" ? 0 : unit[1..] is "" or "b" or "ib" ? "bkmgt".IndexOf(unit[0], StringComparison.Ordinal) : -1;
+        return text.Length == 0 ? 0
+            : power >= 0 && double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
+                && number * Math.Pow(1024, power) is >= 0 and < 1e18 and var bytes ? (long)bytes
+            : throw new FormatException($"it takes a size such as 128M, not \"{text}\"");
+    }
+
     public static LogLevel Level(string text) => text.ToLowerInvariant() switch
     {
         "trace" or "debug" => LogLevel.Debug,

@@ -48,7 +48,6 @@ public static class UnsupportedSettings
         Refused(Text, "default-gateway", "the host is always the default bridge's gateway"),
         Refused(Text, "resolv-conf", "use dns, dns-search and dns-opts"),
         Refused(Text, "init-path", "put the program on PATH as docker-init"),
-        Refused(Text, "default-shm-size", "set the size on each container", "64M", "64m", "67108864"),
         Refused(Text, "default-stop-timeout", "set the timeout on each service or container", "10"),
         Refused(Text, "cpu-rt-period", "containers have no real-time budget", "0"),
         Refused(Text, "cpu-rt-runtime", "containers have no real-time budget", "0"),

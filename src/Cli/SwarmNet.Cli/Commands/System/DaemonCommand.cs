@@ -16,7 +16,7 @@ internal static class DaemonCommand
         Long = "Run this host's daemon: the API that all commands talk to, this host's containers, and its swarm membership. Needs root,\n"
             + "and crun or runc. Containers keep running when it stops, and the next start adopts them.\n\n"
             + "The configuration file takes the same settings, under Docker's names. A repeated flag is a list there\n"
-            + "(--label and \"labels\"). Flags override the file. SIGHUP reloads the log level, labels and registries.",
+            + "(--label and \"labels\"). Flags override the file. SIGHUP reloads the log level, labels, registries and shm size.",
         Example = "{0} daemon &\n{0} init --advertise-addr eth0",
         Flags = flags =>
         {

@@ -61,6 +61,11 @@ public sealed record EngineEvent(
         return [.. networks, .. volumes, isStart ? own : own.With(("execDuration", $"{seconds}"))];
     }
 
+    /// <summary>The daemon's, when it has read its configuration again.</summary>
+    public static EngineEvent OfReload(EngineInfo engine, DateTimeOffset time) => Local("daemon", "reload", engine.Id, time).With(
+        ("name", engine.Hostname), ("debug", engine.IsDebug() ? "true" : "false"),
+        ("labels", $"[{string.Join(',', engine.Labels().Select(label => $"\"{JsonEncodedText.Encode(label)}\""))}]"));
+
     /// <summary>A managed plugin's.</summary>
     public static EngineEvent OfPlugin(string action, string id, string name, DateTimeOffset time) =>
         Local("plugin", action, id, time).With(("name", name));

@@ -91,7 +91,7 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
     private static async Task WriteAsync(
         ApiRequest request, Stream body, ApiFilters filters, EngineEvent happened, CancellationToken cancellationToken)
     {
-        if (!Matches(filters, happened))
+        if (!Matches(filters, happened) || (happened is { Type: "image", Action: "create" } && !request.Has(46)))
         {
             return;
         }

@@ -47,6 +47,8 @@ internal static class BindText
                 case VolumeOption.Propagation when isBind:
                     mount.BindOptions!.Propagation = Enum.Parse<Propagation>(option, ignoreCase: true);
                     break;
+                case VolumeOption.Propagation:
+                    throw new ConversionException($"invalid mount config for type \"volume\": the mode {option} is only for binds");
                 default:
                     throw new ConversionException($"invalid mode: {option}");
             }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
@@ -11,6 +13,9 @@ namespace SwarmNet.EngineApi.Mapping;
 /// <summary>The body of <c>POST /containers/create</c>.</summary>
 internal static partial class ContainerConfigJson
 {
+    public const string HostAndLinks =
+        "conflicting options: host type networking can't be used with links. This would result in undefined behavior";
+
     private static readonly string[] s_healthTimes = ["Interval", "Timeout", "StartPeriod", "StartInterval"];
 
     /// <summary>Reads it. Throws <see cref="ConversionException"/> and <see cref="GoJsonException"/>.</summary>
@@ -67,6 +72,7 @@ internal static partial class ContainerConfigJson
             {
                 Domainname = body.String("Domainname"),
                 Shell = body.Strings("Shell"),
+                RefusesDefaultAliases = true,
                 StdinOnce = body.Bool("StdinOnce"),
                 ExposedPorts = [.. ports.Select(port => string.Create(CultureInfo.InvariantCulture, $"{port.Number}/{port.Protocol}"))],
             },
@@ -101,7 +107,7 @@ internal static partial class ContainerConfigJson
     }
 
     /// <summary>What is wanted of an end of a network; also of <c>POST /networks/ID/connect</c>.</summary>
-    public static EndpointRequest ReadEndpoint(string network, GoObject? settings)
+    public static EndpointRequest ReadEndpoint(string network, GoObject? settings, bool refusesDefaultAliases = true)
     {
         if (settings is not { } body)
         {
@@ -125,12 +131,17 @@ internal static partial class ContainerConfigJson
             throw new ConversionException("user specified IP address is supported on user defined networks only");
         }
 
+        if (refusesDefaultAliases && network is "default" or "bridge" or "host" or "none" && body.HasItems("Aliases"))
+        {
+            throw new ConversionException("network-scoped alias is supported only for containers in user defined networks");
+        }
+
         return new EndpointRequest
         {
             Aliases = body.Strings("Aliases"),
             GatewayPriority = body.Int64("GwPriority", "int"),
-            IPv4Address = addresses?.String("IPv4Address") ?? "",
-            IPv6Address = addresses?.String("IPv6Address") ?? "",
+            IPv4Address = ReadAddress(addresses, "IPv4", AddressFamily.InterNetwork),
+            IPv6Address = ReadAddress(addresses, "IPv6", AddressFamily.InterNetworkV6),
             MacAddress = ReadMac(body),
             Links = [.. body.Strings("Links").Select(ReadLink)],
         };
@@ -149,7 +160,11 @@ internal static partial class ContainerConfigJson
             var main = mode == "default" ? "bridge" : mode;
             if (main is "host" or "none" || main.StartsWith("container:", StringComparison.Ordinal))
             {
-                throw new ConversionException($"conflicting options: links and MAC addresses need a network of the container's own, and not \"{main}\"");
+                throw new ConversionException(
+                    links.Count == 0 ? $"conflicting options: mac-address and the network mode {main}"
+                    : main == "host" ? HostAndLinks
+                    : main == "none" ? "conflicting options: links need a network, and the network mode is none"
+                    : "conflicting options: container type network can't be used with links. This would result in undefined behavior");
             }
 
             var request = requests.GetValueOrDefault(main, new EndpointRequest());
@@ -172,6 +187,9 @@ internal static partial class ContainerConfigJson
             : s_healthTimes.FirstOrDefault(name => health.Int64(name) is not 0 and < 1_000_000) is { } time
                 ? $"{time} in Healthcheck cannot be less than 1ms"
             : health.Int64("Retries") < 0 ? "Retries in Healthcheck cannot be negative"
+            : spec.User.Split(':', 2).Concat(spec.Groups).Any(IsIdOutOfRange) ? "uids and gids must be in range 0-2147483647"
+            : spec.Mounts.FirstOrDefault(IsVolumeInProc) is { } hidden ? $"{hidden.Target} cannot be mounted because it is inside /proc"
+            : options.NetworkMode == "container:" + config.Name && config.Name.Length > 0 ? "cannot join own network namespace"
             : options.UTSMode == "host" && spec.Hostname.Length > 0 ? "conflicting options: hostname and the UTS mode"
             : options.NetworkMode is "container" or "container:" ? "Invalid network mode: invalid container format container:<name|id>"
             : !options.NetworkMode.StartsWith("container:", StringComparison.Ordinal) ? null
@@ -180,12 +198,25 @@ internal static partial class ContainerConfigJson
             : spec.Hosts.Count > 0 ? "conflicting options: custom host-to-IP mapping and the network mode"
             : options.Ports.Count > 0 || host.Bool("PublishAllPorts")
                 ? "conflicting options: port publishing and the container type network mode"
+            : options.ExposedPorts.Count > 0 ? "conflicting options: port exposing and the container type network mode"
             : null;
         if (problem is not null)
         {
             throw new ConversionException(problem);
         }
     }
+
+    /// <summary>runc refuses this, and crun does not. Binds pass, because lxcfs replaces files there.</summary>
+    private static bool IsVolumeInProc(Mount mount) => mount.Type == Mount.Types.MountType.Volume
+        && (Runtime.ContainerJson.CleanPath(mount.Target) + "/").StartsWith("/proc/", StringComparison.Ordinal);
+
+    private static bool IsIdOutOfRange(string text) =>
+        long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id) && id is < 0 or > int.MaxValue;
+
+    private static string ReadAddress(GoObject? addresses, string version, AddressFamily family) =>
+        addresses?.String(version + "Address") is not { Length: > 0 } text ? ""
+        : IPAddress.TryParse(text, out var address) && address.AddressFamily == family && !address.IsIPv4MappedToIPv6 ? text
+        : throw new ConversionException($"invalid {version} address: {text}");
 
     private static string ReadMac(GoObject body) => body.String("MacAddress") is not { Length: > 0 } text ? ""
         : MacAddress.TryParse(text, out var mac) && !mac.IsMulticast ? mac.ToString() : throw new ConversionException($"invalid MAC address: {text}");

@@ -34,10 +34,17 @@ internal static class ContainerLimitsJson
         var shares = Number("CpuShares", host.CpuShares);
         var problem = memory is not 0 and < MinMemory ? "Minimum memory limit allowed is 6MB"
             : swap > 0 && memory == 0 ? "You should always set the Memory limit when using Memoryswap limit, see usage"
+            : swap > 0 && swap < memory && body.Int64("MemorySwap") == 0
+                ? "Memory limit should be smaller than already set memoryswap limit, update the memoryswap at the same time"
             : swap > 0 && swap < memory ? "Minimum memoryswap limit should be larger than memory limit, see usage"
             : swappiness is < 0 or > 100 ? $"Invalid value: {swappiness}, valid memory swappiness range is 0-100"
             : reservation is not 0 and < MinMemory ? "Minimum memory reservation allowed is 6MB"
             : memory > 0 && memory < reservation ? "Minimum memory limit can not be less than memory reservation limit, see usage"
+            : old.Limits?.NanoCpus > 0 && (quota > 0 || period > 0)
+                ? $"Conflicting options: CPU {(period > 0 ? "Period" : "Quota")} cannot be updated as NanoCPUs has already been set"
+            : cpus > 0 && (host.CpuQuota > 0 || host.CpuPeriod > 0)
+                ? "Conflicting options: Nano CPUs cannot be updated as "
+                    + $"CPU {(host.CpuPeriod > 0 ? "Period" : "Quota")} has already been set"
             : cpus > 0 && period > 0 ? "Conflicting options: Nano CPUs and CPU Period cannot both be set"
             : cpus > 0 && quota > 0 ? "Conflicting options: Nano CPUs and CPU Quota cannot both be set"
             : cpus is < 0 or > 8192_000_000_000 ? "range of CPUs is from 0.01 to 8192.00"
@@ -52,7 +59,9 @@ internal static class ContainerLimitsJson
             {
                 Limits = new Resources { MemoryBytes = memory, NanoCpus = cpus },
                 Reservations = new Resources { MemoryBytes = reservation },
-                SwapBytes = swap switch { 0 => null, < 0 => -1, _ => swap - memory },
+
+                // As in Docker, the default is fixed at creation. In containers of earlier releases it follows the memory limit.
+                SwapBytes = swap switch { 0 => old.Limits is null && memory > 0 ? memory : null, < 0 => -1, _ => swap - memory },
                 MemorySwappiness = swappiness,
             },
             Host = host with

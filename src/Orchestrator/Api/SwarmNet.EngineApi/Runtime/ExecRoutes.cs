@@ -176,6 +176,14 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
     private Task InspectAsync(ApiRequest request)
     {
         var session = Find(request);
+
+        // It goes with its container, but not before its client has had the exit code.
+        if (session.IsReported && !engine!.List().Any(container => container.Id == session.Container.Id))
+        {
+            throw new ApiException(404, $"No such exec instance: {session.Id}");
+        }
+
+        session.IsReported = session.IsFinished;
         return request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();

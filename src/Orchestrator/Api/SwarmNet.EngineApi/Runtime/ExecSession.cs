@@ -42,6 +42,9 @@ internal sealed class ExecSession(
     /// <summary>True once it has ended, or could not be started.</summary>
     public bool IsFinished { get; set; }
 
+    /// <summary>True once a client has been told that it has finished.</summary>
+    public bool IsReported { get; set; }
+
     /// <summary>True for the one caller that may start it.</summary>
     public bool TryClaim() => Interlocked.Exchange(ref claimed, 1) == 0;
 }

@@ -63,8 +63,12 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
             return;
         }
 
-        await WriteLinesAsync(request, loaded.Select(image => (Action<Utf8JsonWriter>)(json => json.WriteString(
-            "stream", image.Reference is { } name ? $"Loaded image: {name}\n" : $"Loaded image ID: {image.Id}\n"))));
+        await WriteLinesAsync(
+            request, loaded.SelectMany(Lines).Select(line => (Action<Utf8JsonWriter>)(json => json.WriteString("stream", line + "\n"))));
+
+        static string[] Lines(LoadedImage image) => image.Reference is not { } name ? [$"Loaded image ID: {image.Id}"]
+            : image.Replaced is not { } old ? [$"Loaded image: {name}"]
+            : [$"The image {name} already exists, renaming the old one with ID {old} to empty string", $"Loaded image: {name}"];
     }
 
     private async Task SaveAsync(ApiRequest request, IReadOnlyList<string> names)
@@ -79,19 +83,16 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
     }
 
     /// <summary><c>POST /images/create</c> with an archive.</summary>
-    public async Task ImportAsync(ApiRequest request)
+    public async Task ImportAsync(ApiRequest request, Stream archive)
     {
         var source = request.Query("fromSrc");
-        if (source != "-")
-        {
-            throw new ApiException(501, $"this engine does not download from \"{source}\": send the archive itself");
-        }
-
         var (repository, tag) = Split(request.Query("repo"), request.Query("tag"));
         var changes = request.Http.Request.Query["changes"].OfType<string>();
-        var message = request.Query("message") is { Length: > 0 } given ? given : null;
+        var message = request.Query("message") is { Length: > 0 } given ? given
+            : Uri.TryCreate(source, UriKind.Absolute, out var url) ? $"Imported from {url.Scheme}://{url.Authority}{url.AbsolutePath}"
+            : null;
         var platform = request.Query("platform") is { Length: > 0 } text ? Engine.Registry.Platform.Parse(text) : null;
-        var image = await Store.ImportAsync(request.UnlimitedBody(), repository, tag, changes, message, platform, request.Aborted);
+        var image = await Store.ImportAsync(archive, repository, tag, changes, message, platform, request.Aborted);
         await WriteLinesAsync(request, [json => json.WriteString("status", image.Id)]);
     }
 
@@ -105,6 +106,11 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
     private async Task RemoveAsync(ApiRequest request)
     {
         var name = request["name"];
+        if (string.IsNullOrWhiteSpace(name))
+        {
+            throw new ApiException(400, "image name cannot be blank");
+        }
+
         var force = request.QueryFlag("force");
         var image = Store.Inspect(name, request.Platform(since: 50, "platforms"));
         var names = image.RepoTags.Concat(image.RepoDigests).ToList();

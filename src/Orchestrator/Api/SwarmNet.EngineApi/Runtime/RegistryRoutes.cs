@@ -14,7 +14,7 @@ internal sealed class RegistryRoutes(ImagePuller? puller, ImageRoutes images)
 {
     public IEnumerable<ApiRoute> All =>
     [
-        new("POST", "/images/create", request => request.Query("fromImage").Length > 0 ? PullAsync(request) : images.ImportAsync(request)),
+        new("POST", "/images/create", request => request.Query("fromImage").Length > 0 ? PullAsync(request) : ImportAsync(request)),
         new("POST", "/images/{name*}/push", PushAsync),
         new("GET", "/images/search", SearchAsync),
         new("GET", "/distribution/{name*}/json", InspectAsync),
@@ -23,8 +23,18 @@ internal sealed class RegistryRoutes(ImagePuller? puller, ImageRoutes images)
 
     private ImagePuller Puller => puller ?? throw new ApiException(501, "this engine does not talk to registries: load or import images");
 
-    internal static RegistryCredentials? Credentials(ApiRequest request) =>
-        RegistryCredentials.Parse(request.Http.Request.Headers["X-Registry-Auth"].ToString());
+    /// <summary>As in Docker, a header that cannot be read is no login. Some clients send <c>{}</c> without encoding it.</summary>
+    internal static RegistryCredentials? Credentials(ApiRequest request)
+    {
+        try
+        {
+            return RegistryCredentials.Parse(request.Http.Request.Headers["X-Registry-Auth"].ToString());
+        }
+        catch (ImageException)
+        {
+            return null;
+        }
+    }
 
     internal static ImageReference Name(string text) =>
         ImageReference.TryParse(text, out var name, out var error) ? name : throw new ApiException(400, error);
@@ -33,6 +43,13 @@ internal sealed class RegistryRoutes(ImagePuller? puller, ImageRoutes images)
     private static (ImageReference Name, bool IsWhole) Name(string image, string tag) => (
         Name(tag.Length == 0 ? image : image + (tag.StartsWith("sha256:", StringComparison.Ordinal) ? '@' : ':') + tag),
         tag.Length == 0 && ImageParts.Split(image) is { Tag: null, Digest: null });
+
+    private async Task ImportAsync(ApiRequest request)
+    {
+        var source = request.Query("fromSrc");
+        await (source == "-" ? images.ImportAsync(request, request.UnlimitedBody())
+            : Puller.DownloadAsync(source, archive => images.ImportAsync(request, archive), request.Aborted));
+    }
 
     private async Task PullAsync(ApiRequest request)
     {
@@ -166,7 +183,7 @@ internal sealed class RegistryRoutes(ImagePuller? puller, ImageRoutes images)
         }
         catch (ImageException e) when (e.Error == ImageError.Unauthorized)
         {
-            throw new ApiException(401, $"login attempt to {domain} failed: unauthorized: incorrect username or password");
+            throw new ApiException(401, $"login attempt to {domain} failed with status: 401 Unauthorized: incorrect username or password");
         }
 
         await request.WriteJsonAsync(200, json =>

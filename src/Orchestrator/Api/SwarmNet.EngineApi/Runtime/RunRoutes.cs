@@ -26,10 +26,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
         var body = await request.ReadObjectAsync("ContainerConfigWrapper");
         var config = ContainerConfigJson.Read(request.Query("name").TrimStart('/'), body, image);
         config = OthersVolumes.Add(config, body, name => Referenced(name, ""));
-        foreach (var link in config.Host is { NetworkMode: "default" or "bridge" } ? config.Host.RequestOf("bridge").Links : [])
-        {
-            _ = Referenced(link.Container, $"could not get container for {link.Container}: ");
-        }
+        config = BridgeLinks.Bind(config, name => Referenced(name, $"could not get container for {name}: "));
 
         // Docker reads the security labels of these containers now, unless the new one gets none.
         if (config.Host is { Privileged: false, PidMode: not "host", IpcMode: not "host" })
@@ -76,6 +73,12 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
             $"The requested image's platform ({Platform.Of(made)}) does not match the detected host platform ({Platform.Host}) "
                 + "and no specific platform was requested",
         ];
+        if (config.Resources.MemorySwappiness is not null && MachineFacts.CgroupVersion == "2")
+        {
+            config.Resources.MemorySwappiness = null;
+            warnings = [.. warnings, "Memory swappiness discarded: it needs cgroup v1, and this host has cgroup v2."];
+        }
+
         var container = await (engine ?? throw new ApiException(501, "this engine runs no containers")).CreateAsync(config, request.Aborted);
         await request.WriteJsonAsync(201, json =>
         {

@@ -34,7 +34,8 @@ internal static class StatsJson
         json.WriteNumber("inactive_file", stats.InactiveFileBytes);
         json.WriteNumber("total_inactive_file", stats.InactiveFileBytes);
         json.WriteEndObject();
-        json.WriteNumber("limit", stats.MemoryLimitBytes > 0 ? stats.MemoryLimitBytes : MachineFacts.MemoryBytes);
+        var isStopped = stats is { Pids: 0, CpuNanoseconds: 0 };
+        json.WriteNumber("limit", stats.MemoryLimitBytes > 0 || isStopped ? stats.MemoryLimitBytes : MachineFacts.MemoryBytes);
         json.WriteEndObject();
         json.WriteString("name", "/" + container.Name);
         json.WriteString("id", container.Id);

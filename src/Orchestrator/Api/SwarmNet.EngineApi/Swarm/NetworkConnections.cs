@@ -16,6 +16,10 @@ internal sealed class NetworkConnections(
     {
         var body = await request.ReadObjectAsync("ConnectOptions");
         var (container, key) = (ContainerOf(body), request["id"]);
+        var settings = body.Object("EndpointConfig", "EndpointSettings");
+
+        // As in Docker, a mistake in the settings is reported before one in the choice of the network.
+        _ = ContainerConfigJson.ReadEndpoint(key, settings, container.Config.Host.RefusesDefaultAliases);
         var network = LocalName(key) ?? await FindAsync(request) switch
         {
             { Spec.Attachable: false } => throw new ApiException(403, $"Could not attach to network {key}: rpc error: code = PermissionDenied desc = network {key} not manually attachable"),
@@ -27,7 +31,7 @@ internal sealed class NetworkConnections(
             throw new ApiException(403, $"endpoint with name {container.Name} already exists in network {network}{swarm}");
         }
 
-        var wanted = ContainerConfigJson.ReadEndpoint(network, body.Object("EndpointConfig", "EndpointSettings"));
+        var wanted = ContainerConfigJson.ReadEndpoint(network, settings, container.Config.Host.RefusesDefaultAliases);
         await containers!.ConnectAsync(container.Id, network, wanted, request.Aborted);
         events.Endpoints("connect", Runtime.ContainerRoutes.Find(containers, container.Id), container);
         await request.WriteEmptyAsync(200);
@@ -48,6 +52,7 @@ internal sealed class NetworkConnections(
     private string? LocalName(string key) => OwnNetworks.Find(local, manager(), key) switch
     {
         { Driver: "bridge" or "macvlan" or "ipvlan" } own => own.Name,
+        { Name: "host" } => throw new ApiException(403, "container cannot be disconnected from host network or connected to host network"),
         { Name: var name } => throw new ApiException(403, $"container cannot be connected to or disconnected from {name} network"),
         null => null,
     };

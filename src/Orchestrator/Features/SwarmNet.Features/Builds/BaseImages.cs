@@ -97,6 +97,11 @@ internal static class BaseImages
         {
             try
             {
+                if (instruction.Mistake is { } mistake)
+                {
+                    throw new FormatException(mistake);
+                }
+
                 if (instruction.Keyword == "FROM")
                 {
                     stages.Add(ReadFrom(instruction, words, request.Platform));

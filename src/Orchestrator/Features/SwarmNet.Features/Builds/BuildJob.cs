@@ -40,7 +40,7 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah
                 "build", "--format=docker", "--layers", "--force-rm", "--pull=never", "--identity-label=false", "--http-proxy=false",
                 "--file=Dockerfile", $"--ignorefile={folder}/ignore", "--iidfile=id", $"--cgroup-parent={cgroup}",
                 $"--runtime={OciRuntime.FindOnPath("crun") ?? "runc"}", "--cap-add=AUDIT_WRITE,MKNOD,NET_RAW,SYS_CHROOT",
-                .. request.Target.Length > 0 ? [$"--target={request.Target}"] : (string[])[],
+                .. request.Target.Length > 0 ? [$"--target={steps.Target}"] : (string[])[],
                 .. request.Platform is { } platform ? [$"--platform={platform}"] : (string[])[],
                 .. steps.CanUseCache ? [] : (string[])["--no-cache"],
                 .. steps.Arguments.Select(argument => $"--build-arg={argument.Key}={argument.Value}"),
@@ -63,7 +63,7 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah
 
         await buildah.RunAsync(["push", "--quiet", Hex(id), "docker-archive:image.tar"], null, cancellationToken);
         await using var archive = File.OpenRead(ArchivePath);
-        return (await puller.Store.LoadAsync(archive, cancellationToken))[0].Id;
+        return await puller.Store.AddBuiltAsync(archive, steps.ParentId, cancellationToken);
     }
 
     private static string Hex(string id) => id[(id.IndexOf(':', StringComparison.Ordinal) + 1)..];
@@ -95,7 +95,10 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah
         }
 
         var id = Hex(image.Id);
-        _images[id] = new(image.Config.Config?.Shell ?? [], image.Config.Config?.OnBuild is { Count: > 0 }, buildah.HasTwin(image));
+        _images[id] = new(image.Config.Config?.Shell ?? [], image.Config.Config?.OnBuild is { Count: > 0 }, buildah.HasTwin(image))
+        {
+            Id = image.Id,
+        };
         await output($"Using {name} ({id[..12]})\n");
         if (await buildah.TryRunAsync(["inspect", "--type=image", id], null, cancellationToken) is not null)
         {

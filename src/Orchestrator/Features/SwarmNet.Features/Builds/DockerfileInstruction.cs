@@ -17,6 +17,17 @@ internal sealed partial record DockerfileInstruction(Range Lines, string Keyword
     public string? BuildKitSyntax => HasHereDocument ? "a here-document"
         : Flags.FirstOrDefault(flag => BuildKitFlag().IsMatch(flag)) is { } flag ? $"{Keyword} {flag.Split(',')[0]}" : null;
 
+    /// <summary>Why Docker's parser refuses its arguments, which buildah takes or crashes on; null if it does not.</summary>
+    public string? Mistake => (Keyword, Rest) switch
+    {
+        ("ADD" or "COPY", "") => $"{Keyword} requires at least two arguments",
+        ("MAINTAINER" or "WORKDIR" or "USER" or "STOPSIGNAL", "") => $"{Keyword} requires exactly one argument",
+        ("ENV" or "LABEL" or "ARG" or "ONBUILD" or "HEALTHCHECK" or "EXPOSE" or "VOLUME" or "SHELL", "") =>
+            $"{Keyword} requires at least one argument",
+        ("ENV" or "LABEL" or "ARG", ['=', ..]) => $"{Keyword} names can not be blank",
+        _ => null,
+    };
+
     public static IEnumerable<DockerfileInstruction> Read(string[] lines)
     {
         var escape = lines.Select(line => Directive().Match(line)).TakeWhile(match => match.Success)

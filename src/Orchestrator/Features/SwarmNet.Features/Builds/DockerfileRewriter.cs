@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace SwarmNet.Features.Builds;
 
@@ -11,7 +12,7 @@ namespace SwarmNet.Features.Builds;
 /// of a <c>RUN</c>. A step with any other input is preceded by an <c>ENV</c> that changes nothing and has a hash of that input in its text.
 /// </para>
 /// </summary>
-internal sealed class DockerfileRewriter
+internal sealed partial class DockerfileRewriter
 {
     private readonly string[] _lines;
     private readonly BuildRequest _request;
@@ -37,6 +38,7 @@ internal sealed class DockerfileRewriter
             at += 1 + steps.Count;
             if (request.Target.Length > 0 ? name.Equals(request.Target, StringComparison.OrdinalIgnoreCase) : at == instructions.Count)
             {
+                (Target, ParentId) = (name, _bases[name].Id);
                 AddLabels(instructions[at - 1], instructions.ElementAtOrDefault(at));
                 break;
             }
@@ -48,11 +50,20 @@ internal sealed class DockerfileRewriter
     /// <summary>The request's build arguments, and those that carry labels.</summary>
     public IReadOnlyDictionary<string, string> Arguments => _arguments;
 
+    /// <summary>The name of the stage to build as the Dockerfile spells it, because buildah does not ignore case.</summary>
+    public string Target { get; } = "";
+
+    /// <summary>The ID of the image that this stage starts from; empty for <c>scratch</c>.</summary>
+    public string ParentId { get; } = "";
+
     /// <summary>False if <c>ONBUILD</c> triggers run, whose inputs cannot be marked.</summary>
     public bool CanUseCache { get; private set; } = true;
 
     /// <summary>The first use of syntax that only BuildKit and some later versions of buildah know; null if there is none.</summary>
     public string? BuildKitSyntax { get; private set; }
+
+    [GeneratedRegex(@"/(tcp|udp|sctp)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex Protocol();
 
     private static string Marker(IEnumerable<string> inputs)
     {
@@ -104,8 +115,19 @@ internal sealed class DockerfileRewriter
             {
                 UseShell(step, shell);
             }
+            else if (step is { Keyword: "RUN", Flags: [] } && JsonWords(step.Rest) is [])
+            {
+                // Docker runs nothing, and buildah fails.
+                _lines.AsSpan(step.Lines).Fill("");
+            }
             else
             {
+                if (step.Keyword == "EXPOSE" && Protocol().Replace(step.Rest, match => match.Value.ToLowerInvariant()) is var ports
+                    && ports != step.Rest)
+                {
+                    (step with { Rest = ports }).WriteTo(_lines);
+                }
+
                 inputs.AddRange(HiddenInputs(step, declared));
             }
 
@@ -118,7 +140,7 @@ internal sealed class DockerfileRewriter
         }
 
         var name = words is [_, _, var alias] ? alias : "";
-        _bases[name] = new(shell, steps.Exists(step => step.Keyword == "ONBUILD"), HasTwin: false);
+        _bases[name] = new(shell, steps.Exists(step => step.Keyword == "ONBUILD"), HasTwin: false) { Id = image.Id };
         return name;
     }
 

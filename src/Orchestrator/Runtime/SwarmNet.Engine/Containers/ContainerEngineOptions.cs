@@ -54,6 +54,9 @@ public sealed record ContainerEngineOptions
     /// </summary>
     public string CgroupnsMode { get; init; } = "";
 
+    /// <summary>Gives the bytes of <c>/dev/shm</c> for a new container without <see cref="HostOptions.ShmSize"/>; 0 for 64 MiB.</summary>
+    public Func<long> ShmSize { get; init; } = static () => 0;
+
     /// <summary>The seccomp setting of unprivileged containers that have none; null for the built-in profile.</summary>
     public Privileges.Types.SeccompOpts? Seccomp { get; init; }
 

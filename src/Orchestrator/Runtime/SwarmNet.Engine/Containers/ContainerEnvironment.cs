@@ -25,7 +25,10 @@ internal static class ContainerEnvironment
     public static IReadOnlyList<string> Of(ContainerFile container, string home)
     {
         string[] terminal = container.Config.Spec.Tty ? ["TERM=xterm"] : [];
-        return Merge([DefaultPath, "HOSTNAME=" + container.Hostname, "HOME=" + home, .. terminal, .. container.Environment]);
+        var all = Merge([DefaultPath, "HOSTNAME=" + container.Hostname, "HOME=" + home, .. terminal, .. container.Environment]);
+
+        // runc fills in an empty HOME, and crun does not.
+        return [.. all.Select(variable => variable == "HOME=" ? variable + home : variable)];
     }
 
     /// <summary>Later entries replace earlier ones of the same name.</summary>

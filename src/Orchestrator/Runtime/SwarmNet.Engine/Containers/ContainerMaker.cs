@@ -193,6 +193,7 @@ internal sealed class ContainerMaker(
     /// <summary>The modes are stored with the container, so a later change of the defaults does not affect it.</summary>
     public static HostOptions WithDefaultModes(HostOptions host, ContainerEngineOptions options, bool isCgroup2) => host with
     {
+        ShmSize = host.ShmSize > 0 ? host.ShmSize : options.ShmSize(),
         IpcMode = host.IpcMode.Length > 0 ? host.IpcMode : options.IpcMode,
         CgroupnsMode = host.CgroupnsMode.Length > 0 || (host.Privileged && !isCgroup2) ? host.CgroupnsMode : options.CgroupnsMode,
     };
@@ -204,6 +205,11 @@ internal sealed class ContainerMaker(
             : SignalNames.TryParse(name, out var number) ? number
             : throw new ContainerException($"Invalid signal: {name}");
     }
+
+    /// <summary>As in Docker, <c>..</c> stops at the root of the hierarchy.</summary>
+    public static string CgroupIn(string parent, string id) => parent.Any(char.IsControl)
+        ? throw new ContainerException($"invalid cgroup parent {parent}: give a path without control characters")
+        : Path.GetFullPath($"/{parent}/{id}");
 
     private static string[] CommandLine(ContainerSpec spec, ImageConfig? config)
     {
@@ -224,10 +230,8 @@ internal sealed class ContainerMaker(
             throw new ContainerException("cgroup-parent for systemd cgroup should be a valid slice named as \"xxx.slice\"");
         }
 
-        var parts = parent.Split('/', StringSplitOptions.RemoveEmptyEntries);
-        return parts.Any(part => part is "." or ".." || part.Any(char.IsControl))
-            ? throw new ContainerException($"invalid cgroup parent {parent}: give a path below the root of the cgroup hierarchy")
-            : SystemdScope.IsBooted ? SystemdScope.PathIn(parent, id) + "/container" : "/" + string.Join('/', [.. parts, id]);
+        var path = CgroupIn(parent, id);
+        return SystemdScope.IsBooted ? SystemdScope.PathIn(parent, id) + "/container" : path;
     }
 
     private ContainerSpec WithHostGateway(ContainerSpec spec) => options.HostGatewayAddresses.Count == 0 ? spec : new()

@@ -51,11 +51,8 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
             using var held = await container.HoldAsync(CancellationToken.None);
             if (IsLinked(container) && !container.Removal.Task.IsCompleted)
             {
-                var host = container.File.Config.Host;
-                var request = host.Networks["bridge"];
-                request = request with { Links = [.. request.Links.Select(link => link.Container == old ? new(name, link.Alias) : link)] };
-                host = host with { Networks = new Dictionary<string, EndpointRequest>(host.Networks) { ["bridge"] = request } };
-                container.Change(file => file with { Config = file.Config with { Host = host } });
+                var links = BridgeLinks(container).Select(link => Follows(link) ? link with { Container = name } : link);
+                SetBridgeLinks(container, [.. links]);
             }
 
             if (container.IsRunning && !ContainerTable.IsShared(container.File.Config.Host.NetworkMode))
@@ -64,8 +61,9 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
             }
         }
 
-        bool IsLinked(Container container) =>
-            container.File.Config.Host.Networks.GetValueOrDefault("bridge")?.Links.Any(link => link.Container == old) == true;
+        bool IsLinked(Container container) => BridgeLinks(container).Any(Follows);
+
+        bool Follows(ContainerLink link) => link.Id.Length > 0 ? link.Id == renamed.Id : link.Container == old;
     }
 
     /// <summary>Prepares the network of a container that is about to start.</summary>
@@ -73,6 +71,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
     {
         if (container.Owner.Length == 0)
         {
+            DropDeadLinks(container);
             maker.SetLinked(container, [.. LinkedVariables(container)]);
             maker.Connect(container, await SandboxOfAsync(container, cancellationToken));
         }
@@ -96,6 +95,28 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
         }
     }
 
+    private static IReadOnlyList<ContainerLink> BridgeLinks(Container container) => container.File.Config.Host.RequestOf("bridge").Links;
+
+    private static void SetBridgeLinks(Container container, IReadOnlyList<ContainerLink> links)
+    {
+        var host = container.File.Config.Host;
+        var request = host.RequestOf("bridge") with { Links = links };
+        var networks = new Dictionary<string, EndpointRequest>(host.Networks) { ["bridge"] = request };
+        container.Change(file => file with { Config = file.Config with { Host = host with { Networks = networks } } });
+    }
+
+    /// <summary>As in Docker, a link to a removed container does not pass to the next one of that name.</summary>
+    private void DropDeadLinks(Container container)
+    {
+        var links = BridgeLinks(container);
+        List<ContainerLink> alive = [.. links.Where(link => link.Id.Length == 0 || containers.All.Any(other => other.Id == link.Id))];
+        if (alive.Count < links.Count)
+        {
+            SetBridgeLinks(container, alive);
+            maker.Remake(container);
+        }
+    }
+
     /// <summary>What it is told of those that it is linked to on the default bridge. On others their names are enough, and they may come later.</summary>
     private IEnumerable<string> LinkedVariables(Container container)
     {
@@ -104,6 +125,13 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
         {
             var other = containers.Resolve(link.Container);
             var endpoints = (containers.SharedBy(other.File.Config.Host.NetworkMode) ?? other).File.Endpoints;
+            if (link.Id.Length > 0 && other.IsRunning)
+            {
+                endpoints = [endpoints.FirstOrDefault(end => end.Network == "bridge") ?? throw new ContainerException(
+                    $"container {other.Id} not attached to default bridge network: connect {link.Container} to it, or use a common network",
+                    ContainerError.Conflict)];
+            }
+
             return other.IsRunning && endpoints is [{ Addresses.Count: > 0 }, ..]
                 ? LinkVariables.Of(name, link.Alias, other.Record() with { Endpoints = endpoints })
                 : throw new ContainerException($"Cannot link to a non running container: /{link.Container} AS /{name}/{link.Alias}", ContainerError.Conflict);

@@ -49,6 +49,9 @@ public sealed record HostOptions
     /// </summary>
     public bool IsOnNone { get; init; }
 
+    /// <summary>It cannot join a default network with an alias. False for containers of earlier releases, which ignored one.</summary>
+    public bool RefusesDefaultAliases { get; init; }
+
     /// <summary>Ports that it listens on, <c>80/tcp</c>, beside those that its image names.</summary>
     public IReadOnlyList<string> ExposedPorts { get => field ?? []; init; }
 
@@ -181,7 +184,17 @@ public sealed record EndpointRequest
 /// <summary>A container's own name for another one.</summary>
 /// <param name="Container">The other's name or id.</param>
 /// <param name="Alias">What this one calls it.</param>
-public sealed record ContainerLink(string Container, string Alias);
+public sealed record ContainerLink(string Container, string Alias)
+{
+    /// <summary>
+    /// The other's id on the default bridge, where the link ends with that container. Empty on other networks and in records of earlier
+    /// releases, where it leads to any container of that name.
+    /// </summary>
+    public string Id { get => field ?? ""; init; }
+
+    /// <summary>The other's host name, which resolves too; may be empty.</summary>
+    public string Hostname { get => field ?? ""; init; }
+}
 
 /// <summary>A port of a container on its host.</summary>
 /// <param name="ContainerPort">Where the container listens.</param>

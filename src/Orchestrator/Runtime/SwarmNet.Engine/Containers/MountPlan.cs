@@ -39,7 +39,8 @@ internal sealed class MountPlan
     ];
 
     /// <summary>See <see cref="OciBundle.RootPropagation"/>.</summary>
-    public string? RootPropagation => _points.Exists(p => MountPropagation.IsShared(p.Propagation)) ? "shared"
+    public string? RootPropagation => _mounts.Exists(m => m.Options.Any(MountPropagation.IsShared))
+        || _points.Exists(p => MountPropagation.IsShared(p.Propagation)) ? "shared"
         : _points.Exists(p => MountPropagation.IsSlave(p.Propagation)) ? "rslave" : null;
 
     /// <summary>Where the shim attaches its clone of a shared bind's source.</summary>
@@ -103,6 +104,18 @@ internal sealed class MountPlan
         }
 
         return plan;
+    }
+
+    /// <summary>The defaults and the given options, of which the last wins. Throws <see cref="FormatException"/>.</summary>
+    public static List<string> TmpfsFlags(string wire)
+    {
+        var given = TmpfsMountOptions.Read(wire).ToLookup(
+            option => option is ["defaults" or "private" or "rprivate" or "shared" or "rshared" or "slave" or "rslave"]);
+        List<string> all = [.. TmpfsDefaults, .. TmpfsMountOptions.Parse(TmpfsMountOptions.Write([.. given[false]]))];
+        var propagation = given[true].Select(option => option[0]).Where(word => word != "defaults").TakeLast(1);
+
+        // The runtime lets a "no" stand beside its opposite, and it would win.
+        return [.. all.Where((flag, at) => !all.Skip(at + 1).Any(later => flag == "no" + later || later == "no" + flag)), .. propagation];
     }
 
     private void Add(Mount mount)
@@ -294,9 +307,7 @@ internal sealed class MountPlan
         List<string> options;
         try
         {
-            // The runtime lets a "no" stand beside its opposite, and it would win.
-            var given = TmpfsMountOptions.Parse(mount.TmpfsOptions?.Options ?? "");
-            options = [.. TmpfsDefaults.Where(flag => !given.Contains(flag[2..])), .. given];
+            options = TmpfsFlags(mount.TmpfsOptions?.Options ?? "");
         }
         catch (FormatException e)
         {

@@ -16,6 +16,7 @@ internal static partial class RuntimeFailure
                 : $"exec: \"{program}\": executable file not found in $PATH";
         }
 
+        failure = failure.Replace("Not a directory", "not a directory", StringComparison.Ordinal);
         return failure.Replace("Permission denied", "permission denied", StringComparison.Ordinal).Replace("Operation not permitted", "permission denied", StringComparison.Ordinal);
     }
 

@@ -33,7 +33,7 @@ internal sealed class ImageArchive(string folder)
             using (manifest)
             {
                 return [.. Read(manifest, ImageJson.Default.ArchiveManifestArray).Select(
-                    m => new ArchivedImage(m.RepoTags ?? [], ReadAll(m.Config ?? ""), m.Layers ?? []))];
+                    m => new ArchivedImage(m.RepoTags ?? [], ReadAll(m.Config ?? ""), m.Layers ?? [], m.Parent))];
             }
         }
 
@@ -135,4 +135,4 @@ internal sealed class ImageArchive(string folder)
 }
 
 /// <summary>An image in an archive: names, configuration document, and the files of its layers, lowest first.</summary>
-internal sealed record ArchivedImage(IReadOnlyList<string> Names, byte[] ConfigJson, IReadOnlyList<string> Layers);
+internal sealed record ArchivedImage(IReadOnlyList<string> Names, byte[] ConfigJson, IReadOnlyList<string> Layers, string? Parent = null);

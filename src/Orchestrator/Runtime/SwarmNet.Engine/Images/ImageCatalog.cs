@@ -103,6 +103,16 @@ internal sealed partial class ImageCatalog
     public void Tag(string id, ImageReference name) =>
         Save(WithName(_images.SetItem(id, _images[id] with { CanBePulled = false }), id, name));
 
+    /// <summary>Does nothing unless the image has no parent yet and a longer history than this one, so there are no cycles.</summary>
+    public void SetParent(string id, string parentId)
+    {
+        if (_images[id] is { Parent: "" } image && _images.TryGetValue(parentId, out var parent)
+            && image.Config.History?.Count > (parent.Config.History?.Count ?? 0))
+        {
+            Update(image with { Parent = parentId });
+        }
+    }
+
     public void Update(ImageRecord image) => Save(_images.SetItem(image.Id, image));
 
     /// <summary>Deletes an image, and returns the layers that went with it.</summary>

@@ -46,6 +46,7 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
         archive.Unpack(ArchivePath, cancellationToken);
         File.Delete(ArchivePath);
         var loaded = new List<LoadedImage>();
+        var parents = new Dictionary<string, string?>();
         foreach (var image in archive.Images())
         {
             var config = ImageStore.ParseConfig(image.ConfigJson);
@@ -68,9 +69,17 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
             }
 
             var names = image.Names.Select(ImageStore.ParseTag).ToList();
+            var before = names.ConvertAll(name => catalog.Images.Values.FirstOrDefault(one => ImageCatalog.HasName(one, name))?.Id);
             var id = catalog.Add(image.ConfigJson, names, null).Id;
+            parents[id] = image.Parent;
             report(new ImageEvent("load", id, names.FirstOrDefault()?.ToString() ?? id));
-            loaded.AddRange(names.Count == 0 ? [new LoadedImage(id, null)] : names.Select(n => new LoadedImage(id, n.FamiliarTag)));
+            loaded.AddRange(names.Count == 0 ? [new LoadedImage(id, null)]
+                : names.Zip(before, (name, old) => new LoadedImage(id, name.FamiliarTag) { Replaced = old == id ? null : old }));
+        }
+
+        foreach (var (id, parent) in parents.Where(pair => parents.ContainsKey(pair.Value ?? "")))
+        {
+            catalog.SetParent(id, parent!);
         }
 
         return platform is null || loaded.Count > 0 ? loaded

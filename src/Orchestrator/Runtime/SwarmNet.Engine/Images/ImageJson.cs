@@ -28,6 +28,9 @@ internal sealed record ArchiveManifest
     public IReadOnlyList<string>? RepoTags { get; init; }
 
     public IReadOnlyList<string> Layers { get; init; } = [];
+
+    /// <summary>The ID of its parent, if that is in the archive too.</summary>
+    public string? Parent { get; init; }
 }
 
 /// <summary>OCI image index (also Docker's manifest list).</summary>

@@ -18,7 +18,7 @@ public sealed record ImageRecord(
     /// <summary>Bytes of the files in each layer, lowest first.</summary>
     public IReadOnlyList<long> LayerBytes { get; init; } = [];
 
-    /// <summary>The image of the container that it was made from; empty when it was made elsewhere.</summary>
+    /// <summary>The image that it was committed or built from; empty if that is not known.</summary>
     public string Parent { get; init; } = "";
 
     /// <summary>The image and all its tags came from registries. It was never loaded, imported, committed or tagged here.</summary>
@@ -31,7 +31,11 @@ public sealed record ImageRecord(
 /// <summary>One line of what <c>load</c> answers.</summary>
 /// <param name="Id">The image.</param>
 /// <param name="Reference">The name it got; null when the archive gave none.</param>
-public sealed record LoadedImage(string Id, string? Reference);
+public sealed record LoadedImage(string Id, string? Reference)
+{
+    /// <summary>The ID of another image that had this name before; null if none had.</summary>
+    public string? Replaced { get; init; }
+}
 
 /// <summary>What a removal did: one of the two is set.</summary>
 /// <param name="Untagged">A name that was taken off.</param>

@@ -168,6 +168,21 @@ public sealed class ImageStore : IImageStore, IDisposable
         return image;
     }
 
+    /// <summary>Adds the one image of a builder's archive, with the event <c>create</c>, and returns its ID.</summary>
+    /// <param name="archive">As for <c>load</c>.</param>
+    /// <param name="parent">The ID of the image that it was built from; may be empty.</param>
+    /// <param name="cancellationToken">Cancellation.</param>
+    internal Task<string> AddBuiltAsync(Stream archive, string parent, CancellationToken cancellationToken) => ReceiveAsync(
+        file => archive.CopyToAsync(file, cancellationToken),
+        import =>
+        {
+            var id = import.Load(null, static _ => { }, cancellationToken)[0].Id;
+            _catalog.SetParent(id, parent);
+            Report(new ImageEvent("create", id, id));
+            return id;
+        },
+        cancellationToken);
+
     /// <summary>Makes an image of another one and a layer over it.</summary>
     /// <param name="parent">The other one.</param>
     /// <param name="write">Writes the layer's archive; blocks.</param>
@@ -199,6 +214,7 @@ public sealed class ImageStore : IImageStore, IDisposable
             name,
             parent.Id,
             cancellationToken);
+        Report(new ImageEvent("create", image.Id, image.Id));
         if (name is not null)
         {
             Report(new ImageEvent("tag", image.Id, name.ToString()));

@@ -76,8 +76,15 @@ public sealed class SavedImages
         Layers = [.. image.Config.RootFs.DiffIds.Select(diffId => new OciDescriptor { MediaType = "application/vnd.oci.image.layer.v1.tar", Digest = diffId, Size = sizes[diffId] })],
     };
 
-    private static ArchiveManifest Docker(ImageRecord image) =>
-        new() { Config = BlobPath(image.Id), RepoTags = image.RepoTags, Layers = [.. image.Config.RootFs.DiffIds.Select(BlobPath)] };
+    private ArchiveManifest Docker(ImageRecord image) => new()
+    {
+        Config = BlobPath(image.Id),
+        RepoTags = image.RepoTags,
+        Layers = [.. image.Config.RootFs.DiffIds.Select(BlobPath)],
+
+        // Docker refuses an archive in which an image is more than one step from its parent.
+        Parent = _images.FirstOrDefault(one => one.Id == image.Parent && one.Config.History?.Count + 1 == image.Config.History?.Count)?.Id,
+    };
 
     private static Dictionary<string, string> Names(string familiar)
     {

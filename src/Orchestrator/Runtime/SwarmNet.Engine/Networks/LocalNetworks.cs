@@ -483,11 +483,15 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         NetworkNamespace.Delete(PathOf(sandbox.ContainerId));
     }
 
-    /// <summary>On the default bridge a linked container is also known by its own name.</summary>
+    /// <summary>On the default bridge a linked container is also known by its own name and its host name.</summary>
     private static IEnumerable<ContainerLink> LinksOf(ContainerRecord container, LocalNetwork network) =>
         RequestOf(container, network).Links is var links && network.IsPredefined
             ? links.UnionBy(
-                links.Where(link => link.Container.Length < 64).Select(link => link with { Alias = link.Container }), link => link.Alias)
+                from link in links
+                from name in new[] { link.Container, link.Hostname }
+                where NameEntry.Labels(name).Length > 0
+                select link with { Alias = name },
+                link => link.Alias)
             : links;
 
     /// <summary>Its networks, then its links. On the default bridge only links see names.</summary>

@@ -190,6 +190,11 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         return tags;
     }
 
+    /// <summary>Downloads an archive by HTTP or HTTPS, through the registries' proxy, and passes it to <paramref name="read"/>.</summary>
+    /// <exception cref="ImageException">The URL is wrong, or the download fails.</exception>
+    public Task DownloadAsync(string url, Func<Stream, Task> read, CancellationToken cancellationToken) =>
+        ArchiveDownload.RunAsync(url, Options, read, cancellationToken);
+
     /// <summary>Asks a registry whether it takes the credentials.</summary>
     /// <param name="domain">Host and port; <c>docker.io</c> for Docker Hub.</param>
     /// <param name="credentials">Who asks.</param>

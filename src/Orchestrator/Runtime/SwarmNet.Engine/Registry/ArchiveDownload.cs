@@ -1,0 +1,32 @@
+using System.Net.Sockets;
+using System.Text;
+using SwarmNet.Engine.Images;
+
+namespace SwarmNet.Engine.Registry;
+
+/// <summary>The download of <c>import URL</c>. Its errors name only the host, because the rest of a URL may be secret.</summary>
+internal static class ArchiveDownload
+{
+    public static async Task RunAsync(string source, RegistryOptions options, Func<Stream, Task> read, CancellationToken cancellationToken)
+    {
+        var url = Uri.TryCreate(source, UriKind.Absolute, out var parsed) && parsed.Scheme is "http" or "https" ? parsed
+            : throw new ImageException(ImageError.Invalid, "cannot import from that source: give an http or https URL, or send the archive");
+        using var http = new HttpClient(new SocketsHttpHandler { Proxy = options.Proxy }) { Timeout = TimeSpan.FromSeconds(30) };
+        using var get = new HttpRequestMessage(HttpMethod.Get, url);
+        if (url.UserInfo.Length > 0)
+        {
+            get.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo))));
+        }
+
+        try
+        {
+            using var response = await http.SendAsync(get, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+            await read(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(cancellationToken));
+        }
+        catch (Exception e) when (e is HttpRequestException or HttpIOException or { InnerException: TimeoutException })
+        {
+            var step = e.InnerException is SocketException ? "dial tcp: " : "";
+            throw new ImageException(ImageError.Unreachable, $"cannot download the archive from {url.Authority}: {step}{e.Message}", e);
+        }
+    }
+}
