@@ -47,10 +47,16 @@ internal sealed class SshStream : Stream
 
     public static string[] Arguments(Uri host)
     {
+        var socket = host.AbsolutePath.Trim('/').Length > 0 ? $" --host=unix://{host.AbsolutePath}" : "";
+        return [.. Destination(host), $"{RemoteProgram}{socket} system dial-stdio"];
+    }
+
+    /// <summary>The arguments of <c>ssh</c> up to the remote command.</summary>
+    public static string[] Destination(Uri host)
+    {
         string[] user = host.UserInfo.Length > 0 ? ["-l", Uri.UnescapeDataString(host.UserInfo)] : [];
         string[] port = host.IsDefaultPort ? [] : ["-p", $"{host.Port}"];
-        var socket = host.AbsolutePath.Trim('/').Length > 0 ? $" --host=unix://{host.AbsolutePath}" : "";
-        return [.. user, .. port, "-o", "ConnectTimeout=30", "-T", "--", host.IdnHost, $"{RemoteProgram}{socket} system dial-stdio"];
+        return [.. user, .. port, "-o", "ConnectTimeout=30", "-T", "--", host.IdnHost];
     }
 
     /// <summary>Ends the input of the remote side, whose output can still be read.</summary>

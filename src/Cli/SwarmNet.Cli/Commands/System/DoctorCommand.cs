@@ -7,7 +7,7 @@ namespace SwarmNet.Cli.Commands;
 /// <summary><c>swarm doctor</c>: not Docker's.</summary>
 internal static class DoctorCommand
 {
-    private const string Path = "/swarmnet/doctor";
+    public const string Path = "/swarmnet/doctor";
 
     public static Command Command => new()
     {
@@ -27,6 +27,15 @@ internal static class DoctorCommand
         },
         Run = Run,
     };
+
+    public static void Write(TextWriter output, Json finding)
+    {
+        output.WriteLine($"{Outcome(finding)} [{finding.Text("Check")}] {finding.Text("Text")}");
+        if (!finding.IsTrue("Repaired"))
+        {
+            output.WriteLine($"  remedy: {finding.Text("Cure")}");
+        }
+    }
 
     private static void CheckFormat(string format)
     {
@@ -49,15 +58,7 @@ internal static class DoctorCommand
             return exitCode;
         }
 
-        foreach (var finding in findings)
-        {
-            invocation.Out.WriteLine($"{Outcome(finding)} [{finding.Text("Check")}] {finding.Text("Text")}");
-            if (!finding.IsTrue("Repaired"))
-            {
-                invocation.Out.WriteLine($"  remedy: {finding.Text("Cure")}");
-            }
-        }
-
+        findings.ForEach(finding => Write(invocation.Out, finding));
         var counts = outcomes.Select(same => Count(same.Count(), same.Key == "repaired" ? "repair" : same.Key)).DefaultIfEmpty("all is as it should be");
         if (report.Number("FastPathNodes") is > 0 and var fast && fast < report.Number("Nodes"))
         {

@@ -118,8 +118,10 @@ internal static class NodeFindings
         {
             var other = facts.Collisions[subnet];
             yield return network is null
-                ? new(Finding.Warning, "route", name, $"the subnet {subnet}, which one of the next networks gets, overlaps {other}", "create networks with a --subnet of your choice")
-                : new(Finding.Error, "route", name, $"the subnet {subnet} of network {network} overlaps {other}", "create the network again with another --subnet, or remove that from the host");
+                ? new(Finding.Warning, "route", name, $"the subnet {subnet}, which one of the next networks gets, overlaps {other}",
+                    "create networks with a --subnet of your choice")
+                : new(Finding.Error, "route", name, $"the subnet {subnet} of network {network} overlaps {other}",
+                    "create the network again with another --subnet, or remove that from the host");
         }
     }
 
