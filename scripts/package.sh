@@ -2,6 +2,7 @@
 # Makes the Debian package of the native file that scripts/publish.sh made: artifacts/swarmnet_VERSION_ARCHITECTURE.deb, and prints its path.
 # Beside it goes swarmnet-docker_VERSION_all.deb, which is optional and adds the docker command.
 #   scripts/package.sh [--arm64] [VERSION]   of the file for arm64; a version of its own, instead of the program's
+# SWARMNET_PACKAGES names another folder than artifacts for both.
 set -eu
 cd "$(dirname "$0")/.."
 # This machine's own file says what there is to complete and to read.
@@ -14,6 +15,10 @@ if [ "${1:-}" = --arm64 ]; then
     [ -x $packaged ] && [ -e artifacts/swarm-arm64/version ] || scripts/publish.sh --arm64
 fi
 version=${1:-$(cat "$(dirname $packaged)/version")}
+out=${SWARMNET_PACKAGES:-artifacts}
+maintainer="SwarmNet contributors <maintainers@swarmnet.invalid>"
+date=$(date -uR -d "@$(git log -1 --format=%ct 2>/dev/null || date +%s)")
+umask 022
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
 chmod 755 "$tree"
@@ -44,15 +49,25 @@ libraries() { # prints the name, licence and copyright of each library that was 
         echo "$(field id) ($(field license)): $(field copyright)"
     done
 }
+licence() {
+    printf 'Copyright 2026 SwarmNet contributors\n\nSwarmNet is licensed under the Apache License, Version 2.0, whose terms are in\n'
+    printf '/usr/share/common-licenses/Apache-2.0.\n'
+}
+changelog() { # changelog PACKAGE: in Debian's format
+    printf '%s (%s) unstable; urgency=medium\n\n  * See NEWS.gz in the package swarmnet.\n\n -- %s  %s\n' \
+        "$1" "$version" "$maintainer" "$date" | gzip -9n >"$tree/usr/share/doc/$1/changelog.gz"
+}
 {
-    cat LICENSE
+    licence
     printf '\nThe page of "swarm ui" contains xterm.js:\n\n'
     cat src/Cli/SwarmNet.Cli/Ui/Page/xterm/LICENSE*
-    printf '\nThe program contains these libraries. The terms of Apache-2.0 and MIT are above,\n'
+    printf '\nThe program contains these libraries. The terms of MIT are above,\n'
     printf 'and those of BSD-3-Clause are in /usr/share/common-licenses/BSD.\n\n'
     libraries
 } >"$tree/usr/share/doc/swarmnet/copyright"
-gzip -9nc CHANGELOG.md >"$tree/usr/share/doc/swarmnet/changelog.gz"
+gzip -9nc CHANGELOG.md >"$tree/usr/share/doc/swarmnet/NEWS.gz"
+changelog swarmnet
+install -D -m 644 packaging/lintian-overrides "$tree/usr/share/lintian/overrides/swarmnet"
 
 mkdir "$tree/DEBIAN"
 install packaging/debian/* "$tree/DEBIAN/"
@@ -61,17 +76,19 @@ cat >"$tree/DEBIAN/control" <<END
 Package: swarmnet
 Version: $version
 Architecture: $architecture
-Maintainer: SwarmNet contributors <maintainers@swarmnet.invalid>
+Maintainer: $maintainer
 Installed-Size: $(du -sk "$tree/usr" | cut -f1)
-Depends: libc6 (>= 2.34), libssl3 | libssl3t64, crun | runc, mount, util-linux, bsdutils, adduser, systemd, tzdata
+Depends: libc6 (>= 2.34), libssl3 | libssl3t64, crun | runc, mount, adduser, systemd, tzdata
 Recommends: ca-certificates, dbus, tini
+Suggests: openssh-client
 Section: admin
 Priority: optional
 Description: Docker's swarm mode without the Docker engine
- One program that turns hosts into a swarm which runs your services: replicas, rolling updates, overlay networks, a routing mesh, secrets, managers
- that fail over. It has the commands and the API of Docker's swarm mode.
+ One program that turns hosts into a swarm which runs your services: replicas,
+ rolling updates, overlay networks, a routing mesh, secrets, managers that fail
+ over. It has the commands and the API of Docker's swarm mode.
 END
-file=artifacts/swarmnet_${version}_$architecture.deb
+file=$out/swarmnet_${version}_$architecture.deb
 dpkg-deb --root-owner-group -Z"${DPKG_DEB_COMPRESSOR_TYPE:-xz}" --build "$tree" "$file" >/dev/null
 
 # The program looks at the name that it was started under, so the second package is a link.
@@ -79,20 +96,22 @@ rm -r "${tree:?}"/*
 mkdir -p "$tree/usr/bin" "$tree/DEBIAN"
 ln -s swarm "$tree/usr/bin/docker"
 (exec -a docker $swarm completion bash) | install -D -m 644 /dev/stdin "$tree/usr/share/bash-completion/completions/docker"
-install -D -m 644 LICENSE "$tree/usr/share/doc/swarmnet-docker/copyright"
+licence | install -D -m 644 /dev/stdin "$tree/usr/share/doc/swarmnet-docker/copyright"
+changelog swarmnet-docker
 install packaging/debian-docker/* "$tree/DEBIAN/"
 cat >"$tree/DEBIAN/control" <<END
 Package: swarmnet-docker
 Version: $version
 Architecture: all
-Maintainer: SwarmNet contributors <maintainers@swarmnet.invalid>
+Maintainer: $maintainer
 Depends: swarmnet (>= $version)
 Conflicts: docker.io, docker-cli, docker-ce, docker-ce-cli, moby-cli, moby-engine, podman-docker
 Suggests: buildah, docker-buildx, docker-compose, openssh-client
 Section: admin
 Priority: optional
 Description: docker command for SwarmNet hosts
- Lets scripts and tools that expect a Docker host use SwarmNet, through the docker command and /var/run/docker.sock.
+ Lets scripts and tools that expect a Docker host use SwarmNet, through the
+ docker command and /var/run/docker.sock.
 END
-dpkg-deb --root-owner-group --build "$tree" "artifacts/swarmnet-docker_${version}_all.deb" >/dev/null
+dpkg-deb --root-owner-group --build "$tree" "$out/swarmnet-docker_${version}_all.deb" >/dev/null
 echo "$file"

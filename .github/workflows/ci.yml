@@ -1,0 +1,52 @@
+name: CI
+
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    # The tests need root and a whole machine, and are developed on Debian 12. Set the variable TEST_RUNNER to use such a runner.
+    runs-on: ${{ github.event_name != 'pull_request' && vars.TEST_RUNNER || 'ubuntu-22.04' }}
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the version counts the commits, and earlier releases are built from them
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - name: Formatting, linters and tests
+        if: github.event_name != 'schedule'
+        run: sudo --preserve-env env "PATH=$PATH" .ci/run
+      - name: Long tests
+        if: github.event_name == 'schedule'
+        run: sudo --preserve-env env "PATH=$PATH" ./test.sh --long
+
+  release:
+    if: github.event_name == 'push' && github.ref_type == 'tag'
+    needs: test
+    runs-on: ubuntu-22.04 # a newer glibc here would be needed on every host
+    timeout-minutes: 90
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - name: Make the release folder
+        run: |
+          sudo scripts/install-packages.sh gcc libc6-dev zlib1g-dev clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross
+          scripts/release.sh
+      - name: Publish it
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md." artifacts/release/*

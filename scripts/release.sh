@@ -1,0 +1,77 @@
+#!/usr/bin/env bash
+# Makes a release folder: Debian packages and tarballs, NuGet packages, install.sh, the README, the HTTPS sample and SHA256SUMS.
+#   scripts/release.sh [--no-build] [--parts amd64,arm64,nuget] [FOLDER]    the default is artifacts/release; it must be empty
+# --no-build takes the native files that scripts/publish.sh has made and the assemblies of the last Release build.
+# It runs on x86-64, and compiles for about ten minutes per architecture.
+set -euo pipefail
+fail() { echo "release.sh: $*" >&2; exit 1; }
+repository=$(realpath "$(dirname "$0")/..")
+build=1 parts=(amd64 arm64 nuget) out=$repository/artifacts/release
+while [ $# -gt 0 ]; do
+    case $1 in
+        --no-build) build=0 ;;
+        --parts) IFS=, read -ra parts <<<"${2:?--parts needs a list}"; shift ;;
+        -*) sed -n '2,5s/^# //p' "$0" >&2; exit 2 ;;
+        *) out=$(realpath -m "$1") ;;
+    esac
+    shift
+done
+cd "$repository"
+for part in "${parts[@]}"; do [[ $part =~ ^(amd64|arm64|nuget)$ ]] || fail "there is no part $part: use amd64, arm64 or nuget"; done
+[ -z "$(ls -A "$out" 2>/dev/null)" ] || fail "$out is not empty: remove it, or name another folder"
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+umask 022
+
+# The folder appears only when it is complete.
+mkdir -p "$(dirname "$out")"
+work=$(mktemp -d "$out.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+release=$work/release
+mkdir "$release"
+
+native() { # native FOLDER [ARGUMENT]: makes or finds a native file
+    [ $build = 0 ] || scripts/publish.sh "${@:2}"
+    if [ ! -x "$1/swarm" ] || [ ! -s "$1/version" ]; then fail "$1 has no native file: leave out --no-build"; fi
+}
+
+package() { # package ARCHITECTURE [ARGUMENT]: the Debian packages, and the same files as a tarball for /usr/local
+    local deb tree=$work/$1
+    deb=$(SWARMNET_PACKAGES=$release scripts/package.sh "${@:2}")
+    dpkg-deb -x "$deb" "$tree"
+    cp -r "$tree/lib" "$tree/usr/"
+    rm -r "$tree/usr/share/lintian"
+    mv "$tree/usr/share/zsh/vendor-completions" "$tree/usr/share/zsh/site-functions"
+    cp LICENSE "$tree/usr/share/doc/swarmnet/"
+    sed -i 's,=/usr/bin/swarm,=/usr/local/bin/swarm,' "$tree"/usr/lib/systemd/system/*.service
+    tar -C "$tree/usr" --owner=0 --group=0 --sort=name -czf "${deb%.deb}.tar.gz" bin lib share
+}
+
+# Every architecture needs this machine's file, which prints the manual pages.
+native artifacts/swarm
+version=$(cat artifacts/swarm/version)
+for part in "${parts[@]}"; do
+    case $part in
+        amd64) package amd64 ;;
+        arm64) native artifacts/swarm-arm64 --arm64; package arm64 --arm64 ;;
+        nuget)
+            options=(-c Release -o "$release" -v q -nologo)
+            [ $build = 1 ] || options+=(--no-build)
+            {
+                echo '<Solution>'
+                grep -rl --include='*.csproj' 'IsPackable>true' "$repository/src" | sed 's,.*,<Project Path="&" />,'
+                echo '</Solution>'
+            } >"$work/packages.slnx"
+            dotnet pack "$work/packages.slnx" "${options[@]}"
+            ;;
+    esac
+done
+for file in "$release"/*; do
+    [[ $file == *[._]"$version"[._]* ]] || fail "${file##*/} is not of version $version: leave out --no-build"
+done
+
+sed "s/@VERSION@/$version/" packaging/install.sh >"$release/install.sh"
+chmod +x "$release/install.sh"
+cp README.md packaging/sample/* "$release/"
+(cd "$release" && sha256sum -- * >../SHA256SUMS && mv ../SHA256SUMS .)
+mv -T "$release" "$out"
+echo "$out"

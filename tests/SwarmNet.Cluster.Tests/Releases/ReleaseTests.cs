@@ -1,0 +1,107 @@
+using SwarmNet.Engine.Tests;
+using SwarmNet.Engine.Tests.Images;
+using SwarmNet.Engine.Tests.Registry;
+
+namespace SwarmNet.Cluster.Tests.Releases;
+
+/// <summary>The release folder as users get it, on two fresh hosts with systemd and sshd.</summary>
+[Category("Kernel")]
+[Category("Slow")]
+[Category("Long")]
+[NonParallelizable]
+public sealed class ReleaseTests
+{
+    // What the sample relies on in Docker's official images, on top of Debian's programs.
+    private const string PostgresEntrypoint = """
+        data=/var/lib/postgresql/data as='setpriv --reuid=postgres --regid=postgres --clear-groups' bin=/usr/lib/postgresql/15/bin
+        chown postgres $data; chmod 700 $data
+        if [ ! -e $data/PG_VERSION ]; then
+            $as $bin/initdb -D $data --no-locale --auth-local=trust --auth-host=scram-sha-256 --pwfile="$POSTGRES_PASSWORD_FILE"
+            echo 'host all all all scram-sha-256' >>$data/pg_hba.conf
+        fi
+        mkdir -p /var/run/postgresql; chown postgres /var/run/postgresql
+        $as $bin/postgres -D $data -h '*' &
+        trap 'kill -INT $!; wait' TERM
+        wait
+        """;
+
+    private string _folder = null!;
+
+    private string Release => Path.Combine(_folder, "release");
+
+    [OneTimeSetUp]
+    public async Task MakeReleaseAsync()
+    {
+        // The hosts see this machine's root file system, and /tmp may be another one.
+        _folder = Path.Combine(LabHarness.Repository, "artifacts", $"release-test-{Environment.ProcessId}");
+        Directory.CreateDirectory(_folder);
+        await RunAsync("scripts/install-packages.sh", "openssh-client", "openssl");
+        await RunAsync("scripts/unpack-packages.sh", "sshd", "openssh-server");
+        await RunAsync("DPKG_DEB_COMPRESSOR_TYPE=gzip", "scripts/release.sh", "--no-build", "--parts", "amd64", Release);
+    }
+
+    [OneTimeTearDown]
+    public void RemoveRelease() => Directory.Delete(_folder, recursive: true);
+
+    [Test]
+    public async Task Lintian_finds_no_error()
+    {
+        await RunAsync("scripts/install-packages.sh", "lintian");
+        var packages = Directory.GetFiles(Release, "*.deb");
+        Assert.That(packages, Has.Length.EqualTo(2));
+        await RunAsync(["lintian", "--allow-root", "--fail-on", "error", .. packages]);
+    }
+
+    [Test]
+    public async Task A_host_is_added_over_SSH_and_each_obstacle_is_named()
+    {
+        await RunAsync("scripts/unpack-packages.sh", "sudo", "sudo");
+        await OnTwoHostsAsync("node-add.sh", Release);
+    }
+
+    [Test]
+    public async Task The_README_and_the_tutorial_lead_to_HTTPS_and_through_the_loss_of_a_node()
+    {
+        await RunAsync("scripts/unpack-packages.sh", "pebble", "pebble");
+        using var hub = new TemporaryFolder(Path.Combine(_folder, "hub"));
+        var tools = new TarBuilder().File("entrypoint", PostgresEntrypoint);
+        foreach (var tool in (string[])["psql", "pg_dump", "pg_isready"])
+        {
+            tools.Link($"usr/bin/{tool}", $"/usr/lib/postgresql/15/bin/{tool}");
+        }
+
+        var postgres = new TestImage { Command = ["sh", "-e", "/entrypoint"] }
+            .PlainLayer(await RootfsAsync("postgresql-15", "postgresql-client-15", "perl-base", "dash", "coreutils", "util-linux"))
+            .Layer(tools.ToArray());
+        await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, postgres, "library/postgres", "17");
+        var caddy = new TestImage
+        {
+            Command = ["sh", "-c", "XDG_DATA_HOME=/data exec caddy run --config /etc/caddy/Caddyfile --adapter caddyfile"],
+        };
+        caddy.PlainLayer(await RootfsAsync("caddy", "dash"))
+            .File("etc/ssl/certs/ca-certificates.crt", await File.ReadAllTextAsync(hub["ca.pem"]));
+        using (var registry = new TestRegistry(hub))
+        {
+            await caddy.PushAsync(registry, "library/caddy", "2");
+        }
+
+        await OnTwoHostsAsync("tutorial.sh", Release, hub.Path);
+    }
+
+    private static async Task<CommandResult> RunAsync(params string[] command) =>
+        (await CommandResult.RunAsync("env", ["-C", LabHarness.Repository, .. command], 1600)).Ok();
+
+    private static async Task OnTwoHostsAsync(string script, params string[] arguments)
+    {
+        var result = await RunAsync(["unshare", "--net", $"tests/SwarmNet.Cluster.Tests/Releases/{script}", .. arguments]);
+        TestContext.Out.WriteLine(result.Output);
+        Assert.That(result.Lines[^1], Is.EqualTo("all held"), result.Error);
+    }
+
+    private async Task<byte[]> RootfsAsync(params string[] packages)
+    {
+        var archive = Path.Combine(_folder, "rootfs.tar");
+        await RunAsync(["scripts/debian-rootfs.sh", archive, .. packages]);
+        return await File.ReadAllBytesAsync(archive);
+    }
+}

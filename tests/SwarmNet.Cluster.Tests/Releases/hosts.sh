@@ -1,0 +1,80 @@
+#!/bin/bash
+# Sourced by scripts that run in a network namespace of their own, without a way out. That namespace is the outside world, 192.0.2.1.
+# `start_hosts` adds node1 and node2, 192.0.2.11 and .12, each with systemd and sshd (tests/tools/systemd-bed.sh).
+set -Eeuo pipefail
+[ -z "$(ip -o address)" ] || { echo "run it in an empty network namespace: unshare --net $0" >&2; exit 2; }
+repository=$PWD unpacked=$PWD/artifacts/unpacked work=$(mktemp -d)
+declare -A first_process
+servers=()
+unset DOCKER_HOST DOCKER_CONTEXT DOCKER_CONFIG SWARM_HOST SSH_AUTH_SOCK {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY
+
+until_ok() { local end=$((SECONDS + 180)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 1; done; }
+serve() { "$@" >>"$work/servers.log" 2>&1 & servers+=($!); }
+on() { nsenter --all --target "${first_process[$1]}" env HOME=/root bash -ec "cd /root; [ ! -d release ] || cd release; $2" </dev/null; }
+kill_host() { kill -KILL "${first_process[$1]}"; unset "first_process[$1]"; }
+
+says() { # says EXIT-CODE PATTERN HOST COMMAND
+    local code=0
+    on "$3" "$4" >"$work/said" 2>&1 || code=$?
+    cat "$work/said"
+    [ "$code" = "$1" ] && grep -qE "$2" "$work/said"
+}
+
+report() {
+    [ "$BASH_SUBSHELL" = 0 ] || return 0
+    echo "FAILED at line $1: $2"
+    tail -n 20 "$work/servers.log"
+    for host in "${!first_process[@]}"; do on "$host" 'journalctl -u swarm -u test-sshd --no-pager | tail -n 15' || true; done
+    # shellcheck disable=SC2016 # expanded on the host
+    on node1 'swarm why; for s in $(swarm service ls -q); do timeout 10 swarm service logs --tail 15 $s; done' || true
+}
+
+finish() {
+    for host in "${!first_process[@]}"; do kill_host "$host" || true; done
+    [ ${#servers[@]} = 0 ] || kill "${servers[@]}" || true
+    wait
+    rm -rf "$work"
+}
+trap 'report "$LINENO ${BASH_LINENO[*]}" "$BASH_COMMAND"' ERR
+trap finish EXIT
+
+start_hosts() { # start_hosts RELEASE-FOLDER, which node1 gets as /root/release
+    local n bed pid
+    ip link set lo up
+    ip link add world type bridge
+    ip addr add 192.0.2.1/24 dev world
+    ip link set world up
+    touch "$work/servers.log"
+    ssh-keygen -q -t ed25519 -N '' -f "$work/host-key"
+    ssh-keygen -q -t ed25519 -N '' -f "$work/user-key"
+    for n in 1 2; do
+        "$repository/tests/tools/systemd-bed.sh" --timeout 1500 -- sleep infinity >>"$work/servers.log" 2>&1 &
+        bed=$!
+        until_ok find_first_process $bed
+        first_process[node$n]=$pid
+        until_ok on node$n 'systemctl is-active -q dbus.socket' 2>/dev/null
+        ip link add node$n type veth peer name eth0 netns "$pid"
+        ip link set node$n master world up
+        on node$n "
+            hostname node$n
+            ip link set lo up; ip link set eth0 up; ip addr add 192.0.2.1$n/24 dev eth0; ip route add default via 192.0.2.1
+            rm -rf /etc/resolv.conf /etc/apt/sources.list /etc/apt/sources.list.d /root/.ssh /root/.docker
+            echo 'nameserver 192.0.2.1' >/etc/resolv.conf
+            echo '127.0.0.1 localhost node$n' >/etc/hosts
+            install -D -m 600 $work/user-key /root/.ssh/id_ed25519
+            install -m 644 $work/user-key.pub /run/authorized_keys
+            echo \"* \$(cat $work/host-key.pub)\" >/root/.ssh/known_hosts
+            getent passwd sshd >/dev/null || useradd --system sshd
+            usermod --password '*' root
+            mkdir -p /run/sshd
+            cp -r $unpacked/sshd/usr/lib/openssh /usr/lib/
+            systemd-run -q -u test-sshd $unpacked/sshd/run $unpacked/sshd/usr/sbin/sshd -D -f /dev/null -h $work/host-key \\
+                -o AuthorizedKeysFile=/run/authorized_keys -o StrictModes=no"
+        until_ok on node$n "ssh -q 192.0.2.1$n true"
+    done
+    on node1 "cp -r $1 /root/release"
+}
+
+find_first_process() { # sets pid to the systemd below the bed's script, timeout and unshare
+    pid=$(pgrep -x timeout -P "$1") && pid=$(pgrep -P "$pid") && pid=$(pgrep -x systemd -P "$pid")
+}
