@@ -10,7 +10,7 @@ internal static class ArchiveDownload
     public static async Task RunAsync(string source, RegistryOptions options, Func<Stream, Task> read, CancellationToken cancellationToken)
     {
         var url = Uri.TryCreate(source, UriKind.Absolute, out var parsed) && parsed.Scheme is "http" or "https" ? parsed
-            : throw new ImageException(ImageError.Invalid, "cannot import from that source: give an http or https URL, or send the archive");
+            : throw new ImageException(ImageError.Invalid, "invalid source: give an http or https URL, or send the archive");
         using var http = new HttpClient(new SocketsHttpHandler { Proxy = options.Proxy }) { Timeout = TimeSpan.FromSeconds(30) };
         using var get = new HttpRequestMessage(HttpMethod.Get, url);
         if (url.UserInfo.Length > 0)
