@@ -289,11 +289,12 @@ links_and_host_names_resolve() {
   docker run --rm --link db:store -h one.example.test box sh -c 'wget -qO- http://db/file http://store/file; grep -o "one.*" /etc/hosts'
   quiet docker run -d --name beside --network container:db box sleep 99
   docker run --rm --link beside box wget -qO- "http://$(docker inspect -f '{{.Config.Hostname}}' db)/file" http://beside/file
-  quiet docker create --name linked --link db:store box sh -c 'env | grep -c STORE_NAME; wget -T 1 -qO- http://store/file 2>&-; true'
+  quiet docker create --name linked --link db:store box wget -qO- http://store/file
   docker start -a linked
   quiet docker rm -f beside db
-  quiet docker run -d --name db --network own box sleep 99
-  docker start -a linked
+  quiet docker run -d --name db box sleep 99
+  succeeds docker start linked
+  quiet docker network connect own db; quiet docker network disconnect bridge db
   succeeds docker run --rm --link db box true
   quiet docker rm -f db linked
 }

@@ -3,7 +3,8 @@ using SwarmNet.Engine.Networks;
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>Connects standalone containers to their networks and links. A container with an owner gets its network from that owner.</summary>
-internal sealed class ContainerNetworking(ContainerTable containers, ContainerMaker maker, IContainerNetworks networks)
+internal sealed class ContainerNetworking(
+    ContainerTable containers, ContainerMaker maker, IContainerNetworks networks, DateTimeOffset engineStart)
 {
     public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) => ChangeNetworksAsync(
         id,
@@ -51,8 +52,12 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
             using var held = await container.HoldAsync(CancellationToken.None);
             if (IsLinked(container) && !container.Removal.Task.IsCompleted)
             {
-                var links = BridgeLinks(container).Select(link => Follows(link) ? link with { Container = name } : link);
-                SetBridgeLinks(container, [.. links]);
+                var host = container.File.Config.Host;
+                var request = host.Networks["bridge"];
+                var links = request.Links.Select(link => link.Container == old ? link with { Container = name } : link);
+                request = request with { Links = [.. links] };
+                host = host with { Networks = new Dictionary<string, EndpointRequest>(host.Networks) { ["bridge"] = request } };
+                container.Change(file => file with { Config = file.Config with { Host = host } });
             }
 
             if (container.IsRunning && !ContainerTable.IsShared(container.File.Config.Host.NetworkMode))
@@ -61,9 +66,8 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
             }
         }
 
-        bool IsLinked(Container container) => BridgeLinks(container).Any(Follows);
-
-        bool Follows(ContainerLink link) => link.Id.Length > 0 ? link.Id == renamed.Id : link.Container == old;
+        bool IsLinked(Container container) =>
+            container.File.Config.Host.Networks.GetValueOrDefault("bridge")?.Links.Any(link => link.Container == old) == true;
     }
 
     /// <summary>Prepares the network of a container that is about to start.</summary>
@@ -71,7 +75,6 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
     {
         if (container.Owner.Length == 0)
         {
-            DropDeadLinks(container);
             maker.SetLinked(container, [.. LinkedVariables(container)]);
             maker.Connect(container, await SandboxOfAsync(container, cancellationToken));
         }
@@ -95,28 +98,6 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
         }
     }
 
-    private static IReadOnlyList<ContainerLink> BridgeLinks(Container container) => container.File.Config.Host.RequestOf("bridge").Links;
-
-    private static void SetBridgeLinks(Container container, IReadOnlyList<ContainerLink> links)
-    {
-        var host = container.File.Config.Host;
-        var request = host.RequestOf("bridge") with { Links = links };
-        var networks = new Dictionary<string, EndpointRequest>(host.Networks) { ["bridge"] = request };
-        container.Change(file => file with { Config = file.Config with { Host = host with { Networks = networks } } });
-    }
-
-    /// <summary>As in Docker, a link to a removed container does not pass to the next one of that name.</summary>
-    private void DropDeadLinks(Container container)
-    {
-        var links = BridgeLinks(container);
-        List<ContainerLink> alive = [.. links.Where(link => link.Id.Length == 0 || containers.All.Any(other => other.Id == link.Id))];
-        if (alive.Count < links.Count)
-        {
-            SetBridgeLinks(container, alive);
-            maker.Remake(container);
-        }
-    }
-
     /// <summary>What it is told of those that it is linked to on the default bridge. On others their names are enough, and they may come later.</summary>
     private IEnumerable<string> LinkedVariables(Container container)
     {
@@ -127,9 +108,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
             var endpoints = (containers.SharedBy(other.File.Config.Host.NetworkMode) ?? other).File.Endpoints;
             if (link.Id.Length > 0 && other.IsRunning)
             {
-                endpoints = [endpoints.FirstOrDefault(end => end.Network == "bridge") ?? throw new ContainerException(
-                    $"container {other.Id} not attached to default bridge network: connect {link.Container} to it, or use a common network",
-                    ContainerError.Conflict)];
+                endpoints = [BridgeEndOf(link, other.File)];
             }
 
             return other.IsRunning && endpoints is [{ Addresses.Count: > 0 }, ..]
@@ -137,6 +116,16 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
                 : throw new ContainerException($"Cannot link to a non running container: /{link.Container} AS /{name}/{link.Alias}", ContainerError.Conflict);
         });
     }
+
+    /// <summary>As in Docker, a link passes to a later container of the same name only after a restart of the engine.</summary>
+    private ContainerEndpoint BridgeEndOf(ContainerLink link, ContainerFile other) =>
+        other.Id != link.Id && !(other.Created < engineStart && engineStart <= other.StartedAt)
+            ? throw new ContainerException(
+                $"Cannot link to a non running container: the linked /{link.Container} was replaced, so create this container again",
+                ContainerError.Conflict)
+            : other.Endpoints.FirstOrDefault(end => end.Network == "bridge") ?? throw new ContainerException(
+                $"container {other.Id} not attached to default bridge network: connect {link.Container} to it, or use a common network",
+                ContainerError.Conflict);
 
     private async Task ChangeNetworksAsync(string id, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken)
     {
