@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -17,6 +18,9 @@ namespace SwarmNet.Ca;
 /// <param name="Config">The swarm's external CAs, and the validity of certificates.</param>
 public sealed record Issuer(ByteString Certificate, ByteString Key, ByteString CrossSigned, CAConfig? Config)
 {
+    // OpenSSL checks a key when it loads it, which costs more than a signature. A loaded root lives as long as the bytes of its key.
+    private static readonly ConditionalWeakTable<ByteString, RootCa> s_loaded = [];
+
     /// <summary>The external CAs of this root.</summary>
     public IReadOnlyList<ExternalCA> Servers => [.. Config?.ExternalCas.Where(server => server.CaCert.Equals(Certificate)) ?? []];
 
@@ -37,8 +41,12 @@ public sealed record Issuer(ByteString Certificate, ByteString Key, ByteString C
     {
         if (Client(own) is not { } client)
         {
-            using var root = Load();
-            return [.. root.Sign(csrPem.Span, identity, Config?.NodeCertExpiry?.ToTimeSpan() ?? RootCa.DefaultNodeValidity, now), .. CrossSigned.Span];
+            var root = LoadShared();
+            var validity = Config?.NodeCertExpiry?.ToTimeSpan() ?? RootCa.DefaultNodeValidity;
+            lock (root)
+            {
+                return [.. root.Sign(csrPem.Span, identity, validity, now), .. CrossSigned.Span];
+            }
         }
 
         // The node wrote the request, and a server may copy from it whatever it asks for.
@@ -102,6 +110,16 @@ public sealed record Issuer(ByteString Certificate, ByteString Key, ByteString C
 
     /// <summary>Never the key.</summary>
     public override string ToString() => nameof(Issuer);
+
+    private RootCa LoadShared()
+    {
+        if (!s_loaded.TryGetValue(Key, out var root) || !root.CertificatePem.Span.SequenceEqual(Certificate.Span))
+        {
+            s_loaded.AddOrUpdate(Key, root = Load());
+        }
+
+        return root;
+    }
 
     private CfsslClient? Client(NodeCertificate? own) => Servers is { Count: > 0 } servers ? new CfsslClient(servers, TrustRoot.Parse(Certificate.Span), own) : null;
 

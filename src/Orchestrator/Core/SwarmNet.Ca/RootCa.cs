@@ -21,6 +21,7 @@ public sealed class RootCa : IDisposable
     internal const string ServerAuth = "1.3.6.1.5.5.7.3.1";
     internal const string ClientAuth = "1.3.6.1.5.5.7.3.2";
     internal const string ServerSubject = "CN=swarm-api";
+    private const string EcPublicKey = "1.2.840.10045.2.1";
     private const int MaxCsrBytes = 16 * 1024;
 
     private readonly X509Certificate2 _certificate;
@@ -195,9 +196,8 @@ public sealed class RootCa : IDisposable
         {
             // Loading checks the request's own signature, so the sender has the key.
             var request = CertificateRequest.LoadSigningRequestPem(Encoding.UTF8.GetString(csrPem), HashAlgorithmName.SHA256);
-            using var ecdsa = request.PublicKey.GetECDsaPublicKey();
             using var rsa = request.PublicKey.GetRSAPublicKey();
-            if (ecdsa is null && rsa is not { KeySize: >= 2048 })
+            if (request.PublicKey.Oid.Value != EcPublicKey && rsa is not { KeySize: >= 2048 })
             {
                 return "the certificate signing request's key must be ECDSA, or RSA of at least 2048 bits";
             }
