@@ -291,12 +291,7 @@ links_and_host_names_resolve() {
   docker run --rm --link beside box wget -qO- "http://$(docker inspect -f '{{.Config.Hostname}}' db)/file" http://beside/file
   quiet docker create --name linked --link db:store box wget -qO- http://store/file
   docker start -a linked
-  quiet docker rm -f beside db
-  quiet docker run -d --name db box sleep 99
-  succeeds docker start linked
-  quiet docker network connect own db; quiet docker network disconnect bridge db
-  succeeds docker run --rm --link db box true
-  quiet docker rm -f db linked
+  quiet docker rm -f linked beside db
 }
 
 events_and_lists_name_the_image() {

@@ -12,26 +12,16 @@ namespace SwarmNet.EngineApi.Tests.Mapping;
 internal sealed class ContainerConfigTests
 {
     [Test]
-    public void The_swap_limit_of_a_container_of_an_earlier_release_follows_its_memory_limit()
-    {
-        var stored = new ContainerConfig { Resources = new() { Limits = new() { MemoryBytes = 300_000_000 } } };
-
-        var updated = ContainerLimitsJson.Read(GoObject.Parse("""{"Memory":800000000}"""u8.ToArray(), "UpdateConfig"), stored);
-
-        Assert.That(ContainerLimitsJson.SwapOf(updated.Resources), Is.EqualTo(1_600_000_000));
-    }
-
-    [Test]
     public void Binds_may_replace_files_in_proc_and_the_highest_id_is_a_user() => Assert.That(
         Read("""{"Image":"a","User":"2147483647","Volumes":{"/process":{}},"HostConfig":{"Binds":["/a:/proc/meminfo"]}}""").Spec.Mounts,
         Has.Count.EqualTo(2));
 
-    [TestCase("""{"Memory":400000000}""", "600000000")]
+    [TestCase("""{"Memory":400000000}""", "800000000")]
     [TestCase("""{"Memory":800000000,"MemorySwap":900000000}""", "900000000")]
     [TestCase("""{"Memory":800000000,"MemorySwap":-1}""", "-1")]
-    [TestCase("""{"Memory":800000000}""", "Memory limit should be smaller than already set memoryswap limit")]
+    [TestCase("""{"Memory":800000000}""", "1600000000")]
     [TestCase("""{"CpuQuota":80000}""", "Conflicting options: CPU Quota cannot be updated as NanoCPUs has already been set")]
-    public void An_update_keeps_the_swap_limit_and_the_kind_of_processor_limit(string update, string expected)
+    public void An_update_moves_the_default_swap_limit_and_keeps_the_kind_of_processor_limit(string update, string expected)
     {
         var config = Read("""{"Image":"a","HostConfig":{"Memory":300000000,"NanoCpus":500000000}}""");
         string outcome;
@@ -48,7 +38,7 @@ internal sealed class ContainerConfigTests
         Assert.That(outcome, Does.StartWith(expected));
     }
 
-    [TestCase("default", "db id-db fred")]
+    [TestCase("default", "db fred")]
     [TestCase("host", ContainerConfigJson.HostAndLinks)]
     [TestCase("container:child", "cannot link to child: none of the containers that share its network owns one")]
     public void A_link_on_the_default_bridge_is_bound_to_the_owner_of_the_network(string mode, string expected)
@@ -64,7 +54,7 @@ internal sealed class ContainerConfigTests
                 State = ContainerState.Running,
                 Hostname = "fred",
             });
-            outcome = config.Host.RequestOf("bridge").Links.Select(link => $"{link.Container} {link.Id} {link.Hostname}").Single();
+            outcome = config.Host.RequestOf("bridge").Links.Select(link => $"{link.Container} {link.Hostname}").Single();
         }
         catch (ConversionException e)
         {
@@ -98,9 +88,6 @@ internal sealed class ContainerConfigTests
     [TestCase("\"User\":\"2147483648\"", "uids and gids must be in range 0-2147483647")]
     [TestCase("\"User\":\"1:-1\"", "uids and gids must be in range 0-2147483647")]
     [TestCase("\"Volumes\":{\"/proc//sys\":{}}", "/proc//sys cannot be mounted because it is inside /proc")]
-    [TestCase(
-        "\"ExposedPorts\":{\"80\":{}},\"HostConfig\":{\"NetworkMode\":\"container:a\"}",
-        "conflicting options: port exposing and the container type network mode")]
     [TestCase(
         "\"NetworkingConfig\":{\"EndpointsConfig\":{\"default\":{\"Aliases\":[\"a\"]}}}",
         "network-scoped alias is supported only for containers in user defined networks")]

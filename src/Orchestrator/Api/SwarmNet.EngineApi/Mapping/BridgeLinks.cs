@@ -2,7 +2,7 @@ using SwarmNet.Engine.Containers;
 
 namespace SwarmNet.EngineApi.Mapping;
 
-/// <summary><c>--link</c> on the default bridge, where Docker binds a link to one container when it creates the other.</summary>
+/// <summary><c>--link</c> on the default bridge, where Docker looks up the linked container when it creates the other.</summary>
 internal static class BridgeLinks
 {
     private const int MaxSharingDepth = 64;
@@ -34,6 +34,6 @@ internal static class BridgeLinks
         }
 
         return other.Config.Host.NetworkMode == "host" ? throw new ConversionException(ContainerConfigJson.HostAndLinks)
-            : link with { Container = other.Name, Id = other.Id, Hostname = other.Hostname };
+            : link with { Container = other.Name, Hostname = other.Hostname };
     }
 }

@@ -198,7 +198,6 @@ internal static partial class ContainerConfigJson
             : spec.Hosts.Count > 0 ? "conflicting options: custom host-to-IP mapping and the network mode"
             : options.Ports.Count > 0 || host.Bool("PublishAllPorts")
                 ? "conflicting options: port publishing and the container type network mode"
-            : options.ExposedPorts.Count > 0 ? "conflicting options: port exposing and the container type network mode"
             : null;
         if (problem is not null)
         {

@@ -59,9 +59,7 @@ internal static class ContainerLimitsJson
             {
                 Limits = new Resources { MemoryBytes = memory, NanoCpus = cpus },
                 Reservations = new Resources { MemoryBytes = reservation },
-
-                // As in Docker, the default is fixed at creation. In containers of earlier releases it follows the memory limit.
-                SwapBytes = swap switch { 0 => old.Limits is null && memory > 0 ? memory : null, < 0 => -1, _ => swap - memory },
+                SwapBytes = swap switch { 0 => null, < 0 => -1, _ => swap - memory },
                 MemorySwappiness = swappiness,
             },
             Host = host with

@@ -61,7 +61,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         _maker = new(options, images, Volumes, PluginVolumes, _containers, runtime, clock);
         _execs = new(options, runtime);
         _supervisor = new(options, _containers, images, volumes, runtime, _execs, clock, log);
-        _networking = new(_containers, _maker, networks ?? new PlainNetworks(options.RunFolder), clock.GetUtcNow());
+        _networking = new(_containers, _maker, networks ?? new PlainNetworks(options.RunFolder));
         _removal = new(_containers, volumes, _networking, _supervisor, clock, log);
         _lifecycle = new(options, _maker, _containers, volumes, _networking, _supervisor, _removal, clock, log, _stopping.Token);
         _files = new(_containers, images, _maker, volumes, _supervisor);

@@ -3,8 +3,7 @@ using SwarmNet.Engine.Networks;
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>Connects standalone containers to their networks and links. A container with an owner gets its network from that owner.</summary>
-internal sealed class ContainerNetworking(
-    ContainerTable containers, ContainerMaker maker, IContainerNetworks networks, DateTimeOffset engineStart)
+internal sealed class ContainerNetworking(ContainerTable containers, ContainerMaker maker, IContainerNetworks networks)
 {
     public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) => ChangeNetworksAsync(
         id,
@@ -54,8 +53,7 @@ internal sealed class ContainerNetworking(
             {
                 var host = container.File.Config.Host;
                 var request = host.Networks["bridge"];
-                var links = request.Links.Select(link => link.Container == old ? link with { Container = name } : link);
-                request = request with { Links = [.. links] };
+                request = request with { Links = [.. request.Links.Select(link => link.Container == old ? new(name, link.Alias) : link)] };
                 host = host with { Networks = new Dictionary<string, EndpointRequest>(host.Networks) { ["bridge"] = request } };
                 container.Change(file => file with { Config = file.Config with { Host = host } });
             }
@@ -106,26 +104,11 @@ internal sealed class ContainerNetworking(
         {
             var other = containers.Resolve(link.Container);
             var endpoints = (containers.SharedBy(other.File.Config.Host.NetworkMode) ?? other).File.Endpoints;
-            if (link.Id.Length > 0 && other.IsRunning)
-            {
-                endpoints = [BridgeEndOf(link, other.File)];
-            }
-
             return other.IsRunning && endpoints is [{ Addresses.Count: > 0 }, ..]
                 ? LinkVariables.Of(name, link.Alias, other.Record() with { Endpoints = endpoints })
                 : throw new ContainerException($"Cannot link to a non running container: /{link.Container} AS /{name}/{link.Alias}", ContainerError.Conflict);
         });
     }
-
-    /// <summary>As in Docker, a link passes to a later container of the same name only after a restart of the engine.</summary>
-    private ContainerEndpoint BridgeEndOf(ContainerLink link, ContainerFile other) =>
-        other.Id != link.Id && !(other.Created < engineStart && engineStart <= other.StartedAt)
-            ? throw new ContainerException(
-                $"Cannot link to a non running container: the linked /{link.Container} was replaced, so create this container again",
-                ContainerError.Conflict)
-            : other.Endpoints.FirstOrDefault(end => end.Network == "bridge") ?? throw new ContainerException(
-                $"container {other.Id} not attached to default bridge network: connect {link.Container} to it, or use a common network",
-                ContainerError.Conflict);
 
     private async Task ChangeNetworksAsync(string id, Func<HostOptions, HostOptions> change, CancellationToken cancellationToken)
     {

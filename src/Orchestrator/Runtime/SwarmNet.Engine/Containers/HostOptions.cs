@@ -186,12 +186,6 @@ public sealed record EndpointRequest
 /// <param name="Alias">What this one calls it.</param>
 public sealed record ContainerLink(string Container, string Alias)
 {
-    /// <summary>
-    /// The other's id on the default bridge, where the link ends with that container. Empty on other networks and in records of earlier
-    /// releases, where it leads to any container of that name.
-    /// </summary>
-    public string Id { get => field ?? ""; init; }
-
     /// <summary>The other's host name, which resolves too; may be empty.</summary>
     public string Hostname { get => field ?? ""; init; }
 }
