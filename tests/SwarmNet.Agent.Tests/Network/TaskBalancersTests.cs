@@ -155,6 +155,7 @@ public sealed class TaskBalancersTests
         Assert.That(TablesOf("plain"), Does.Contain("swarmnet_balancer").And.Contain("swarmnet_dns"));
         await _network.ResetAsync(default);
         Assert.That(await File.ReadAllTextAsync(HooksFolder), Is.EqualTo("no folder"));
+        File.Delete(HooksFolder);
     }
 
     [Test]
