@@ -145,7 +145,11 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             await DockerAsync("network", "create", "-d", "overlay", $"{step}-{manager}");
             await DockerAsync("network", "rm", $"{step}-{manager}");
             Assert.That(await DockerAsync("service", "ls"), Does.Contain("web"));
-            await DockerAsync("service", "logs", "--tail", "1", "web");
+
+            // A restarted node is Ready a moment before it serves logs again.
+            await LabHarness.UntilAsync(
+                async () => (await _lab.DockerAsync(manager, "service", "logs", "--tail", "1", "web")).ExitCode == 0,
+                $"the logs of all nodes come through {manager}");
 
             async Task<string> DockerAsync(params string[] arguments) => (await _lab.DockerAsync(manager, arguments)).Ok().Text;
         }
