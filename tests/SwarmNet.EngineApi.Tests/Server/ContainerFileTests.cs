@@ -109,7 +109,7 @@ internal sealed class ContainerFileTests : EmbeddedRuntime
         Assert.That(await DockerAsync("run", "--rm", "--network", "none", "made:2", Busybox, "ls", "/", "/folder"), Does.Contain("new").And.Not.Contain("gone").And.Not.Contain("old\n"));
         Assert.That(
             await DockerAsync("inspect", "-f", "{{.Author}} {{.Config.Cmd}} {{.Config.Labels.from}} {{.Config.Env}}", "made:2"),
-            Does.StartWith("somebody [/bin/busybox find /folder /old] image [GIVEN=1 PATH="));
+            Does.StartWith("somebody [/bin/busybox find /folder /old] image [GIVEN=1]"));
         Assert.That(await DockerAsync("history", "made:2"), Does.Contain("first"));
     }
 

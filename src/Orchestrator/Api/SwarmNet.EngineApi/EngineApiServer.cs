@@ -201,7 +201,7 @@ public sealed class EngineApiServer : IAsyncDisposable
 
     private static List<ApiRoute> RoutesOfHost(EngineApiOptions options)
     {
-        var images = new ImageRoutes(options.Images, options.Containers, options.Time);
+        var images = new ImageRoutes(options.Images, options.Containers, options.Time, options.LocalEvents);
         var builds = new BuildRoutes(options);
         return
         [

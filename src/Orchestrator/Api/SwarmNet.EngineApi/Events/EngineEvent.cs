@@ -25,6 +25,11 @@ public sealed record EngineEvent(
             attributes[detail.Key] = detail.Value;
         }
 
+        foreach (var (name, value) in happened.MoreDetails)
+        {
+            attributes[name] = value;
+        }
+
         return new EngineEvent("container", happened.Action, happened.Container.Id, attributes, "local", Timestamp.FromDateTimeOffset(time));
     }
 

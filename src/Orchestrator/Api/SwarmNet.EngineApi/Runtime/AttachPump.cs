@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Net.WebSockets;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Http;
@@ -83,9 +84,8 @@ internal static class AttachPump
         var input = client.Connection.Input;
         try
         {
-            while (true)
+            while (await TryReadAsync() is { } result)
             {
-                var result = await input.ReadAsync(ended);
                 foreach (var segment in result.Buffer)
                 {
                     await process.Input.WriteAsync(keys?.Pass(segment.Span) ?? segment, ended);
@@ -105,12 +105,26 @@ internal static class AttachPump
                 }
             }
 
-            // The client closed its half.
+            // The client closed its half, or is gone.
             await process.EndInputAsync();
         }
         catch (Exception error) when (error is OperationCanceledException or IOException or ObjectDisposedException)
         {
             // The process has ended or does not read any more: the rest of the input is nobody's.
+        }
+
+        // As in Docker, a client that dies ends the input like one that closes it, except at a terminal.
+        async ValueTask<ReadResult?> TryReadAsync()
+        {
+            try
+            {
+                return await input.ReadAsync(ended);
+            }
+            catch (Exception error) when (error is IOException or OperationCanceledException
+                && keys is null && (!ended.IsCancellationRequested || client.Left.IsCompleted))
+            {
+                return null;
+            }
         }
     }
 

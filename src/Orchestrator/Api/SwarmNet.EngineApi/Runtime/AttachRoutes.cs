@@ -80,8 +80,10 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
 
         if (request.QueryFlag("stream"))
         {
-            // The Docker CLI keeps the detach keys to itself, and closes the connection.
-            await AttachPump.RunAsync(connection, process, isFramed, hasInput, keys, hasOutput, hasError, container.Config.Spec.Tty);
+            // The Docker CLI keeps the detach keys to itself, and closes the connection. As in Docker, the end of a client's input
+            // detaches it unless that ends the container's input too.
+            var leavesAtEnd = container.Config.Spec.Tty || !container.Config.Host.StdinOnce;
+            await AttachPump.RunAsync(connection, process, isFramed, hasInput, keys, hasOutput, hasError, leavesAtEnd);
             if (keys?.AreTyped == true)
             {
                 events.Container("detach", container);

@@ -11,6 +11,9 @@ internal static class ContainerJson
 {
     public static string StateWord(ContainerRecord container) => container.State.ToString().ToLowerInvariant();
 
+    public static string NetworkModeOf(ContainerRecord container) =>
+        container.Config.Host.NetworkMode is var mode and not "default" ? mode : "bridge";
+
     /// <summary>Writes it as lists have it.</summary>
     /// <param name="json">Where.</param>
     /// <param name="container">The container.</param>
@@ -48,7 +51,7 @@ internal static class ContainerJson
         }
 
         json.WriteStartObject("HostConfig");
-        json.WriteString("NetworkMode", container.Config.Host.NetworkMode);
+        json.WriteString("NetworkMode", NetworkModeOf(container));
         json.MapIfAny("Annotations", details?.HasAnnotations == true ? [.. container.Config.Host.Annotations] : []);
         json.WriteEndObject();
         json.WriteStartObject("NetworkSettings");
@@ -112,7 +115,9 @@ internal static class ContainerJson
         json.WriteString("SandboxID", container.NetworkNamespace.Length > 0 ? container.Id : "");
         json.WriteString("SandboxKey", container.NetworkNamespace);
         WriteBindings(json, "Ports", container.Ports, "0.0.0.0", UnpublishedOf(container));
-        var first = container is { IsRunning: true, Endpoints.Count: > 0 } ? container.Endpoints[0] : null;
+        var first = container is { IsRunning: true, Endpoints.Count: > 0 }
+            ? container.Endpoints.FirstOrDefault(end => end.Network == "bridge", container.Endpoints[0]) : null;
+        json.WriteString("EndpointID", first?.Network == "bridge" ? container.Id : "");
         var (address, length) = Split(first?.Addresses, isIPv6: false);
         json.WriteString("Gateway", first?.Gateway ?? "");
         json.WriteString("IPAddress", address);
@@ -164,7 +169,7 @@ internal static class ContainerJson
         json.WriteNumber("ExitCode", container.ExitCode);
         json.WriteString("Error", container.Error);
         json.WriteString("StartedAt", container.StartedAt is { } started ? GoTime.Format(started) : GoTime.Zero);
-        json.WriteString("FinishedAt", container.FinishedAt is { } finished ? GoTime.Format(finished) : GoTime.Zero);
+        json.WriteString("FinishedAt", (container.FinishedAt ?? container.PreviousFinishedAt) is { } end ? GoTime.Format(end) : GoTime.Zero);
         if (container.Health.Length > 0)
         {
             json.WriteStartObject("Health");

@@ -34,7 +34,7 @@ internal static class HostConfigWriter
         json.WriteString("Type", container.Config.LogDriver.Name.Length > 0 ? container.Config.LogDriver.Name : "json-file");
         json.Map("Config", container.Config.LogDriver.Options);
         json.WriteEndObject();
-        json.WriteString("NetworkMode", host.NetworkMode);
+        json.WriteString("NetworkMode", ContainerJson.NetworkModeOf(container));
         List("Links", host is { NetworkMode: "default" or "bridge" }
             ? host.RequestOf("bridge").Links.Select(link => $"/{link.Container}:/{container.Name}/{link.Alias}") : []);
         if (!SentFields.TryWrite(json, host, "PortBindings"))

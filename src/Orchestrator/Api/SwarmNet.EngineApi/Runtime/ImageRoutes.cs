@@ -1,6 +1,7 @@
 using System.Text.Json;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Grammar;
@@ -8,7 +9,7 @@ using SwarmNet.Grammar;
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>The routes under <c>/images</c>: this node's images.</summary>
-internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containers, TimeProvider time)
+internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containers, TimeProvider time, LocalEvents events)
 {
     public IEnumerable<ApiRoute> All =>
     [
@@ -155,6 +156,7 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
             pruned = pruned with { Removed = [.. pruned.Removed, .. await Store.RemoveAsync(tag, force: false, request.Aborted)] };
         }
 
+        events.Pruned("image", pruned.Bytes);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();

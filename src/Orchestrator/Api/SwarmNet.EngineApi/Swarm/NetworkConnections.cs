@@ -1,3 +1,4 @@
+using System.Net;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Events;
@@ -32,6 +33,13 @@ internal sealed class NetworkConnections(
         }
 
         var wanted = ContainerConfigJson.ReadEndpoint(network, settings, container.Config.Host.RefusesDefaultAliases);
+        CheckAddresses(wanted, local?.Find(network));
+        if (wanted is { Aliases: [], Links: [], IPv4Address: "", IPv6Address: "", MacAddress: "", GatewayPriority: 0 })
+        {
+            // A stopped container may be on this network already, and keeps its settings there.
+            wanted = container.Config.Host.RequestOf(network);
+        }
+
         await containers!.ConnectAsync(container.Id, network, wanted, request.Aborted);
         events.Endpoints("connect", Runtime.ContainerRoutes.Find(containers, container.Id), container);
         await request.WriteEmptyAsync(200);
@@ -47,6 +55,18 @@ internal sealed class NetworkConnections(
         await containers!.DisconnectAsync(container.Id, network, request.Aborted);
         events.Endpoints("disconnect", container, Runtime.ContainerRoutes.Find(containers, container.Id));
         await request.WriteEmptyAsync(200);
+    }
+
+    /// <summary>Without this, a stopped container would hear of a wrong address only at its next start.</summary>
+    private static void CheckAddresses(EndpointRequest wanted, LocalNetwork? network)
+    {
+        foreach (var (address, subnet) in new[] { (wanted.IPv4Address, network?.Subnet), (wanted.IPv6Address, network?.IPv6Subnet) })
+        {
+            if (IPAddress.TryParse(address, out var given) && IPNetwork.TryParse(subnet, out var range) && !range.Contains(given))
+            {
+                throw new ApiException(400, $"invalid config for network {network!.Name}: no configured subnet contains IP address {address}");
+            }
+        }
     }
 
     private string? LocalName(string key) => OwnNetworks.Find(local, manager(), key) switch

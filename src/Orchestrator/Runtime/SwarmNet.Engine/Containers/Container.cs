@@ -220,10 +220,13 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
             User = file.User,
             Labels = file.Labels,
             Created = file.Created,
-            StartedAt = file.StartedAt,
-            FinishedAt = file.FinishedAt,
+            StartedAt = file.RanAt,
+            FinishedAt = file.EndedAt,
+            PreviousFinishedAt = file.PreviousFinishedAt,
             State = isRunning ? IsPaused ? ContainerState.Paused : ContainerState.Running
-                : Restarting is not null || (IsFollowed && file.FinishedAt is not null && RestartDecision.After(file) is not null) ? ContainerState.Restarting : file.FinishedAt is not null ? ContainerState.Exited : ContainerState.Created,
+                : Restarting is not null || (IsFollowed && file.FinishedAt is not null && RestartDecision.After(file) is not null)
+                    ? ContainerState.Restarting
+                : file.EndedAt is not null ? ContainerState.Exited : ContainerState.Created,
             Pid = isRunning ? process!.Pid : 0,
             ExitCode = file.ExitCode,
             Error = file.Error,

@@ -68,6 +68,23 @@ internal sealed record ContainerFile
 
     public DateTimeOffset? FinishedAt { get; init; }
 
+    /// <summary>When the run before the latest start began; null if there was none.</summary>
+    public DateTimeOffset? PreviousStartedAt { get; init; }
+
+    /// <summary>When that run ended.</summary>
+    public DateTimeOffset? PreviousFinishedAt { get; init; }
+
+    /// <summary>The runtime refused the latest start of this standalone container, so the previous run is still its last.</summary>
+    public bool IsStartRefused { get; init; }
+
+    /// <summary>When its program last began; null if it never has.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? RanAt => IsStartRefused ? PreviousStartedAt : StartedAt;
+
+    /// <summary>When its program last ended; null if it never has, or runs.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? EndedAt => IsStartRefused ? PreviousFinishedAt : FinishedAt;
+
     public int ExitCode { get; init; }
 
     public string Error { get; init; } = "";

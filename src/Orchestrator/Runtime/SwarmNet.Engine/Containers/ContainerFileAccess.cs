@@ -82,7 +82,10 @@ internal sealed class ContainerFileAccess(
                 request,
                 string.Join(' ', container.File.Command),
                 cancellationToken);
-            containers.Publish("commit", container, "imageID", image.Id);
+            containers.Publish(new ContainerEvent("commit", container.Record(), new("imageID", image.Id))
+            {
+                MoreDetails = [new("comment", request.Comment), new("imageRef", image.RepoTags is [var tag, ..] ? tag : "")],
+            });
             return image;
         }
         finally

@@ -18,6 +18,8 @@ internal sealed partial class ContainerLifecycle(
     ILogger logger,
     CancellationToken stopping)
 {
+    private const int NotStartedExitCode = 128;
+
     private static readonly TimeSpan s_longestTimer = TimeSpan.FromDays(49);
 
     public async Task StartAsync(Container container, CancellationToken cancellationToken)
@@ -222,8 +224,13 @@ internal sealed partial class ContainerLifecycle(
             maker.PrepareStart(container);
             supervisor.Launch(container, isByPolicy);
         }
-        catch
+        catch (Exception e)
         {
+            if (e is ContainerException && container.Owner.Length == 0 && !isByPolicy)
+            {
+                container.Note(file => file with { Error = e.Message, ExitCode = file.ExitCode == 0 ? NotStartedExitCode : file.ExitCode });
+            }
+
             // There will be no exit at which it gives these back.
             volumes.Release(container);
             await volumes.Plugins.ReleaseAsync(container);

@@ -50,6 +50,9 @@ public sealed record ContainerRecord
     /// <summary>When it last ended; null before, and while it runs.</summary>
     public DateTimeOffset? FinishedAt { get; init; }
 
+    /// <summary>When it had last ended before its latest start; null if that was its first.</summary>
+    public DateTimeOffset? PreviousFinishedAt { get; init; }
+
     /// <summary>Where it is in its life.</summary>
     public required ContainerState State { get; init; }
 

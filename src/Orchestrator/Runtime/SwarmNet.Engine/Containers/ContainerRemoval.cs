@@ -78,9 +78,11 @@ internal sealed class ContainerRemoval(
             }
 
             Delete(container);
+            containers.Publish("destroy", container);
         });
     }
 
+    /// <summary>Removes a container without an event, as befits one whose creation was refused.</summary>
     public void Delete(Container container)
     {
         container.IsLeaving = true;
@@ -89,7 +91,6 @@ internal sealed class ContainerRemoval(
         RemoveFiles(MarkRemoved(container.Folder), container.Id);
         containers.Remove(container.Id);
         container.Removal.TrySetResult(container.File.ExitCode);
-        containers.Publish("destroy", container);
     }
 
     /// <summary>The name tells the next start that an interrupted removal may be finished.</summary>

@@ -40,6 +40,9 @@ internal sealed partial class ContainerSupervisor(
         log.BeginRun();
         container.Change(file => file with
         {
+            PreviousStartedAt = file.RanAt,
+            PreviousFinishedAt = file.EndedAt,
+            IsStartRefused = false,
             StartedAt = time.GetUtcNow(),
             FinishedAt = null,
             BootId = BootId,
@@ -162,7 +165,10 @@ internal sealed partial class ContainerSupervisor(
     {
         var (config, image) = (container.File.Config, images.Find(container.File.ImageId)?.Config.Config);
         var shell = config.Host.Shell.Count > 0 ? config.Host.Shell : image?.Shell is [_, ..] own ? own : null;
-        if (container.IsRunning && HealthSettings.Of(config.Spec.Healthcheck, image?.Healthcheck, shell) is { } settings)
+
+        // A standalone container shows its health even if it has ended at once.
+        if ((container.IsRunning || container.Owner.Length == 0)
+            && HealthSettings.Of(config.Spec.Healthcheck, image?.Healthcheck, shell) is { } settings)
         {
             container.Health = new HealthMonitor(
                 settings,
@@ -315,14 +321,24 @@ internal sealed partial class ContainerSupervisor(
         }
 
         var isOutOfMemory = File.Exists(Path.Combine(container.IoFolder, "oom"));
-        container.Note(
-            file => file with { FinishedAt = time.GetUtcNow(), ExitCode = exitCode, Error = failure, IsOutOfMemory = isOutOfMemory });
+        var isRefused = container is { Owner: "", Launched.IsFaulted: true } && failure.Length > 0;
+        container.Note(file => file with
+        {
+            FinishedAt = time.GetUtcNow(),
+            ExitCode = exitCode,
+            Error = failure,
+            IsOutOfMemory = isOutOfMemory,
+            IsStartRefused = isRefused,
+        });
         if (isOutOfMemory)
         {
             containers.Publish("oom", container);
         }
 
-        containers.Publish("die", container, "exitCode", exitCode.ToString(CultureInfo.InvariantCulture));
+        if (!isRefused)
+        {
+            containers.Publish("die", container, "exitCode", exitCode.ToString(CultureInfo.InvariantCulture));
+        }
     }
 
     /// <summary>Has the runtime do something to a container that runs; false when that has ended meanwhile.</summary>

@@ -61,6 +61,8 @@ internal sealed class ContainerTable
     public void Publish(string action, Container container, string detail = "", string value = "") =>
         Happened?.Invoke(new ContainerEvent(action, container.Record(), detail.Length == 0 ? null : KeyValuePair.Create(detail, value)));
 
+    public void Publish(ContainerEvent happened) => Happened?.Invoke(happened);
+
     public void Remove(string id)
     {
         _containers.TryRemove(id, out _);

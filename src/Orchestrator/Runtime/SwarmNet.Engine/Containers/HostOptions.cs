@@ -10,6 +10,9 @@ public sealed record HostOptions
     [
         "/proc/asound", "/proc/acpi", "/proc/kcore", "/proc/keys", "/proc/latency_stats", "/proc/timer_list", "/proc/timer_stats",
         "/proc/sched_debug", "/proc/scsi", "/sys/firmware", "/sys/devices/virtual/powercap",
+
+        // These tell of other processes' activity (moby GHSA-6fw5-f8r9-fgfm).
+        "/proc/interrupts", .. ThermalCounters(),
     ];
 
     /// <summary>What Docker makes read-only for an unprivileged container.</summary>
@@ -157,6 +160,9 @@ public sealed record HostOptions
         return Networks.FirstOrDefault(network => network.Key.Length >= 10 && id.StartsWith(network.Key, StringComparison.Ordinal)).Value
             ?? new EndpointRequest();
     }
+
+    private static IEnumerable<string> ThermalCounters() => !Directory.Exists("/sys/devices/system/cpu") ? []
+        : Directory.GetDirectories("/sys/devices/system/cpu", "cpu*").Select(cpu => cpu + "/thermal_throttle").Where(Directory.Exists);
 }
 
 /// <summary>What is wanted of a container's end of a network.</summary>

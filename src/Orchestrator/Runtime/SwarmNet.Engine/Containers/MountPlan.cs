@@ -243,8 +243,16 @@ internal sealed class MountPlan
         }
 
         var folder = options.Nocopy ? null : _image.FindFolder(target);
+        var above = target.TrimEnd('/') + "/";
+        var path = _container.File.WorkingFolder;
+        var work = path.StartsWith(above, StringComparison.Ordinal) ? path[above.Length..] : "";
+
+        // The runtime makes a missing working directory, but it cannot in a read-only volume. Docker copies it there like the image's files.
+        var needsWork = mount.Readonly && !options.Nocopy && options.Subpath.Length == 0 && work.Length > 0
+            && _image.FindFolder(path) is null;
         var volume = _volumes.Ensure(
-            name, options.Labels.ToDictionary(), isAnonymous ? _container.Id : "", folder is null ? null : data => Fill(folder, data), options.DriverConfig?.Options.ToDictionary());
+            name, options.Labels.ToDictionary(), isAnonymous ? _container.Id : "", folder is null && !needsWork ? null : FillNew,
+            options.DriverConfig?.Options.ToDictionary());
         if (folder is not null && options.Subpath.Length > 0)
         {
             FillPart(folder, volume, options.Subpath);
@@ -257,6 +265,20 @@ internal sealed class MountPlan
             : RestrictionsOf(volume.Path);
         _mounts.Add(new OciMount(target, "bind", Part(volume.Path, options.Subpath), ["rbind", "rprivate", .. flags]));
         _points.Add(new MountPoint("volume", target, volume.Path, name) { IsReadOnly = mount.Readonly, Propagation = "rprivate" });
+
+        void FillNew(string data)
+        {
+            if (folder is not null)
+            {
+                Fill(folder, data);
+            }
+
+            if (needsWork)
+            {
+                using var tree = new ScopedTree(FileDescriptor.Open(data, O_PATH | O_DIRECTORY));
+                Files.StoppedRoot.MakeWorkingFolder(tree, work);
+            }
+        }
     }
 
     /// <summary>The volume's folder, or where the shim will have bound the part of it: only the shim sees that a container's links do not lead out of the volume.</summary>

@@ -38,7 +38,7 @@ internal static class RestartDecision
     public static TimeSpan Longer(TimeSpan delay) => delay < s_first ? s_first : 2 * delay < s_longest ? 2 * delay : s_longest;
 
     /// <summary>Whether it is started when the engine is, after an end that no engine saw, or that was long ago.</summary>
-    public static bool AtStart(ContainerFile file) => file.StartedAt is not null && file.Config.Host.RestartPolicy.Name switch
+    public static bool AtStart(ContainerFile file) => file.RanAt is not null && file.Config.Host.RestartPolicy.Name switch
     {
         "always" => true,
         "unless-stopped" => !file.IsStopped,

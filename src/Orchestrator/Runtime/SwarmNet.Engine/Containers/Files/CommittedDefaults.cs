@@ -11,15 +11,17 @@ internal static class CommittedDefaults
     public static ImageConfig Of(ContainerFile container, ImageConfig image)
     {
         var spec = container.Config.Spec;
-        var hasPath = container.Environment.Any(variable => ContainerEnvironment.Name(variable) == "PATH");
+        var volumes = container.Config.Host.Sent.GetValueOrDefault("Volumes") is ['{', ..] sent
+            ? JsonElement.Parse(sent).EnumerateObject().Select(volume => volume.Name).Union(image.Volumes?.Keys ?? []).ToList() : [];
         return image with
         {
             User = container.User,
-            Env = [.. hasPath ? [] : new[] { ContainerEnvironment.DefaultPath }, .. container.Environment.Where(variable => variable.Contains('=', StringComparison.Ordinal))],
+            Env = container.Environment,
+            Volumes = volumes.Count > 0 ? new Dictionary<string, JsonElement>(volumes.Select(ImageChanges.Empty)) : image.Volumes,
             ExposedPorts = container.ExposedPorts.Count > 0 ? new Dictionary<string, JsonElement>(container.ExposedPorts.Select(ImageChanges.Empty)) : null,
             Entrypoint = spec.Command.Count > 0 ? spec.Command : image.Entrypoint,
             Cmd = spec.Args.Count > 0 ? spec.Args : spec.Command.Count > 0 ? null : image.Cmd,
-            WorkingDir = container.WorkingFolder,
+            WorkingDir = spec.Dir.Length > 0 ? spec.Dir : image.WorkingDir,
             Labels = container.Labels,
             StopSignal = spec.StopSignal.Length > 0 ? spec.StopSignal : image.StopSignal,
             Healthcheck = spec.Healthcheck is not { Test.Count: > 0 } health ? image.Healthcheck : new ImageHealthcheck

@@ -85,7 +85,7 @@ internal static class StoppedRoot
     }
 
     /// <summary>Docker makes it with the container, where the runtime would wait for the first start.</summary>
-    private static void MakeWorkingFolder(ScopedTree root, string path)
+    public static void MakeWorkingFolder(ScopedTree root, string path)
     {
         try
         {

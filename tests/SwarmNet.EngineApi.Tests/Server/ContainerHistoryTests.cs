@@ -1,0 +1,70 @@
+using SwarmNet.EngineApi.Tests.Support;
+
+namespace SwarmNet.EngineApi.Tests.Server;
+
+/// <summary>What <c>inspect</c> and the events say of a container's runs. The expected values are those of Docker Engine 28.</summary>
+[TestFixture]
+[Category("Kernel")]
+[Category("Peers")]
+[CancelAfter(90_000)]
+internal sealed class ContainerHistoryTests : EmbeddedRuntime
+{
+    private const string State = """{{.State.Status}} {{.State.ExitCode}} {{ne .State.Error ""}} {{slice .State.StartedAt 0 1}}""";
+
+    [Test]
+    public async Task A_container_that_cannot_start_stays_created_and_does_not_die()
+    {
+        List<string> actions = [];
+        Containers.Happened += happened => actions.Add(happened.Action);
+        await DockerCommand.FailAsync(Engine, "run", "--name", "missing", "--network", "none", "box:1", "/missing");
+        await DockerCommand.FailAsync(Engine, "start", "missing");
+        await DockerCommand.FailAsync(Engine, "run", "--name", "guest", "--network", "container:missing", "box:1", Busybox, "true");
+        await DockerCommand.FailAsync(Engine, "create", "--user", "unknown", "box:1", Busybox);
+
+        Assert.That(await DockerAsync("inspect", "-f", State, "missing", "guest"), Is.EqualTo("created 127 true 0\ncreated 128 true 0\n"));
+        Assert.That(actions, Is.EqualTo(["create", "create"]));
+    }
+
+    [Test]
+    public async Task A_failed_start_keeps_the_times_of_the_last_run()
+    {
+        await DockerAsync("run", "--name", "once", "--network", "none", "box:1", Busybox, "rm", Busybox);
+        var times = await DockerAsync("inspect", "-f", "{{.State.StartedAt}} {{.State.FinishedAt}}", "once");
+        await DockerCommand.FailAsync(Engine, "start", "once");
+
+        Assert.That(await DockerAsync("inspect", "-f", State, "once"), Is.EqualTo("exited 127 true 2\n"));
+        Assert.That(await DockerAsync("inspect", "-f", "{{.State.StartedAt}} {{.State.FinishedAt}}", "once"), Is.EqualTo(times));
+    }
+
+    [Test]
+    public async Task A_restarted_container_shows_when_it_last_ended()
+    {
+        await DockerAsync("run", "-d", "--name", "again", "--network", "none", "box:1", Busybox, "sleep", "300");
+        await DockerAsync("kill", "again");
+        var ended = await DockerAsync("inspect", "-f", "{{.State.FinishedAt}}", "again");
+        await DockerAsync("start", "again");
+
+        Assert.That(await DockerAsync("inspect", "-f", "{{.State.FinishedAt}}", "again"), Is.EqualTo(ended).And.StartWith("2"));
+    }
+
+    [Test]
+    public async Task A_working_directory_is_made_in_a_new_read_only_volume()
+    {
+        var output = await DockerAsync("run", "--rm", "--network", "none", "-v", "new:/data:ro", "-w", "/data/sub", "box:1", Busybox, "pwd");
+        Assert.That(output, Is.EqualTo("/data/sub\n"));
+    }
+
+    [Test]
+    public async Task A_commit_keeps_volumes_adds_no_defaults_and_names_its_tag_in_the_event()
+    {
+        List<KeyValuePair<string, string>> details = [];
+        Containers.Happened += happened => details.AddRange(happened.MoreDetails);
+        await DockerAsync("create", "--name", "source", "-v", "/data", "box:1", Busybox);
+        await DockerAsync("commit", "-m", "note", "source", "made:1");
+
+        Assert.That(await DockerAsync("inspect", "-f", "{{.HostConfig.NetworkMode}}", "source"), Is.EqualTo("bridge\n"));
+        var config = await DockerAsync("inspect", "-f", "{{json .Config}}", "made:1");
+        Assert.That(config, Does.Contain("""Volumes":{"/data":{}}""").And.Not.Contain("PATH=").And.Not.Contain("""WorkingDir":"/"""));
+        Assert.That(details.Select(detail => $"{detail.Key}={detail.Value}"), Is.EqualTo(["comment=note", "imageRef=made:1"]));
+    }
+}
