@@ -14,10 +14,6 @@ internal sealed class DifferentialTests
 {
     private static readonly JsonNode s_cases = JsonNode.Parse(File.ReadAllText(ComparedEngine.PathOf("cases.json")))!;
 
-    private static readonly string[][] s_differences =
-        [.. File.ReadLines(ComparedEngine.PathOf("differences.txt")).Where(line => line is not ("" or ['#', ..]))
-            .Select(line => line.Split(" :: "))];
-
     private EnginePair _engines = null!;
 
     private static IEnumerable<string> Containers => NamesOf("containers");
@@ -48,7 +44,7 @@ internal sealed class DifferentialTests
             .Where(effect => !ours.Any(seen => Regex.IsMatch($"{seen.Key}={seen.Value}", $"^{effect.Value}")))
             .Select(effect => $"{effect.Key} has not the effect {effect.Value}");
         var different = docker.Keys.Union(ours.Keys).Order(StringComparer.Ordinal)
-            .Where(key => docker.GetValueOrDefault(key) != ours.GetValueOrDefault(key) && !IsListed($"{name} {key}"))
+            .Where(key => docker.GetValueOrDefault(key) != ours.GetValueOrDefault(key) && !KnownDifferences.Has($"{name} {key}"))
             .Select(key =>
                 $"{key}: Docker {docker.GetValueOrDefault(key, "(absent)")}; SwarmNet {ours.GetValueOrDefault(key, "(absent)")}");
         var problems = string.Join('\n', missing.Concat(different));
@@ -59,7 +55,7 @@ internal sealed class DifferentialTests
     public async Task A_scenario_has_the_same_outcome(string name)
     {
         var expected = string.Join('\n', s_cases["scenarios"]![name]!.AsArray());
-        var outputs = await Task.WhenAll(Ours.RunAsync(name), IsListed(name) ? Task.FromResult(expected) : Docker.RunAsync(name));
+        var outputs = await Task.WhenAll(Ours.RunAsync(name), KnownDifferences.Has(name) ? Task.FromResult(expected) : Docker.RunAsync(name));
         Assert.That(outputs, Is.All.EqualTo(expected), $"SwarmNet:\n{outputs[0]}\nDocker:\n{outputs[1]}");
     }
 
@@ -69,7 +65,7 @@ internal sealed class DifferentialTests
         List<string> problems = [];
         foreach (var (message, part) in s_cases["invalid"]!.AsObject())
         {
-            foreach (var engine in IsListed("invalid " + message) ? [Ours] : new[] { Ours, Docker })
+            foreach (var engine in KnownDifferences.Has("invalid " + message) ? [Ours] : new[] { Ours, Docker })
             {
                 var (status, answer) = await CreateAsync(engine, part!);
                 if (status != 400 || !answer.Contains(message, StringComparison.Ordinal))
@@ -113,14 +109,12 @@ internal sealed class DifferentialTests
     public void The_compatibility_page_has_every_difference_and_unsupported_field()
     {
         var page = Regex.Replace(File.ReadAllText(Path.Combine(LabHarness.Repository, "docs", "conformance.md")), @"\s+", " ");
-        var texts = s_differences.Select(line => line[1]).Where(reason => !reason.StartsWith("20.10:", StringComparison.Ordinal))
+        var texts = KnownDifferences.Reasons
             .Concat(NamesOf("unsupported").Select(field => $"`{field.Split('.')[1]}`"));
         Assert.That(texts.Where(text => !page.Contains(text, StringComparison.Ordinal)), Is.Empty);
     }
 
     private static IEnumerable<string> NamesOf(string section) => s_cases[section]!.AsObject().Select(one => one.Key);
-
-    private static bool IsListed(string key) => s_differences.Any(line => Regex.IsMatch(key, $"^({line[0]})$"));
 
     private static async Task<(int Status, string Message)> CreateAsync(ComparedEngine engine, JsonNode part, string name = "refused")
     {

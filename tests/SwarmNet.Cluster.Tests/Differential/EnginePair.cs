@@ -6,6 +6,10 @@ namespace SwarmNet.Cluster.Tests.Differential;
 /// <summary>Docker Engine and SwarmNet on two hosts that are alike, both set up by <c>prepare</c> of <c>scenarios.sh</c>.</summary>
 internal sealed class EnginePair : IAsyncDisposable
 {
+    /// <summary>The command that runs SwarmNet in Docker's place.</summary>
+    public static string OurDaemon { get; } = $"env DOTNET_ROOT={Path.GetFullPath(RuntimeEnvironment.GetRuntimeDirectory() + "../../..")} "
+        + $"{LabHarness.Binary} daemon --data-root /var/lib/docker --host unix:///run/docker.sock";
+
     public ComparedEngine Docker { get; private set; } = null!;
 
     public ComparedEngine Ours { get; private set; } = null!;
@@ -13,13 +17,11 @@ internal sealed class EnginePair : IAsyncDisposable
     public static async Task<EnginePair> StartAsync()
     {
         Assume.That(StockEngine.Obstacle, Is.Null);
-        var dotnet = Path.GetFullPath(RuntimeEnvironment.GetRuntimeDirectory() + "../../..");
-        var daemon = $"env DOTNET_ROOT={dotnet} {LabHarness.Binary} daemon --data-root /var/lib/docker --host unix:///run/docker.sock";
         var pair = new EnginePair();
         try
         {
             pair.Docker = new ComparedEngine(await StockEngine.StartAsync(CancellationToken.None), "1.41");
-            pair.Ours = new ComparedEngine(await StockEngine.StartOtherAsync(daemon, CancellationToken.None), "1.47");
+            pair.Ours = new ComparedEngine(await StockEngine.StartOtherAsync(OurDaemon, CancellationToken.None), "1.47");
             Assert.That(await Task.WhenAll(pair.Docker.RunAsync("prepare"), pair.Ours.RunAsync("prepare")), Is.All.EqualTo("prepared"));
             return pair;
         }

@@ -6,6 +6,7 @@ namespace SwarmNet.Manager.Peers;
 internal sealed class StockEngine : IAsyncDisposable
 {
     private static int s_started;
+    private static int s_others;
 
     // Short enough for a link's name, and different in every test process.
     private readonly string _name = $"s{(char)('a' + (Interlocked.Increment(ref s_started) % 26))}{Environment.ProcessId % 1_000_000}";
@@ -45,7 +46,7 @@ internal sealed class StockEngine : IAsyncDisposable
     /// <summary>A host like that of a Docker Engine, where another daemon serves <c>/run/docker.sock</c>.</summary>
     public static Task<StockEngine> StartOtherAsync(string command, CancellationToken cancellationToken)
     {
-        var engine = new StockEngine($"10.214.{1 + (Environment.ProcessId % 250)}.1") { _command = command };
+        var engine = new StockEngine($"10.214.{1 + ((Environment.ProcessId + Interlocked.Increment(ref s_others)) % 250)}.1") { _command = command };
         return engine.UpAsync(engine.OuterAddress, cancellationToken);
     }
 

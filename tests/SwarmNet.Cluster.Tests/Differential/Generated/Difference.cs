@@ -1,0 +1,41 @@
+namespace SwarmNet.Cluster.Tests.Differential.Generated;
+
+/// <summary>One value on which the engines disagree after a step. An absent value is empty.</summary>
+/// <param name="Step">The step.</param>
+/// <param name="Subject">The container, image, volume or network; empty for the step's own result and for events.</param>
+/// <param name="Key">What of the subject differs.</param>
+/// <param name="Docker">Docker's value.</param>
+/// <param name="Ours">SwarmNet's value.</param>
+internal sealed record Difference(Step Step, string Subject, string Key, string Docker, string Ours)
+{
+    /// <summary>The start of a status that is no success. The words after it are shown and not compared.</summary>
+    public const string Refused = "refused";
+
+    /// <summary>Differences of one kind probably have one cause.</summary>
+    public string Kind => Subject.Length == 0 ? $"{Step.Verb} {Key}" : Key;
+
+    /// <summary>Whether the engines are now in such different states that later steps would show nothing new.</summary>
+    public bool Diverges => Key is "status" or "State.Status" or "unsettled" or "exists";
+
+    /// <summary>Whether Docker refused the step.</summary>
+    public bool IsRefused { get; init; }
+
+    public static List<Difference> Between(Step step, Observation docker, Observation ours)
+    {
+        var isRefused = IsRefusal(docker.GetValueOrDefault(("", "status"), ""));
+        var all = docker.Keys.Union(ours.Keys)
+            .Select(key => new Difference(step, key.Subject, key.Key, docker.GetValueOrDefault(key, ""), ours.GetValueOrDefault(key, "")))
+            .Where(one => one.Docker != one.Ours && !(IsRefusal(one.Docker) && IsRefusal(one.Ours)))
+            .Select(one => one with { IsRefused = isRefused })
+            .OrderBy(one => one.Subject, StringComparer.Ordinal).ThenBy(one => one.Key, StringComparer.Ordinal).ToList();
+
+        // The rest follows from these.
+        return all.Find(one => one.Key == "status") is { } status ? [status]
+            : all.Exists(one => one.Diverges) ? all.FindAll(one => one.Diverges)
+            : all.FindAll(one => !all.Exists(whole => one.Key.StartsWith(whole.Key + ".", StringComparison.Ordinal)));
+    }
+
+    public override string ToString() => $"{Key}: {Docker} => {Ours} after {Step}{(IsRefused ? " (refused)" : "")}";
+
+    private static bool IsRefusal(string value) => value.StartsWith(Refused, StringComparison.Ordinal);
+}
