@@ -10,6 +10,9 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
     /// <summary>Read when it is there; another one must be there.</summary>
     public const string DefaultFile = "/etc/swarmnet/daemon.json";
 
+    /// <summary>The folder of relative paths in settings; empty for the working directory.</summary>
+    internal string Folder { get; private init; } = "";
+
     /// <summary>Reads all of it. Throws <see cref="FormatException"/> with a line for each problem, which names its setting.</summary>
     public DaemonOptions Load()
     {
@@ -24,7 +27,7 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
             {
                 try
                 {
-                    options = setting.Set(options, value);
+                    options = setting.Set(options, IsPath(setting, value) ? Path.Combine(Folder, value) : value);
                 }
                 catch (FormatException e)
                 {
@@ -44,4 +47,22 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
             : options.Proxies is (null, null, null) ? options
             : options with { Registries = options.Registries.WithProxies(http, https, exceptions) };
     }
+
+    /// <summary>The same configuration, whose relative paths no longer depend on the working directory.</summary>
+    internal DaemonConfiguration Anchor()
+    {
+        try
+        {
+            return this with { File = Path.GetFullPath(File), Folder = Environment.CurrentDirectory };
+        }
+        catch (FileNotFoundException)
+        {
+            // The directory is gone already. Relative paths must fail, and not be looked for in another one.
+            const string Gone = "/(the removed working directory)";
+            return this with { File = Path.Combine(Gone, File), Folder = Gone };
+        }
+    }
+
+    private static bool IsPath(DaemonSetting setting, string value) => (setting.Key, value)
+        is ("tlscacert" or "tlscert" or "tlskey", not "") or ("seccomp-profile", not ("" or "builtin" or "unconfined"));
 }

@@ -18,6 +18,7 @@ public static class SwarmDaemon
     /// </summary>
     public static async Task RunAsync(DaemonConfiguration configuration)
     {
+        configuration = LeaveWorkingDirectory(configuration);
         var options = Load(configuration);
         using var deadline = StartupDeadline.Start(options, TimeProvider.System, StartupDeadline.Exit);
         StateFormat.Check(options.DataRoot);
@@ -74,6 +75,7 @@ public static class SwarmDaemon
     /// </summary>
     public static async Task WithdrawAsync(DaemonConfiguration configuration, CancellationToken cancellationToken)
     {
+        configuration = LeaveWorkingDirectory(configuration);
         var options = Load(configuration);
         using var state = StateFolder.Open(options.DataRoot);
         ApiSockets.Withdraw(options);
@@ -86,6 +88,14 @@ public static class SwarmDaemon
         }
 
         engine.Edge.RemoveUnused();
+    }
+
+    /// <summary>The directory may be removed while the daemon runs, and no web server or program can be started from it then.</summary>
+    private static DaemonConfiguration LeaveWorkingDirectory(DaemonConfiguration configuration)
+    {
+        var anchored = configuration.Anchor();
+        Environment.CurrentDirectory = "/";
+        return anchored;
     }
 
     private static DaemonOptions Load(DaemonConfiguration configuration) => string.Equals(Environment.UserName, "root", StringComparison.Ordinal)
