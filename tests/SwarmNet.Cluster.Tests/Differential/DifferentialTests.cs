@@ -55,7 +55,8 @@ internal sealed class DifferentialTests
     public async Task A_scenario_has_the_same_outcome(string name)
     {
         var expected = string.Join('\n', s_cases["scenarios"]![name]!.AsArray());
-        var outputs = await Task.WhenAll(Ours.RunAsync(name), KnownDifferences.Has(name) ? Task.FromResult(expected) : Docker.RunAsync(name));
+        var outputs = await Task.WhenAll(
+            Ours.RunAsync(name), KnownDifferences.Has(name) ? Task.FromResult(expected) : Docker.RunAsync(name));
         Assert.That(outputs, Is.All.EqualTo(expected), $"SwarmNet:\n{outputs[0]}\nDocker:\n{outputs[1]}");
     }
 

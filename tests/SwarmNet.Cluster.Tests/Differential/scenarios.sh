@@ -36,6 +36,21 @@ probed() { await has_ended "$1"; docker logs "$1"; }
 bundle() { cat /var/lib/docker/containers/"$1"/config.json /run/{,docker/}containerd/{,daemon/}io.containerd.runtime.v2.task/moby/"$1"/config.json 2>/dev/null; }
 events_of() { actions "$2" '{{.Action}}' -f container="$1"; }
 
+a_removed_link_leaves_no_variables() {
+  docker run --name linked --link donor:far box sh -c 'echo "${FAR_NAME:-none}"'
+  quiet docker rm --link linked/far
+  docker start -a linked
+  quiet docker rm linked
+}
+
+a_taken_port_is_the_error_of_a_start() {
+  quiet docker run -d --name holder -p 127.0.0.1:9999:80 box sleep 99
+  quiet succeeds docker run -d --name rival -p 127.0.0.1:9999:80 box true
+  show rival '{{.State.Status}} {{.State.ExitCode}}'
+  show rival '{{.State.Error}}' | grep -o 'port is already allocated'
+  quiet docker rm -f holder rival
+}
+
 restart_keeps_an_auto_removed_container() {
   quiet docker run -d --rm --name kept -v /data box sh -c 'echo run >>/data/runs; exec sleep 99'
   await docker exec kept cat /data/runs

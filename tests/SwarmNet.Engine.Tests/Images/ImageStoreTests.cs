@@ -60,6 +60,18 @@ public class ImageStoreTests
         Assert.That(told, Is.EqualTo(new[] { "import one:latest", "tag two:2", "untag one:latest", "untag two:2", $"delete {id}" }));
     }
 
+    [Test]
+    public async Task The_last_untag_event_has_the_labels_of_the_removed_image()
+    {
+        using var folder = new TemporaryFolder();
+        using var store = new ImageStore(folder.Path);
+        await store.ImportAsync(new MemoryStream(LayerTar), "one", null, ["LABEL kind=x"], null, default);
+        var told = new List<string>();
+        store.Happened += happened => told.Add($"{happened.Action} {happened.Labels?["kind"]}");
+        await store.RemoveAsync("one", force: false, default);
+        Assert.That(string.Join(',', told), Is.EqualTo("untag x,delete "));
+    }
+
     /// <summary>What a power cut leaves of a file that was on its way to the disk: its name, and no bytes or zeros.</summary>
     [Test]
     public async Task A_damaged_file_costs_its_own_image_and_no_other_and_is_named_in_the_log()

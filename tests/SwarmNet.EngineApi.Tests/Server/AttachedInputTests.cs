@@ -17,8 +17,8 @@ internal sealed class AttachedInputTests : EmbeddedRuntime
     {
         await DockerAsync("run", "-di", "--name", "reader", "--network", "none", "box:1", Busybox, "cat");
         using var client = await AttachAsync(cancellationToken);
-        client.Shutdown(SocketShutdown.Send);
         await using var rest = new NetworkStream(client);
+        client.Shutdown(SocketShutdown.Send);
         await rest.CopyToAsync(Stream.Null, cancellationToken);
 
         Assert.That(await DockerAsync("inspect", "-f", "{{.State.Status}}", "reader"), Is.EqualTo("running\n"));

@@ -50,8 +50,62 @@ internal sealed class ContainerHistoryTests : EmbeddedRuntime
     [Test]
     public async Task A_working_directory_is_made_in_a_new_read_only_volume()
     {
-        var output = await DockerAsync("run", "--rm", "--network", "none", "-v", "new:/data:ro", "-w", "/data/sub", "box:1", Busybox, "pwd");
+        var output = await DockerAsync("run", "--network", "none", "-v", "new:/data:ro", "-w", "/data/sub", "box:1", Busybox, "pwd");
         Assert.That(output, Is.EqualTo("/data/sub\n"));
+    }
+
+    [Test]
+    public async Task A_working_directory_is_made_with_the_container_and_its_parents_stay_as_they_are()
+    {
+        string[] stat = [Busybox, "stat", "-c", "%a %u", "/bin"];
+        await DockerAsync("create", "--name", "idle", "--network", "none", "-w", "/bin/a/b", "box:1", Busybox);
+        var changes = (await DockerAsync("diff", "idle")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var above = await DockerAsync(["run", "--network", "none", "-w", "/bin/a/b", "box:1", .. stat]);
+
+        Assert.That(changes, Is.EqualTo(["C /bin", "A /bin/a", "A /bin/a/b"]));
+        Assert.That(above, Is.EqualTo(await DockerAsync(["run", "--network", "none", "box:1", .. stat])));
+    }
+
+    [Test]
+    public async Task A_working_directory_that_cannot_be_made_is_not_a_missing_program()
+    {
+        await DockerCommand.FailAsync(
+            Engine, "run", "--name", "lost", "--network", "none", "-v", "bare:/data:ro,nocopy", "-w", "/data/sub", "box:1", Busybox);
+        Assert.That(await DockerAsync("inspect", "-f", State, "lost"), Is.EqualTo("created 128 true 0\n"));
+    }
+
+    [Test]
+    public async Task A_container_that_has_left_all_networks_keeps_its_mode_and_is_on_none_only_when_it_is_connected()
+    {
+        await DockerAsync("create", "--name", "alone", "box:1", Busybox);
+        var id = Containers.List().Single().Id;
+        await Containers.DisconnectAsync(id, "bridge", CancellationToken.None);
+        Assert.That(await ShownAsync(), Is.EqualTo("bridge 0\n"));
+
+        await Containers.ConnectAsync(id, "none", new(), CancellationToken.None);
+        Assert.That(await ShownAsync(), Is.EqualTo("bridge 1\nalone\n"));
+
+        async Task<string> ShownAsync() =>
+            await DockerAsync("inspect", "-f", "{{.HostConfig.NetworkMode}} {{len .NetworkSettings.Networks}}", "alone")
+            + await DockerAsync("ps", "-a", "-f", "network=none", "--format", "{{.Names}}");
+    }
+
+    [Test]
+    public async Task A_failed_start_removes_a_container_that_asks_for_it([Values("start", "restart")] string verb)
+    {
+        await DockerAsync("create", "--name", "idle", "box:1", Busybox);
+        await DockerAsync("create", "--name", "guest", "--rm", "--network", "container:idle", "box:1", Busybox);
+        await DockerCommand.FailAsync(Engine, verb, "guest");
+        Assert.That(Containers.List().Select(container => container.Name), Is.EqualTo(["idle"]));
+    }
+
+    [Test]
+    public async Task A_commit_keeps_a_cleared_entrypoint_apart_from_the_command()
+    {
+        await DockerAsync("create", "--name", "source", "--entrypoint", "", "box:1", Busybox, "true");
+        await DockerAsync("commit", "source", "made:1");
+        var shown = await DockerAsync("inspect", "-f", "{{.Config.Entrypoint}} {{.Config.Cmd}}", "made:1");
+        Assert.That(shown, Is.EqualTo($"[] [{Busybox} true]\n"));
     }
 
     [Test]

@@ -46,7 +46,8 @@ internal sealed class StockEngine : IAsyncDisposable
     /// <summary>A host like that of a Docker Engine, where another daemon serves <c>/run/docker.sock</c>.</summary>
     public static Task<StockEngine> StartOtherAsync(string command, CancellationToken cancellationToken)
     {
-        var engine = new StockEngine($"10.214.{1 + ((Environment.ProcessId + Interlocked.Increment(ref s_others)) % 250)}.1") { _command = command };
+        var subnet = 1 + ((Environment.ProcessId + Interlocked.Increment(ref s_others)) % 250);
+        var engine = new StockEngine($"10.214.{subnet}.1") { _command = command };
         return engine.UpAsync(engine.OuterAddress, cancellationToken);
     }
 

@@ -6,6 +6,9 @@ namespace SwarmNet.Cluster.Tests.Differential.Generated;
 /// <summary>An engine's response.</summary>
 internal sealed record Answer(int Status, byte[] Bytes)
 {
+    /// <summary>The engine closed the connection, as Docker does when a handler panics.</summary>
+    public static Answer None { get; } = new(int.MaxValue, []);
+
     public bool IsOk => Status < 400;
 
     public string Text => Encoding.UTF8.GetString(Bytes);
@@ -13,7 +16,7 @@ internal sealed record Answer(int Status, byte[] Bytes)
     public JsonElement Json => JsonElement.Parse(Bytes);
 
     /// <summary>The status as it is compared.</summary>
-    public string Outcome => IsOk ? $"{Status}" : $"{Difference.Refused} {Status} {Text.Trim()}";
+    public string Outcome => IsOk ? $"{Status}" : this == None ? "no response" : $"{Difference.Refused} {Status} {Text.Trim()}";
 
     /// <summary>The output of a process, without the headers of a multiplexed stream.</summary>
     public string Output

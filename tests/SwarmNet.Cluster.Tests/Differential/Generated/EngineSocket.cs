@@ -63,8 +63,15 @@ internal sealed class EngineSocket(StockEngine host) : IAsyncDisposable
             byte[] archive => new ByteArrayContent(archive),
             _ => new StringContent(body.ToString()!, Encoding.UTF8, "application/json"),
         };
-        using var response = await _http.SendAsync(request);
-        return new Answer((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync());
+        try
+        {
+            using var response = await _http.SendAsync(request);
+            return new Answer((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync());
+        }
+        catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ResponseEnded)
+        {
+            return Answer.None;
+        }
     }
 
     public Task<Answer> GetAsync(string path) => SendAsync("GET", path);

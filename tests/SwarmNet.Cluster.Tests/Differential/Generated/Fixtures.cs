@@ -1,9 +1,10 @@
 using System.Formats.Tar;
 using System.Text;
+using System.Text.Json;
 
 namespace SwarmNet.Cluster.Tests.Differential.Generated;
 
-/// <summary>What every sequence starts with: the images <c>box</c> and <c>full</c>, the networks <c>n1</c> and <c>n2</c>, and nothing else.</summary>
+/// <summary>What every sequence starts with: the images <c>box</c> and <c>full</c>, and the networks <c>n1</c> and <c>n2</c>.</summary>
 internal sealed class Fixtures(byte[] witness)
 {
     private static readonly Dictionary<string, string[]> s_images = new()
@@ -57,12 +58,14 @@ internal sealed class Fixtures(byte[] witness)
         await RemoveAsync(engine, "/volumes", "Volumes", one => $"/volumes/{one.GetProperty("Name")}");
         await RemoveAsync(engine, "/images/json?all=1", null, one =>
         {
-            var tags = $"{one.GetProperty("RepoTags")}".Split('"').Where(part => part.EndsWith(":latest", StringComparison.Ordinal)).ToList();
+            var tags = $"{one.GetProperty("RepoTags")}".Split('"')
+                .Where(part => part.EndsWith(":latest", StringComparison.Ordinal)).ToList();
             return !tags.Exists(IsKept) ? $"/images/{one.GetProperty("Id")}?force=1"
                 : tags.Find(tag => !IsKept(tag)) is { } other ? $"/images/{other}" : null;
         });
         await RemoveAsync(engine, "/networks", null, one =>
-            one.GetProperty("Name").ValueEquals("n2") && !one.GetProperty("Labels").GetRawText().Contains("fixture", StringComparison.Ordinal)
+            one.GetProperty("Name").ValueEquals("n2")
+            && !one.GetProperty("Labels").GetRawText().Contains("fixture", StringComparison.Ordinal)
                 ? "/networks/n2" : null);
         foreach (var (image, changes) in s_images)
         {
@@ -96,7 +99,7 @@ internal sealed class Fixtures(byte[] witness)
         }
     }
 
-    private static async Task RemoveAsync(EngineSocket engine, string list, string? field, Func<System.Text.Json.JsonElement, string?> pathOf)
+    private static async Task RemoveAsync(EngineSocket engine, string list, string? field, Func<JsonElement, string?> pathOf)
     {
         var last = "";
         var isEmpty = await EngineSocket.UntilAsync(

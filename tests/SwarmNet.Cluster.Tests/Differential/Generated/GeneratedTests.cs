@@ -17,8 +17,9 @@ internal sealed class GeneratedTests
     private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(8);
 
     /// <summary>The oracle is the installed Docker Engine, which needs no download and does not change under the test.</summary>
+    /// <remarks>The single seeds reach rare cases: an image filter, a used-up restart policy, and two sources of one volume.</remarks>
     [Test]
-    public Task Fixed_sequences_have_the_same_effects() => CompareAsync("dockerd", Sequences(1, 12));
+    public Task Fixed_sequences_have_the_same_effects() => CompareAsync("dockerd", Sequences([.. Enumerable.Range(1, 13), 335, 472, 553]));
 
     /// <summary><c>SWARMNET_SEQUENCES</c> is their number. <c>SWARMNET_STEPS</c> gives one instead, as a failure prints it.</summary>
     [Test]
@@ -27,23 +28,25 @@ internal sealed class GeneratedTests
     {
         var unpack = Path.Combine(LabHarness.Repository, "tests", "tools", "unpack-recent-docker.sh");
         (await CommandResult.RunAsync(unpack, [], 600)).Ok();
+
+        // No step depends on seccomp, and compiling the filter is a large part of Docker's start of a container.
         await CompareAsync(
-            Path.Combine(LabHarness.Repository, "artifacts", "unpacked", "docker", "dockerd"),
+            Path.Combine(LabHarness.Repository, "artifacts", "unpacked", "docker", "dockerd") + " --seccomp-profile unconfined",
             Environment.GetEnvironmentVariable("SWARMNET_STEPS") is { Length: > 0 } given
                 ? given.Split(";;").Select(steps => ("SWARMNET_STEPS", Step.ParseAll(steps)))
-                : Sequences(TestSeed.Next(), Setting("SWARMNET_SEQUENCES", 500)));
+                : Sequences(Enumerable.Range(TestSeed.Next(), Setting("SWARMNET_SEQUENCES", 500))));
     }
 
     private static int Setting(string name, int otherwise) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : otherwise;
 
-    private static IEnumerable<(string Name, IReadOnlyList<Step> Steps)> Sequences(int first, int count) =>
-        Enumerable.Range(first, count).Select(seed => ($"seed {seed}", SequenceGenerator.Generate(seed)));
+    private static IEnumerable<(string Name, IReadOnlyList<Step> Steps)> Sequences(IEnumerable<int> seeds) =>
+        seeds.Select(seed => ($"seed {seed}", SequenceGenerator.Generate(seed)));
 
     private static async Task CompareAsync(string dockerd, IEnumerable<(string Name, IReadOnlyList<Step> Steps)> sequences)
     {
         var (kinds, shrinks) = (new HashSet<string>(), Setting("SWARMNET_SHRINKS", 3));
-        var (played, failed, report) = (0, 0, new StringBuilder());
+        var (played, failed, shrunk, report) = (0, 0, 0, new StringBuilder());
         List<(Step Step, string Status)> steps = [];
         foreach (var batch in sequences.Chunk(SequencesPerHost))
         {
@@ -58,22 +61,25 @@ internal sealed class GeneratedTests
                 if (found.Count > 0 && shrinks > 0)
                 {
                     var first = found[0];
-                    found = (await runner.PlayAsync(sequence, s_longWait, kinds)).FindAll(one => found.Exists(old => old.Kind == one.Kind));
+                    var again = await runner.PlayAsync(sequence, s_longWait, kinds);
+                    found = again.FindAll(one => found.Exists(old => old.Kind == one.Kind));
                     Say(found.Count == 0 ? $"{name}: seen only once: {first}" : null);
                 }
 
-                failed += found.Count > 0 ? 1 : 0;
-                if (found.FindAll(one => kinds.Add(one.Diverges ? $"{one.Kind} {name}" : one.Kind)) is [var news, ..] all)
+                if (found is [var news, ..])
                 {
-                    var last = sequence.ToList().FindIndex(step => ReferenceEquals(step, all[^1].Step));
+                    var last = sequence.ToList().FindIndex(step => ReferenceEquals(step, found[^1].Step));
                     IReadOnlyList<Step> shown = [.. sequence.Take(last + 1)];
-                    if (shrinks > 0 && report.ToString().Split("SWARMNET_STEPS='").Length <= shrinks)
+                    if (!kinds.Contains(news.Kind) && shrunk++ < shrinks)
                     {
-                        shown = await Shrinker.ShrinkAsync(
-                            shown, async fewer => (await runner.PlayAsync(fewer, s_shortWait, kinds)).Exists(one => one.Kind == news.Kind));
+                        shown = await Shrinker.ShrinkAsync(shown, async fewer =>
+                            (await runner.PlayAsync(fewer, s_shortWait, kinds)).Exists(one => one.Kind == news.Kind));
                     }
 
-                    var text = $"{name}: SWARMNET_STEPS='{string.Join("; ", shown)}'\n{string.Concat(all.Select(one => $"  {one.Subject} {one}\n"))}";
+                    var text = $"{name}: SWARMNET_STEPS='{string.Join("; ", shown)}'\n"
+                        + string.Concat(found.Select(one => $"  {one.Subject} {one}\n"));
+                    failed++;
+                    kinds.UnionWith(found.Select(one => one.Kind));
                     report.Append(text);
                     Say(text);
                 }

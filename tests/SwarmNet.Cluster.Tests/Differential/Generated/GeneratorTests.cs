@@ -47,7 +47,9 @@ internal sealed class GeneratorTests
     public void Zero_values_and_the_order_of_sets_are_no_difference_but_that_of_arguments_is()
     {
         var found = Difference.Between(
-            s_step, Seen("""{"Env":["A","B"],"Cmd":["x","y"],"Dns":null,"Tty":false}"""), Seen("""{"Env":["B","A"],"Cmd":["y","x"],"Dns":[]}"""));
+            s_step,
+            Seen("""{"Env":["A","B"],"Cmd":["x","y"],"Dns":null,"Tty":false}"""),
+            Seen("""{"Env":["B","A"],"Cmd":["y","x"],"Dns":[]}"""));
         Assert.That(found.Select(one => one.Key), Is.EqualTo(["Cmd"]));
     }
 

@@ -55,7 +55,8 @@ internal sealed partial class Observer(EngineSocket engine, Pseudonyms names)
                 var container = inspect.Json;
                 var state = inspect.IsOk ? $"{container.GetProperty("State").GetProperty("Status")}" : "removing";
                 var report = state == "running" ? await engine.AskWitnessAsync(container) : null;
-                if (state is "restarting" or "removing" || state != $"{summary.GetProperty("State")}" || (state, report) is ("running", null)
+                if (state is "restarting" or "removing" || state != $"{summary.GetProperty("State")}"
+                    || (state, report) is ("running", null)
                     || (state == "exited" && container.GetProperty("HostConfig").GetProperty("AutoRemove").GetBoolean()))
                 {
                     return state;
@@ -110,7 +111,8 @@ internal sealed partial class Observer(EngineSocket engine, Pseudonyms names)
             Add(seen, subject, "volume", volume.GetRawText());
             var entries = Directory.Exists(folder) ? Directory.GetFileSystemEntries(folder, "*", SearchOption.AllDirectories) : [];
             seen.Put(subject, "volume.content", Observation.Sorted(entries.Select(path =>
-                $"{path[folder.Length..]} {(int)File.GetUnixFileMode(path) & 0x1ff:x} {(File.Exists(path) ? File.ReadAllText(path) : "")}")));
+                $"{path[folder.Length..]} {(int)File.GetUnixFileMode(path) & 0x1ff:x} "
+                + $"{(File.Exists(path) ? File.ReadAllText(path) : "")}")));
         }
 
         // Docker hides an untagged image that has children unless all are asked for.

@@ -7,11 +7,12 @@ internal sealed record Operation(
     string Verb, string Target, int Weight, string[] Themes, string Method, string Path, List<(string Theme, string[] Options)> Choices)
 {
     public static IReadOnlyDictionary<string, Operation> All { get; } =
-        Parse(File.ReadLines(ComparedEngine.PathOf("Generated/operations.txt"))).ToDictionary(operation => operation.Verb);
+        Parse(File.ReadAllText(ComparedEngine.PathOf("Generated/operations.txt"))).ToDictionary(operation => operation.Verb);
 
-    private static List<Operation> Parse(IEnumerable<string> lines)
+    private static List<Operation> Parse(string text)
     {
         List<Operation> operations = [];
+        var lines = text.Replace("\n    | ", " | ", StringComparison.Ordinal).Split('\n');
         foreach (var line in lines.Where(line => line is not ("" or ['#', ..])))
         {
             if (line[0] == ' ')

@@ -48,7 +48,8 @@ internal sealed class Player(EngineSocket engine, Pseudonyms names, TimeSpan tim
                 break;
             case var _ when !IsQuery(step):
                 var hasBody = step.Verb is "update" or "connect" or "disconnect" or "network-create" or "volume-create";
-                if (Note(await engine.SendAsync(method, path, step.Verb == "cp-in" ? s_copied : hasBody ? body : null)) is { IsOk: true } answer)
+                object? content = step.Verb == "cp-in" ? s_copied : hasBody ? body : null;
+                if (Note(await engine.SendAsync(method, path, content)) is { IsOk: true } answer)
                 {
                     await NoteResultAsync(step, answer);
                 }
@@ -181,10 +182,11 @@ internal sealed class Player(EngineSocket engine, Pseudonyms names, TimeSpan tim
         _result.AddReport("exec", isStarted ? names.Replace(output.Output) : "");
     }
 
-    /// <summary>Types a line, and then the detach keys or the end of input. Returns whether the container's input must end by that.</summary>
+    /// <summary>Types a line, and then the detach keys or the end of input. Returns whether the container's input must end.</summary>
     private async Task<bool> AttachAsync(string path, JsonObject options, JsonElement? container)
     {
-        var hasInput = Has("OpenStdin") && (await engine.AskWitnessAsync(container!.Value))?.Contains("input open", StringComparison.Ordinal) == true;
+        var hasInput = Has("OpenStdin")
+            && (await engine.AskWitnessAsync(container!.Value))?.Contains("input open", StringComparison.Ordinal) == true;
         using var stream = await engine.UpgradeAsync($"{path}{(hasInput ? "&stdin=1" : "")}{options["query"]}");
         var isAttached = (await ReadAsync("\r\n\r\n")).StartsWith("HTTP/1.1 101", StringComparison.Ordinal);
         _result.Put("", "status", isAttached ? "101" : Difference.Refused);
@@ -233,8 +235,8 @@ internal sealed class Player(EngineSocket engine, Pseudonyms names, TimeSpan tim
     }
 
     /// <summary>
-    /// Does something that reaches the process later, and waits until the process has noticed it or has ended. The action gets the container
-    /// if that is running, and returns whether there is anything to wait for.
+    /// Does something that reaches the process later, and waits until the process has noticed it or has ended. The action gets the
+    /// container if that is running, and returns whether there is anything to wait for.
     /// </summary>
     private async Task AffectAsync(Step step, Func<JsonElement?, Task<bool>> action)
     {
@@ -249,7 +251,8 @@ internal sealed class Player(EngineSocket engine, Pseudonyms names, TimeSpan tim
         async Task<(JsonElement? Container, string? Mark)> LookAsync() =>
             await engine.GetAsync($"/containers/{step.Target}/json") is { IsOk: true, Json: var container }
             && container.GetProperty("State") is var state && state.GetProperty("Status").ValueEquals("running")
-                ? (container, await engine.AskWitnessAsync(container) is { } report ? $"{state.GetProperty("Pid")} {report.Split('\n')[0]}" : null)
+                ? (container, await engine.AskWitnessAsync(container) is { } report
+                    ? $"{state.GetProperty("Pid")} {report.Split('\n')[0]}" : null)
                 : (null, null);
     }
 }

@@ -30,7 +30,7 @@ internal sealed partial class SequenceGenerator
 
     public static IReadOnlyList<Step> Generate(int seed) => [.. new SequenceGenerator(seed).Steps()];
 
-    [GeneratedRegex(@"\{(c|new|v|n|i|t)\}")]
+    [GeneratedRegex(@"\{(c|oldest|newest|new|v|n|i|t)\}")]
     private static partial Regex Placeholder();
 
     private IEnumerable<Step> Steps()
@@ -38,19 +38,22 @@ internal sealed partial class SequenceGenerator
         var weighted = Operation.All.Values.SelectMany(operation =>
             Enumerable.Repeat(operation, operation.Weight + (operation.Themes.Intersect(_themes).Any() ? ThemeWeight : 0))).ToList();
 
-        // A restart of the daemons costs as much as a whole sequence.
-        var restartAt = Chance(_themes.Contains("life") ? 0.12 : 0.02) ? _random.Next(3, Length - 1) : -1;
+        // A restart of the daemons costs as much as several sequences, so it mostly comes after a policy that counts attempts.
+        var (restartAt, likelihood) = (_random.Next(3, Length - 1), 0.01);
         for (var index = 0; index < Length; index++)
         {
-            var operation = index == restartAt ? Operation.All["restart-daemon"]
+            var operation = index == restartAt && Chance(likelihood) ? Operation.All["restart-daemon"]
                 : _containers.Count == 0 || (index < 3 && Chance(0.5)) ? Operation.All[Chance(0.8) ? "run" : "create"]
                 : Pick(weighted);
             var options = operation.Choices.Where(choice => Chance(LikelihoodOf(choice.Theme))).Select(choice => Pick(choice.Options))
-                .Where(option => _containers.Count > 0 || !option.Contains("{c}", StringComparison.Ordinal));
+                .Where(option => _containers.Count > 0 || !Placeholder().Matches(option).Any(IsContainer));
             var step = new Step(operation.Verb, Fill(operation.Target), [.. options.Select(Fill)]);
             Remember(step);
+            likelihood = step.Options.Any(option => option.Contains("MaximumRetryCount", StringComparison.Ordinal)) ? 0.1 : likelihood;
             yield return step;
         }
+
+        static bool IsContainer(Match placeholder) => placeholder.Value is "{c}" or "{oldest}" or "{newest}";
     }
 
     private double LikelihoodOf(string theme) => theme switch
@@ -63,6 +66,8 @@ internal sealed partial class SequenceGenerator
     private string Fill(string text) => Placeholder().Replace(text, match => match.Groups[1].Value switch
     {
         "c" => Pick(_containers),
+        "oldest" => _containers[0],
+        "newest" => _containers[^1],
         "new" => s_names.Except(_containers).FirstOrDefault() ?? Pick(s_names),
         "v" => Pick(["v1", "v1", "v2"]),
         "n" => Pick(["n1", "n1", "n1", "n2", "n2", "bridge", "bridge", "none"]),

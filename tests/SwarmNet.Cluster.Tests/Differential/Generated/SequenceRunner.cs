@@ -54,7 +54,8 @@ internal sealed class SequenceRunner : IAsyncDisposable
     /// <param name="reported">Kinds of differences that are not worth waiting for, because they have been reported.</param>
     public async Task<List<Difference>> PlayAsync(IReadOnlyList<Step> steps, TimeSpan timeout, IReadOnlySet<string> reported)
     {
-        var players = await Task.WhenAll(_engines.Select(async engine => new Player(engine, await _fixtures.ResetAsync(engine), 8 * timeout)));
+        var players = await Task.WhenAll(
+            _engines.Select(async engine => new Player(engine, await _fixtures.ResetAsync(engine), 8 * timeout)));
         List<Difference> found = [];
         HashSet<(string Subject, string Key, string Docker, string Ours)> listed = [];
         var (history, hasDiverged) = ("", false);
@@ -85,7 +86,8 @@ internal sealed class SequenceRunner : IAsyncDisposable
 
         // A difference of an object may last beyond the step that explains it.
         bool IsListed(Difference one) => listed.Contains((one.Subject, one.Key, one.Docker, one.Ours))
-            || ((KnownDifferences.Has($"generated {one.Key}", _isDockerOld) || KnownDifferences.Has($"generated {one}{history}", _isDockerOld))
+            || ((KnownDifferences.Has($"generated {one.Key}", _isDockerOld)
+                    || KnownDifferences.Has($"generated {one}{history}", _isDockerOld))
                 && (one.Subject.Length == 0 || listed.Add((one.Subject, one.Key, one.Docker, one.Ours))));
     }
 

@@ -40,7 +40,7 @@ public sealed record EngineEvent(
     /// <summary>An image's, with its labels if it still exists.</summary>
     public static EngineEvent Of(ImageEvent happened, ImageRecord? image, DateTimeOffset time) => Of(happened, time) with
     {
-        Attributes = new Dictionary<string, string>(image?.Config.Config?.Labels ?? new Dictionary<string, string>())
+        Attributes = new Dictionary<string, string>(happened.Labels ?? image?.Config.Config?.Labels ?? new Dictionary<string, string>())
         {
             ["name"] = happened.Name,
         },

@@ -12,7 +12,7 @@ internal static class ContainerJson
     public static string StateWord(ContainerRecord container) => container.State.ToString().ToLowerInvariant();
 
     public static string NetworkModeOf(ContainerRecord container) =>
-        container.Config.Host.NetworkMode is var mode and not "default" ? mode : "bridge";
+        (container.Config.Host.FirstNetworkMode ?? container.Config.Host.NetworkMode) is var mode and not "default" ? mode : "bridge";
 
     /// <summary>Writes it as lists have it.</summary>
     /// <param name="json">Where.</param>
@@ -169,7 +169,8 @@ internal static class ContainerJson
         json.WriteNumber("ExitCode", container.ExitCode);
         json.WriteString("Error", container.Error);
         json.WriteString("StartedAt", container.StartedAt is { } started ? GoTime.Format(started) : GoTime.Zero);
-        json.WriteString("FinishedAt", (container.FinishedAt ?? container.PreviousFinishedAt) is { } end ? GoTime.Format(end) : GoTime.Zero);
+        var finished = container.FinishedAt ?? container.PreviousFinishedAt;
+        json.WriteString("FinishedAt", finished is { } end ? GoTime.Format(end) : GoTime.Zero);
         if (container.Health.Length > 0)
         {
             json.WriteStartObject("Health");
@@ -245,7 +246,8 @@ internal static class ContainerJson
         var host = container.Config.Host;
 
         // In a Docker Engine, a task has the mode "none" and endpoints of ours.
-        return host.NetworkMode == "none" && container.Endpoints.Count == 0 ? [new ContainerEndpoint("none", "", [])]
+        return host is { NetworkMode: "none", IsOnNone: false, FirstNetworkMode: not null } ? []
+            : host.IsOnNone || (host.NetworkMode == "none" && container.Endpoints.Count == 0) ? [new ContainerEndpoint("none", "", [])]
             : container.IsRunning || container.Config.Owner.Length > 0
                 ? container.Endpoints.Where(end => end is not { Lease: not null, Addresses.Count: 0 })
             : host.NetworkMode.StartsWith("container:", StringComparison.Ordinal) ? []

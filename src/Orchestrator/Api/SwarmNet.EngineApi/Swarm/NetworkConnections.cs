@@ -64,16 +64,16 @@ internal sealed class NetworkConnections(
         {
             if (IPAddress.TryParse(address, out var given) && IPNetwork.TryParse(subnet, out var range) && !range.Contains(given))
             {
-                throw new ApiException(400, $"invalid config for network {network!.Name}: no configured subnet contains IP address {address}");
+                throw new ApiException(
+                    400, $"invalid config for network {network!.Name}: no configured subnet contains IP address {address}");
             }
         }
     }
 
     private string? LocalName(string key) => OwnNetworks.Find(local, manager(), key) switch
     {
-        { Driver: "bridge" or "macvlan" or "ipvlan" } own => own.Name,
         { Name: "host" } => throw new ApiException(403, "container cannot be disconnected from host network or connected to host network"),
-        { Name: var name } => throw new ApiException(403, $"container cannot be connected to or disconnected from {name} network"),
+        { Name: var name } => name,
         null => null,
     };
 

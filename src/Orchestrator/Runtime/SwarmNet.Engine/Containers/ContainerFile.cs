@@ -22,6 +22,9 @@ internal sealed record ContainerFile
 
     public IReadOnlyList<string> ExposedPorts { get => field ?? []; init; }
 
+    /// <summary>The variables that links have ever put into its bundle. Each start removes them, and adds those that still apply.</summary>
+    public IReadOnlyList<string> LinkVariableNames { get => field ?? []; init; }
+
     /// <summary>The OCI runtime that it keeps for life; null for the built-in choice.</summary>
     public string? RuntimePath { get; init; }
 

@@ -18,25 +18,14 @@ internal sealed partial class ContainerLifecycle(
     ILogger logger,
     CancellationToken stopping)
 {
-    private const int NotStartedExitCode = 128;
-
     private static readonly TimeSpan s_longestTimer = TimeSpan.FromDays(49);
 
-    public async Task StartAsync(Container container, CancellationToken cancellationToken)
+    public Task StartAsync(Container container, CancellationToken cancellationToken) => RemovingOnFailureAsync(container, async () =>
     {
         container.Restarting?.Cancellation.Cancel();
-        try
-        {
-            using var held = await container.HoldAsync(cancellationToken);
-            await LaunchAsync(container, isByPolicy: false, cancellationToken);
-        }
-        catch (ContainerException) when (container is { File.Config.Host.AutoRemove: true, Process: null, IsToBeRemoved: false, IsLeaving: false })
-        {
-            // There will be no exit after which it is removed, and a client may wait for that.
-            await removal.RemoveAsync(container.Id, force: true, withVolumes: true, CancellationToken.None);
-            throw;
-        }
-    }
+        using var held = await container.HoldAsync(cancellationToken);
+        await LaunchAsync(container, isByPolicy: false, cancellationToken);
+    });
 
     public async Task StopAsync(Container container, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
     {
@@ -52,7 +41,7 @@ internal sealed partial class ContainerLifecycle(
     }
 
     /// <summary>The container is held throughout, so its exit neither removes it nor triggers its restart policy.</summary>
-    public async Task RestartAsync(Container container, int? signal, TimeSpan? grace)
+    public Task RestartAsync(Container container, int? signal, TimeSpan? grace) => RemovingOnFailureAsync(container, async () =>
     {
         container.Restarting?.Cancellation.Cancel();
         using var held = await container.HoldAsync(stopping);
@@ -69,7 +58,7 @@ internal sealed partial class ContainerLifecycle(
             await LaunchAsync(container, isByPolicy: false, cancellationToken);
             containers.Publish("restart", container);
         });
-    }
+    });
 
     public void Kill(Container container, int signal)
     {
@@ -169,6 +158,21 @@ internal sealed partial class ContainerLifecycle(
         container.IsFollowed = false;
     }
 
+    /// <summary>Runs a start. If that fails, no exit will trigger the automatic removal, for which a client may wait.</summary>
+    private async Task RemovingOnFailureAsync(Container container, Func<Task> start)
+    {
+        try
+        {
+            await start();
+        }
+        catch (Exception e) when (e is not OperationCanceledException
+            && container is { File.Config.Host.AutoRemove: true, Process: null, IsToBeRemoved: false, IsLeaving: false })
+        {
+            await removal.RemoveAsync(container.Id, force: true, withVolumes: true, CancellationToken.None);
+            throw;
+        }
+    }
+
     /// <summary>Sends the stop signal, and SIGKILL after the grace period. A negative period has no end.</summary>
     private async Task TerminateAsync(Container container, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
     {
@@ -226,9 +230,10 @@ internal sealed partial class ContainerLifecycle(
         }
         catch (Exception e)
         {
-            if (e is ContainerException && container.Owner.Length == 0 && !isByPolicy)
+            if (e is not OperationCanceledException && container.Owner.Length == 0 && !isByPolicy)
             {
-                container.Note(file => file with { Error = e.Message, ExitCode = file.ExitCode == 0 ? NotStartedExitCode : file.ExitCode });
+                var exitCode = container.File.ExitCode is not 0 and var last ? last : RuntimeFailure.OtherExitCode;
+                container.Note(file => file with { Error = e.Message, ExitCode = exitCode });
             }
 
             // There will be no exit at which it gives these back.

@@ -67,6 +67,11 @@ internal sealed class ContainerMaker(
         try
         {
             MakeBundle(container, view, defaults);
+            if (container.Owner.Length == 0)
+            {
+                Files.WorkingDirectory.AddToRoot(container, view);
+            }
+
             return container;
         }
         catch
@@ -114,7 +119,8 @@ internal sealed class ContainerMaker(
     /// <summary>Puts variables of linked containers into its environment, where it has none of the same name, and for those of its last start.</summary>
     public void SetLinked(Container container, IReadOnlyList<string> variables)
     {
-        if (variables.Count == 0)
+        var previous = container.File.LinkVariableNames;
+        if (variables.Count + previous.Count == 0)
         {
             return;
         }
@@ -122,12 +128,18 @@ internal sealed class ContainerMaker(
         CurrentBundle(container);
         var own = container.File.Environment.Select(ContainerEnvironment.Name).ToHashSet(StringComparer.Ordinal);
         var linked = variables.Where(variable => !own.Contains(ContainerEnvironment.Name(variable))).ToDictionary(ContainerEnvironment.Name, StringComparer.Ordinal);
+        var stale = previous.Concat(linked.Keys).ToHashSet(StringComparer.Ordinal);
+        if (stale.Count > previous.Count)
+        {
+            container.Change(file => file with { LinkVariableNames = [.. stale] });
+        }
+
         foreach (var name in new[] { "config.json", "process.json" })
         {
             var path = Path.Combine(container.Folder, name);
             var document = JsonNode.Parse(File.ReadAllText(path))!;
             var environment = (document["process"] ?? document)["env"]!.AsArray();
-            environment.RemoveAll(variable => linked.ContainsKey(ContainerEnvironment.Name((string)variable!)));
+            environment.RemoveAll(variable => stale.Contains(ContainerEnvironment.Name((string)variable!)));
             foreach (var variable in linked.Values)
             {
                 environment.Add((JsonNode)variable!);

@@ -10,6 +10,9 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
         host => host.IsOnNone ? throw new ContainerException(
             "container cannot be connected to multiple networks with one of the networks in private (none) mode: "
             + "disconnect it from none first")
+        : network == "none" ? host.NetworkMode == "none" ? host with { IsOnNone = true } : throw new ContainerException(
+            "container cannot be connected to multiple networks with one of the networks in private (none) mode: "
+            + "disconnect it from its networks first")
         : host with
         {
             NetworkMode = host.NetworkMode == "none" ? network : host.NetworkMode,
@@ -24,11 +27,13 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
             // It may have been given by its id, and be taken by its name.
             var end = containers.Get(id).File.Endpoints.FirstOrDefault(e => e.IsOf(network)) ?? new ContainerEndpoint(network, network, []);
             var others = host.Networks.Where(n => !end.IsOf(n.Key)).ToDictionary();
-            var isMain = end.IsOf(host.NetworkMode == "default" ? "bridge" : host.NetworkMode);
+            var isMain = end.IsOf(host.NetworkMode == "default" ? "bridge" : host.NetworkMode)
+                && host is not { NetworkMode: "none", IsOnNone: false, FirstNetworkMode: not null };
             return isMain || others.Count < host.Networks.Count
                 ? host with
                 {
                     NetworkMode = isMain ? others.Keys.FirstOrDefault("none") : host.NetworkMode,
+                    FirstNetworkMode = isMain ? host.FirstNetworkMode ?? host.NetworkMode : host.FirstNetworkMode,
                     Networks = others,
                     IsOnNone = false,
                 }

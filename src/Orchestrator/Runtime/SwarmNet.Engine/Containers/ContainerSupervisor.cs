@@ -102,6 +102,13 @@ internal sealed partial class ContainerSupervisor(
             }
 
             log.TryDrain(isLast: true);
+            if (file.RanAt is not null)
+            {
+                // A monitor that has ended shows a stopped container as unhealthy.
+                WatchHealth(container);
+                container.Health?.Dispose();
+            }
+
             return;
         }
 

@@ -52,6 +52,9 @@ public sealed record HostOptions
     /// </summary>
     public bool IsOnNone { get; init; }
 
+    /// <summary>The mode that it was created with, once <see cref="NetworkMode"/> has followed a disconnection; otherwise null.</summary>
+    public string? FirstNetworkMode { get; init; }
+
     /// <summary>It cannot join a default network with an alias. False for containers of earlier releases, which ignored one.</summary>
     public bool RefusesDefaultAliases { get; init; }
 

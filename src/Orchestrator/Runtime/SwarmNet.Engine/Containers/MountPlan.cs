@@ -243,13 +243,12 @@ internal sealed class MountPlan
         }
 
         var folder = options.Nocopy ? null : _image.FindFolder(target);
-        var above = target.TrimEnd('/') + "/";
-        var path = _container.File.WorkingFolder;
-        var work = path.StartsWith(above, StringComparison.Ordinal) ? path[above.Length..] : "";
+        var work = _image.Resolve(_container.File.WorkingFolder);
+        var mounted = _image.Resolve(target);
 
-        // The runtime makes a missing working directory, but it cannot in a read-only volume. Docker copies it there like the image's files.
-        var needsWork = mount.Readonly && !options.Nocopy && options.Subpath.Length == 0 && work.Length > 0
-            && _image.FindFolder(path) is null;
+        // A working directory that the image lacks is copied like the image's files.
+        var needsWork = options is { Nocopy: false, Subpath: "" } && work.StartsWith(mounted + "/", StringComparison.Ordinal)
+            && _image.Locate(work) is null;
         var volume = _volumes.Ensure(
             name, options.Labels.ToDictionary(), isAnonymous ? _container.Id : "", folder is null && !needsWork ? null : FillNew,
             options.DriverConfig?.Options.ToDictionary());
@@ -275,8 +274,7 @@ internal sealed class MountPlan
 
             if (needsWork)
             {
-                using var tree = new ScopedTree(FileDescriptor.Open(data, O_PATH | O_DIRECTORY));
-                Files.StoppedRoot.MakeWorkingFolder(tree, work);
+                Files.WorkingDirectory.Make(data, work[mounted.Length..]);
             }
         }
     }

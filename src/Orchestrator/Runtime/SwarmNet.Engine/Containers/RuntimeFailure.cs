@@ -5,6 +5,9 @@ namespace SwarmNet.Engine.Containers;
 /// <summary>What an OCI runtime says when it could not start a program, in the words by which Docker's clients tell exit codes.</summary>
 internal static partial class RuntimeFailure
 {
+    /// <summary>The exit code of a start that failed for another reason than its program.</summary>
+    public const int OtherExitCode = 128;
+
     /// <summary>The same in Docker's words: those of runc, which crun does not share.</summary>
     public static string Translate(string failure)
     {
@@ -20,8 +23,16 @@ internal static partial class RuntimeFailure
         return failure.Replace("Permission denied", "permission denied", StringComparison.Ordinal).Replace("Operation not permitted", "permission denied", StringComparison.Ordinal);
     }
 
-    /// <summary>Docker's exit code for it: 126 for a program that may not be run, 127 for one that is not there.</summary>
-    public static int ExitCode(string failure) => failure.Contains("permission denied", StringComparison.Ordinal) ? 126 : 127;
+    /// <summary>Docker's exit code: 126 for a program that may not be run, 127 for one that is not there, and 128 for the rest.</summary>
+    public static int ExitCode(string failure)
+    {
+        // crun reports a working directory that it could not make as missing.
+        return Has("permission denied") || Has("is a directory") ? 126
+            : Has("not a directory") || Has("executable file not found") || (Has("no such file or directory") && !Has("chdir")) ? 127
+            : OtherExitCode;
+
+        bool Has(string words) => failure.Contains(words, StringComparison.OrdinalIgnoreCase);
+    }
 
     [GeneratedRegex("executable file [`\"](.+?)[`\"] not found")]
     private static partial Regex NotFound();

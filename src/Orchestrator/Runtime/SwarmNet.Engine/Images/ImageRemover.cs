@@ -20,10 +20,11 @@ internal sealed class ImageRemover(ImageStore store, ImageCatalog catalog)
 
     public List<RemovedImage> Remove(string reference, bool force)
     {
-        var (id, removed) = TakeOff(reference, force);
+        var image = store.Inspect(reference);
+        var (id, removed) = (image.Id, TakeOff(image, reference, force));
         foreach (var name in removed.Select(part => part.Untagged).OfType<string>())
         {
-            store.Report(new ImageEvent("untag", id, name));
+            store.Report(new ImageEvent("untag", id, name) { Labels = image.Config.Config?.Labels });
         }
 
         if (!catalog.Images.ContainsKey(id))
@@ -49,9 +50,8 @@ internal sealed class ImageRemover(ImageStore store, ImageCatalog catalog)
         };
     }
 
-    private (string Id, List<RemovedImage> Removed) TakeOff(string reference, bool force)
+    private List<RemovedImage> TakeOff(ImageRecord image, string reference, bool force)
     {
-        var image = store.Inspect(reference);
         var names = image.RepoTags.Concat(image.RepoDigests).ToList();
         var isById = !ImageReference.TryParse(reference, out var name, out _) || name.Digest == image.Id
             || !ImageCatalog.HasName(image, name);
@@ -82,6 +82,6 @@ internal sealed class ImageRemover(ImageStore store, ImageCatalog catalog)
                         + $"referenced image {image.Id[7..19]}");
         }
 
-        return (image.Id, removed);
+        return removed;
     }
 }

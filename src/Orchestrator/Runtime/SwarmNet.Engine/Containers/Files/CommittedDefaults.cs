@@ -13,14 +13,17 @@ internal static class CommittedDefaults
         var spec = container.Config.Spec;
         var volumes = container.Config.Host.Sent.GetValueOrDefault("Volumes") is ['{', ..] sent
             ? JsonElement.Parse(sent).EnumerateObject().Select(volume => volume.Name).Union(image.Volumes?.Keys ?? []).ToList() : [];
+
+        // The spec has no way to clear the image's entrypoint, so it has the whole command line in that place.
+        var isCleared = container.Config.Host.Sent.ContainsKey("Entrypoint");
         return image with
         {
             User = container.User,
             Env = container.Environment,
             Volumes = volumes.Count > 0 ? new Dictionary<string, JsonElement>(volumes.Select(ImageChanges.Empty)) : image.Volumes,
             ExposedPorts = container.ExposedPorts.Count > 0 ? new Dictionary<string, JsonElement>(container.ExposedPorts.Select(ImageChanges.Empty)) : null,
-            Entrypoint = spec.Command.Count > 0 ? spec.Command : image.Entrypoint,
-            Cmd = spec.Args.Count > 0 ? spec.Args : spec.Command.Count > 0 ? null : image.Cmd,
+            Entrypoint = isCleared ? null : spec.Command.Count > 0 ? spec.Command : image.Entrypoint,
+            Cmd = isCleared ? container.Command : spec.Args.Count > 0 ? spec.Args : spec.Command.Count > 0 ? null : image.Cmd,
             WorkingDir = spec.Dir.Length > 0 ? spec.Dir : image.WorkingDir,
             Labels = container.Labels,
             StopSignal = spec.StopSignal.Length > 0 ? spec.StopSignal : image.StopSignal,

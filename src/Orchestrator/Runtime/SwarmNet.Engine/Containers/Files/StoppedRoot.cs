@@ -36,7 +36,8 @@ internal static class StoppedRoot
                 root = new ScopedTree(FileDescriptor.Open(container.RootFolder, O_PATH | O_DIRECTORY));
                 if (container.File.StartedAt is null)
                 {
-                    MakeWorkingFolder(root, container.File.WorkingFolder);
+                    // Tasks, and containers of earlier releases, were created without it.
+                    WorkingDirectory.Make(container.RootFolder, container.File.WorkingFolder);
                 }
 
                 foreach (var name in _networkFiles.Where(name => File.Exists(Path.Combine(folder, name))))
@@ -82,19 +83,6 @@ internal static class StoppedRoot
         FileNodes.ChangeOwner(view + "/upper", root.stx_uid, root.stx_gid);
         FileNodes.ChangeMode(view + "/upper", (ushort)(root.stx_mode & 0xFFF));
         OverlayRoot.Mount(container.RootFolder, $"{written}:{container.File.Lower}", view);
-    }
-
-    /// <summary>Docker makes it with the container, where the runtime would wait for the first start.</summary>
-    public static void MakeWorkingFolder(ScopedTree root, string path)
-    {
-        try
-        {
-            root.OpenFolder(path).Dispose();
-        }
-        catch (LinuxException)
-        {
-            // A file is in the way, which the start reports.
-        }
     }
 
     private static string Subpath(Container container, MountPoint mount) =>

@@ -1,0 +1,17 @@
+using SwarmNet.Engine.Containers;
+
+namespace SwarmNet.Engine.Tests.Containers;
+
+/// <summary>The codes are those of moby's <c>setExitCodeFromError</c>.</summary>
+internal sealed class RuntimeFailureTests
+{
+    [TestCase("executable file `/missing` not found in $PATH: No such file or directory", 127)]
+    [TestCase("executable file `missing` not found in $PATH: No such file or directory", 127)]
+    [TestCase("mount `/etc/passwd` to `/bin`: Not a directory", 127)]
+    [TestCase("open executable: Operation not permitted", 126)]
+    [TestCase("exec: \"/etc\": is a directory", 126)]
+    [TestCase("chdir `/data/new`: No such file or directory", 128)]
+    [TestCase("mkdir `/data/part`: Read-only file system", 128)]
+    public void A_failed_start_has_the_exit_code_of_Docker(string failure, int exitCode) =>
+        Assert.That(RuntimeFailure.ExitCode(RuntimeFailure.Translate(failure)), Is.EqualTo(exitCode));
+}
