@@ -19,7 +19,7 @@ internal sealed class GeneratedTests
     /// <summary>The oracle is the installed Docker Engine, which needs no download and does not change under the test.</summary>
     /// <remarks>The single seeds reach rare cases: an image filter, a used-up restart policy, and two sources of one volume.</remarks>
     [Test]
-    public Task Fixed_sequences_have_the_same_effects() => CompareAsync("dockerd", Sequences([.. Enumerable.Range(1, 13), 335, 472, 553]));
+    public Task Fixed_sequences_have_the_same_effects() => CompareAsync("dockerd", Sequences([.. Enumerable.Range(1, 20), 335, 472, 553]));
 
     /// <summary><c>SWARMNET_SEQUENCES</c> is their number. <c>SWARMNET_STEPS</c> gives one instead, as a failure prints it.</summary>
     [Test]

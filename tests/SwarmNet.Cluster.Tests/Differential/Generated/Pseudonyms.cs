@@ -10,10 +10,10 @@ internal sealed partial class Pseudonyms(string hostName)
     /// <summary>Names an ID, unless it has a name already.</summary>
     public void NameId(string id, string name) => _names.TryAdd(id.Replace("sha256:", "", StringComparison.Ordinal)[..12], $"<{name}>");
 
-    /// <summary>Names an address after its latest owner. Those that end in 200 were asked for, and stay as they are.</summary>
+    /// <summary>Names an address after its latest owner. The one that operations ask for stays as it is.</summary>
     public void NameAddress(string address, string name)
     {
-        if (!address.EndsWith(".200", StringComparison.Ordinal))
+        if (address != "172.28.1.200")
         {
             _names[address] = $"<{name}>";
         }

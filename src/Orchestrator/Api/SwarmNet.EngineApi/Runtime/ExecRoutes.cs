@@ -91,7 +91,7 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
         }
 
         events.Container($"exec_start: {session.CommandLine}", container, ("execID", session.Id));
-        var process = session.Process = await engine.StartExecAsync(container.Id, wanted, request.Aborted);
+        var process = session.Process = await LaunchAsync(session, wanted, request.Aborted);
         session.Pid = process.Pid;
         if (process.Pid == 0 && body.Bool("Detach"))
         {
@@ -145,6 +145,20 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
         }
 
         await connection.CloseAsync();
+    }
+
+    /// <summary>As in Docker, an exec that cannot be started is finished, with the exit code 126.</summary>
+    private async Task<IAttachedProcess> LaunchAsync(ExecSession session, ExecRequest wanted, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await engine!.StartExecAsync(session.Container.Id, wanted, cancellationToken);
+        }
+        catch
+        {
+            (session.ExitCode, session.IsFinished) = (126, true);
+            throw;
+        }
     }
 
     /// <summary>A process goes on when nobody watches it.</summary>
