@@ -29,6 +29,18 @@ public sealed class BpfMapTests
     }
 
     [Test]
+    public void Counters_sum_what_programs_count()
+    {
+        using var counters = BpfCounters.Create(2);
+        using var program = BpfProgram.Load(BpfProgramType.SchedCls, new BpfAssembler()
+            .Store(BpfSize.Word, BpfRegister.R10, -4, 1).Lookup(counters, -4).JumpIfZero(BpfRegister.R0, "end")
+            .Move(BpfRegister.R1, 1).AtomicAdd(BpfSize.DoubleWord, BpfRegister.R0, 0, BpfRegister.R1).Label("end").Return(0));
+        Parallel.For(0, 1000, _ => program.Run(new byte[64], out byte[] _));
+        Assert.That((counters[0], counters[1]), Is.EqualTo((0, 1000)));
+        Assert.That(() => counters[2], Throws.TypeOf<BpfException>().With.Property("Errno").EqualTo(Errno.ENOENT));
+    }
+
+    [Test]
     public void A_trie_finds_the_longest_prefix()
     {
         using var map = BpfMap.Create<Prefix, int>(BpfMapType.LpmTrie, 8);

@@ -42,11 +42,20 @@ public enum BpfHelper
     /// <summary>(skb, offset, to*, length) → 0 or −errno.</summary>
     SkbLoadBytes = 26,
 
+    /// <summary>(skb, EtherType in network byte order, flags) → 0 or −errno: changes between IPv4 and IPv6, and resizes the header.</summary>
+    SkbChangeProto = 31,
+
     /// <summary>(skb, PACKET_*) → 0 or −errno.</summary>
     SkbChangeType = 32,
 
     /// <summary>(skb) → the hash of the packet's flow.</summary>
     GetHashRecalc = 34,
+
+    /// <summary>(skb, addend) → the new sum of a packet with CHECKSUM_COMPLETE, or −errno.</summary>
+    CsumUpdate = 40,
+
+    /// <summary>(skb, length, flags) → 0 or −errno: puts a link-layer header of zeros before the packet.</summary>
+    SkbChangeHead = 43,
 
     /// <summary>(context) → the socket's number, never used again.</summary>
     GetSocketCookie = 46,
