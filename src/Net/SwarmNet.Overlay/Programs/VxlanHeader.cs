@@ -1,0 +1,13 @@
+namespace SwarmNet.Overlay.Programs;
+
+/// <summary>A VXLAN header (RFC 7348 §5).</summary>
+internal sealed class VxlanHeader(Value address) : Layout(address)
+{
+    public const int Length = 8;
+
+    /// <summary>It has the I flag, and no other bit of its first word.</summary>
+    public Condition IsPlain => U32(0) == 0x08;
+
+    /// <summary>The VNI and the reserved byte behind it, as they are on the wire.</summary>
+    public Field Vni => U32(4);
+}
