@@ -20,9 +20,12 @@ internal static class GuestRun
             : new GuestResult(testName, GuestResult.Failed, "The test did not end there. " + s_report.Value.Ending, null, null);
 
     /// <summary>Runs the tests whose full name matches in a guest with Linux 6.12, and requires that there are some and all pass.</summary>
-    internal static void AssertPassOnNewerKernel(string pattern)
+    internal static void AssertPassOnNewerKernel(string pattern) => AssertPass(pattern, "--newer-kernel");
+
+    /// <summary>The same in a guest with these options of vm-run.sh.</summary>
+    internal static void AssertPass(string pattern, params string[] options)
     {
-        GuestRunReport report = Start(["--newer-kernel"], [pattern]);
+        GuestRunReport report = Start(options, [pattern]);
         Assert.That(report.Ending, Does.Contain(" ended with 0: "));
         Assert.That(report.Results.Values, Is.Not.Empty.And.All.Property(nameof(GuestResult.Outcome)).EqualTo(GuestResult.Passed));
     }

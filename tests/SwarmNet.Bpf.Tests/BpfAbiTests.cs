@@ -21,7 +21,9 @@ public sealed partial class BpfAbiTests
             abi.Equal($"offsetof(union bpf_attr, {field.Name.Replace("__", ".", StringComparison.Ordinal)})", (int)field.GetRawConstantValue()!);
         }
 
-        foreach (FieldInfo field in new[] { typeof(BpfAssembler), typeof(BpfMap), typeof(BpfMap<int, int>), typeof(BpfRingBuffer), typeof(BpfLink), typeof(BpfCounters) }
+        Type[] types =
+            [typeof(BpfAssembler), typeof(BpfMap), typeof(BpfMap<int, int>), typeof(BpfRingBuffer), typeof(BpfLink), typeof(BpfCounters)];
+        foreach (FieldInfo field in types
             .SelectMany(static type => type.GetFields(BindingFlags.NonPublic | BindingFlags.Static)).Where(static field => field.Name.StartsWith("BPF_", StringComparison.Ordinal)))
         {
             abi.Equal($"(unsigned){field.Name}", Convert.ToInt64(field.GetRawConstantValue()));

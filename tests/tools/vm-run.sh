@@ -9,7 +9,7 @@
 #   --cpus N          number of CPUs (default 1)
 #   --timeout SECS    hard limit for the whole run, boot included (default 600; exit code 124)
 #   --modules "A B"   modules to load before the command (all others load on demand: request_module works)
-#   --newer-kernel    Debian 12's optional Linux 6.12, which can run the overlay's fast path, in place of its 6.1
+#   --newer-kernel    Debian 12's optional Linux 6.12, which has tcx, in place of its 6.1
 #   --kernel-log      print the guest kernel log to stderr at the end
 #   --keep            keep the run directory (printed to stderr)
 #

@@ -5,7 +5,7 @@ using SwarmNet.Overlay.Acceleration;
 
 namespace SwarmNet.Agent.Tests.Network;
 
-/// <summary>The fast path would bypass IPsec. <see cref="NewerKernelTests"/> repeats this on a kernel that can run it.</summary>
+/// <summary>The fast path would bypass IPsec. <see cref="NewerKernelTests"/> repeats this on a kernel with tcx.</summary>
 [GuestFixture, Category("Long")]
 public sealed class EncryptedFastPathTests
 {
@@ -24,12 +24,12 @@ public sealed class EncryptedFastPathTests
             await network.CreateSandboxAsync(plain, "c2", default);
 
             // Networks are put on the fast path in the order in which they were opened.
-            string[] expected = FastPath.WhyNot is null ? ["swarm_fp001002"] : [];
+            Assert.That(FastPath.WhyNot, Is.Null);
+            string[] expected = ["swarm_fp001002"];
             using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
             await Eventually.UntilAsync(() => expected.All(name => links.FindLink(name) is not null), deadline.Token);
             Assert.That(links.GetLinks().Select(link => link.Name).Where(name => name.StartsWith("swarm_fp", StringComparison.Ordinal)),
                 Is.EqualTo(expected));
-            Assert.That(FastPath.WhyNot is null, Is.EqualTo(Environment.OSVersion.Version >= new Version(6, 7)), FastPath.WhyNot);
         }
         finally
         {

@@ -11,11 +11,17 @@ internal sealed class FastPathLab : IDisposable
 {
     public static readonly TimeSpan LongLease = TimeSpan.FromMinutes(1);
 
+    /// <summary>What the fast path does on a kernel with none of its optional features. Every kernel can run that.</summary>
+    public static readonly FastPathFeatures OldKernel = new(HasTcx: false, DeliversToPeer: false);
+
     private static readonly (string Name, int Number, int Host)[] _tasks = [("a", 11, 1), ("b", 12, 1), ("c", 13, 2)];
+
+    private readonly Dictionary<(string, bool?), PacketSocket> _packetSockets = [];
 
     /// <param name="lease">Of the fast paths.</param>
     /// <param name="fastHosts">How many of the two hosts have one.</param>
-    public FastPathLab(TimeSpan lease, int fastHosts = 2)
+    /// <param name="features">Null = those of this kernel.</param>
+    public FastPathLab(TimeSpan lease, int fastHosts = 2, FastPathFeatures? features = null)
     {
         try
         {
@@ -23,7 +29,7 @@ internal sealed class FastPathLab : IDisposable
             Hosts = [Net.Own(new TestHost(Net, 1, isolated: true)), Net.Own(new TestHost(Net, 2, isolated: true))];
             Array.ForEach(_tasks, task => Hosts[task.Host - 1].AddTask(task.Name, task.Number));
             Array.ForEach(Hosts, static host => host.Demo.SetPeers([.. _tasks.Select(static task => Peer(task.Name, task.Host))]));
-            Array.ForEach(Hosts[..fastHosts], host => host.UseFastPath(lease));
+            Array.ForEach(Hosts[..fastHosts], host => host.UseFastPath(lease, features));
         }
         catch
         {
@@ -64,13 +70,21 @@ internal sealed class FastPathLab : IDisposable
         return socket;
     }
 
-    public async Task<(Socket Client, Socket Server)> ConnectAsync(string from, string to)
+    /// <summary>The one socket of its kind on eth0 of a namespace: a capture of one direction, or with null a sender.</summary>
+    public PacketSocket PacketSocket(string ns, bool? capturesOutgoing) =>
+        _packetSockets.TryGetValue((ns, capturesOutgoing), out PacketSocket? open) ? open
+            : _packetSockets[(ns, capturesOutgoing)] = Net.Own(capturesOutgoing is { } outgoing
+                ? Acceleration.PacketSocket.Capture(Net[ns], "eth0", outgoing)
+                : Acceleration.PacketSocket.Sender(Net[ns], "eth0"));
+
+    public async Task<(Socket Client, Socket Server)> ConnectAsync(string from, string to, string? address = null)
     {
+        IPAddress target = address is null ? AddressOf(to) : IPAddress.Parse(address);
         using var timeout = new CancellationTokenSource(TestNet.Patience);
-        using Socket listener = TestNet.OpenSocket(Net[to], SocketType.Stream);
-        listener.Bind(new IPEndPoint(AddressOf(to), 0));
+        using Socket listener = Net[to].CreateSocket(target.AddressFamily, SocketType.Stream);
+        listener.Bind(new IPEndPoint(target, 0));
         listener.Listen();
-        Socket client = Net.Own(TestNet.OpenSocket(Net[from], SocketType.Stream));
+        Socket client = Net.Own(Net[from].CreateSocket(target.AddressFamily, SocketType.Stream));
         await client.ConnectAsync(listener.LocalEndPoint!, timeout.Token);
         return (client, Net.Own(await listener.AcceptAsync(timeout.Token)));
     }
@@ -82,6 +96,32 @@ internal sealed class FastPathLab : IDisposable
         {
             await MeshLab.CarryAsync(connection.Client, connection.Server, length);
             await MeshLab.CarryAsync(connection.Server, connection.Client, length);
+        }
+    }
+
+    /// <summary>Exchanges data, and checks that both hosts have carried it on the fast path once they had their leases.</summary>
+    public async Task AssertFastAsync((Socket Client, Socket Server) connection)
+    {
+        await ExchangeAsync(connection);
+        FastPathStatistics[] before = [.. Hosts.Select(static host => host.FastPath!.Statistics!)];
+        await ExchangeAsync(connection);
+        foreach ((FastPathStatistics then, FastPathStatistics now) in before.Zip(Hosts.Select(static host => host.FastPath!.Statistics!)))
+        {
+            Assert.That(now.Fast - then.Fast, Is.GreaterThan(40));
+            Assert.That(now.Misses.Sum(miss => (long)(miss.Value - then.Misses[miss.Key])), Is.LessThan(8), string.Join(' ', now.Misses));
+        }
+    }
+
+    /// <summary>Of host 1.</summary>
+    public ulong Misses(FastPathMiss reason) => Hosts[0].FastPath!.Statistics!.Misses[reason];
+
+    /// <summary>Gives two tasks the addresses fd00::NAME, and tells each the other's MAC address.</summary>
+    public void AddIPv6(string first, string second)
+    {
+        foreach ((string own, string other) in new[] { (first, second), (second, first) })
+        {
+            Net.Script(own, $"echo 0 >/proc/sys/net/ipv6/conf/eth0/disable_ipv6; ip address add fd00::{own}/64 dev eth0 nodad; "
+                + $"ip neighbour add fd00::{other} lladdr {OverlayNetwork.MacOf(AddressOf(other))} dev eth0");
         }
     }
 

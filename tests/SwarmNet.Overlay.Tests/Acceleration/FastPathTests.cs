@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Reflection;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Kernel;
@@ -15,26 +14,19 @@ public sealed class FastPathTests
     [Test]
     public void The_self_test_passes() => Assert.That(FastPath.WhyNot, Is.Null);
 
-    [Test]
-    public void Context_offsets_agree_with_the_header()
-    {
-        var abi = new CHeaderAssertions("linux/bpf.h");
-        foreach (FieldInfo field in typeof(SkBuff).GetFields())
-        {
-            abi.Equal($"offsetof(struct __sk_buff, {field.Name})", (int)field.GetRawConstantValue()!);
-        }
-
-        abi.Verify();
-    }
-
-    [Test]
-    public async Task Streams_arrive_intact_between_hosts(
-        [Values(1, 2)] int fastHosts, [Values("", "tx off", "tx off rx off gro on")] string offloads)
+    // A host on the kernel's path sends checksums. Without offloads, only GRO verifies them before the programs run.
+    [TestCase(1, "")]
+    [TestCase(1, "tx off rx off gro on")]
+    [TestCase(2, "")]
+    [TestCase(2, "tx off")]
+    [TestCase(2, "tx off rx off gro on")]
+    public async Task Streams_arrive_intact_between_hosts(int fastHosts, string offloads)
     {
         using var lab = new FastPathLab(LongLease, fastHosts);
         foreach (TestHost host in offloads.Length == 0 ? [] : lab.Hosts)
         {
             lab.Net.Exec(host.Name, $"ethtool -K eth0 {offloads}");
+            lab.Net.Exec("underlay", $"ethtool -K p-{host.Name} tx off"); // veth merges only what its peer cannot segment
         }
 
         var connection = await lab.ConnectAsync("a", "c");
@@ -208,7 +200,10 @@ public sealed class FastPathTests
         Assert.That(host.Demo.FastPathCounts!.Value, Has.Property("Sent").GreaterThan(0).And.Property("Received").GreaterThan(0));
 
         host.Delete();
-        Assert.That(lab.Net.Exec("host1", "ip link") + lab.Net.Exec("host1", "tc qdisc"), Does.Not.Contain("swarm").And.Not.Contain("clsact"));
+        host.FastPath.Dispose();
+        string left = lab.Net.Script("host1", "ip link; tc filter show dev br9 ingress; tc filter show dev br9 egress");
+        Assert.That(left, Does.Not.Contain("swarm"));
+        Assert.That(lab.Net.Exec("host1", "tc qdisc"), host.FastPath.Features.HasTcx ? Does.Not.Contain("clsact") : Does.Contain("clsact"));
     }
 
     private static LinkStatistics TunnelOf(TestHost host)

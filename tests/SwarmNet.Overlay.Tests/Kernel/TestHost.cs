@@ -80,10 +80,11 @@ internal sealed class TestHost : IDisposable
 
     public FastPath? FastPath { get; private set; }
 
-    public void UseFastPath(TimeSpan lease)
+    public void UseFastPath(TimeSpan lease, FastPathFeatures? features = null)
     {
         FastPath?.Dispose();
-        FastPath = FastPath.Open(new FastPathOptions { HostNamespace = Namespace, LocalVtep = IPAddress.Parse(Ip), Lease = lease });
+        var options = new FastPathOptions { HostNamespace = Namespace, LocalVtep = IPAddress.Parse(Ip), Lease = lease };
+        FastPath = features is null ? FastPath.Open(options) : FastPath.OpenUntested(options, features);
         Demo.UseFastPath(FastPath);
         Ingress.UseFastPath(FastPath);
     }

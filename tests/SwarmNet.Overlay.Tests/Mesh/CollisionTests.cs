@@ -25,7 +25,7 @@ public sealed class CollisionTests(bool ipv6, ReturnMemory memory, bool fastPath
     {
         _lab = new MeshLab(memory);
         _lab.Publish(MeshLab.Backend);
-        if (fastPath && Environment.OSVersion.Version >= new Version(6, 7))
+        if (fastPath)
         {
             Array.ForEach(_lab.Hosts, static host => host.UseFastPath(TimeSpan.FromMilliseconds(100)));
         }

@@ -42,7 +42,7 @@ public enum BpfHelper
     /// <summary>(skb, offset, to*, length) → 0 or −errno.</summary>
     SkbLoadBytes = 26,
 
-    /// <summary>(skb, EtherType in network byte order, flags) → 0 or −errno: changes between IPv4 and IPv6, and resizes the header.</summary>
+    /// <summary>(skb, big-endian EtherType, flags) → 0 or −errno: changes between IPv4 and IPv6, and resizes the header.</summary>
     SkbChangeProto = 31,
 
     /// <summary>(skb, PACKET_*) → 0 or −errno.</summary>

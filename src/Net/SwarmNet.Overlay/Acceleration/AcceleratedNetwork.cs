@@ -2,6 +2,7 @@ using SwarmNet.Bpf;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Networks;
+using SwarmNet.Overlay.Programs;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Acceleration;
@@ -12,28 +13,34 @@ namespace SwarmNet.Overlay.Acceleration;
 /// </summary>
 internal sealed class AcceleratedNetwork : IDisposable
 {
-    private readonly uint _vni;
+    /// <summary>The indexes of the network's counters.</summary>
+    public const int Sent = 0, Received = 1;
+
     private readonly Rtnetlink _links;
     private readonly Rtnetlink _host;
-    private readonly List<BpfProgram> _programs = [];
-    private readonly Dictionary<string, (MacAddress Mac, FastPathMaps.Endpoint Entry)> _endpoints = [];
+    private readonly List<BpfObject> _owned = [];
+    private readonly Dictionary<string, (FastPathMaps.Key Key, FastPathMaps.Endpoint Entry, BpfProgram Program)> _endpoints = [];
     private readonly List<(Rtnetlink Side, int Link, BpfProgram Program)> _hooks = [];
+    private readonly Dictionary<uint, (int Tunnel, BpfProgram FromEndpoint)> _subnets = [];
     private readonly TransitLink _transit;
-    private readonly BpfProgram _fromEndpoint;
-    private readonly int _tunnel;
+    private readonly BpfCounters _counters;
 
     public AcceleratedNetwork(FastPath path, OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links)
     {
-        (Path, _vni, _links, _host) = (path, options.Vni, links, Rtnetlink.Open(options.HostNamespace));
+        (Path, _links, _host) = (path, links, Rtnetlink.Open(options.HostNamespace));
         try
         {
             _transit = TransitLink.Ensure(options, ns, links, _host);
-            _tunnel = links.GetLink(options.Subnets[0].Tunnel).Index;
-            var code = new NetworkPrograms(path.Maps, _vni);
-            _fromEndpoint = Load(code.FromEndpoint(_transit.Inside.Index), "fast_endpoint");
+            _owned.Add(_counters = BpfCounters.Create(2, "fast_network"));
             _hooks.Add((_host, _transit.Outside.Index, path.Send));
-            _hooks.Add((links, _transit.Inside.Index, path.Deliver));
-            _hooks.Add((links, _tunnel, Load(code.FromTunnel(path.Options.Lease), "fast_tunnel")));
+            _hooks.Add((links, _transit.Inside.Index, Load(new DeliverProgram(path, _counters), "fast_deliver")));
+            foreach (OverlaySubnet subnet in options.Subnets)
+            {
+                (uint vni, int tunnel) = (FastPathMaps.OnWire(subnet.Vni), links.GetLink(subnet.Tunnel).Index);
+                _subnets.Add(subnet.Vni, (tunnel, Load(new EndpointProgram(path, vni, _transit.Inside.Index, _counters), "fast_endpoint")));
+                _hooks.Add((links, tunnel, Load(new TunnelProgram(path, vni), "fast_tunnel")));
+            }
+
             _hooks.ForEach(static hook => IngressFilter.Set(hook.Side, hook.Link, hook.Program));
         }
         catch
@@ -45,13 +52,10 @@ internal sealed class AcceleratedNetwork : IDisposable
 
     public FastPath Path { get; }
 
-    /// <summary>Each end of the transit link counts what is handed to it.</summary>
-    public FastPathCounts Counts => TransitLink.Find(_links, _host) is { } transit
-        ? new(transit.Outside.Statistics.ReceivedPackets, transit.Inside.Statistics.ReceivedPackets)
-        : default;
+    public FastPathCounts Counts => new(_counters[Sent], _counters[Received]);
 
     /// <summary>False when the kernel's path has got a new VXLAN device, which lacks the program.</summary>
-    public bool HasTunnel => _links.FindLink(_tunnel) is not null;
+    public bool HasTunnels => _subnets.Values.All(subnet => _links.FindLink(subnet.Tunnel) is not null);
 
     /// <summary>Takes the programs off a network's links. Those of a killed process have a table that nobody keeps current.</summary>
     public static void RemovePrograms(Rtnetlink links)
@@ -67,9 +71,10 @@ internal sealed class AcceleratedNetwork : IDisposable
 
     /// <summary>Enters an endpoint, or follows its port if that was made anew.</summary>
     /// <param name="port">The name of its port.</param>
+    /// <param name="vni">The VNI of its subnet.</param>
     /// <param name="mac">Its MAC address.</param>
     /// <param name="mayForward">See <see cref="OverlayNetwork.DeclareNoForwarding"/>.</param>
-    public void Set(string port, MacAddress mac, bool mayForward)
+    public void Set(string port, uint vni, MacAddress mac, bool mayForward)
     {
         if (_links.FindLink(port) is not { } link)
         {
@@ -78,19 +83,20 @@ internal sealed class AcceleratedNetwork : IDisposable
         }
 
         var entry = new FastPathMaps.Endpoint(link.Index, mayForward ? 0 : _transit.Outside.Index);
-        if (_endpoints.TryGetValue(port, out var before) && before == (mac, entry))
+        (FastPathMaps.Key key, BpfProgram program) = (FastPathMaps.Key.Of(vni, mac), _subnets[vni].FromEndpoint);
+        if (_endpoints.TryGetValue(port, out var before) && before == (key, entry, program))
         {
             return;
         }
 
         Remove(port);
-        IngressFilter.Set(_links, link.Index, _fromEndpoint);
+        IngressFilter.Set(_links, link.Index, program);
         try
         {
             // Of two endpoints with one address, the bridge serves the second.
-            if (Path.Maps.Endpoints.TryAdd(FastPathMaps.Key.Of(_vni, mac), entry))
+            if (Path.Maps.Endpoints.TryAdd(key, entry))
             {
-                _endpoints.Add(port, (mac, entry));
+                _endpoints.Add(port, (key, entry, program));
             }
         }
         catch (BpfException e) when (e.Errno is Errno.E2BIG or Errno.ENOMEM)
@@ -103,16 +109,22 @@ internal sealed class AcceleratedNetwork : IDisposable
     {
         if (_endpoints.Remove(port, out var endpoint))
         {
-            Path.Maps.Endpoints.Remove(FastPathMaps.Key.Of(_vni, endpoint.Mac));
+            Path.Maps.Endpoints.Remove(endpoint.Key);
         }
     }
 
     /// <summary>False when a port's entry has been removed by another object, which detached or replaced its endpoint.</summary>
     public bool StillHas(string port) =>
-        !_endpoints.TryGetValue(port, out var endpoint) || Path.Maps.Endpoints.TryGetValue(FastPathMaps.Key.Of(_vni, endpoint.Mac), out _);
+        !_endpoints.TryGetValue(port, out var endpoint) || Path.Maps.Endpoints.TryGetValue(endpoint.Key, out _);
 
     /// <summary>Ends the lease of a remote endpoint that has moved or gone.</summary>
-    public void Forget(MacAddress peer) => Path.Maps.Routes.Remove(FastPathMaps.Key.Of(_vni, peer));
+    public void Forget(MacAddress peer)
+    {
+        foreach (uint vni in _subnets.Keys)
+        {
+            Path.Maps.Routes.Remove(FastPathMaps.Key.Of(vni, peer));
+        }
+    }
 
     /// <summary>What somebody else has changed. A port or tunnel that is gone is a matter of the kernel's path.</summary>
     public List<Repair> Inspect()
@@ -122,7 +134,7 @@ internal sealed class AcceleratedNetwork : IDisposable
             return [new Repair($"link {_transit.Outside.Name} of the fast path", "was missing or down")];
         }
 
-        var ports = _endpoints.Values.Select(endpoint => (Side: _links, Link: endpoint.Entry.Port, Program: _fromEndpoint));
+        var ports = _endpoints.Values.Select(endpoint => (Side: _links, Link: endpoint.Entry.Port, endpoint.Program));
         return
         [
             .. from hook in _hooks.Concat(ports)
@@ -131,7 +143,7 @@ internal sealed class AcceleratedNetwork : IDisposable
                where link is not null
                select new Repair($"fast path on {link.Name}", "was missing"),
             .. from endpoint in _endpoints
-               where !Path.Maps.Endpoints.TryGetValue(FastPathMaps.Key.Of(_vni, endpoint.Value.Mac), out var found)
+               where !Path.Maps.Endpoints.TryGetValue(endpoint.Value.Key, out var found)
                    || found != endpoint.Value.Entry
                select new Repair($"fast path entry of {endpoint.Key}", "was missing or altered"),
         ];
@@ -145,13 +157,14 @@ internal sealed class AcceleratedNetwork : IDisposable
             _endpoints.Keys.ToList().ForEach(Remove);
         }
 
-        _programs.ForEach(static program => program.Dispose());
+        _owned.ForEach(static owned => owned.Dispose());
         _host.Dispose();
     }
 
-    private BpfProgram Load(BpfAssembler code, string name)
+    private BpfProgram Load(PacketProgram code, string name)
     {
-        _programs.Add(FastPath.Load(code, name));
-        return _programs[^1];
+        BpfProgram program = FastPath.Load(code, name);
+        _owned.Add(program);
+        return program;
     }
 }

@@ -1,49 +1,64 @@
 using System.Net.Sockets;
 using SwarmNet.Bpf;
-using SwarmNet.Linux;
+using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Networks;
+using SwarmNet.Overlay.Programs;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
 /// <summary>
-/// BPF programs that carry unicast IPv4 traffic between endpoints of one host, and between an endpoint and the uplink, past bridge, VXLAN
+/// BPF programs that carry unicast IP traffic between endpoints of one host, and between an endpoint and the uplink, past bridge, VXLAN
 /// device, routing and netfilter. One per host; a network takes part through <see cref="OverlayNetwork.UseFastPath"/>. Thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>For tunnels it is a cache of what the kernel has just done. A packet that the kernel has sent to a remote endpoint, or accepted
 /// from a tunnel end, starts a short lease for those that follow. Firewall rules, the tunnel guard, routes, neighbours and path MTUs
 /// therefore stay in force, at most one <see cref="FastPathOptions.Lease"/> late. Rules that count, limit or mark see only a sample.</para>
-/// <para>The uplink's programs end with this object or its process, and the kernel's path then carries the tunnels again.</para>
+/// <para>The uplink's programs end with this object, and the kernel's path then carries the tunnels again. On a kernel with tcx they
+/// also end with a process that is killed.</para>
 /// </remarks>
 public sealed class FastPath : IDisposable
 {
-    private static readonly Lazy<string?> _whyNot = new(FastPathSelfTest.Run);
+    private static readonly Lazy<(FastPathFeatures? Features, string? WhyNot)> _selfTest = new(FastPathSelfTest.Run);
 
     private readonly Lock _lock = new();
-    private readonly List<BpfProgram> _programs = [];
-    private readonly List<BpfLink> _attachments = [];
-    private LinkEntry? _uplink;
+    private BpfProgram? _send;
+    private volatile UplinkHooks? _hooks;
 
-    private FastPath(FastPathOptions options) => (Options, Maps) = (options, new FastPathMaps());
+    private FastPath(FastPathOptions options, FastPathFeatures features) =>
+        (Options, Features, Maps) = (options, features, new FastPathMaps());
 
     /// <summary>Why this kernel cannot run it; null when it can. The first call runs a self-test in namespaces of its own.</summary>
-    public static string? WhyNot => _whyNot.Value;
+    public static string? WhyNot => _selfTest.Value.WhyNot;
 
     /// <summary>The host that it serves.</summary>
     public FastPathOptions Options { get; }
 
-    /// <summary>The link on which tunnels are accelerated; null unless an Ethernet link has the tunnel end's IPv4 address.</summary>
-    public string? Uplink => _uplink?.Name;
+    /// <summary>
+    /// The link on which tunnels are accelerated; null unless an Ethernet link has the tunnel end's IPv4 address.
+    /// </summary>
+    public string? Uplink => _hooks?.Link.Name;
+
+    /// <summary>How many tunnel packets have taken it since it was opened, and why the others have not; null once it is disposed.</summary>
+    public FastPathStatistics? Statistics
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return Maps.Counters.Descriptor.IsClosed ? null : Maps.ReadStatistics();
+            }
+        }
+    }
+
+    internal FastPathFeatures Features { get; }
 
     internal FastPathMaps Maps { get; }
 
     /// <summary>The program for the host's end of every transit link.</summary>
-    internal BpfProgram Send => _programs[0];
-
-    /// <summary>The program for the network's end of every transit link.</summary>
-    internal BpfProgram Deliver => _programs[1];
+    internal BpfProgram Send => _send!;
 
     /// <summary>Loads the programs and attaches them to the uplink.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The lease is out of range.</exception>
@@ -52,8 +67,21 @@ public sealed class FastPath : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Lease, TimeSpan.FromMilliseconds(10));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Lease, TimeSpan.FromMinutes(1));
-        return WhyNot is { } reason ? throw new OverlayException($"The fast path cannot be used: {reason}.") : OpenUntested(options);
+        return WhyNot is { } reason
+            ? throw new OverlayException($"The fast path cannot be used: {reason}.")
+            : OpenUntested(options, _selfTest.Value.Features!);
     }
+
+    /// <summary>
+    /// Removes the programs that a killed process has left on the uplink, as it does on a kernel without tcx. Call it in place of
+    /// <see cref="Open"/>, which replaces them, and only while no fast path is open for this host and port.
+    /// </summary>
+    /// <exception cref="OverlayException">The kernel refuses.</exception>
+    public static void RemoveAbandoned(FastPathOptions options) => Explained(() =>
+    {
+        UplinkHooks.RemoveAll(options.HostNamespace, options.Port);
+        return true;
+    });
 
     /// <summary>Follows the tunnel end's address to another link, attaches what was detached, and removes old leases.</summary>
     /// <param name="inspectOnly">Change nothing.</param>
@@ -64,14 +92,15 @@ public sealed class FastPath : IDisposable
         lock (_lock)
         {
             LinkEntry? uplink = FindUplink();
-            bool hasMoved = uplink?.Index != _uplink?.Index;
-            bool isDetached = _attachments.Exists(static attachment => !attachment.IsAttached);
+            bool hasMoved = uplink?.Index != _hooks?.Link.Index;
+            bool isDetached = _hooks?.AreAttached == false;
             if (!inspectOnly)
             {
                 Maps.RemoveExpired();
                 if (hasMoved || isDetached)
                 {
                     Attach(uplink);
+                    Maps.RemoveLeases(ulong.MaxValue); // they were decisions about another link
                 }
             }
 
@@ -85,23 +114,20 @@ public sealed class FastPath : IDisposable
         lock (_lock)
         {
             Attach(null);
-            _programs.ForEach(static program => program.Dispose());
+            _send?.Dispose();
             Maps.Dispose();
         }
     }
 
-    internal static FastPath OpenUntested(FastPathOptions options) => Explained(() =>
+    internal static FastPath OpenUntested(FastPathOptions options, FastPathFeatures features) => Explained(() =>
     {
-        var path = new FastPath(options);
+        var path = new FastPath(options, features);
         try
         {
-            path._programs.Add(Load(HostPrograms.Send(), "fast_send"));
-            path._programs.Add(Load(NetworkPrograms.FromHost(), "fast_host"));
-            if (options.LocalVtep.AddressFamily == AddressFamily.InterNetwork)
+            path._send = Load(new SendProgram(path.Maps), "fast_send");
+            if (!features.HasTcx)
             {
-                BpfAssembler receive = HostPrograms.Receive(path.Maps, options.LocalVtep, options.Port);
-                path._programs.Add(Load(receive, "fast_receive", BpfAttachType.TcxIngress));
-                path._programs.Add(Load(HostPrograms.Learn(path.Maps, options.Port, options.Lease), "fast_learn", BpfAttachType.TcxEgress));
+                RemoveAbandoned(options);
             }
 
             path.Attach(path.FindUplink());
@@ -114,8 +140,8 @@ public sealed class FastPath : IDisposable
         }
     });
 
-    internal static BpfProgram Load(BpfAssembler code, string name, BpfAttachType hook = default) =>
-        BpfProgram.Load(BpfProgramType.SchedCls, code, hook, name);
+    internal static BpfProgram Load(PacketProgram program, string name, BpfAttachType hook = default) =>
+        BpfProgram.Load(BpfProgramType.SchedCls, program.Code, hook, name);
 
     internal static T Explained<T>(Func<T> step)
     {
@@ -123,33 +149,27 @@ public sealed class FastPath : IDisposable
         {
             return step();
         }
-        catch (BpfException e)
+        catch (Exception e) when (e is BpfException or NetlinkException)
         {
             throw new OverlayException(e.Message, e);
         }
     }
 
-    /// <summary>Loopback has an address of zeros; tunnels and point-to-point links have no Ethernet address.</summary>
     private LinkEntry? FindUplink()
     {
         using Rtnetlink links = Rtnetlink.Open(Options.HostNamespace);
         return Options.LocalVtep.AddressFamily == AddressFamily.InterNetwork
             && links.GetAddresses().FirstOrDefault(entry => entry.Address.Equals(Options.LocalVtep)) is { } address
-            && links.FindLink(address.Link) is { Address: { } mac } link && mac != default ? link : null;
+            && links.FindLink(address.Link) is { } link && UplinkHooks.Suits(link) ? link : null;
     }
 
-    /// <summary>By tcx links, which need no queueing discipline on the owner's link and leave nothing behind.</summary>
     private void Attach(LinkEntry? uplink)
     {
-        _attachments.ForEach(static attachment => attachment.Dispose());
-        _attachments.Clear();
-        _uplink = null;
-        NetworkNamespace? host = Options.HostNamespace;
-        foreach (BpfProgram program in uplink is null ? [] : _programs.Skip(2))
+        using (_hooks)
         {
-            _attachments.Add(program.AttachToInterface(uplink!.Index, host));
+            _hooks = null;
         }
 
-        _uplink = uplink;
+        _hooks = uplink is null ? null : new UplinkHooks(this, uplink);
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using SwarmNet.Bpf;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -11,6 +12,10 @@ internal sealed class FastPathMaps : IDisposable
     public const int MaxEndpoints = 8192;
     public const int MaxLeases = 16_384;
 
+    // The indexes of Counters that follow those of FastPathMiss: packets that took the fast path, frames that were left to the kernel
+    // for lack of a lease, and those of them that reached the uplink.
+    public const int Fast = (int)FastPathMiss.Length + 1, Stamped = Fast + 1, Learned = Stamped + 1;
+
     public FastPathMaps()
     {
         try
@@ -18,11 +23,13 @@ internal sealed class FastPathMaps : IDisposable
             Endpoints = BpfMap.Create<Key, Endpoint>(BpfMapType.Hash, MaxEndpoints, "fast_endpoints");
             Routes = BpfMap.Create<Key, Route>(BpfMapType.Hash, MaxLeases, "fast_routes");
             Senders = BpfMap.Create<Key, ulong>(BpfMapType.Hash, MaxLeases, "fast_senders");
+            Counters = BpfCounters.Create(Learned + 1, "fast_counters");
         }
         catch
         {
             Endpoints?.Dispose();
             Routes?.Dispose();
+            Senders?.Dispose();
             throw;
         }
     }
@@ -36,14 +43,29 @@ internal sealed class FastPathMaps : IDisposable
     /// <summary>Until when a tunnel end's packets count as accepted, by VNI and IPv4 address. Programs write them.</summary>
     public BpfMap<Key, ulong> Senders { get; }
 
+    public BpfCounters Counters { get; }
+
     /// <summary>A VNI as the second word of a VXLAN header has it (RFC 7348 §5), read by a little-endian host.</summary>
-    public static int OnWire(uint vni) => (int)BinaryPrimitives.ReverseEndianness(vni << 8);
+    public static uint OnWire(uint vni) => BinaryPrimitives.ReverseEndianness(vni << 8);
+
+    public FastPathStatistics ReadStatistics()
+    {
+        Dictionary<FastPathMiss, ulong> misses = Enum.GetValues<FastPathMiss>().ToDictionary(miss => miss, miss => Counters[(int)miss]);
+
+        // A buffer that the kernel segments before the uplink is stamped once and learned from several times.
+        ulong stamped = Counters[Stamped], learned = Math.Min(stamped, Counters[Learned]);
+        misses[FastPathMiss.Lease] += learned;
+        misses[FastPathMiss.OtherLink] += stamped - learned;
+        return new(Counters[Fast], misses);
+    }
 
     /// <summary>Makes room: removes the leases that ended more than a minute ago.</summary>
-    public void RemoveExpired()
+    /// <remarks>The programs' clock is CLOCK_MONOTONIC, as is this one.</remarks>
+    public void RemoveExpired() => RemoveLeases((ulong)Math.Max(Environment.TickCount64 - 60_000, 0) * 1_000_000);
+
+    /// <summary>Removes the leases that end before a time, in nanoseconds.</summary>
+    public void RemoveLeases(ulong limit)
     {
-        // The programs' clock is CLOCK_MONOTONIC, as is this one.
-        ulong limit = (ulong)Math.Max(Environment.TickCount64 - 60_000, 0) * 1_000_000;
         foreach ((Key key, _) in Routes.ToList().Where(entry => entry.Value[0] < limit))
         {
             Routes.Remove(key);
@@ -60,10 +82,11 @@ internal sealed class FastPathMaps : IDisposable
         Endpoints.Dispose();
         Routes.Dispose();
         Senders.Dispose();
+        Counters.Dispose();
     }
 
     /// <summary>12 bytes: the VNI, then a MAC or IPv4 address as on the wire, padded with zeros.</summary>
-    internal readonly record struct Key(int Vni, uint First, uint Rest)
+    internal readonly record struct Key(uint Vni, uint First, uint Rest)
     {
         public static Key Of(uint vni, MacAddress mac)
         {
@@ -75,26 +98,49 @@ internal sealed class FastPathMaps : IDisposable
 
     /// <param name="Port">Index of the endpoint's port in its network's namespace.</param>
     /// <param name="Transit">Index of the network's transit link in the host's namespace; 0 if the kernel must decapsulate.</param>
-    internal readonly record struct Endpoint(int Port, int Transit)
-    {
-        public const int PortOffset = 0;
-        public const int TransitOffset = 4;
-    }
+    internal readonly record struct Endpoint(int Port, int Transit);
 
-    /// <summary>
-    /// <code>
-    ///  0  end of the lease, nanoseconds     8  largest frame that the kernel sent whole
-    /// 10  outer Ethernet, EtherTypeIPv4, UDP and VXLAN headers        60  index of the uplink
-    /// </code>
-    /// </summary>
-    [InlineArray(Length / sizeof(ulong))]
+    /// <summary>The bytes of a <see cref="RouteLayout"/>. The first word is the end of its lease.</summary>
+    [InlineArray(RouteLayout.Length / sizeof(ulong))]
     internal struct Route
     {
-        public const int Length = 64;
-        public const int SizeOffset = 8;
-        public const int HeadersOffset = 10;
-        public const int LinkOffset = 60;
-
         private ulong _word;
+    }
+
+    /// <summary>A <see cref="Key"/> as programs see it.</summary>
+    internal sealed class KeyLayout(Value address) : Layout(address)
+    {
+        public const int Length = 12;
+
+        public Field Vni => U32(0);
+
+        public Field First => U32(4);
+
+        public Field Rest => U32(8);
+    }
+
+    /// <summary>An <see cref="Endpoint"/> as programs see it.</summary>
+    internal sealed class EndpointLayout(Value address) : Layout(address)
+    {
+        public Field Port => U32(0);
+
+        public Field Transit => U32(4);
+    }
+
+    internal sealed class RouteLayout(Value address) : Layout(address)
+    {
+        public const int Length = 64;
+
+        /// <summary>CLOCK_MONOTONIC, in nanoseconds.</summary>
+        public Field LeaseEnd => U64(0);
+
+        /// <summary>The size of the frame that the kernel sent in one piece.</summary>
+        public Field LargestFrame => U16(8);
+
+        /// <summary>Only the outer headers. Their identification is that of the next packet.</summary>
+        public TunnelFrame Headers => new(Address + 10);
+
+        /// <summary>The index of the link that the kernel sent it by.</summary>
+        public Field Uplink => U32(60);
     }
 }

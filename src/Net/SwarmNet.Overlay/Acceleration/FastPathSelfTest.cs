@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using SwarmNet.Bpf;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
@@ -17,30 +18,33 @@ internal sealed class FastPathSelfTest : IDisposable
     private const int MessageBytes = 8000; // several segments in one buffer
     private const int Rounds = 4;
 
-    // RFC 5737 and RFC 2544.
-    private static readonly IPAddress[] _vteps = [IPAddress.Parse("192.0.2.1"), IPAddress.Parse("192.0.2.2")];
+    // RFC 2544.
     private static readonly IPAddress[] _tasks = [IPAddress.Parse("198.18.0.11"), IPAddress.Parse("198.18.0.12")];
 
     private readonly Stack<IDisposable> _owned = [];
 
-    /// <returns>Null, or why the fast path cannot be used.</returns>
-    public static string? Run()
-    {
-        // tcx came with 6.6, and since 6.7 an interface counts the packets that a program hands to it.
-        if (Environment.OSVersion.Version < new Version(6, 7))
-        {
-            return "it needs Linux 6.7";
-        }
+    /// <summary>The addresses that <see cref="Connect"/> gives two hosts (RFC 5737).</summary>
+    public static IPAddress[] Vteps { get; } = [IPAddress.Parse("192.0.2.1"), IPAddress.Parse("192.0.2.2")];
 
+    /// <returns>The kernel's features, and null or why the fast path cannot be used.</returns>
+    public static (FastPathFeatures? Features, string? WhyNot) Run()
+    {
         try
         {
+            var features = FastPathFeatures.Probe();
             using var test = new FastPathSelfTest();
-            return test.Exchange();
+            return (features, test.Exchange(features));
+        }
+        catch (Exception e) when ((e as BpfException ?? e.InnerException as BpfException) is { } refusal && LacksHelper(refusal))
+        {
+            return (null, "this kernel lacks BPF helpers that Linux has since 5.13");
         }
         catch (Exception e) when (e is OverlayException or NetlinkException or LinuxException or IOException or SocketException)
         {
-            return $"its self-test failed: {e.Message.TrimEnd('.')}";
+            return (null, $"its self-test failed: {e.Message.TrimEnd('.')}");
         }
+
+        static bool LacksHelper(BpfException e) => e.VerifierLog.Contains("invalid func unknown#", StringComparison.Ordinal);
     }
 
     public void Dispose()
@@ -51,13 +55,13 @@ internal sealed class FastPathSelfTest : IDisposable
         }
     }
 
-    private string? Exchange()
+    private string? Exchange(FastPathFeatures features)
     {
         NetworkNamespace[] hosts = [NewNamespace(), NewNamespace()];
         NetworkNamespace[] tasks = [NewNamespace(), NewNamespace()];
         Connect(hosts);
         FastPath path = Own(FastPath.OpenUntested(
-            new FastPathOptions { HostNamespace = hosts[0], LocalVtep = _vteps[0], Lease = TimeSpan.FromMinutes(1) }));
+            new FastPathOptions { HostNamespace = hosts[0], LocalVtep = Vteps[0], Lease = TimeSpan.FromMinutes(1) }, features));
         OverlayNetwork[] networks = [.. hosts.Select((host, index) => Join(host, tasks[index], index))];
         networks[0].UseFastPath(path);
 
@@ -90,14 +94,15 @@ internal sealed class FastPathSelfTest : IDisposable
         return received.AsSpan().SequenceEqual(sent);
     }
 
-    private static void Connect(NetworkNamespace[] hosts)
+    /// <summary>Joins two namespaces by a veth pair whose ends are named eth0.</summary>
+    public static void Connect(NetworkNamespace[] hosts)
     {
         using Rtnetlink first = Rtnetlink.Open(hosts[0]), second = Rtnetlink.Open(hosts[1]);
 
         // With the same index at both ends, the kernel would see the carrier up to a second late.
         first.Execute(new RtnetlinkBatch().AddLink(new BridgeSpec { Name = "unused" })
             .AddLink(new VethSpec { Name = "eth0", Queues = 1, Peer = new VethPeer { Name = "eth0", Namespace = hosts[1], Queues = 1 } }));
-        foreach ((Rtnetlink host, IPAddress vtep) in new[] { first, second }.Zip(_vteps))
+        foreach ((Rtnetlink host, IPAddress vtep) in new[] { first, second }.Zip(Vteps))
         {
             int link = host.GetLink("eth0").Index;
             host.Execute(new RtnetlinkBatch().SetUp(link).AddAddress(new AddressEntry { Link = link, Address = vtep, PrefixLength = 24 }));
@@ -112,13 +117,13 @@ internal sealed class FastPathSelfTest : IDisposable
             Vni = 1,
             Subnet = IPv4Prefix.Parse("198.18.0.0/24"),
             Gateway = IPAddress.Parse("198.18.0.1"),
-            LocalVtep = _vteps[index],
+            LocalVtep = Vteps[index],
             HostNamespace = host,
             NamespacePath = "",
         }));
         network.AttachEndpoint(task, "eth0", _tasks[index]);
         network.DeclareNoForwarding(_tasks[index]);
-        network.SetPeers([new OverlayPeer(_tasks[1 - index], _vteps[1 - index])]);
+        network.SetPeers([new OverlayPeer(_tasks[1 - index], Vteps[1 - index])]);
         return network;
     }
 

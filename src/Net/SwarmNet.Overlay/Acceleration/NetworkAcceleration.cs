@@ -8,13 +8,13 @@ using SwarmNet.Overlay.Repairs;
 namespace SwarmNet.Overlay.Acceleration;
 
 /// <summary>
-/// Whether a network uses a fast path, and what it must know of the endpoints to begin at any time. Only the first subnet is accelerated.
+/// Whether a network uses a fast path, and what it must know of the endpoints to begin at any time.
 /// Of the objects that have the network open, one at a time runs the fast path. Not thread-safe; its owner locks.
 /// </summary>
 internal sealed class NetworkAcceleration(OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links, NetworkLocks locks)
     : IDisposable
 {
-    private readonly Dictionary<IPAddress, (string Port, MacAddress Mac, bool MayForward)> _endpoints = [];
+    private readonly Dictionary<IPAddress, (string Port, uint Vni, MacAddress Mac, bool MayForward)> _endpoints = [];
     private FastPath? _wanted;
     private AcceleratedNetwork? _active;
 
@@ -72,7 +72,10 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
             using var map = FastPath.Explained(() => BpfMap.FindById<FastPathMaps.Key, FastPathMaps.Endpoint>(id));
             foreach (MacAddress mac in macs)
             {
-                map?.Remove(FastPathMaps.Key.Of(options.Vni, mac));
+                foreach (OverlaySubnet subnet in options.Subnets)
+                {
+                    map?.Remove(FastPathMaps.Key.Of(subnet.Vni, mac));
+                }
             }
         }
         else if (links.FindLink(TransitLink.Name) is not null)
@@ -89,11 +92,11 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
     /// <summary>An endpoint's interface exists, perhaps anew.</summary>
     public void Set(VethPair pair)
     {
-        if (options.IsIn(options.Subnets[0], pair.Address))
+        if (options.Subnets.FirstOrDefault(subnet => options.IsIn(subnet, pair.Address)) is { Vni: var vni })
         {
             bool mayForward = !_endpoints.TryGetValue(pair.Address, out var known) || known.MayForward;
-            _endpoints[pair.Address] = (pair.PortName, pair.Mac, mayForward);
-            _active?.Set(pair.PortName, pair.Mac, mayForward);
+            _endpoints[pair.Address] = (pair.PortName, vni, pair.Mac, mayForward);
+            _active?.Set(pair.PortName, vni, pair.Mac, mayForward);
         }
     }
 
@@ -103,7 +106,7 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
         if (_endpoints.TryGetValue(address, out var endpoint))
         {
             _endpoints[address] = endpoint with { MayForward = false };
-            _active?.Set(endpoint.Port, endpoint.Mac, mayForward: false);
+            _active?.Set(endpoint.Port, endpoint.Vni, endpoint.Mac, mayForward: false);
         }
     }
 
@@ -121,7 +124,7 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
     public List<Repair> Repair(bool inspectOnly)
     {
         List<Repair> repairs = _wanted is null ? [] : _active?.Inspect() ?? [new Repair("fast path", "had failed to start")];
-        if (!inspectOnly && (repairs.Count > 0 || _active?.HasTunnel == false))
+        if (!inspectOnly && (repairs.Count > 0 || _active?.HasTunnels == false))
         {
             Restart();
         }
@@ -147,9 +150,9 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
         locks.ReleaseFastPath();
         locks.ClaimFastPath(_wanted!.Maps.Endpoints.Id);
         _active = FastPath.Explained(() => new AcceleratedNetwork(_wanted, options, ns, links));
-        foreach ((string port, MacAddress mac, bool mayForward) in _endpoints.Values)
+        foreach ((string port, uint vni, MacAddress mac, bool mayForward) in _endpoints.Values)
         {
-            _active.Set(port, mac, mayForward);
+            _active.Set(port, vni, mac, mayForward);
         }
     }
 }

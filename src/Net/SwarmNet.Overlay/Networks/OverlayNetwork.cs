@@ -216,7 +216,7 @@ public sealed class OverlayNetwork : IDisposable
     }
 
     /// <summary>
-    /// Lets the first subnet's traffic take a fast path from now on, or with null the kernel's again; neither interrupts it. Endpoints that
+    /// Lets the network's traffic take a fast path from now on, or with null the kernel's again; neither interrupts it. Endpoints that
     /// an earlier process attached take part once they are attached again. Disposing this object ends it.
     /// </summary>
     /// <remarks>Never for an encrypted network: the fast path does not pass IPsec.</remarks>

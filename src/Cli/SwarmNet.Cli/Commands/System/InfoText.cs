@@ -143,6 +143,11 @@ internal static class InfoText
             line($"  Overlay Fast Path: {fastPath}");
         }
 
+        if (swarm.Text("FastPathTraffic") is { Length: > 0 } traffic)
+        {
+            line($"  Fast Path Traffic: {traffic}");
+        }
+
         var managers = swarm.Items("RemoteManagers").Select(item => item.Text("Addr")).Order(StringComparer.Ordinal).ToList();
         if (managers.Count > 0)
         {

@@ -139,7 +139,9 @@ internal static class InfoJson
         }
 
         json.StringIfAny("Admission", node.Admission);
-        json.StringIfAny("FastPath", node.FastPath?.Text ?? "");
+        var fastPath = node.FastPath;
+        json.StringIfAny("FastPath", fastPath?.Text ?? "");
+        json.StringIfAny("FastPathTraffic", fastPath?.Traffic ?? "");
         var warnings = SwarmWarnings(node, cluster);
         if (warnings.Length > 0)
         {

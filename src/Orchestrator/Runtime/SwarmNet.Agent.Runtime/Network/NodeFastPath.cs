@@ -17,22 +17,29 @@ namespace SwarmNet.Agent.Network;
 /// </summary>
 internal sealed partial class NodeFastPath : IAsyncDisposable
 {
+    private static readonly TimeSpan _readingInterval = TimeSpan.FromMinutes(1);
+
     private readonly NodeNetworkOptions _options;
+    private readonly TimeProvider _time;
     private readonly NetworkGate _gate;
     private readonly OverlayNetworks _overlays;
     private readonly ILogger _logger;
     private readonly RefreshLoop _loop;
     private readonly Meter _meter = new(AgentTelemetry.MeterName);
     private readonly ConcurrentDictionary<string, OverlayNetwork> _byName = new(StringComparer.Ordinal);
-    private FastPath? _path;
+    private volatile FastPath? _path;
+
+    // The status describes the traffic since the older of the last two readings.
+    private volatile FastPathStatistics? _older;
+    private (FastPathStatistics? Statistics, long Time) _newer;
     private volatile FastPathStatus _status = FastPathStatus.Unused;
 
-    public NodeFastPath(NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, ILogger logger)
+    public NodeFastPath(NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, TimeProvider time, ILogger logger)
     {
-        (_options, _gate, _overlays, _logger) = (options, gate, overlays, logger);
+        (_options, _gate, _overlays, _time, _logger) = (options, gate, overlays, time, logger);
         _loop = new RefreshLoop(ApplyAsync, TimeSpan.FromMilliseconds(10), logger);
         overlays.Opened += _loop.Request;
-        _meter.CreateObservableGauge("swarmnet.overlay.fast_path.on", () => Status.IsOn ? 1 : 0, null, "Whether the fast path is in use.");
+        _meter.CreateObservableGauge("swarmnet.overlay.fast_path.on", () => _status.IsOn ? 1 : 0, null, "Whether the fast path is in use.");
         new Observation<FastPathCounts>(_meter, ReadCounts).Counter(
             "swarmnet.overlay.fast_path.packets",
             "{packet}",
@@ -41,13 +48,21 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
             (counts => counts.Sent, new Tag("network.io.direction", "transmit")));
     }
 
-    public FastPathStatus Status => _options.UsesFastPath ? _status : FastPathStatus.TurnedOff;
+    public FastPathStatus Status => !_options.UsesFastPath ? FastPathStatus.TurnedOff
+        : (_older, _path?.Statistics) is (var before, { } now) ? _status with { Traffic = FastPathStatus.Describe(before, now) }
+        : _status;
 
     /// <summary>Compares the host's part; each network compares its own. Under the gate.</summary>
     public IReadOnlyList<Repair> Repair(bool inspectOnly)
     {
         var repairs = _path?.Repair(inspectOnly) ?? [];
         _status = _path is null ? _status : FastPathStatus.On(_path.Uplink);
+        if (_time.GetElapsedTime(_newer.Time) >= _readingInterval)
+        {
+            _older = _newer.Statistics;
+            _newer = (_path?.Statistics, _time.GetTimestamp());
+        }
+
         return repairs;
     }
 
@@ -55,7 +70,7 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
     public void Close()
     {
         _path?.Dispose();
-        (_path, _status) = (null, FastPathStatus.Unused);
+        (_path, _status, _older, _newer) = (null, FastPathStatus.Unused, null, default);
     }
 
     /// <summary>Call it before the networks are disposed, and <see cref="Close"/> after.</summary>
@@ -75,6 +90,11 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
                 {
                     var path = _options.UsesFastPath ? Open(network.Overlay.Options.Port, obstacle) : null;
                     network.Overlay.UseFastPath(network.Parameters.IsEncrypted ? null : path);
+                    if (_path is null)
+                    {
+                        FastPath.RemoveAbandoned(OptionsFor(network.Overlay.Options.Port));
+                    }
+
                     _byName.Clear();
                     foreach (var other in _overlays.All)
                     {
@@ -91,7 +111,7 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
         {
             if (obstacle is null)
             {
-                _path ??= FastPath.Open(new FastPathOptions { LocalVtep = _options.TunnelAddress, Port = port });
+                _path ??= FastPath.Open(OptionsFor(port));
                 _status = FastPathStatus.On(_path.Uplink);
                 return _path.Options.Port == port ? _path : null;
             }
@@ -109,6 +129,8 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
         _status = FastPathStatus.Unavailable(obstacle);
         return null;
     }
+
+    private FastPathOptions OptionsFor(ushort port) => new() { LocalVtep = _options.TunnelAddress, Port = port };
 
     /// <summary>A network that has been removed has no counts.</summary>
     private List<(FastPathCounts, Tag[])> ReadCounts() =>
