@@ -17,6 +17,8 @@ install_tools() {
     scripts/unpack-packages.sh resolved systemd-resolved || lacks "systemd-resolved is missing."
     # Part of Debian 12's qemu, a package of its own elsewhere.
     [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || lacks "virtiofsd is missing."
+    # The smoke run of the benchmarks leaves out what lacks a tool.
+    [ "$benchmarks" != smoke ] || scripts/install-packages.sh iperf3 wrk nginx-light || lacks "The benchmarks' tools are missing."
     tests/tools/vm-run.sh --prepare || lacks "There is no kernel for the virtual machine."
 }
 quick=0 long=0 installing= benchmarks=

@@ -15,6 +15,9 @@ internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
 
     private const double None = double.NaN;
 
+    // A process on a host of the swarm would flatter the mesh, because it pays for the swarm's rules too.
+    private const string Baseline = "hosts in no swarm";
+
     private readonly Dictionary<string, NetworkNamespace> _namespaces = [];
     private int _port = 7000;
     private int _rounds = 41;
@@ -29,19 +32,25 @@ internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
         using SocketPair vip = Pair("client", "server", lab["vip"]);
         using SocketPair loopback = Pair("client", "client", "127.0.0.1");
         using SocketPair local = Pair("client", "neighbour", lab["neighbour-address"]);
-        using SocketPair process = Pair("host3", "host2", "10.77.0.12");
-        using var mesh = new SocketPair(Namespace("host3"), Namespace("server"), "10.77.0.12", MeshPort);
         Console.WriteLine(Row.Heading("processor time", "compared with"));
-        Compare("task to task on two hosts", tasks, "hosts in no swarm", bare, 1.25, 1.35, None);
+        Compare("task to task on two hosts", tasks, Baseline, bare, 1.25, 1.35, None);
         Compare("task to VIP on two hosts", vip, "the task's address", tasks, 1.03, 1.03, 1.03);
         Compare("task to task on one host", local, "loopback", loopback, 1.12, None, None);
-        Compare("mesh by the task's host", mesh, "process of the host", process, None, None, 1.15);
-        Compare("host to host in a swarm", members, "hosts that track connections", tracked, 1.03, 1.03, 1.03);
+        CompareMesh("mesh by the task's host", "10.77.0.12", 1.3, 1.4, 1.6);
+        CompareMesh("mesh by another host", "10.77.0.11", 1.9, None, None);
+        Compare("host to host in a swarm", members, Baseline, bare, 1.2, None, None);
+        Compare("hosts that only track connections", tracked, Baseline, bare, None, None, None);
         if (Environment.GetEnvironmentVariable("STOCK_SWARM") is not null)
         {
             using StockSwarm stock = Stock();
             using var docker = new SocketPair(stock.TaskToTask.From, stock.Server, stock.TaskToTask.Address, _port++);
             Compare("task to task on two hosts", tasks, "Docker's overlay", docker, 0.65, 0.65, 0.65);
+        }
+
+        void CompareMesh(string title, string entry, params double[] targets)
+        {
+            using var mesh = new SocketPair(Namespace("host3"), Namespace("server"), entry, MeshPort);
+            Compare(title, mesh, Baseline, bare, targets);
         }
     }
 
@@ -57,19 +66,19 @@ internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
         foreach ((string title, int host) in (ReadOnlySpan<(string, int)>)[("mesh by the task's host", 2), ("mesh by another host", 1)])
         {
             var ours = new SocketPair(Namespace("switch"), Namespace("server"), $"10.77.0.1{host}", MeshPort);
-            Beside(title, ours, Docker(stock.Switch, StockSwarm.AddressOf(host), MeshPort));
+            Beside(title, ours, Docker(stock.Switch, StockSwarm.AddressOf(host), MeshPort), target: 0.6);
         }
 
         Beside("encrypted", Pair("client", "server", lab["encrypted-address"]), Docker(theirs.Client, theirs.EncryptedAddress, _port++));
 
         SocketPair Docker(NetworkNamespace client, string address, int port) => new(client, theirs.Server, address, port);
 
-        void Beside(string title, SocketPair ours, SocketPair docker)
+        void Beside(string title, SocketPair ours, SocketPair docker, double target = 1)
         {
             using (ours)
             using (docker)
             {
-                Compare(title, ours, "Docker", docker, 1, 1, 1);
+                Compare(title, ours, "Docker", docker, target, target, target);
             }
         }
     }

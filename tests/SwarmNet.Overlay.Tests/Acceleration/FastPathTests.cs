@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Kernel;
 using SwarmNet.Overlay.Networks;
