@@ -125,5 +125,17 @@ internal sealed class FastPathLab : IDisposable
         }
     }
 
+    /// <summary>Moves each host's tunnel end to another link, and gives eth0 the address 10.98.0.N.</summary>
+    public void MoveUplinks(string link)
+    {
+        foreach (TestHost host in Hosts)
+        {
+            Net.Script(host.Name, $"ip address flush dev eth0; ip address add 10.98.0.{host.Number}/24 dev eth0; "
+                + $"ip link set {link} up; ip address add {host.Ip}/24 dev {link}");
+            host.FastPath?.Repair();
+            Assert.That(host.FastPath?.Uplink, host.FastPath is null ? Is.Null : Is.EqualTo(link));
+        }
+    }
+
     public void Dispose() => Net.Dispose();
 }

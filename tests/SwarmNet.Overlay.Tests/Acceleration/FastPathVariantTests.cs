@@ -48,6 +48,47 @@ public sealed class FastPathVariantTests
     }
 
     [Test]
+    public async Task It_uses_an_uplink_without_an_Ethernet_header([Values(1, 2)] int fastHosts)
+    {
+        using var lab = new FastPathLab(LongLease, fastHosts);
+        TunDevice[] ends = [.. lab.Hosts.Select(host => lab.Net.Own(TunDevice.Open(new TunOptions { Name = "up0" }, host.Namespace)))];
+        lab.MoveUplinks("up0");
+        Task[] wires =
+            [.. ends.Select((end, i) => Task.Factory.StartNew(() => Forward(end, ends[1 - i]), TaskCreationOptions.LongRunning))];
+        try
+        {
+            lab.AddIPv6("a", "c");
+            await ExchangeAsync(await lab.ConnectAsync("a", "c"));
+            await ExchangeAsync(await lab.ConnectAsync("a", "c", "fd00::c"));
+
+            // A host on the kernel's path sends checksums, which nothing on this link verifies.
+            FastPathCounts counts = lab.Hosts[0].Demo.FastPathCounts!.Value;
+            Assert.That(counts.Sent, Is.GreaterThan(20));
+            Assert.That(fastHosts == 2 ? counts.Received : lab.Misses(FastPathMiss.Checksum), Is.GreaterThan(1000));
+        }
+        finally
+        {
+            Array.ForEach(lab.Hosts, host => lab.Net.Exec(host.Name, "ip link delete up0"));
+            await Task.WhenAll(wires);
+        }
+
+        static void Forward(TunDevice from, TunDevice to)
+        {
+            try
+            {
+                for (byte[] packet = new byte[2000]; ;)
+                {
+                    to.Packets.Write(packet, 0, from.Packets.Read(packet));
+                }
+            }
+            catch (Exception e) when (e is IOException or ArgumentException)
+            {
+                // One of the links has been deleted.
+            }
+        }
+    }
+
+    [Test]
     public void Packets_with_a_congestion_mark_take_it_and_keep_the_mark([Values] bool isIPv6)
     {
         using var lab = new FastPathLab(LongLease, fastHosts: 1);

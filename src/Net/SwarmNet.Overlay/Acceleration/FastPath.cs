@@ -37,7 +37,7 @@ public sealed class FastPath : IDisposable
     public FastPathOptions Options { get; }
 
     /// <summary>
-    /// The link on which tunnels are accelerated; null unless an Ethernet link has the tunnel end's IPv4 address.
+    /// The link on which tunnels are accelerated; null unless an Ethernet, WireGuard or tun link has the tunnel end's IPv4 address.
     /// </summary>
     public string? Uplink => _hooks?.Link.Name;
 

@@ -55,8 +55,10 @@ internal sealed class UplinkHooks : IDisposable
 
     public bool AreAttached => _attachments.TrueForAll(static link => link.IsAttached) && OwnFilters().Count == _filters.Count;
 
-    /// <summary>An Ethernet link. Loopback has an address of zeros.</summary>
-    public static bool Suits(LinkEntry link) => link.Address is { } mac && mac != default;
+    /// <summary>
+    /// An Ethernet link, or one that takes bare IP packets and needs no route to send them. Loopback has an address of zeros.
+    /// </summary>
+    public static bool Suits(LinkEntry link) => link.Address is { } mac ? mac != default : link.Kind is "wireguard" or "tun";
 
     /// <summary>Removes the filters for the tunnels on a port from every link, whoever has added them.</summary>
     public static void RemoveAll(NetworkNamespace? host, ushort port)

@@ -18,7 +18,7 @@ public sealed record FastPathStatus(bool IsOn, string Text)
     internal static FastPathStatus Unavailable(string reason) => new(false, $"off ({reason})");
 
     internal static FastPathStatus On(string? uplink) =>
-        new(true, $"on ({uplink ?? "within this host only: the data path is not IPv4 over Ethernet"})");
+        new(true, $"on ({uplink ?? "within this host only: the data path is not IPv4 over Ethernet, WireGuard or tun"})");
 
     /// <summary>The <see cref="Traffic"/> between two readings, of which the first is null at the start.</summary>
     internal static string Describe(FastPathStatistics? before, FastPathStatistics now)
