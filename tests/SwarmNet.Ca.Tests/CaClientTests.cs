@@ -10,6 +10,7 @@ namespace SwarmNet.Ca;
 public sealed class CaClientTests
 {
     private readonly EagerTime _time = new();
+    private readonly HashSet<string> _connections = [];
     private ByteString _csr = ByteString.Empty;
     private string _token = "";
     private PeerIdentity? _caller;
@@ -29,6 +30,7 @@ public sealed class CaClientTests
         Assert.That(_token, Is.EqualTo(token.ToString()));
         Assert.That(_caller, Is.Null);
         Assert.That((_downloads, _issues, _polls), Is.EqualTo((1, 1, 1)));
+        Assert.That(_connections, Has.Count.EqualTo(1), "the request and the first poll share a connection");
     }
 
     [Test]
@@ -150,6 +152,7 @@ public sealed class CaClientTests
         public override Task<IssueNodeCertificateResponse> IssueNodeCertificate(IssueNodeCertificateRequest request, ServerCallContext context)
         {
             test._issues++;
+            test._connections.Add(context.Peer);
             (test._csr, test._token, test._caller) = (request.Csr, request.Token, TestSwarm.Caller(context));
             return refusal is { } status
                 ? throw new RpcException(status)
@@ -159,6 +162,7 @@ public sealed class CaClientTests
         public override Task<NodeCertificateStatusResponse> NodeCertificateStatus(NodeCertificateStatusRequest request, ServerCallContext context)
         {
             var csr = test._polls++ < foreignAnswers ? ByteString.CopyFrom(CertificateSigningRequest.Create().Pem.Span) : test._csr;
+            test._connections.Add(context.Peer);
             test._onPoll?.Invoke();
             var identity = new PeerIdentity(TestSwarm.ClusterId, SwarmRoles.Worker, "node1");
             return Task.FromResult(new NodeCertificateStatusResponse

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Net.Client;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Ca;
@@ -83,22 +84,34 @@ public sealed class CaClient(TimeProvider time, Random random)
         IssueNodeCertificateRequest message,
         CancellationToken cancellationToken)
     {
-        var (address, nodeId) = await RetryAsync(
+        var (address, nodeId, connected) = await RetryAsync(
             managers,
             async address =>
             {
-                using var channel = SwarmTls.Channel(address, serverName, root, own);
-                var issued = await new NodeCA.NodeCAClient(channel).IssueNodeCertificateAsync(message, Options(cancellationToken));
-                return (address, issued.NodeId);
+                var channel = SwarmTls.Channel(address, serverName, root, own);
+                try
+                {
+                    var issued = await new NodeCA.NodeCAClient(channel).IssueNodeCertificateAsync(message, Options(cancellationToken));
+                    return (address, issued.NodeId, channel);
+                }
+                catch
+                {
+                    channel.Dispose();
+                    throw;
+                }
             },
             cancellationToken);
-        return await PollAsync(managers, address, nodeId, serverName, root, own, request, cancellationToken);
+        return await PollAsync(managers, address, connected, nodeId, serverName, root, own, request, cancellationToken);
     }
 
-    /// <summary>Asks until the certificate for our very request is there.</summary>
+    /// <summary>
+    /// Asks until the certificate for our very request is there. The first question uses <paramref name="connected"/> and disposes it,
+    /// which saves the manager a TLS handshake.
+    /// </summary>
     private async Task<NodeCertificate> PollAsync(
         IReadOnlyList<string> managers,
         string address,
+        GrpcChannel? connected,
         string nodeId,
         string serverName,
         TrustRoot root,
@@ -109,8 +122,9 @@ public sealed class CaClient(TimeProvider time, Random random)
         var pause = s_pollBase;
         while (true)
         {
-            using (var channel = SwarmTls.Channel(address, serverName, root, own))
+            using (var channel = connected ?? SwarmTls.Channel(address, serverName, root, own))
             {
+                connected = null;
                 try
                 {
                     var answer = await new NodeCA.NodeCAClient(channel).NodeCertificateStatusAsync(
