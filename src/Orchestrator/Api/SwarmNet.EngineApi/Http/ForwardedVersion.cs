@@ -18,7 +18,7 @@ internal static class ForwardedVersion
         var path = http.Request.Path;
         if (!manager.IsLeader)
         {
-            http.Request.Path = new PathString(PathFor(path.Value ?? "", manager.Store.View.Nodes.All));
+            http.Request.Path = new PathString(PathFor(path.Value ?? "", manager.Store.View.Managers));
         }
 
         try

@@ -13,7 +13,7 @@ internal readonly struct ManagerQuorum
 
     private ManagerQuorum(List<Node> members) => this.members = members;
 
-    public static ManagerQuorum Of(StoreView view) => new([.. view.Nodes.All.Where(node => node.ManagerStatus is { RaftId: not 0 })]);
+    public static ManagerQuorum Of(StoreView view) => new([.. view.Managers.Where(node => node.ManagerStatus is { RaftId: not 0 })]);
 
     public bool IsMember(string nodeId) => members.Exists(node => node.Id == nodeId);
 

@@ -45,7 +45,7 @@ internal sealed class RaftPeers
     }
 
     /// <summary>The nodes that are, or are about to be, members.</summary>
-    public static IEnumerable<RaftPeer> Members(StoreView view) => view.Nodes.All
+    public static IEnumerable<RaftPeer> Members(StoreView view) => view.Managers
         .Where(node => node.ManagerStatus is { RaftId: not 0 })
         .Select(node => new RaftPeer(node.ManagerStatus.RaftId, node.Id, node.ManagerStatus.Addr));
 }

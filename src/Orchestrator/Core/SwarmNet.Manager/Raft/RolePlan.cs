@@ -26,7 +26,7 @@ internal sealed record RolePlan(IReadOnlyList<MembershipChange> Changes, ulong T
     public static RolePlan Next(
         StoreView view, RaftMembership membership, IReadOnlyList<RaftPeerProgress> progress, ulong self, Func<ulong, bool> isReachable)
     {
-        var wanted = view.Nodes.All
+        var wanted = view.Managers
             .Where(node => node.Spec?.DesiredRole == NodeRole.Manager && node.ManagerStatus is { RaftId: not 0 })
             .Select(node => node.ManagerStatus.RaftId)
             .ToHashSet();
@@ -55,10 +55,11 @@ internal sealed record RolePlan(IReadOnlyList<MembershipChange> Changes, ulong T
             }
         }
 
-        return new RolePlan(changes, transferTo, [.. view.Nodes.All.Select(node => Settled(node, membership, self, isReachable)).OfType<Node>()]);
+        List<Node> settled = [.. view.NonWorkers.Select(node => Settled(node, membership, self, isReachable)).OfType<Node>()];
+        return new RolePlan(changes, transferTo, settled);
     }
 
-    /// <summary>The node as the store should have it; null when it has it so, which costs nothing: most nodes are workers, all the time.</summary>
+    /// <summary>The node as the store should have it; null when it has it so.</summary>
     private static Node? Settled(Node node, RaftMembership membership, ulong self, Func<ulong, bool> isReachable)
     {
         var status = node.ManagerStatus;
@@ -105,7 +106,7 @@ internal sealed record RolePlan(IReadOnlyList<MembershipChange> Changes, ulong T
     private static bool IsCaughtUp(StoreView view, IReadOnlyList<RaftPeerProgress> progress, ulong id, ulong self)
     {
         var own = progress.FirstOrDefault(peer => peer.NodeId == self).MatchIndex;
-        var listed = view.Nodes.All.Where(node => node.ManagerStatus is not null).Max(node => node.Meta.Version.Index);
+        var listed = view.Managers.Max(node => node.Meta.Version.Index);
         return progress.Any(peer => peer.NodeId == id && peer is { IsActive: true, IsReceivingSnapshot: false }
             && peer.MatchIndex >= listed && peer.MatchIndex + CaughtUpEntries >= own);
     }

@@ -106,8 +106,21 @@ internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Fu
             || HasPlugin(engine, "Log", logDriver.Name) ? null : ("Log", logDriver.Name);
     }
 
-    private static bool HasPlugin(EngineDescription engine, string type, string name) =>
-        engine.Plugins.Any(plugin => plugin.Type == type && (plugin.Name == name || plugin.Name == name + ":latest"));
+    // Every placement asks every node, so this allocates nothing.
+    private static bool HasPlugin(EngineDescription engine, string type, string name)
+    {
+        for (var i = 0; i < engine.Plugins.Count; i++)
+        {
+            var plugin = engine.Plugins[i];
+            if (plugin.Type == type && plugin.Name.StartsWith(name, StringComparison.Ordinal)
+                && plugin.Name.AsSpan(name.Length) is "" or ":latest")
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private static Func<NodeInfo, bool>? Constraints(SwarmTask task) =>
         task.Spec.Placement is not { Constraints.Count: > 0 } placement ? null

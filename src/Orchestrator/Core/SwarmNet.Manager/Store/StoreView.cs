@@ -46,11 +46,14 @@ public sealed record StoreView
     public Cluster? Cluster => Clusters.FindByName("default");
 
     /// <summary>The nodes that have a manager's status, ordered by id.</summary>
-    public IEnumerable<Node> Managers => ManagersById.Values;
+    public IEnumerable<Node> Managers => NonWorkers.Where(node => node.ManagerStatus is not null);
+
+    /// <summary>The nodes that are managers, or are being promoted or demoted, ordered by id.</summary>
+    internal IEnumerable<Node> NonWorkers => NonWorkersById.Values;
 
     internal ServiceNameIndex ServiceNames { get; private init; } = ServiceNameIndex.Empty;
 
-    private SortedIndex<Node> ManagersById { get; init; } = SortedIndex<Node>.Empty;
+    private SortedIndex<Node> NonWorkersById { get; init; } = SortedIndex<Node>.Empty;
 
     private TaskIndex<string> ByStack { get; init; } = TaskIndex<string>.Empty;
 
@@ -128,7 +131,9 @@ public sealed record StoreView
         Node node => this with
         {
             Nodes = Nodes.Set(node),
-            ManagersById = node.ManagerStatus is null ? ManagersById.Remove(node.Id) : ManagersById.Set(node.Id, node, out _),
+            NonWorkersById = node is { ManagerStatus: null, Role: NodeRole.Worker, Spec: null or { DesiredRole: NodeRole.Worker } }
+                ? NonWorkersById.Remove(node.Id)
+                : NonWorkersById.Set(node.Id, node, out _),
         },
         Service service => this with { Services = Services.Set(service), ServiceNames = ServiceNames.Change(Services.Get(service.Id), service) },
         Network network => this with { Networks = Networks.Set(network) },
@@ -141,7 +146,7 @@ public sealed record StoreView
     internal StoreView Remove(IMessage value) => value switch
     {
         SwarmTask task => RemoveTask(task.Id),
-        Node node => this with { Nodes = Nodes.Remove(node.Id), ManagersById = ManagersById.Remove(node.Id) },
+        Node node => this with { Nodes = Nodes.Remove(node.Id), NonWorkersById = NonWorkersById.Remove(node.Id) },
         Service service => this with { Services = Services.Remove(service.Id), ServiceNames = ServiceNames.Change(Services.Get(service.Id), null) },
         Network network => this with { Networks = Networks.Remove(network.Id) },
         Cluster cluster => this with { Clusters = Clusters.Remove(cluster.Id) },
