@@ -5,6 +5,9 @@ namespace SwarmNet.Perf.Scale;
 /// <summary>The steps of one run. Each row has the processor time of all managers, and the memory of the largest.</summary>
 internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[] managers) : IDisposable
 {
+    // Real workers have processors of their own. These share theirs, and miss heartbeats when many more tasks start at once.
+    private const int MaxBacklog = 1000;
+
     private static readonly TimeSpan s_stepLimit = TimeSpan.FromMinutes(20);
 
     private readonly Fleet _fleet = new(folder);
@@ -36,7 +39,7 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         var joined = await StepAsync($"idle for {idle.TotalSeconds} s", () => Task.Delay(idle));
         var small = services * Workload.SmallReplicas;
         await StepAsync(
-            $"{services:N0} services of {Workload.SmallReplicas}", () => StartAsync(workload.CreateSmallAsync(services), small));
+            $"{services:N0} services of {Workload.SmallReplicas}", () => StartAsync(workload.CreateSmallAsync(services, PaceAsync), small));
         await StepAsync($"one service of {large:N0}", () => StartAsync(workload.CreateLargeAsync(large), large));
         var loaded = await StepAsync("a global service", () => StartAsync(workload.CreateGlobalAsync(), nodes));
         var created = _running;
@@ -108,6 +111,9 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         var token = (string)(await _api.GetAsync("swarm"))["JoinTokens"]!["Worker"]!;
         await _fleet.JoinAsync(nodes, $"{(await _api.GetAsync("info"))["Swarm"]!["NodeAddr"]}:2377", token);
     }
+
+    private Task PaceAsync(int created) =>
+        UntilAsync("the workers catch up", async () => created - (await _fleet.CountAsync()).Running <= MaxBacklog);
 
     private async Task StartAsync(Task creation, int count)
     {

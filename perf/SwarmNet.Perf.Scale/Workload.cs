@@ -23,13 +23,16 @@ internal sealed class Workload(ManagerApi api)
     }
 
     /// <summary>Twenty services share an overlay network, and every tenth publishes a port.</summary>
-    public async Task CreateSmallAsync(int services)
+    /// <param name="services">How many to create.</param>
+    /// <param name="pace">Awaited after each twenty, with the number of tasks so far.</param>
+    public async Task CreateSmallAsync(int services, Func<int, Task> pace)
     {
         for (var i = 0; i < services; i++)
         {
             var network = i / ServicesPerNetwork;
             if (i % ServicesPerNetwork == 0)
             {
+                await pace(i * SmallReplicas);
                 await CreateNetworkAsync($"net{network}", $"10.{1 + (network / 16)}.{network % 16 * 16}.0/20");
             }
 
