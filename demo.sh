@@ -58,9 +58,8 @@ check() { # check TEXT COMMAND...: the command succeeds, or the demo failed
     shift
     if "$@"; then echo "ok: $text"; else echo "FAILED: $text"; failures=$((failures + 1)); exit 1; fi
 }
-wait_for() { # wait_for SECONDS COMMAND...
-    local end=$((SECONDS + $1))
-    shift
+wait_for() { # wait_for COMMAND...: for up to three minutes, which an emulated machine may need
+    local end=$((SECONDS + 180))
     until "$@"; do
         [ $SECONDS -lt $end ] || return 1
         sleep 0.2
@@ -120,11 +119,13 @@ on node1 -- swarm import --change 'CMD ["nginx", "-g", "daemon off;"]' "$PWD/art
 on node1 -- swarm config create registry.yml - <<<'{version: 0.1, storage: {filesystem: {rootdirectory: /images}}, http: {addr: ":5000"}}'
 on node1 -- swarm config create site - <<<'server { root /usr/share/nginx/html; }'
 on node1 -- swarm service create --quiet --name registry --constraint node.role==manager --config registry.yml -p 5000:5000 --no-resolve-image registry
+listens() { quiet node1 -- curl -fs -m 5 -o /dev/null http://127.0.0.1:5000/v2/; }
+check "the registry answers" wait_for listens
 on node1 -- swarm push 127.0.0.1:5000/nginx
 on node1 -- swarm service create --quiet --name nginx --mode global --config source=site,target=/etc/nginx/conf.d/site.conf -p 8081:80 127.0.0.1:5000/nginx
 on node3 -- swarm images
 welcomed() { quiet outside -- curl -s -m 5 http://10.77.0.13:8081 | grep '<h1>Welcome to nginx'; }
-check "nginx answers" wait_for 20 welcomed
+check "nginx answers" wait_for welcomed
 on node1 -- swarm service rm nginx registry
 
 say "Scale up"
@@ -136,15 +137,15 @@ pid=$(quiet node2 -- swarm inspect --format '{{.State.Pid}}' "$victim")
 on node2 -- sh -c "kill -9 $pid"
 running() { [ "$(quiet node1 -- swarm service ls --filter name=web --format '{{.Replicas}}')" = "$1" ]; }
 gone() { ! quiet node2 -- swarm ps -q | grep -q "$victim"; }
-check "the killed task is gone" wait_for 20 gone
-check "five of five run again" wait_for 30 running 5/5
+check "the killed task is gone" wait_for gone
+check "five of five run again" wait_for running 5/5
 on node1 -- swarm service ps web
 
 say "Stop node3's daemon: the node goes Down and its tasks are replaced elsewhere"
 run swarm lab stop --name $lab node3
 down() { quiet node1 -- swarm node ls --format '{{.Hostname}} {{.Status}}' | grep -q 'node3 Down'; }
-check "node3 is Down" wait_for 40 down
-check "five of five run on the others" wait_for 40 running 5/5
+check "node3 is Down" wait_for down
+check "five of five run on the others" wait_for running 5/5
 on node1 -- swarm node ls
 on node1 -- swarm service ps --filter desired-state=running web
 
@@ -153,8 +154,8 @@ before=$(quiet node1 -- swarm ps -q --no-trunc | sort)
 run swarm lab stop --name $lab node1
 run swarm lab start --name $lab node1
 answering() { quiet node1 -- swarm service ls >/dev/null 2>&1; }
-check "the manager is back" wait_for 20 answering
-check "five of five still run" wait_for 20 running 5/5
+check "the manager is back" wait_for answering
+check "five of five still run" wait_for running 5/5
 check "the same containers run on node1" [ "$(quiet node1 -- swarm ps -q --no-trunc | sort)" = "$before" ]
 
 say "The end"
