@@ -172,8 +172,10 @@ public sealed class RootCa : IDisposable
 
     private X509Certificate2 Issue(CertificateRequest request, DateTimeOffset notBefore, DateTimeOffset notAfter)
     {
-        // Roots share their name, and only this tells OpenSSL which of them has signed.
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(_certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        // Roots share their name, and only this tells OpenSSL which of them has signed. Docker accepts a root without a key identifier.
+        var hasKeyId = _certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any();
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+            _certificate, includeKeyIdentifier: hasKeyId, includeIssuerAndSerial: !hasKeyId));
         Span<byte> serial = stackalloc byte[16];
         RandomNumberGenerator.Fill(serial);
         serial[0] &= 0x7f;

@@ -109,6 +109,13 @@ internal sealed class Founding(NodePlace place)
     private async Task<string> FoundAsync(
         NodeAddresses addresses, Func<SwarmManagerOptions, Task<SwarmManager>> make, bool isInPlace = false)
     {
+        // A daemon that is killed here leaves a manager without a membership. It may also be one that has only lost that file.
+        if (ManagerFolder.Exists(place.Options.SwarmState))
+        {
+            var aside = FormattableString.Invariant($"{place.Options.SwarmState}.unfinished-{DateTime.UtcNow:yyyyMMddHHmmssfff}");
+            Directory.Move(place.Options.SwarmState, aside);
+        }
+
         try
         {
             var manager = await make(Role.Options(addresses.AdvertiseText));

@@ -23,11 +23,14 @@ internal static class CanonicalTask
         if (canonical.Container is { } container)
         {
             container.PullOptions = Given(container.PullOptions);
-            container.Healthcheck = Given(container.Healthcheck);
+            container.Healthcheck = Of(container.Healthcheck);
             container.Privileges = Of(container.Privileges);
             foreach (var mount in container.Mounts)
             {
                 mount.BindOptions = Given(mount.BindOptions);
+
+                // Docker stores the JSON text "null" for a tmpfs without further options.
+                mount.TmpfsOptions?.Options = TmpfsMountOptions.Write(TmpfsMountOptions.Read(mount.TmpfsOptions.Options));
                 mount.TmpfsOptions = Given(mount.TmpfsOptions);
                 if (mount.VolumeOptions is { } volume)
                 {
@@ -42,6 +45,18 @@ internal static class CanonicalTask
 
     /// <summary>The canonical form of an endpoint's specification: never null.</summary>
     public static EndpointSpec Of(EndpointSpec? spec) => spec ?? new EndpointSpec();
+
+    // Docker stores a zero for each time that is not set.
+    private static HealthConfig? Of(HealthConfig? check)
+    {
+        if (check is not null)
+        {
+            (check.Interval, check.Timeout) = (Given(check.Interval), Given(check.Timeout));
+            (check.StartPeriod, check.StartInterval) = (Given(check.StartPeriod), Given(check.StartInterval));
+        }
+
+        return Given(check);
+    }
 
     private static Privileges? Of(Privileges? privileges)
     {
