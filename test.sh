@@ -13,7 +13,7 @@ install_tools() {
     scripts/install-packages.sh crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io \
         docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools apparmor zstd jq tzdata \
         musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl ethtool rclone fuse3 \
-        bind9-utils podman || lacks "Packages are missing."
+        bind9-utils podman rsync || lacks "Packages are missing."
     scripts/unpack-packages.sh resolved systemd-resolved || lacks "systemd-resolved is missing."
     # Part of Debian 12's qemu, a package of its own elsewhere.
     [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || lacks "virtiofsd is missing."

@@ -80,7 +80,7 @@ Maintainer: $maintainer
 Installed-Size: $(du -sk "$tree/usr" | cut -f1)
 Depends: libc6 (>= 2.34), libssl3 | libssl3t64, crun | runc, mount, adduser, systemd, tzdata
 Recommends: ca-certificates, dbus, tini
-Suggests: openssh-client
+Suggests: openssh-client, rsync
 Section: admin
 Priority: optional
 Description: Docker's swarm mode without the Docker engine

@@ -29,6 +29,26 @@ public sealed class RootCaTests
         Assert.That(TrustRoot.Parse(ca.CertificatePem.Span).Certificates, Has.Count.EqualTo(1));
     }
 
+    [Test]
+    public void A_root_without_a_key_identifier_signs_nodes_and_a_successor_of_another_name()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=swarm-ca", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, false, 0, critical: true));
+        using var root = request.CreateSelfSigned(s_now.AddDays(-1), s_now.AddYears(20));
+        using var ca =
+            RootCa.Load(Encoding.ASCII.GetBytes(root.ExportCertificatePem()), Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()));
+        using var next = RootCa.Create(s_now, "next-ca");
+        var (csr, identity) = (CertificateSigningRequest.Create(), new PeerIdentity("cluster1", SwarmRoles.Manager, "node1"));
+        var cross = ca.CrossSign(TrustRoot.Parse(next.CertificatePem.Span).Certificates[0]);
+        byte[][] chains =
+            [ca.Sign(csr.Pem.Span, identity, default, s_now), [.. next.Sign(csr.Pem.Span, identity, default, s_now), .. cross]];
+        var trusted = TrustRoot.Parse(ca.CertificatePem.Span);
+        Assert.That(
+            chains.Select(pem => NodeCertificate.Create(pem, csr.KeyPem.Span, trusted, requireValidNow: false).Identity),
+                Is.All.EqualTo(identity));
+    }
+
     [TestCase(SwarmRoles.Worker, new[] { "swarm-worker", "node1" })]
     [TestCase(SwarmRoles.Manager, new[] { "swarm-manager", "node1", "swarm-ca" })]
     public void A_leaf_is_as_Docker_makes_it(string role, string[] names)

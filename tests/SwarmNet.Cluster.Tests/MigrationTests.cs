@@ -1,222 +1,253 @@
-using SwarmNet.Linux;
-
 namespace SwarmNet.Cluster.Tests;
 
 /// <summary>
-/// Three Docker Engines become SwarmNet nodes under load, by the commands in <c>docs/migrate-from-docker.md</c>, and go back.
-/// The stack uses host-mode ports and DNS round robin, because Docker's VIPs need IPVS, which not every kernel has.
+/// Three Docker managers and a worker become SwarmNet nodes while PostgreSQL takes writes. The leader has autolock and a data path address,
+/// the database's host another data root, and the third manager the containerd image store where Docker has one.
+/// The stack uses DNS round robin, because Docker's VIPs need IPVS, which not every kernel has.
 /// </summary>
+[TestFixture(true)]
+[TestFixture(false)]
 [Category("Kernel")]
 [Category("Peers")]
 [Category("Long")]
 [NonParallelizable]
-public sealed class MigrationTests
+public sealed class MigrationTests(bool isRecentDocker)
 {
-    private const string Secret = "s3cret";
-    private const string Data = "42 orders";
-    private const string Nodes = "node ls --format '{{.Hostname}} {{.Status}}{{if .ManagerStatus}} manager{{end}}'";
-    private const string Services = "service ls --format '{{.Name}} {{.Replicas}}'";
+    private const string Nodes =
+        "node ls --format '{{.Hostname}} {{.Status}} {{.Availability}}{{if .ManagerStatus}} manager{{end}}'";
 
-    // The image exists only on the hosts. "web" serves the secret, and relays the file in the volume of "db".
-    private const string Stack = """
+    private const string Services = "service ls --format '{{.Name}} {{.Replicas}}'";
+    private const string Bin = "/usr/lib/postgresql/15/bin";
+    private const string Machine = "'/usr:/usr:ro', '/lib:/lib:ro', '/lib64:/lib64:ro', '/etc/passwd:/etc/passwd:ro'";
+    private const string DockerRoot = "/var/lib/docker";
+    private const string OtherRoot = "/var/lib/docker/second";
+
+    private static readonly string[] _running =
+        ["shop_db 1/1", "shop_writer 1/1", "shop_web 4/4", "once 0/0 (4/4 completed)", "pinned 1/1"];
+
+    private MigrationSite _site = null!;
+    private MigrationHost _leader = null!;
+    private MigrationHost _database = null!;
+    private MigrationHost _third = null!;
+    private MigrationHost _worker = null!;
+
+    private MigrationHost[] Hosts => [_leader, _database, _third, _worker];
+
+    // The image is busybox, and PostgreSQL comes from the machine. The writer notes each committed row outside the swarm.
+    private string Stack => $$"""
         version: "3.8"
         services:
-          web:
-            image: shop:1
-            command: [sh, -c, "trap exit TERM; cp /run/secrets/token /var/www; httpd -f -p 80 -h /var/www & wait"]
-            secrets: [token]
-            configs: [{source: relay, target: /var/www/cgi-bin/orders, mode: 0555}]
-            ports: [{target: 80, published: 8080, mode: host}]
-            deploy: {mode: global, endpoint_mode: dnsrr}
           db:
             image: shop:1
-            command: [sh, -c, "trap exit TERM; httpd -f -p 0.0.0.0:80 -h /data & wait"]
-            volumes: ["data:/data"]
-            deploy: {endpoint_mode: dnsrr, placement: {constraints: [node.labels.disk == fast ssd]}}
-        secrets: {token: {external: true}}
-        configs: {relay: {external: true}}
-        volumes: {data: {}}
+            user: "65534"
+            stop_signal: SIGINT
+            command: [{{Bin}}/postgres, -D, /data, -h, "*", -k, /scratch]
+            healthcheck: {test: [CMD, busybox, test, -S, /scratch/.s.PGSQL.5432], interval: 2s, retries: 60}
+            volumes: [{{Machine}}, "data:/data", {type: tmpfs, target: /scratch, tmpfs: {size: 1000000} }]
+            deploy: {endpoint_mode: dnsrr, placement: {constraints: [node.role == manager, engine.labels.disk == ssd]} }
+          writer:
+            image: shop:1
+            volumes: [{{Machine}}, "{{_site.Folder}}:/notes"]
+            secrets: [sql]
+            command:
+              - sh
+              - -c
+              - |
+                trap exit TERM
+                while sleep 0.5; do
+                  id=$$(cat /proc/sys/kernel/random/uuid)
+                  PGCONNECT_TIMEOUT=2 timeout 5 {{Bin}}/psql -qh db -U nobody postgres -c "$$(cat /run/secrets/sql) ('$$id')" &&
+                    echo $$id >>/notes/committed
+                done
+            deploy: {endpoint_mode: dnsrr, placement: {constraints: [node.labels.writes == yes]} }
+          web:
+            image: shop:1
+            command: [sh, -c, "trap exit TERM; sleep 3600 & wait"]
+            volumes: ["folder:/folder"]
+            deploy: {mode: global, endpoint_mode: dnsrr}
+        secrets: {sql: {external: true} }
+        volumes: {data: {}, folder: {external: true} }
         """;
 
-    private static readonly string[] _running = ["shop_db 1/1", "shop_web 3/3", "once 0/1 (1/1 completed)"];
-
-    private MigrationHost[] _hosts = [];
-    private MigrationLoad _web = null!;
-    private MigrationLoad _db = null!;
-
-    private MigrationHost Manager => _hosts[0];
-
-    [Test]
-    public async Task A_docker_swarm_is_migrated_under_load_and_can_go_back()
+    [SetUp]
+    public async Task DeployOnDockerAsync()
     {
-        Assert.That(SwarmNet.Manager.Peers.StockEngine.Obstacle, Is.Null);
-        await using var lab = await LabHarness.UpAsync(1, "migrate", engine: "own");
-        await using var first = await MigrationHost.StartAsync(lab, "10.77.0.51");
-        await using var second = await MigrationHost.StartAsync(lab, "10.77.0.52");
-        await using var third = await MigrationHost.StartAsync(lab, "10.77.0.53");
-        _hosts = [first, second, third];
-        await DeployOnDockerAsync();
-        var identity = await IdentityAsync("docker");
-
-        using var client = NetworkNamespace.Open(Path.Combine(lab.Folder, "switch.netns"));
-        await using var web = _web = new MigrationLoad(client, "/token", [first.Address]);
-        await using var db = _db = new MigrationLoad(client, "/cgi-bin/orders", [first.Address]);
-        await PutBackAsync(second);
-        await PutBackAsync(third);
-        await PrepareAsync();
-
-        var tasks = await Task.WhenAll(_hosts[1..].Select(ContainersAsync));
-        List<string> states = [await SwitchManagerAsync()];
-        Assert.That(await Task.WhenAll(_hosts[1..].Select(ContainersAsync)), Is.EqualTo(tasks), "the workers' containers keep running");
-        Report("the manager's switch");
-
-        states.Add(await MoveAsync(second));
-        states.Add(await MoveAsync(third));
-        await first.RunAsync($"swarm node promote {second.Name} {third.Name}");
-        await first.UntilAsync($"swarm {Nodes}", [.. _hosts.Select(host => $"{host.Name} Ready manager")]);
-        await Task.WhenAll(web.StopAsync(), db.StopAsync());
-        Report("the whole migration");
-
-        Assert.That(web.Answers.OfType<string>().Distinct(), Is.EqualTo(new[] { Secret }));
-        Assert.That(db.Answers.OfType<string>().Distinct(), Is.EqualTo(new[] { Data }));
-        Assert.That(await IdentityAsync("swarm"), Is.EqualTo(identity));
-        Assert.That(await Task.WhenAll(_hosts.Select(host => host.DockerStateAsync())), Is.EqualTo(states), "Docker's state is unchanged");
-        foreach (var host in _hosts)
-        {
-            Assert.That(await host.RunAsync("swarm exec $(swarm ps -qf name=shop_web) cat /run/secrets/token"), Is.EqualTo(Secret));
-        }
-
-        var file = await third.RunAsync("swarm exec $(swarm ps -qf name=shop_db) busybox stat -c '%u %a' /data/orders");
-        Assert.That(file, Is.EqualTo("7 604"), "owner and mode");
-        await GoBackAsync();
-        Assert.That(await IdentityAsync("docker"), Is.EqualTo(identity));
-    }
-
-    /// <summary>The guide's block of commands that contains this text.</summary>
-    private static string Step(string text) => File.ReadAllText(Path.Combine(LabHarness.Repository, "docs", "migrate-from-docker.md"))
-        .Split("```sh\n").Skip(1).Select(rest => rest.Split("```")[0]).Single(block => block.Contains(text, StringComparison.Ordinal));
-
-    private static Task<string> ContainersAsync(MigrationHost host) =>
-        host.RunAsync("docker inspect --format '{{.Id}} {{.State.StartedAt}}' $(docker ps -q) | sort");
-
-    private async Task DeployOnDockerAsync()
-    {
-        await Manager.RunAsync($"docker swarm init --advertise-addr {Manager.Address}");
-        var token = await Manager.RunAsync("docker swarm join-token -q manager");
-        foreach (var host in _hosts)
-        {
-            await host.RunAsync("docker tag busybox shop:1");
-            await host.RunAsync(host == Manager ? "" : $"docker swarm join --token {token} {Manager.Address}:2377");
-        }
-
-        await _hosts[2].RunAsync($"""
-            cd $(docker volume inspect --format '{"{{.Mountpoint}}"}' $(docker volume create shop_data))
-            printf '{Data}' >orders; chown 7 orders; chmod 604 orders
+        _site = new MigrationSite(isRecentDocker);
+        (await CommandResult.RunAsync($"{LabHarness.Repository}/scripts/install-packages.sh", ["postgresql-15"], 900)).Ok();
+        _leader = await _site.AddAsync();
+        _database =
+            await _site.AddAsync($$"""{"data-root": "{{OtherRoot}}", "labels": ["disk=ssd"], "insecure-registries": ["r.test:5000"]}""");
+        _third = await _site.AddAsync(isRecentDocker ? """{"features": {"containerd-snapshotter": true}}""" : "{}");
+        _worker = await _site.AddAsync();
+        _leader.UnlockKey = await _leader.RunAsync($"""
+            ip address add 10.77.0.151/24 dev eth0
+            docker swarm init --advertise-addr {_leader.Address} --data-path-addr 10.77.0.151 --autolock >/dev/null
+            docker swarm unlock-key -q
             """);
-        await Manager.RunAsync($"""
-            docker swarm update --snapshot-interval 30
-            docker node update --label-add 'disk=fast ssd' {_hosts[2].Name}
-            printf {Secret} | docker secret create token -
-            printf '#!/bin/sh\nprintf "Content-Type: text/plain\\r\\n\\r\\n"; timeout 4 wget -qO- http://db/orders' |
-                docker config create relay -
-            docker service create --detach --no-resolve-image --name once --mode replicated-job shop:1 echo
-            docker stack deploy --resolve-image never -c - shop <<'END'
+        foreach (var host in Hosts)
+        {
+            var token = await _leader.RunAsync($"docker swarm join-token -q {(host == _worker ? "worker" : "manager")}");
+            host.UnlockKey = _leader.UnlockKey;
+            await host.RunAsync($"""
+                docker tag busybox shop:1
+                mkdir /run/folder; echo kept >/run/folder/file
+                docker volume create -o type=none -o o=bind -o device=/run/folder folder
+                {(host == _leader ? "" : $"docker swarm join --token {token} {_leader.Address}:2377")}
+                """);
+        }
+
+        await _database.RunAsync($"""
+            docker volume create shop_data
+            cd {OtherRoot}/volumes/shop_data/_data; chown nobody .
+            docker run --rm --network none -u 65534 -v shop_data:/data -v /usr:/usr:ro -v /lib:/lib:ro -v /lib64:/lib64:ro \
+                -v /etc/passwd:/etc/passwd:ro shop:1 sh -ec \
+                '{Bin}/initdb -N -A trust -D /data; echo "create table rows (id text)" | {Bin}/postgres --single -D /data postgres'
+            echo 'host all all all trust' >>pg_hba.conf
+            touch deleted-later
+            """);
+
+        // With the containerd store, an image has a digest although no registry has it.
+        var digest = isRecentDocker ? "@" + await _third.RunAsync("docker inspect --format '{{.Id}}' shop:1") : "";
+        await _leader.RunAsync($"""
+            docker node update --label-add writes=yes {_worker.Name}
+            printf 'insert into rows values' | docker secret create sql -
+            docker service create -d --no-resolve-image --name once --mode global-job shop:1 echo
+            docker service create -d --no-resolve-image --name pinned --restart-condition none --stop-signal KILL \
+                --constraint node.hostname=={_third.Name} shop:1{digest} sleep 3600
+            cat >{_site.Folder}/stack.yaml <<'END'
             {Stack}
             END
+            docker stack deploy --resolve-image never -c {_site.Folder}/stack.yaml shop
             """);
-        await Manager.UntilAsync($"docker {Services}", _running);
+        await _leader.UntilAsync($"docker {Services}", _running);
+        await AssertRowsAsync();
     }
 
-    /// <summary>The IDs, CA, tokens and subnets, and the job's only task.</summary>
-    private Task<string> IdentityAsync(string program) => Manager.RunAsync($$$"""
-        {{{program}}} info --format '{{.Swarm.Cluster.ID}} {{.Swarm.NodeID}}'
-        {{{program}}} swarm ca
-        {{{program}}} swarm join-token -q worker
-        {{{program}}} swarm join-token -q manager
-        {{{program}}} network inspect --format '{{.Id}} {{range .IPAM.Config}}{{.Subnet}}{{end}}' shop_default ingress
-        {{{program}}} service inspect --format '{{.ID}}' shop_web shop_db
-        {{{program}}} secret ls -q
-        {{{program}}} config ls -q
-        {{{program}}} service ps -q once
+    [TearDown]
+    public async Task TearDownAsync() => await _site.DisposeAsync();
+
+    [Test]
+    public async Task One_command_for_each_host_keeps_every_task_and_row()
+    {
+        var before = await IdentityAsync() + await TasksAsync();
+        Assert.That(await _database.MigrateAsync("--check"), Does.Contain("Task shop_db.1 restarts here").And.Contain("labels"));
+        Assert.That(await _worker.RefusedAsync(), Does.Contain("Migrate the leader first"));
+        foreach (var host in Hosts)
+        {
+            await host.MigrateAsync();
+        }
+
+        await AssertMigratedAsync(before);
+    }
+
+    [Test]
+    public async Task Kills_a_full_disk_and_the_way_back_lose_nothing()
+    {
+        var identity = await IdentityAsync();
+        var before = identity + await TasksAsync();
+        await _leader.KillAtEachStepAsync("TakeOver");
+        var leaderState = await _leader.DockerStateAsync(DockerRoot);
+        await _leader.KillAtEachStepAsync("Migrated");
+
+        var volumes = $"{_database.Root}/volumes";
+        await _database.RunAsync($"mount -t tmpfs -o size=20m tmpfs {volumes}");
+        Assert.That(await _database.RefusedAsync(), Does.Contain("and the copies need"));
+        await _database.RunAsync($"mount -o remount,size=200m {volumes}");
+        await _database.KillAtEachStepAsync("RestartDaemon");
+        await _database.RunAsync(
+            $"head -c 5M /dev/urandom >{OtherRoot}/volumes/shop_data/_data/late; cat /dev/zero >{volumes}/.filler || true");
+        var databaseState = await _database.DockerStateAsync(OtherRoot);
+        Assert.That(await _database.RefusedAsync(), Does.Contain("No space left"));
+        Assert.That(await _database.RunAsync("swarm ps -aq; swarm volume ls -q"), Is.Empty);
+
+        // Its heartbeats have stopped, which would otherwise move its tasks.
+        await _leader.UntilAsync($"swarm node inspect --format '{{{{.Status.State}}}}' {_database.Name}", "unknown");
+        await _database.RunAsync($"rm {volumes}/.filler");
+        await _database.KillAtEachStepAsync("Migrated");
+        await _third.MigrateAsync();
+        await _worker.MigrateAsync();
+        await AssertRowsAsync();
+        Assert.That(await _database.MigrateAsync(), Does.Contain("Nothing was changed"));
+        await AssertMigratedAsync(before);
+        Assert.That(await _leader.DockerStateAsync(DockerRoot), Is.EqualTo(leaderState));
+        Assert.That(await _database.DockerStateAsync(OtherRoot), Is.EqualTo(databaseState));
+
+        Assert.That(await _leader.RefusedAsync("--back --return-data"), Does.Contain("goes back last"));
+        Assert.That(await _worker.RefusedAsync("--back"), Does.Contain("--return-data"));
+        await _worker.MigrateAsync("--back --return-data=false");
+        await _third.MigrateAsync("--back --return-data");
+        await _database.KillAtEachStepAsync("WentBack", "--back --return-data");
+        await _leader.UntilAsync("swarm node ls --format '{{.SwarmNetVersion}}' | grep -c '^0'", "1");
+        await _leader.KillAtEachStepAsync("WentBack", "--back --return-data");
+        await AssertNodesAsync();
+        await AssertRowsAsync();
+        Assert.That(await IdentityAsync(), Is.EqualTo(identity));
+
+        // Docker does not restart a task with this policy.
+        await _leader.RunAsync("docker service update -d --force pinned");
+        await _leader.UntilAsync($"docker {Services}", _running);
+        await _database.RunAsync($"rm {OtherRoot}/volumes/shop_data/_data/deleted-later; mount -o remount,size=400m {volumes}");
+        before = identity + await TasksAsync();
+        foreach (var host in Hosts)
+        {
+            await host.MigrateAsync();
+        }
+
+        await AssertMigratedAsync(before);
+        Assert.That(await _database.RunAsync($"cd {volumes}; ls */_data/deleted-later"), Does.Match(@"^shop_data\.replaced-[^\n]*$"));
+    }
+
+    /// <summary>The IDs, CA, tokens and subnets. The Docker CLI reaches whichever daemon runs the swarm.</summary>
+    private Task<string> IdentityAsync() => _leader.RunAsync("""
+        docker info --format '{{.Swarm.Cluster.ID}} {{.Swarm.NodeID}}'
+        docker node ls -q | sort
+        docker swarm ca
+        docker swarm unlock-key -q
+        docker swarm join-token -q worker
+        docker network inspect --format '{{.Id}} {{range .IPAM.Config}}{{.Subnet}}{{end}}' shop_default ingress
+        docker service ls -q | sort
+        docker secret ls -q
+        docker service ps -q once | sort
         """);
 
-    private async Task PrepareAsync()
-    {
-        foreach (var host in _hosts)
-        {
-            await host.InstallAsync();
-            await host.RunAsync(Step("docker save"));
-        }
+    private Task<string> TasksAsync() =>
+        _leader.RunAsync(
+            "docker service ps -f desired-state=running --format '{{.Name}} {{.Node}} {{.ID}}' $(docker service ls -q) | sort");
 
-        Assert.That(await Manager.RunAsync(Step("--dry-run")), Does.Contain("Secrets:  token").And.Contain("docker node demote"));
-        foreach (var host in _hosts[1..])
-        {
-            await Manager.RunAsync($"docker node demote {host.Name}");
-            await Manager.UntilAsync($"swarm migrate --dry-run | grep 'Node {host.Name}'");
-        }
+    private Task AssertNodesAsync() =>
+        _leader.UntilAsync($"docker {Nodes}", [.. Hosts.Select(host => $"{host.Name} Ready Active{(host == _worker ? "" : " manager")}")]);
+
+    private async Task AssertMigratedAsync(string before)
+    {
+        await AssertNodesAsync();
+        await _leader.UntilAsync($"swarm {Services} | grep -v once", [.. _running.Where(line => line[0] != 'o')]);
+        await AssertRowsAsync();
+        Assert.That(await IdentityAsync() + await TasksAsync(), Is.EqualTo(before));
+        Assert.That(await _database.RunAsync("swarm info"), Does.Contain("r.test:5000"));
+
+        // From the leader, so that its data path address is used.
+        const string Web = "swarm exec $(swarm ps -qf name=shop_web)";
+        Assert.That(await _leader.RunAsync($"{Web} cat /folder/file; {Web} busybox nc -w 5 db 5432 </dev/null"), Is.EqualTo("kept"));
+        await _leader.RunAsync($"""
+            docker stack deploy --resolve-image never -c {_site.Folder}/stack.yaml shop
+            swarm stack deploy --resolve-image never -c {_site.Folder}/stack.yaml shop
+            swarm service update --label-add touched=yes shop_db
+            """);
+        await AssertRowsAsync();
+        Assert.That(await IdentityAsync() + await TasksAsync(), Is.EqualTo(before), "after the redeploys");
     }
 
-    private async Task<string> SwitchManagerAsync()
+    /// <summary>Waits for a new row, and finds every row that was ever committed.</summary>
+    private async Task AssertRowsAsync()
     {
-        var restore = $"MANAGER={Manager.Address}\n{Step("swarm restore")}";
-        Assert.That(await Manager.RunAsync($"(\n{restore}\n) || true"), Does.Contain("still answers"), "while Docker runs");
-        TakeOut(Manager);
-        await Manager.RunAsync(Step("docker.socket"));
-        var state = await Manager.DockerStateAsync();
-        Assert.That(await Manager.RunAsync(restore), Does.Not.Contain("Warnings"));
-        await Manager.UntilAsync($"swarm {Nodes}", $"{Manager.Name} Ready manager", $"{_hosts[1].Name} Ready", $"{_hosts[2].Name} Ready");
-        await PutBackAsync(Manager);
-        await Manager.UntilAsync($"swarm {Services}", _running);
-        return state;
+        var path = Path.Combine(_site.Folder, "committed");
+        string[] Committed() => File.Exists(path) ? File.ReadAllLines(path) : [];
+        var count = Committed().Length;
+        await LabHarness.UntilAsync(() => Task.FromResult(Committed().Length > count + 1), "the writer commits", seconds: 240);
+        var committed = Committed();
+        var rows = await _database.RunAsync(
+            $"docker exec $(docker ps -qf name=shop_db) {Bin}/psql -Ath /scratch -U nobody postgres -c 'select id from rows'");
+        Assert.That(committed.Except(rows.Split('\n')), Is.Empty);
+        TestContext.Progress.WriteLine($"All {committed.Length} committed rows are there.");
     }
-
-    private async Task<string> MoveAsync(MigrationHost host)
-    {
-        TakeOut(host);
-        await Manager.RunAsync($"NODE={host.Name}\n{Step("--availability drain")}");
-        await host.UntilAsync("docker ps -q");
-        await host.RunAsync(Step("docker.socket"));
-        var state = await host.DockerStateAsync();
-        var token = (await Manager.RunAsync($"NODE={host.Name}\n{Step("join-token")}")).Split('\n')[0];
-        await host.RunAsync($"TOKEN={token} MANAGER={Manager.Address}\n{Step("swarm join --token")}");
-        await PutBackAsync(host);
-        await Manager.UntilAsync($"swarm {Services}", _running);
-        return state;
-    }
-
-    private async Task GoBackAsync()
-    {
-        foreach (var host in _hosts)
-        {
-            await host.RunAsync(Step("swarm leave"));
-        }
-
-        await Manager.UntilAsync($"docker {Nodes}", $"{Manager.Name} Ready manager", $"{_hosts[1].Name} Ready", $"{_hosts[2].Name} Ready");
-        foreach (var host in _hosts)
-        {
-            await AnswersAsync(host);
-        }
-    }
-
-    private void TakeOut(MigrationHost host)
-    {
-        _web.TakeOut(host.Address);
-        _db.TakeOut(host.Address);
-    }
-
-    private async Task PutBackAsync(MigrationHost host)
-    {
-        await AnswersAsync(host);
-        _web.PutBack(host.Address);
-        _db.PutBack(host.Address);
-    }
-
-    private Task AnswersAsync(MigrationHost host) => LabHarness.UntilAsync(
-        async () => await _web.AskAsync(host.Address) == Secret && await _db.AskAsync(host.Address) == Data,
-        $"{host.Name} serves the secret and the data",
-        seconds: 240);
-
-    private void Report(string stage) => TestContext.Progress.WriteLine(
-        $"Failed requests after {stage}: {_web.Answers.Count(answer => answer is null)} of {_web.Answers.Count} to the global service, "
-        + $"{_db.Answers.Count(answer => answer is null)} of {_db.Answers.Count} to the service with the volume.");
 }

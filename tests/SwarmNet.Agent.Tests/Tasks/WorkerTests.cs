@@ -30,6 +30,31 @@ public class WorkerTests
     }
 
     [Test]
+    public async Task An_inherited_task_that_counts_as_started_starts_over_once()
+    {
+        using var folder = new TemporaryFolder();
+        await using var database = TaskDatabase.Open(folder.Path);
+        SwarmTask[] tasks = [Assigned("inherited"), Assigned("ended")];
+        (tasks[0].Status.State, tasks[1].Status.State) = (TaskState.Running, TaskState.Complete);
+        foreach (var prepares in new[] { 1, 0 })
+        {
+            var executor = new ScriptedExecutor();
+            await using var worker = new Worker(executor, database) { InheritsTasks = true };
+            var reporter = new CheckingReporter(database);
+            worker.Reporter = reporter;
+            await worker.StartAsync(CancellationToken.None);
+            await worker.ApplyAsync(Message(AssignmentsMessage.Types.Type.Complete, tasks), CancellationToken.None);
+            if (prepares > 0)
+            {
+                await reporter.ReachesAsync("inherited", TaskState.Running);
+            }
+
+            Assert.That(worker.TaskStatuses.ToDictionary()["inherited"].State, Is.EqualTo(TaskState.Running));
+            Assert.That(tasks.Select(task => executor.Controllers[task.Id].Prepares), Is.EqualTo(new[] { prepares, 0 }));
+        }
+    }
+
+    [Test]
     public async Task A_temporary_failure_is_tried_again_and_a_final_one_is_not()
     {
         using var folder = new TemporaryFolder();

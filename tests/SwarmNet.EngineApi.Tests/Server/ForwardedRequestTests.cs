@@ -24,6 +24,7 @@ public sealed class ForwardedRequestTests
     [TestCase("GET", "/v1.47/info")]
     [TestCase("POST", "/v1.47/swarm/leave")]
     [TestCase("POST", "/v1.47/swarm/restore")]
+    [TestCase("POST", "/v1.47/swarm/migrate")]
     public async Task A_nodes_own_things_are_for_its_own_clients(string method, string path)
     {
         await using var engine = await TestEngine.StartRecordedAsync();

@@ -101,7 +101,6 @@ public sealed class DockerMigrationTests
             "Node m3 is still a manager. Wait",
             "Service a can start on a node that lacks the data of its volume data",
             "Service b uses the driver awslogs",
-            "Service c is constrained by node.id",
             "Service d cannot be updated until this is corrected: ContainerSpec: isolation",
         ];
         Assert.That(migration.Warnings, Is.EqualTo(starts).Using<string, string>((a, b) => a.StartsWith(b, StringComparison.Ordinal)));
@@ -111,6 +110,21 @@ public sealed class DockerMigrationTests
     [Test]
     public void A_manager_that_is_not_in_its_own_store_yet_is_refused() =>
         Assert.That(() => Migrate(Node("m2")), Throws.TypeOf<MigrationException>().With.Message.Contains("not finished joining"));
+
+    [Test]
+    public void A_rotation_that_no_certificate_could_be_verified_in_is_refused([Values] bool isDockers)
+    {
+        using var old = RootCa.Create(DateTimeOffset.UnixEpoch);
+        using var next = RootCa.Create(DateTimeOffset.UnixEpoch);
+
+        // Like a self-signed root, Docker's cross-signed one has its issuer's name and no authority key identifier.
+        var cross = isDockers ? next.CertificatePem : old.CrossSign(TrustRoot.Parse(next.CertificatePem.Span).Certificates[0]);
+        var rotation = new RootRotation { CrossSignedCaCert = ByteString.CopyFrom(cross.Span) };
+        var root = new RootCA { CaKey = ByteString.CopyFromUtf8("key"), RootRotation = rotation };
+        Assert.That(
+            () => Migrate(Node("m1"), new Cluster { Id = "c1", Spec = new ClusterSpec(), RootCa = root }),
+            isDockers ? Throws.TypeOf<MigrationException>().With.Message.Contains("being rotated") : Throws.Nothing);
+    }
 
     private static Annotations Named(string name) => new() { Name = name };
 
@@ -133,7 +147,7 @@ public sealed class DockerMigrationTests
     {
         using var docker = new DockerFolder();
         var cluster = new Cluster { Id = "c1", Spec = new ClusterSpec(), RootCa = new RootCA { CaKey = ByteString.CopyFromUtf8("key") } };
-        docker.Add(1, [.. objects.Append(cluster).Select(Create)]);
+        docker.Add(1, [.. objects.Prepend(cluster).Select(Create)]);
         docker.Commit(1);
         return DockerMigration.Of(docker.Read(), DateTimeOffset.UnixEpoch);
     }

@@ -143,6 +143,29 @@ public sealed class DispatcherTests
         await RefusedAsync(StatusCode.Aborted, () => session.ReadAsync(cancellationToken), "node must disconnect");
     }
 
+    [Test]
+    public async Task A_node_that_is_being_migrated_is_not_down_until_that_ends(CancellationToken cancellationToken)
+    {
+        var time = new ManualTime();
+        await using var manager = await TestManager.StartAsync(time);
+        using var node = await manager.AddNodeAsync("node1");
+        using var session = new DispatcherClient(node).Session(Hello(), cancellationToken: cancellationToken);
+        await session.ReadAsync(cancellationToken);
+        await SetAsync(new NodeMigration { Target = NodeMigration.Types.Target.Swarmnet });
+        for (var passed = TimeSpan.Zero; passed < TimeSpan.FromMinutes(1); passed += s_tick)
+        {
+            await UntilIdleAsync(time, cancellationToken);
+            time.Advance(s_tick);
+        }
+
+        Assert.That(manager.State("node1"), Is.EqualTo(NodeState.Unknown));
+        await SetAsync(null);
+        await AdvanceUntilDownAsync(time, manager, TimeSpan.FromSeconds(20), cancellationToken);
+
+        Task SetAsync(NodeMigration? migration) => manager.Store.UpdateAsync(
+            transaction => transaction.Update(new Node(transaction.View.Nodes.Get("node1")!) { Migration = migration }), cancellationToken);
+    }
+
     [TestCase(4, 14)]
     [TestCase(20, 22)]
     [TestCase(3600, 22)]

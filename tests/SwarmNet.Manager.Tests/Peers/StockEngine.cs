@@ -63,6 +63,11 @@ internal sealed class StockEngine : IAsyncDisposable
     public static Task<StockEngine> StartAsync(string switchNamespace, string bridge, string address, CancellationToken cancellationToken) =>
         new StockEngine(address).UpAsync($"{switchNamespace}:{bridge}", cancellationToken);
 
+    /// <summary>An engine on a bridge of another namespace that this command line starts. Its arguments have no spaces.</summary>
+    public static Task<StockEngine> StartAsync(
+        string switchNamespace, string bridge, string address, string command, CancellationToken cancellationToken) =>
+        new StockEngine(address) { _command = command }.UpAsync($"{switchNamespace}:{bridge}", cancellationToken);
+
     /// <summary>Runs the docker client against it; its output, standard error included.</summary>
     public async Task<(int ExitCode, string Output)> DockerAsync(CancellationToken cancellationToken, params string[] arguments)
         => await RunAsync("docker", ["-H", $"unix://{_folder}/run/docker.sock", .. arguments], cancellationToken);

@@ -43,6 +43,10 @@ public interface ISwarmNode
     /// </summary>
     Task<string> RestoreAsync(SwarmRestore request, CancellationToken cancellationToken);
 
+    /// <summary>Does the daemon's part of a migration from Docker. True if the node is a worker only while it runs Docker.</summary>
+    Task<bool> MigrateAsync(Features.Migration.MigrationRequest request, UnlockKey? unlockKey, CancellationToken cancellationToken) =>
+        throw new ApiException(501, "this node cannot be migrated");
+
     /// <summary>This node's part in the doctor's surveys; null outside a swarm.</summary>
     NodeProbes? Probes => null;
 

@@ -6,6 +6,7 @@ using SwarmNet.Features.Fencing;
 using SwarmNet.Features.Files;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Invitations;
+using SwarmNet.Features.Migration;
 using SwarmNet.Features.PortScopes;
 using SwarmNet.Features.Rebalancing;
 using SwarmNet.Features.RemoteAccess;
@@ -37,5 +38,6 @@ internal static class FeatureList
         new RemoteAccessFeature(),
         new BenchFeature(),
         new VolumesFeature(),
+        new MigrationFeature(),
     ];
 }

@@ -32,14 +32,15 @@ internal sealed class Founding(NodePlace place)
             },
             cancellationToken)));
 
-    public Task<string> RestoreAsync(SwarmRestore request, CancellationToken cancellationToken) => ExplainAsync(() =>
+    public Task<string> RestoreAsync(SwarmRestore request, bool isMigrated, CancellationToken cancellationToken) => ExplainAsync(() =>
     {
         var backup = SwarmBackup.Open(request.Backup, request.UnlockKey);
         var addresses = place.Resolve(request.ListenAddr, request.AdvertiseAddr, request.DataPathAddr);
         return FoundAsync(
             addresses,
             options => ManagerBackups.RestoreAsync(options, backup, request.Force, cancellationToken),
-            isInPlace: addresses.AdvertiseText == backup.OwnAddress);
+            isInPlace: addresses.AdvertiseText == backup.OwnAddress,
+            isMigrated);
     });
 
     /// <summary>The survivor of a swarm that lost its majority for good becomes its only manager, at the addresses asked for.</summary>
@@ -107,7 +108,7 @@ internal sealed class Founding(NodePlace place)
 
     /// <summary>When it fails nothing of the swarm is left.</summary>
     private async Task<string> FoundAsync(
-        NodeAddresses addresses, Func<SwarmManagerOptions, Task<SwarmManager>> make, bool isInPlace = false)
+        NodeAddresses addresses, Func<SwarmManagerOptions, Task<SwarmManager>> make, bool isInPlace = false, bool isMigrated = false)
     {
         // A daemon that is killed here leaves a manager without a membership. It may also be one that has only lost that file.
         if (ManagerFolder.Exists(place.Options.SwarmState))
@@ -119,7 +120,7 @@ internal sealed class Founding(NodePlace place)
         try
         {
             var manager = await make(Role.Options(addresses.AdvertiseText));
-            var file = addresses.ToFile(isManager: true) with { IsRestoredInPlace = isInPlace };
+            var file = addresses.ToFile(isManager: true) with { IsRestoredInPlace = isInPlace, IsMigrated = isMigrated };
             await Role.UseAsync(manager, file);
             return await EnterAsync(manager, file, isJoining: true);
         }

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Agent.Network;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi;
@@ -43,6 +44,9 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
 
     /// <summary>Its local volumes; null for an engine that keeps them itself.</summary>
     public virtual Engine.Volumes.VolumeStore? Volumes => null;
+
+    /// <summary>Null when a Docker Engine keeps the images.</summary>
+    public virtual ImageStore? ImageStore => null;
 
     /// <summary>Opens the engine that the options name, and takes up the containers that run. Throws <see cref="FormatException"/> when it cannot be used.</summary>
     public static async Task<HostEngine> OpenAsync(CurrentOptions current, ILoggerFactory loggers, CancellationToken cancellationToken) =>

@@ -116,6 +116,7 @@ internal sealed class Membership : IAsyncDisposable
             var database = Own(OpenTasks(current.AtStart, loggers));
             var worker = Own(new Worker(executor, database, logger: loggers.CreateLogger<Worker>())
             {
+                InheritsTasks = file.IsMigrated,
                 AssignmentsHandler = network.UseServiceNames,
                 SessionMessageHandler = async (message, token) =>
                 {

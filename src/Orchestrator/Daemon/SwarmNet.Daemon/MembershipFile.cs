@@ -30,6 +30,10 @@ internal sealed record MembershipFile
     /// <summary>The managers as they were named at the join, perhaps by DNS names that still lead to them after a move.</summary>
     public IReadOnlyList<string>? JoinAddrs { get; init; }
 
+    /// <summary>Whether this node was a Docker Engine, whose tasks it has taken over.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsMigrated { get; init; }
+
     /// <summary>Whether this process has changed the advertised address, so that the other nodes do not know it yet.</summary>
     [JsonIgnore]
     public bool HasMoved { get; init; }

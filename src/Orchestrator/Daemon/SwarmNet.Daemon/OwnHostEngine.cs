@@ -39,6 +39,8 @@ internal sealed class OwnHostEngine : HostEngine
 
     public override Engine.Volumes.VolumeStore Volumes => _containers.Volumes;
 
+    public override ImageStore ImageStore => _images;
+
     /// <summary>Opens what is in the daemon's folders.</summary>
     public static OwnHostEngine Open(CurrentOptions current, ILoggerFactory loggers)
     {

@@ -9,6 +9,7 @@ using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Bench;
 using SwarmNet.Features.Diagnostics.Doctor;
+using SwarmNet.Features.Migration;
 using SwarmNet.Manager;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Raft;
@@ -23,12 +24,14 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
     private readonly Joining _joining;
     private readonly Resuming _resuming;
     private readonly Leaving _leaving;
+    private readonly Migrating _migrating;
     private readonly Task _watching;
 
     public SwarmNode(CurrentOptions current, HostEngine engine, EventLog events, ILoggerFactory loggers)
     {
         _place = new NodePlace(current, engine, events, loggers);
         (_founding, _joining, _resuming, _leaving) = (new Founding(_place), new Joining(_place), new Resuming(_place), new Leaving(_place));
+        _migrating = new Migrating(_place, engine, _founding, _joining, _resuming);
         _watching = new AddressWatcher(_place, _resuming, TimeProvider.System).RunAsync();
     }
 
@@ -152,9 +155,12 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
         () =>
         {
             _place.RefuseWhenTaken(_joining.IsUnderWay);
-            return _founding.RestoreAsync(request, cancellationToken);
+            return _founding.RestoreAsync(request, isMigrated: false, cancellationToken);
         },
         cancellationToken);
+
+    public Task<bool> MigrateAsync(MigrationRequest request, UnlockKey? unlockKey, CancellationToken cancellationToken) =>
+        _place.ChangeAsync(() => _migrating.RunAsync(request, unlockKey, cancellationToken), cancellationToken);
 
     public Task<NetworkReport> ExamineNetworkAsync(bool repair, CancellationToken cancellationToken) =>
         (_place.Member ?? throw new ApiException(503, SwarmTexts.NotInSwarm)).Network.ExamineAsync(repair, cancellationToken);

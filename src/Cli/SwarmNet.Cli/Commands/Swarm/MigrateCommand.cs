@@ -1,30 +1,57 @@
 using SwarmNet.Ca;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Migration;
+using SwarmNet.Daemon;
 using SwarmNet.Features.Migration;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands;
 
-/// <summary><c>swarm migrate</c>, which reads a Docker manager's files and needs no daemon.</summary>
+/// <summary>
+/// <c>swarm migrate</c>. With a file, <c>--from</c> or <c>--dry-run</c> it only converts a manager's files, without a daemon.
+/// </summary>
 internal static class MigrateCommand
 {
     public static Command Command => new()
     {
         Use = "migrate [OPTIONS] [FILE]",
-        Short = "Convert a Docker manager's state to a backup for \"swarm restore\"",
+        Short = "Migrate this host from Docker's swarm mode, or back",
+        Long = "Migrate this host from Docker's swarm mode: first the leader, then each other node. The host keeps its node ID, tasks,\n"
+            + "volumes, images and settings. Run the command again to continue after an interruption. Needs root, systemd and rsync.\n\n"
+            + "With FILE, only convert a Docker manager's state to a backup for \"swarm restore\".",
         Flags = Flags,
         Run = Run,
-        Example = "{0} migrate --dry-run\n{0} migrate /root/swarm.backup",
+        Example = "{0} migrate --check\n{0} migrate\n{0} migrate --back --return-data",
     };
 
     private static void Flags(FlagSet flags)
     {
-        flags.Bool("dry-run", "", "List what would be migrated, and write nothing");
-        flags.Bool("force", "f", "Leave out the objects that cannot be migrated");
-        flags.AddText("from", "Docker's swarm folder, which is only read", "/var/lib/docker/swarm");
+        flags.Bool("back", "", "Go back to Docker");
+        flags.Bool("check", "", "Only check this host, and list what would happen");
+        flags.AddText("config-file", "The daemon's configuration file", DaemonConfiguration.DefaultFile);
+        flags.Bool("dry-run", "", "List what FILE would hold, and write nothing");
+        flags.Bool("force", "f", "Leave out what cannot be migrated");
+        flags.AddText("from", "Docker's swarm folder to convert to FILE", "/var/lib/docker/swarm");
+        flags.Bool("return-data", "", "With --back, replace Docker's volumes with the newer ones");
     }
 
     private static int Run(Invocation invocation)
+    {
+        var flags = invocation.Flags;
+        if (invocation.Args.Count > 0 || flags.ChangedAny("from", "dry-run"))
+        {
+            return flags.ChangedAny("back", "check", "config-file", "return-data")
+                ? throw new CliException("--back, --check, --config-file and --return-data do not go with FILE, --from or --dry-run")
+                : WriteBackup(invocation);
+        }
+
+        return flags.IsSet("back") && flags.ChangedAny("check", "force")
+            ? throw new CliException("--back does not go with --check or --force")
+            : !flags.IsSet("back") && flags.Changed("return-data") ? throw new CliException("--return-data needs --back")
+            : HostMigration.Run(invocation);
+    }
+
+    private static int WriteBackup(Invocation invocation)
     {
         var folder = invocation.Flags.Text("from") is { Length: > 0 } from ? from : throw new CliException("--from needs a folder");
         var path = invocation.Flags.IsSet("dry-run") ? null : Destination(invocation, folder);
@@ -43,6 +70,11 @@ internal static class MigrateCommand
 
         invocation.Out.WriteLine();
         SwarmBackupCommands.Save(invocation, path, migration.Backup);
+        if (File.Exists(Path.Combine(folder, "docker-state.json")) && DockerNode.AddressesIn(folder).DataPath is { Length: > 0 } dataPath)
+        {
+            invocation.Out.WriteLine(Printable.Of($"Restore it with --data-path-addr {dataPath}, as Docker had."));
+        }
+
         return 0;
     }
 

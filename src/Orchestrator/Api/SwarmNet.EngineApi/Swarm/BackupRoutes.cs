@@ -20,6 +20,7 @@ internal sealed class BackupRoutes(ISwarmNode node, Func<ClusterAccess> cluster)
     [
         .. ApiRoute.OfSwarm([new("GET", "/swarm/backup", BackupAsync)]),
         new("POST", "/swarm/restore", RestoreAsync),
+        new("POST", "/swarm/migrate", MigrateAsync),
     ];
 
     private async Task BackupAsync(ApiRequest request)
@@ -32,14 +33,26 @@ internal sealed class BackupRoutes(ISwarmNode node, Func<ClusterAccess> cluster)
         await response.Body.WriteAsync(file, request.Aborted);
     }
 
+    private static UnlockKey? KeyOf(ApiRequest request) =>
+        request.Http.Request.Headers[UnlockKeyHeader].ToString() is not { Length: > 0 } text ? null
+        : UnlockKey.TryParse(text, out var key) ? key
+        : throw new ApiException(400, SwarmTexts.NoUnlockKey);
+
+    private async Task MigrateAsync(ApiRequest request)
+    {
+        var migration = Features.Migration.MigrationRequest.Parse((await request.ReadJsonAsync()).Span);
+        var wasManager = await node.MigrateAsync(migration, KeyOf(request), CancellationToken.None);
+        await request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.WriteBoolean("WasManager", wasManager);
+            json.WriteEndObject();
+        });
+    }
+
     private async Task RestoreAsync(ApiRequest request)
     {
-        UnlockKey? key = null;
-        if (request.Http.Request.Headers[UnlockKeyHeader].ToString() is { Length: > 0 } text && !UnlockKey.TryParse(text, out key))
-        {
-            throw new ApiException(400, SwarmTexts.NoUnlockKey);
-        }
-
+        var key = KeyOf(request);
         var listen = request.Query("listenAddr");
         var restore = new SwarmRestore(
             await ReadAsync(request), key, listen.Length == 0 ? "0.0.0.0:2377" : listen, request.Query("advertiseAddr"), request.Query("dataPathAddr"), request.QueryFlag("force"));

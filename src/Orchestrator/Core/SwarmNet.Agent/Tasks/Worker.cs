@@ -50,6 +50,12 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
     /// <summary>Takes each message of assignments before its tasks start: the node network reads the names of services from it.</summary>
     public Action<AssignmentsMessage>? AssignmentsHandler { get; set; }
 
+    /// <summary>
+    /// Whether another daemon ran this node's tasks before. A task that is new to this worker, and that the managers take for started,
+    /// then gets a container. It keeps its ID, addresses and specification, whatever its restart policy is.
+    /// </summary>
+    public bool InheritsTasks { get; init; }
+
     /// <inheritdoc />
     public IReadOnlyCollection<KeyValuePair<string, TaskStatus>> TaskStatuses =>
         [.. _managers.Select(m => KeyValuePair.Create(m.Key, m.Value.Status))];
@@ -284,7 +290,8 @@ public sealed partial class Worker : IAgentHost, IAsyncDisposable
         }
 
         // The assignment carries the manager's view; what this node stored is newer.
-        var status = stored ?? task.Status ?? new TaskStatus { State = TaskState.Assigned };
+        var startsOver = InheritsTasks && task.Status?.State is > TaskState.Assigned and <= TaskState.Running;
+        var status = stored ?? (startsOver ? null : task.Status) ?? new TaskStatus { State = TaskState.Assigned };
         _managers[task.Id] = new TaskManager(task, status, controller, PublishAsync, _time, _logger);
     }
 

@@ -178,6 +178,14 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             return;
         }
 
+        if (transaction.View.Nodes.Get(session.NodeId)?.Migration is { Target: not NodeMigration.Types.Target.None })
+        {
+            // Its tasks would start elsewhere without their volumes.
+            sessions.Expect(session.NodeId, Now, Grace(Period));
+            SetState(transaction, session.NodeId, NodeState.Unknown, "the node is being migrated, and keeps its tasks");
+            return;
+        }
+
         var isShutDown = transaction.View.Nodes.Get(session.NodeId)?.Description?.IsShuttingDown == true;
         var reason = isShutDown ? "the host was shut down"
             : session.HasLeft ? "the node has left the swarm"

@@ -63,7 +63,7 @@ internal sealed partial record Constraint(string Key, bool IsEqual, string Value
             "node.id" => node.Id,
             "node.hostname" => node.Description?.Hostname ?? string.Empty,
             "node.ip" => node.Status?.Addr ?? string.Empty,
-            "node.role" => node.Role == NodeRole.Manager ? "manager" : "worker",
+            "node.role" => node.Role == NodeRole.Manager || node.Migration is { WasManager: true } ? "manager" : "worker",
             "node.platform.os" => node.Description?.Platform?.Os ?? string.Empty,
             "node.platform.arch" => node.Description?.Platform?.Architecture ?? string.Empty,
             _ when key.StartsWith(NodeLabelPrefix, StringComparison.Ordinal) =>

@@ -38,6 +38,10 @@ internal static class ManagerBackups
         return await CreateAsync(options, () => SeedAsync(options, backup, certificate, stored, cancellationToken), cancellationToken);
     }
 
+    /// <summary>Throws the <see cref="BackupException"/> that a restore would throw for the swarm's CA.</summary>
+    public static Task RehearseAsync(SwarmBackup backup, DateTimeOffset now, CancellationToken cancellationToken) =>
+        IssueForAsync(backup, now, cancellationToken);
+
     private static async Task<SwarmManager> SeedAsync(
         SwarmManagerOptions options, SwarmBackup backup, NodeCertificate certificate, Certificate stored, CancellationToken cancellationToken)
     {

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using SwarmNet.Features.Backups;
 using SwarmNet.Manager.AtRest;
@@ -12,8 +13,14 @@ namespace SwarmNet.Features.Migration;
 /// <param name="Warnings">What the operator should know before the takeover.</param>
 internal sealed record DockerMigration(StoreSnapshot Store, byte[] Backup, IReadOnlyList<string> LeftOut, IReadOnlyList<string> Warnings)
 {
+    /// <summary>The key that opens <see cref="Backup"/>; null without autolock.</summary>
+    public Ca.UnlockKey? UnlockKey => ClusterLock.KeyOf(Store.Clusters[0]);
+
     /// <summary>Throws <see cref="MigrationException"/> if the result could not be restored.</summary>
-    public static DockerMigration Of(DockerState state, DateTimeOffset now)
+    /// <param name="state">Docker's store.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="managers">The nodes that were managers before they were paused and demoted, with their availability then.</param>
+    public static DockerMigration Of(DockerState state, DateTimeOffset now, IReadOnlyDictionary<string, string>? managers = null)
     {
         var store = new StoreSnapshot
         {
@@ -39,6 +46,12 @@ internal sealed record DockerMigration(StoreSnapshot Store, byte[] Backup, IRead
             node.ManagerStatus = new ManagerStatus { RaftId = member.RaftId, Addr = member.Addr };
         }
 
+        foreach (var node in store.Nodes.Where(node => managers?.ContainsKey(node.Id) == true))
+        {
+            node.Spec.Availability = managers![node.Id] == "active" ? NodeAvailability.Active : node.Spec.Availability;
+            node.Migration = node.Id == state.NodeId ? null : new NodeMigration { WasManager = true };
+        }
+
         List<string> leftOut =
         [
             .. state.All(Table.Volume, DockerVolume.Parser)
@@ -59,5 +72,21 @@ internal sealed record DockerMigration(StoreSnapshot Store, byte[] Backup, IRead
         {
             throw new MigrationException("The swarm has neither its CA's key nor an external CA. Run \"docker swarm ca --rotate\" first.");
         }
+
+        if (cluster.RootCa.RootRotation is { } rotation && !IsVerifiable(rotation))
+        {
+            throw new MigrationException("The swarm's CA is being rotated. Wait until \"docker info\" shows that the rotation has ended. "
+                + "It waits for every node, so start or remove those that are down.");
+        }
+    }
+
+    // OpenSSL takes a cross-signed root for self-signed if it has its issuer's name, and no identifier of another key.
+    private static bool IsVerifiable(RootRotation rotation)
+    {
+        using var cross = X509Certificate2.CreateFromPem(rotation.CrossSignedCaCert.ToStringUtf8());
+        return cross.Subject != cross.Issuer
+            || (cross.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier is { } issuer
+                && !cross.Extensions.OfType<X509SubjectKeyIdentifierExtension>()
+                    .Any(own => own.SubjectKeyIdentifierBytes.Span.SequenceEqual(issuer.Span)));
     }
 }

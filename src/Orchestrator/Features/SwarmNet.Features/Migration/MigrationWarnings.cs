@@ -15,15 +15,26 @@ internal static class MigrationWarnings
             yield return $"The log entries after {state.Index} are left out, because this manager does not have them as committed.";
         }
 
-        // A demoted node keeps starting its manager until it has a worker's certificate.
-        var others = store.Nodes.Where(node => node.Id != state.NodeId);
-        foreach (var node in others.Where(node => node.Role == NodeRole.Manager || node.Certificate?.Role == NodeRole.Manager))
+        foreach (var node in OtherManagers(store, state.NodeId))
         {
             yield return $"Node {NameOf(node)} is still a manager. " + (node.Spec.DesiredRole == NodeRole.Manager
                 ? $"Run \"docker node demote {node.Id}\" first."
                 : "Wait until its demotion has finished.");
         }
 
+        foreach (var warning in OfObjects(store))
+        {
+            yield return warning;
+        }
+    }
+
+    /// <summary>A demoted node keeps starting its manager until it has a worker's certificate.</summary>
+    public static IEnumerable<Node> OtherManagers(StoreSnapshot store, string nodeId) =>
+        store.Nodes.Where(node => node.Id != nodeId && (node.Role == NodeRole.Manager || node.Certificate?.Role == NodeRole.Manager));
+
+    /// <summary>The warnings that do not depend on the state of Docker's managers.</summary>
+    public static IEnumerable<string> OfObjects(StoreSnapshot store)
+    {
         if (store.Clusters[0].Fips)
         {
             yield return "The swarm admits only nodes in FIPS mode. SwarmNet has no such mode, and admits every node.";
@@ -64,11 +75,6 @@ internal static class MigrationWarnings
         if (constraints.Count == 0 && spec.Replicated is not null && volumes.Find(IsNamedAndLocal) is { } volume)
         {
             yield return $"can start on a node that lacks the data of its volume {volume.Source}. Constrain it to its node.";
-        }
-
-        if (constraints.Any(constraint => constraint.TrimStart().StartsWith("node.id", StringComparison.OrdinalIgnoreCase)))
-        {
-            yield return "is constrained by node.id, which changes when a worker moves. Use node.hostname or a label.";
         }
 
         if (Refusal(spec) is { } refusal)

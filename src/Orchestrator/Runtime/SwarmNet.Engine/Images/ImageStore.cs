@@ -241,12 +241,12 @@ public sealed class ImageStore : IImageStore, IDisposable
     }
 
     /// <summary>Gives an image one more name by content, that of a registry which has it now.</summary>
-    internal async Task AddDigestAsync(string id, string repoDigest, byte[] manifest, CancellationToken cancellationToken)
+    internal async Task AddDigestAsync(string id, string repoDigest, byte[]? manifest, CancellationToken cancellationToken)
     {
         using var turn = await LockAsync(cancellationToken);
         if (_catalog.Images.TryGetValue(id, out var image) && !image.RepoDigests.Contains(repoDigest))
         {
-            Manifests.Add(id, [manifest]);
+            Manifests.Add(id, manifest is null ? [] : [manifest]);
             _catalog.Update(image with { RepoDigests = [.. image.RepoDigests, repoDigest] });
         }
     }

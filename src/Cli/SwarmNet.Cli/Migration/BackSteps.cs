@@ -1,0 +1,202 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Migration;
+using static SwarmNet.Cli.Migration.MigratingHost;
+
+namespace SwarmNet.Cli.Migration;
+
+/// <summary>Carries out the steps from SwarmNet back to Docker. The host that took the swarm over goes last.</summary>
+internal sealed class BackSteps(MigratingHost host)
+{
+    /// <summary>Refuses before anything is changed, or asks for the unlock key that the last steps need.</summary>
+    public void Check(MigrationJournal journal)
+    {
+        if (!MigrationOrder.HasTakenOver(journal.Step))
+        {
+            return;
+        }
+
+        var swarm = host.Own.Get("/info").At("Swarm");
+        if (swarm.Text("LocalNodeState") == "locked")
+        {
+            throw new CliException("This manager is locked. Run \"swarm unlock\" first.");
+        }
+
+        if (swarm.Text("NodeID") is { Length: > 0 } id && id != journal.NodeId)
+        {
+            throw new CliException("This host has joined another swarm since its migration. Leave that first.");
+        }
+
+        using var certificate = new DockerNode(journal.DockerRoot).PublicCertificate();
+        if (certificate.NotAfter < DateTime.Now)
+        {
+            throw new CliException("Docker's node certificate has expired, so Docker could not return to the swarm.");
+        }
+
+        if (journal.Managers is not null && swarm.Text("NodeID").Length > 0)
+        {
+            RequireLast(journal);
+        }
+    }
+
+    public MigrationJournal Perform(MigrationStep step, MigrationJournal journal)
+    {
+        var (hasTakenOver, returned) = (MigrationOrder.HasTakenOver(journal.Reached), new ReturnedVolumes(host.Root, journal));
+        switch (step)
+        {
+            case MigrationStep.ReturnVolumes when journal.ReturnsData:
+                host.Say("Copying volumes back while the tasks run.");
+                returned.Copy(Volumes(host.Own), isLive: true);
+                break;
+            case MigrationStep.HandBack when hasTakenOver && host.Own.Get("/info").Text("Swarm", "NodeID") == journal.NodeId:
+                host.Say("Handing this node back.");
+                HandBack(journal);
+                break;
+            case MigrationStep.StopTasks when hasTakenOver:
+                host.Say("Stopping SwarmNet's tasks.");
+                StopTasks();
+                break;
+            case MigrationStep.FinishReturn when journal.ReturnsData:
+                host.Say("Copying what has changed in the volumes, and verifying them.");
+                return journal with { Returned = returned.Copy(Volumes(host.Own), isLive: false) };
+            case MigrationStep.SwapVolumes when journal.Returned is { Count: > 0 }:
+                host.Say("Giving Docker the newer volumes. Its own stay beside them, as _data.replaced-TIME.");
+                DockerService.Stop(journal.Units);
+                RequireDockerStopped(journal);
+                returned.Swap(TimeProvider.System.GetUtcNow());
+                break;
+            case MigrationStep.StartDocker when journal.Reached >= MigrationStep.StopDocker:
+                host.Say("Starting Docker.");
+                DockerService.Start(journal.Units);
+                Until("Docker answers", () =>
+                    DockerService.Answers && host.Docker.Get("/info").Text("DockerRootDir") == journal.DockerRoot);
+                break;
+            case MigrationStep.RestoreRoles:
+                host.Staged.Discard();
+                if (journal.Reached >= MigrationStep.HandOver)
+                {
+                    host.Say("Waiting for Docker's swarm.");
+                    RestoreRoles(journal);
+                }
+
+                break;
+            default:
+                break;
+        }
+
+        return journal;
+    }
+
+    /// <summary>Returns Docker's store, if Docker can take the swarm back without running a task twice.</summary>
+    private Protocol.StoreSnapshot RequireLast(MigrationJournal journal)
+    {
+        var others = host.Own.Get("/nodes").Items().FindAll(node => node.Text("ID") != journal.NodeId && node.At("SwarmNet").Exists);
+        if (others.Count > 0)
+        {
+            throw new CliException(
+                "This host goes back last. These nodes still run SwarmNet, and Docker would start their tasks a second time: "
+                + $"{string.Join(", ", others.Select(node => node.Text("Description", "Hostname")))}. "
+                + "Run \"swarm migrate --back\" on them, or remove those that are gone for good.");
+        }
+
+        var store = host.ReadStore(journal).Store;
+        return host.Own.Get("/swarm").Text("TLSInfo", "TrustRoot") == store.Clusters[0].RootCa.CaCert.ToStringUtf8() ? store
+            : throw new CliException("The swarm's CA has been rotated, so the other nodes would not accept Docker's manager.");
+    }
+
+    private void HandBack(MigrationJournal journal)
+    {
+        if (journal.Managers is null)
+        {
+            host.Request(MigrationAction.HoldForDocker, journal);
+            if (host.Own.Get("/info").IsTrue("Swarm", "ControlAvailable"))
+            {
+                Until("this node is a worker", () =>
+                {
+                    if (!host.Own.Get("/info").IsTrue("Swarm", "ControlAvailable"))
+                    {
+                        return true;
+                    }
+
+                    SetNode(host.Own, journal.NodeId, "Role", "worker");
+                    return false;
+                });
+            }
+
+            return;
+        }
+
+        // Docker's manager would start replacements beside the tasks that it does not know. Nothing moves, as all nodes are paused first.
+        var known = RequireLast(journal).Tasks.Select(task => task.Id).ToHashSet();
+        host.Own.Get("/nodes").Items().FindAll(node => node.Text("Spec", "Availability") == "active")
+            .ForEach(node => SetNode(host.Own, node.Text("ID"), "Availability", "pause"));
+        Until("the tasks that Docker does not know have stopped", () =>
+        {
+            var ready =
+                host.Own.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down").Select(node => node.Text("ID"));
+            var busy = host.Own.Get("/tasks").Items().Where(task => !known.Contains(task.Text("ID")) && task.Text("ServiceID").Length > 0
+                    && task.Text("Status", "State") is "assigned" or "accepted" or "preparing" or "ready" or "starting" or "running")
+                .Select(task => task.Text("NodeID")).Intersect(ready).Where(id => id != journal.NodeId).ToList();
+            busy.ForEach(id => SetNode(host.Own, id, "Availability", "drain"));
+            return busy.Count == 0;
+        });
+    }
+
+    private void StopTasks()
+    {
+        try
+        {
+            host.Own.Post("/swarm/leave?force=1");
+        }
+        catch (EngineException) when (host.Own.Get("/info").Text("Swarm", "LocalNodeState") == "inactive")
+        {
+            // It has left already, or never entered.
+        }
+
+        // A takeover that failed may have left some.
+        foreach (var task in host.Own.Get("/containers/json").Items().Where(one => one.Text("Labels", TaskLabel).Length > 0))
+        {
+            host.Own.Post($"/containers/{task.Text("Id")}/stop");
+        }
+    }
+
+    private void RestoreRoles(MigrationJournal journal)
+    {
+        if (journal.Managers is not { } managers)
+        {
+            ReleaseHold(journal);
+            return;
+        }
+
+        Until("Docker's manager has started", () => host.Docker.Get("/info").Text("Swarm", "LocalNodeState") is "locked" or "active");
+        if (host.Docker.Get("/info").Text("Swarm", "LocalNodeState") == "locked")
+        {
+            host.Docker.Post("/swarm/unlock", new JsonObject().With("UnlockKey", host.UnlockKey().ToString()));
+        }
+
+        List<string> ids = [];
+        Until("Docker has a leader", () => (ids = [.. host.Docker.Get("/nodes").Items().Select(node => node.Text("ID"))]).Count > 0);
+        ids.RemoveAll(id => !managers.ContainsKey(id));
+        ids.ForEach(id => SetNode(host.Docker, id, "Role", "manager"));
+
+        // Paused until then, or Docker would move the tasks that need a manager.
+        Until("Docker's managers have rejoined", () => ids.Select(id => host.Docker.Get($"/nodes/{id}"))
+            .All(node => node.Text("ManagerStatus", "Reachability") == "reachable" || node.Text("Status", "State") == "down"));
+        ids.FindAll(id => managers[id] == "active").ForEach(id => SetNode(host.Docker, id, "Availability", "active"));
+    }
+
+    /// <summary>A hold for SwarmNet becomes one for Docker, which ends as soon as Docker has connected.</summary>
+    private void ReleaseHold(MigrationJournal journal)
+    {
+        try
+        {
+            host.Request(MigrationAction.HoldForDocker, journal);
+        }
+        catch (EngineException e) when (e.Status == 501)
+        {
+            // The managers run Docker, which holds nothing.
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Migration;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Migration;
+
+/// <summary>Tells from the two daemons' answers what becomes of a host's containers and volumes. It does no IO.</summary>
+internal static class ContainerCheck
+{
+    private const int DefaultStopSeconds = 10;
+
+    public static string TaskOf(Json container) => container.Text("Config", "Labels", MigratingHost.TaskLabel);
+
+    public static string NameOf(Json container) =>
+        container.Text("Name").TrimStart('/') is var name && TaskOf(container) is { Length: > 0 } id
+        ? name.Replace($".{id}", "", StringComparison.Ordinal)
+        : name;
+
+    /// <summary>The longest time that Docker waits for one of these containers to stop.</summary>
+    public static long StopSeconds(IEnumerable<Json> running) =>
+        running.Select(one => one.At("Config", "StopTimeout") is { Exists: true } given ? given.Number() : DefaultStopSeconds).Append(0)
+            .Max();
+
+    public static void Containers(IEnumerable<Json> running, Findings findings)
+    {
+        foreach (var container in running.OrderBy(NameOf, StringComparer.Ordinal))
+        {
+            var name = NameOf(container);
+            if (TaskOf(container).Length == 0)
+            {
+                findings.Losses.Add($"The standalone container {name} stops and stays down. Its volumes and image are copied.");
+                continue;
+            }
+
+            if (container.Text("HostConfig", "LogConfig", "Type") is { Length: > 0 } driver && !LogDriverOptions.Drivers.Contains(driver))
+            {
+                findings.Losses.Add($"Task {name} uses the log driver {driver}, which only Docker has.");
+            }
+
+            findings.Effects.Add($"Task {name} restarts here, with its ID and addresses.");
+            var named = container.Items("HostConfig", "Mounts").Select(mount => mount.Text("Source")).ToHashSet();
+            foreach (var mount in
+                container.Items("Mounts").Where(mount => mount.Text("Type") == "volume" && !named.Contains(mount.Text("Name"))))
+            {
+                findings.Losses.Add($"Task {name} gets an empty {mount.Text("Destination")}: Docker deletes its anonymous volume.");
+            }
+        }
+    }
+
+    /// <param name="volumes">Docker's.</param>
+    /// <param name="present">The names of the daemon's own volumes.</param>
+    /// <param name="drivers">The daemon's volume drivers.</param>
+    /// <param name="folderExists">Whether a folder exists.</param>
+    /// <param name="findings">Gets the result.</param>
+    public static void Volumes(
+        IEnumerable<SourceVolume> volumes, ISet<string> present, ISet<string> drivers, Func<string, bool> folderExists, Findings findings)
+    {
+        foreach (var volume in volumes)
+        {
+            if (volume.Driver != "local")
+            {
+                if (!drivers.Contains(volume.Driver) && !drivers.Contains($"{volume.Driver}:latest"))
+                {
+                    findings.Obstacles.Add($"Volume {volume.Name} needs the plugin {volume.Driver}: run \"swarm plugin install\".");
+                }
+                else
+                {
+                    findings.Warnings.Add(
+                        $"Volume {volume.Name} is not copied. Check that the plugin {volume.Driver} has its data here too.");
+                }
+
+                continue;
+            }
+
+            try
+            {
+                if (LocalVolumeOptions.Parse(volume.Options) is { IsFolder: true, Device: var device } && !folderExists(device))
+                {
+                    findings.Obstacles.Add(
+                        $"Volume {volume.Name} is the folder {device}, which is missing. Create it, or remove the volume.");
+                }
+            }
+            catch (FormatException e)
+            {
+                findings.Obstacles.Add($"Volume {volume.Name} has options that cannot be kept: {e.Message}.");
+            }
+
+            if (present.Contains(volume.Name))
+            {
+                findings.Warnings.Add($"SwarmNet has a volume {volume.Name} already. It is renamed to {volume.Name}.replaced-TIME.");
+            }
+        }
+    }
+
+    /// <summary>The leader demotes the other managers, so they must all hear of it.</summary>
+    public static void Managers(IEnumerable<Json> nodes, string ownId, Findings findings)
+    {
+        foreach (var node in nodes.Where(node => node.At("ManagerStatus").Exists && node.Text("ID") != ownId))
+        {
+            var name = node.Text("Description", "Hostname");
+            if (node.Text("ManagerStatus", "Reachability") != "reachable" || node.Text("Status", "State") != "ready")
+            {
+                findings.Obstacles.Add($"The manager {name} is not reachable. Start it, or demote and remove it.");
+            }
+        }
+    }
+}

@@ -1,0 +1,200 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Migration;
+using static SwarmNet.Cli.Migration.MigratingHost;
+
+namespace SwarmNet.Cli.Migration;
+
+/// <summary>Carries out the steps from Docker to SwarmNet.</summary>
+internal sealed class ForwardSteps(MigratingHost host)
+{
+    public MigrationJournal Perform(MigrationStep step, MigrationJournal journal)
+    {
+        switch (step)
+        {
+            case MigrationStep.CopySettings:
+                host.Say("Copying Docker's settings.");
+                host.SaveSettings(host.MergeSettings(new Findings()));
+                break;
+            case MigrationStep.CopyImages:
+                host.Say("Copying images.");
+                return journal with { Images = new ImageCopy(host).Run(host.DockerContainers(), journal.Images) };
+            case MigrationStep.CopyVolumes:
+                host.Say("Copying volumes while Docker runs.");
+                CopyAhead(journal);
+                break;
+            case MigrationStep.HandOver:
+                host.Say(journal.Managers is null ? "Asking the managers to keep this node's tasks."
+                    : "Making this node Docker's only manager.");
+                HandOver(journal);
+                return Inventory(journal);
+            case MigrationStep.StopDocker:
+                host.Say("Stopping Docker.");
+                DockerService.Stop(journal.Units);
+                RequireDockerStopped(journal);
+                DockerService.RemoveTunnels(journal.DockerExecRoot);
+                break;
+            case MigrationStep.RestartDaemon:
+                host.Say("Restarting the daemon with the new settings.");
+                DockerService.Systemctl("restart", "swarm.service");
+                Until("the daemon answers", () => host.Own.Get("/version").Exists);
+                break;
+            case MigrationStep.FinishVolumes:
+                host.Say("Copying what has changed in the volumes, and verifying them.");
+                FinishVolumes(journal);
+                break;
+            case MigrationStep.TakeOver:
+                host.Say($"Taking over node {journal.NodeId}.");
+                TakeOver(journal);
+                break;
+            default:
+                host.Say("Waiting for the tasks.");
+                AwaitTasks(journal);
+                break;
+        }
+
+        return journal;
+    }
+
+    private static bool IsAnonymous(string name) => name.Length == 64 && name.All(char.IsAsciiHexDigitLower);
+
+    private static JsonObject Body(SourceVolume volume) => new JsonObject().With("Name", volume.Name).With("Driver", volume.Driver)
+        .With("DriverOpts", volume.Options).With("Labels", volume.Labels);
+
+    /// <summary>Docker's volumes. Those of plugins have no data to copy, and are registered with the daemon at once.</summary>
+    private List<SourceVolume> ListVolumes()
+    {
+        var volumes = Volumes(host.Docker);
+        volumes.FindAll(volume => volume.Driver != "local").ForEach(volume => host.Own.Post("/volumes/create", Body(volume)));
+        return volumes;
+    }
+
+    private void CopyAhead(MigrationJournal journal)
+    {
+        var volumes = ListVolumes();
+
+        // The second pass takes what has changed during the first, which may have been long.
+        host.Staged.Copy(journal.DockerRoot, volumes, isLive: true);
+        host.Staged.Copy(journal.DockerRoot, volumes, isLive: true);
+    }
+
+    private void HandOver(MigrationJournal journal)
+    {
+        if (journal.Managers is not { } managers)
+        {
+            host.Request(MigrationAction.HoldForSwarmNet, journal);
+        }
+        else if (managers.Count > 1)
+        {
+            // Managers that kept a quorum would start this node's tasks a second time.
+            // Docker does not enforce constraints on a paused node, so tasks that need a manager stay.
+            foreach (var id in managers.Keys.Where(id => managers[id] == "active"))
+            {
+                SetNode(host.Docker, id, "Availability", "pause");
+            }
+
+            foreach (var id in managers.Keys.Where(id => id != journal.NodeId))
+            {
+                SetNode(host.Docker, id, "Role", "worker");
+                Until($"node {id} has left Docker's managers", () => !host.Docker.Get($"/nodes/{id}").At("ManagerStatus").Exists);
+            }
+        }
+
+        if (journal.Managers is not null)
+        {
+            Until("Docker has no other manager", () =>
+                !MigrationWarnings.OtherManagers(host.ReadStore(journal).Store, journal.NodeId).Any());
+        }
+
+        // The copies may have taken hours, and this is the last moment at which a refusal costs nothing.
+        host.Request(MigrationAction.Check, journal);
+    }
+
+    /// <summary>Records what only a running Docker can tell.</summary>
+    private MigrationJournal Inventory(MigrationJournal journal)
+    {
+        var containers = host.DockerContainers();
+        return journal with
+        {
+            Images = new ImageCopy(host).Run(containers, journal.Images),
+            Volumes = ListVolumes(),
+            Tasks = containers.Where(one => one.IsTrue("State", "Running") && ContainerCheck.TaskOf(one).Length > 0)
+                .OrderBy(ContainerCheck.TaskOf, StringComparer.Ordinal).ToDictionary(ContainerCheck.TaskOf, ContainerCheck.NameOf),
+        };
+    }
+
+    private void FinishVolumes(MigrationJournal journal)
+    {
+        RequireDockerStopped(journal);
+
+        // Tasks may have created volumes, and removed anonymous ones, since Docker listed them.
+        var volumes = journal.Volumes.FindAll(volume => !IsAnonymous(volume.Name) || Directory.Exists(volume.DataIn(journal.DockerRoot)));
+        foreach (var folder in Directory.GetDirectories(Path.Combine(journal.DockerRoot, "volumes")))
+        {
+            if (Path.GetFileName(folder) is var name && !volumes.Exists(volume => volume.Name == name)
+                && Directory.Exists($"{folder}/_data"))
+            {
+                volumes.Add(!File.Exists($"{folder}/opts.json") ? new SourceVolume(name, "local", [], [])
+                    : throw new CliException($"Volume {name} was created while Docker stopped. Go back, and migrate again."));
+            }
+        }
+
+        host.Say($"  {Humanize.Size(host.Staged.Copy(journal.DockerRoot, volumes, isLive: false))} had changed.");
+    }
+
+    private void TakeOver(MigrationJournal journal)
+    {
+        var swarm = host.Own.Get("/info").At("Swarm");
+        if (swarm.Text("NodeID") == journal.NodeId)
+        {
+            return;
+        }
+
+        if (swarm.Text("LocalNodeState") is "locked" or "error")
+        {
+            throw new CliException(swarm.Text("Error"));
+        }
+
+        RequireDockerStopped(journal);
+        if (journal.Managers is not null)
+        {
+            _ = host.ReadStore(journal);
+        }
+
+        try
+        {
+            host.Request(MigrationAction.TakeOver, journal);
+        }
+        catch (Client.EngineException) when (host.Own.Get("/info").Text("Swarm", "NodeID") == journal.NodeId)
+        {
+            // The daemon has finished the request of a command that was killed.
+        }
+    }
+
+    private void AwaitTasks(MigrationJournal journal)
+    {
+        host.Staged.Discard();
+        var waiting = new Dictionary<string, string>(journal.Tasks);
+        var haveStarted = TryUntil(
+            () =>
+            {
+                host.Own.Get("/containers/json?all=1").Items().FindAll(one => one.Text("State") is "running" or "exited")
+                    .ForEach(one => waiting.Remove(one.Text("Labels", TaskLabel)));
+                return waiting.Count == 0;
+            },
+            out _);
+        if (!haveStarted)
+        {
+            host.Say($"  These tasks have not started here: {string.Join(", ", waiting.Values)}. Run \"swarm why\" on a manager.");
+        }
+
+        if (journal.WasManager)
+        {
+            Until(
+                "this node is a manager again",
+                () => host.Own.Get($"/nodes/{journal.NodeId}").Text("ManagerStatus", "Reachability") == "reachable");
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using SwarmNet.Linux;
+
+namespace SwarmNet.Features.Migration;
+
+/// <summary>
+/// The status of a file. Any change of its content or attributes changes <see cref="ChangedNs"/>, which no program can set.
+/// </summary>
+internal readonly record struct FileStatus(
+    int Mode, uint Owner, uint Group, long Size, long ModifiedSeconds, long ChangedNs, (long Device, ulong Inode) Id, long Special,
+    long AllocatedBytes)
+{
+    // sys/stat.h
+    private const int TypeMask = 0xF000;
+
+    public bool IsFolder => (Mode & TypeMask) == 0x4000;
+
+    public bool IsRegular => (Mode & TypeMask) == 0x8000;
+}
+
+/// <summary>Lists a tree of files without following links.</summary>
+internal static class FileListing
+{
+    /// <summary>
+    /// All entries by their path below the folder, which itself is "/.". With <paramref name="isLive"/>, entries may vanish.
+    /// </summary>
+    public static Dictionary<string, FileStatus> Of(string folder, bool isLive)
+    {
+        var entries =
+            new Dictionary<string, FileStatus>(StringComparer.Ordinal) { ["/."] = StatusOf(folder + "/.") ?? throw Unreadable("") };
+        var pending = new Stack<string>([""]);
+        while (pending.TryPop(out var parent))
+        {
+            foreach (var path in Names(folder + parent, isLive).Select(name => $"{parent}/{name}"))
+            {
+                if ((StatusOf(folder + path) ?? (isLive ? null : throw Unreadable(path))) is not { } status)
+                {
+                    continue;
+                }
+
+                entries[path] = status;
+                if (status.IsFolder)
+                {
+                    pending.Push(path);
+                }
+            }
+        }
+
+        return entries;
+
+        MigrationException Unreadable(string path) => new($"{folder}{path} is missing or cannot be read.");
+    }
+
+    /// <summary>The room that the entries take, with hard links counted once.</summary>
+    public static long Bytes(IEnumerable<FileStatus> entries) => entries.DistinctBy(entry => entry.Id).Sum(entry => entry.AllocatedBytes);
+
+    public static FileStatus? StatusOf(string path) => FileNodes.TryGetStatus(path) is not { } status ? null : new(
+        status.stx_mode,
+        status.stx_uid,
+        status.stx_gid,
+        (long)status.stx_size,
+        status.stx_mtime.tv_sec,
+        (status.stx_ctime.tv_sec * 1_000_000_000) + status.stx_ctime.tv_nsec,
+        (((long)status.stx_dev_major << 32) | status.stx_dev_minor, status.stx_ino),
+        ((long)status.stx_rdev_major << 32) | status.stx_rdev_minor,
+        (long)status.stx_blocks * 512);
+
+    private static IReadOnlyList<string> Names(string folder, bool isLive)
+    {
+        try
+        {
+            return FileNodes.List(folder);
+        }
+        catch (LinuxException e) when (isLive && e.Errno is Errno.ENOENT or Errno.ENOTDIR)
+        {
+            return [];
+        }
+    }
+}

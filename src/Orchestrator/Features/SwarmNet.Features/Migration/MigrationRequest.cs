@@ -1,0 +1,52 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace SwarmNet.Features.Migration;
+
+/// <summary>The body of <c>POST /swarm/migrate</c>.</summary>
+/// <param name="Action">What the daemon is to do.</param>
+/// <param name="DockerRoot">The data root of the Docker Engine on the daemon's host, which is only read.</param>
+/// <param name="Managers">On a Docker manager, the availability of each manager by node ID; null on a worker.</param>
+/// <param name="Images">The IDs of copied images, by the references with a digest under which tasks use them.</param>
+public sealed record MigrationRequest(
+    MigrationAction Action, string DockerRoot, Dictionary<string, string>? Managers = null, Dictionary<string, string>? Images = null)
+{
+    /// <summary>Throws <see cref="ApiException"/> for anything else than a request.</summary>
+    public static MigrationRequest Parse(ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, MigrationRequestJson.Default.MigrationRequest) is { DockerRoot: ['/', ..] } request
+                && Enum.IsDefined(request.Action)
+                ? request
+                : throw new ApiException(400, "a migration needs an Action, and an absolute path as DockerRoot");
+        }
+        catch (JsonException e)
+        {
+            throw new ApiException(400, $"invalid migration request: {e.Message}");
+        }
+    }
+}
+
+/// <summary>The daemon's parts of a migration. Each can be repeated.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<MigrationAction>))]
+public enum MigrationAction
+{
+    /// <summary>Rehearses <see cref="TakeOver"/> without changing anything.</summary>
+    Check,
+
+    /// <summary>Asks the swarm's manager about this node. The status is 501 if that manager is a Docker Engine.</summary>
+    Ask,
+
+    /// <summary>Has the managers keep this node's tasks until this daemon has connected.</summary>
+    HoldForSwarmNet,
+
+    /// <summary>Has the managers keep this node's tasks until Docker has connected.</summary>
+    HoldForDocker,
+
+    /// <summary>Installs the verified volumes, and enters the swarm as the node that Docker was.</summary>
+    TakeOver,
+}
+
+[JsonSerializable(typeof(MigrationRequest))]
+internal sealed partial class MigrationRequestJson : JsonSerializerContext;

@@ -1,0 +1,47 @@
+using Grpc.Core;
+using SwarmNet.Manager.Certificates;
+using SwarmNet.Manager.Dispatcher;
+using Target = SwarmNet.Protocol.NodeMigration.Types.Target;
+
+namespace SwarmNet.Features.Migration;
+
+/// <summary>Records that a node is about to change its daemon. A node can do so only for itself.</summary>
+internal sealed class NodeSwitchService(ClusterStore store) : NodeSwitch.NodeSwitchBase
+{
+    private readonly ReportLimiter _limiter = new(store.Time);
+
+    public override async Task<NodeMigration> AnnounceSwitch(AnnounceSwitchRequest request, ServerCallContext context)
+    {
+        var nodeId = context.CallerNode();
+        await _limiter.WaitAsync(nodeId, context.CancellationToken);
+        return await store.UpdateAsync(
+            transaction =>
+            {
+                var stored = transaction.View.Nodes.Get(nodeId) ?? throw RpcError.NotFound($"node {nodeId} not found");
+                var node = Announced(stored, request.Target);
+                if (!node.Equals(stored))
+                {
+                    transaction.Update(node);
+                }
+
+                return node.Migration ?? new NodeMigration();
+            },
+            context.CancellationToken);
+    }
+
+    public static Node Announced(Node node, Target target) => target switch
+    {
+        Target.None => node,
+        Target.Swarmnet when !SwitchFinisher.RunsDocker(node) =>
+            throw RpcError.Precondition("this node's Docker Engine has not connected to the managers yet: try again"),
+        Target.Swarmnet or Target.Docker => new Node(node)
+        {
+            Migration = new NodeMigration
+            {
+                Target = target,
+                WasManager = node.Migration is { WasManager: true } || node.Spec.DesiredRole == NodeRole.Manager,
+            },
+        },
+        _ => throw RpcError.Invalid($"unknown target {(int)target}"),
+    };
+}
