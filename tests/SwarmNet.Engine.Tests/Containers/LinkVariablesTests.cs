@@ -30,4 +30,19 @@ public class LinkVariablesTests
             "MY_DB_NAME=/web/my-db",
             "MY_DB_ENV_USER=me",
         }));
+
+    [Test]
+    public void Consecutive_ports_of_one_protocol_are_also_a_range_and_TCP_comes_first()
+    {
+        var other = Database with { ExposedPorts = ["53/udp", "82/tcp", "80/tcp", "81/tcp", "83/udp", "90/tcp"] };
+        var variables = LinkVariables.Of("web", "db", other).ToList();
+        Assert.That(variables[0], Is.EqualTo("DB_PORT=tcp://172.18.0.2:80"));
+        Assert.That(variables.Where(variable => variable.Contains("_START=") || variable.Contains("_END=")), Is.EqualTo(
+        [
+            "DB_PORT_80_TCP_START=tcp://172.18.0.2:80",
+            "DB_PORT_80_TCP_PORT_START=80",
+            "DB_PORT_80_TCP_END=tcp://172.18.0.2:82",
+            "DB_PORT_80_TCP_PORT_END=82",
+        ]));
+    }
 }

@@ -1,3 +1,4 @@
+using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Tests.Support;
 
 namespace SwarmNet.EngineApi.Tests.Server;
@@ -45,6 +46,21 @@ internal sealed class ContainerHistoryTests : EmbeddedRuntime
         await DockerAsync("start", "again");
 
         Assert.That(await DockerAsync("inspect", "-f", "{{.State.FinishedAt}}", "again"), Is.EqualTo(ended).And.StartWith("2"));
+    }
+
+    [Test]
+    public async Task A_container_is_never_created_again_while_its_policy_restarts_it()
+    {
+        await DockerAsync("run", "-d", "--name", "job", "--network", "none", "--restart", "on-failure:3", "box:1", Busybox, "false");
+        HashSet<ContainerState> seen = [];
+        while (Containers.List().Single(container => container.Name == "job") is var job
+            and not { State: ContainerState.Exited, Restarts: 3 })
+        {
+            seen.Add(job.State);
+            await Task.Delay(1, TestContext.CurrentContext.CancellationToken);
+        }
+
+        Assert.That(seen, Has.No.Member(ContainerState.Created));
     }
 
     [Test]

@@ -226,7 +226,11 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
             State = isRunning ? IsPaused ? ContainerState.Paused : ContainerState.Running
                 : Restarting is not null || (IsFollowed && file.FinishedAt is not null && RestartDecision.After(file) is not null)
                     ? ContainerState.Restarting
-                : file.EndedAt is not null ? ContainerState.Exited : ContainerState.Created,
+                : file.EndedAt is not null ? ContainerState.Exited
+
+                // A start is under way.
+                : file.PreviousFinishedAt is null ? ContainerState.Created
+                : file.Restarts > 0 ? ContainerState.Restarting : ContainerState.Exited,
             Pid = isRunning ? process!.Pid : 0,
             ExitCode = file.ExitCode,
             Error = file.Error,

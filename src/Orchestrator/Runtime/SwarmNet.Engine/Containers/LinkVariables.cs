@@ -13,11 +13,15 @@ internal static class LinkVariables
     {
         var prefix = alias.ToUpperInvariant().Replace('-', '_');
         var address = other.Endpoints[0].Addresses[0].Split('/')[0];
-        var ports = other.ExposedPorts.Select(port => port.Split('/')).OrderBy(port => int.Parse(port[0], CultureInfo.InvariantCulture)).Select(port => (Number: port[0], Protocol: port[1])).ToList();
-        foreach (var (number, protocol) in ports)
+        var ports = other.ExposedPorts.Select(port => port.Split('/'))
+            .Select(port => (Number: int.Parse(port[0], CultureInfo.InvariantCulture), Protocol: port[1]))
+            .OrderBy(port => port.Protocol != "tcp").ThenBy(port => port.Protocol, StringComparer.Ordinal).ThenBy(port => port.Number)
+            .ToList();
+        var rangeStart = 0;
+        foreach (var (index, (number, protocol)) in ports.Index())
         {
-            var (url, port) = ($"{protocol}://{address}:{number}", $"{prefix}_PORT_{number}_{protocol.ToUpperInvariant()}");
-            if (number == ports[0].Number && protocol == ports[0].Protocol)
+            var (url, port) = ($"{protocol}://{address}:{number}", Port(number, protocol));
+            if (index == 0)
             {
                 yield return $"{prefix}_PORT={url}";
             }
@@ -26,6 +30,22 @@ internal static class LinkVariables
             yield return $"{port}_ADDR={address}";
             yield return $"{port}_PORT={number}";
             yield return $"{port}_PROTO={protocol}";
+            if (index + 1 < ports.Count && ports[index + 1] == (number + 1, protocol))
+            {
+                continue;
+            }
+
+            // Consecutive ports are also described as a range, under the name of the first.
+            if (rangeStart < index)
+            {
+                var first = ports[rangeStart].Number;
+                yield return $"{Port(first, protocol)}_START={protocol}://{address}:{first}";
+                yield return $"{Port(first, protocol)}_PORT_START={first}";
+                yield return $"{Port(first, protocol)}_END={url}";
+                yield return $"{Port(first, protocol)}_PORT_END={number}";
+            }
+
+            rangeStart = index + 1;
         }
 
         yield return $"{prefix}_NAME=/{name}/{alias}";
@@ -33,5 +53,7 @@ internal static class LinkVariables
         {
             yield return $"{prefix}_ENV_{variable}";
         }
+
+        string Port(int number, string protocol) => $"{prefix}_PORT_{number}_{protocol.ToUpperInvariant()}";
     }
 }
