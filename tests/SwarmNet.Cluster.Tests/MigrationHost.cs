@@ -21,7 +21,7 @@ internal sealed class MigrationHost(StockEngine engine) : IAsyncDisposable
 
     /// <summary>The step that the journal names; empty without a journal.</summary>
     public string Step =>
-        File.Exists(Journal) ? System.Text.Json.Nodes.JsonNode.Parse(File.ReadAllText(Journal))!["Step"]!.GetValue<string>() : "";
+        File.Exists(Journal) ? System.Text.Json.Nodes.JsonNode.Parse(File.ReadAllText(Journal))![nameof(Step)]!.GetValue<string>() : "";
 
     public Task InstallAsync(string dockerd) => RunAsync($$"""
         mkdir /run/bin; ln -s {{LabHarness.Binary}} /run/bin/swarm
