@@ -16,7 +16,7 @@ internal static class MigrateCommand
     {
         Use = "migrate [OPTIONS] [FILE]",
         Short = "Migrate this host from Docker's swarm mode, or back",
-        Long = "Migrate this host from Docker's swarm mode: first the leader, then each other node. The host keeps its node ID, tasks,\n"
+        Long = "Migrate this host from Docker's swarm mode, or back. Begin with the leader. The host keeps its node ID, tasks,\n"
             + "volumes, images and settings. Run the command again to continue after an interruption. Needs root, systemd and rsync.\n\n"
             + "With FILE, only convert a Docker manager's state to a backup for \"swarm restore\".",
         Flags = Flags,
