@@ -167,7 +167,9 @@ public sealed class TaskBalancersTests
         using var lingering = SocketOf(task.Id, SocketType.Stream);
         await _network.RemoveSandboxAsync(task.Id, default);
         using var links = Rtnetlink.Open();
-        Assert.That(Ours(), Has.Count.EqualTo(2));
+
+        // The fast path adds its link in the background.
+        Assert.That(Ours().FindAll(name => !name.StartsWith("swarm_fp", StringComparison.Ordinal)), Has.Count.EqualTo(2));
         await _network.ResetAsync(default);
         Assert.That(Ours(), Is.Empty);
 

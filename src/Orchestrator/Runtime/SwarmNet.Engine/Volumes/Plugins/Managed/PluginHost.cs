@@ -36,7 +36,9 @@ internal sealed class PluginHost : IAsyncDisposable
         }
 
         var container = await Engine.CreateAsync(PluginContainer.Of(plugin), cancellationToken);
-        Directory.Delete(container.ChangesFolder);
+
+        // It holds at most the working directory, which the runtime makes again.
+        FileTree.Remove(container.ChangesFolder);
         Directory.CreateSymbolicLink(container.ChangesFolder, plugin.ChangesFolder);
         await Engine.StartAsync(container.Id, cancellationToken);
         return container.Id;
