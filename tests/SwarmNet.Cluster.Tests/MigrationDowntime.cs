@@ -3,7 +3,9 @@ using System.Globalization;
 namespace SwarmNet.Cluster.Tests;
 
 /// <summary>The benchmark "Downtime of a migration" of <c>perf/README.md</c>. It asserts no times.</summary>
-[Explicit]
+[Category("Kernel")]
+[Category("Peers")]
+[Category("Long")]
 [NonParallelizable]
 public sealed class MigrationDowntime
 {

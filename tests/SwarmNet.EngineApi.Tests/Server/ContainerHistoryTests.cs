@@ -132,7 +132,7 @@ internal sealed class ContainerHistoryTests : EmbeddedRuntime
         await DockerAsync("create", "--name", "source", "-v", "/data", "box:1", Busybox);
         await DockerAsync("commit", "-m", "note", "source", "made:1");
 
-        Assert.That(await DockerAsync("inspect", "-f", "{{.HostConfig.NetworkMode}}", "source"), Is.EqualTo("bridge\n"));
+        Assert.That(await DockerAsync("inspect", "-f", "{{.HostConfig.NetworkMode}}", "source"), Is.EqualTo("default\n"));
         var config = await DockerAsync("inspect", "-f", "{{json .Config}}", "made:1");
         Assert.That(config, Does.Contain("""Volumes":{"/data":{}}""").And.Not.Contain("PATH=").And.Not.Contain("""WorkingDir":"/"""));
         Assert.That(details.Select(detail => $"{detail.Key}={detail.Value}"), Is.EqualTo(["comment=note", "imageRef=made:1"]));

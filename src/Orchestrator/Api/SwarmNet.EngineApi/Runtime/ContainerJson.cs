@@ -12,7 +12,7 @@ internal static class ContainerJson
     public static string StateWord(ContainerRecord container) => container.State.ToString().ToLowerInvariant();
 
     public static string NetworkModeOf(ContainerRecord container) =>
-        (container.Config.Host.FirstNetworkMode ?? container.Config.Host.NetworkMode) is var mode and not "default" ? mode : "bridge";
+        container.Config.Host.FirstNetworkMode ?? container.Config.Host.NetworkMode;
 
     /// <summary>Writes it as lists have it.</summary>
     /// <param name="json">Where.</param>
