@@ -91,6 +91,12 @@ internal sealed partial class ComparedEngine(StockEngine host, string version) :
             seen.Remove(key);
         }
 
+        // Docker's order of groups varies from run to run.
+        if (bundle["process"]?["user"]?["additionalGids"] is JsonArray { Count: > 0 } groups)
+        {
+            seen["oci.process.user.additionalGids"] = $"[{string.Join(',', groups.Select(group => (uint)group!).Order())}]";
+        }
+
         seen["oci.namespaces"] = string.Join(' ', bundle["linux"]!["namespaces"]!.AsArray().Select(one => (string?)one!["type"]).Order());
         seen["oci.devices"] = string.Join(' ', bundle["linux"]!["resources"]!["devices"]!.AsArray()
             .Where(rule => (int?)rule!["major"] == 7).Select(rule => rule!["access"]));

@@ -96,10 +96,10 @@ internal sealed class ContainerHistoryTests : EmbeddedRuntime
         await DockerAsync("create", "--name", "alone", "box:1", Busybox);
         var id = Containers.List().Single().Id;
         await Containers.DisconnectAsync(id, "bridge", CancellationToken.None);
-        Assert.That(await ShownAsync(), Is.EqualTo("bridge 0\n"));
+        Assert.That(await ShownAsync(), Is.EqualTo("default 0\n"));
 
         await Containers.ConnectAsync(id, "none", new(), CancellationToken.None);
-        Assert.That(await ShownAsync(), Is.EqualTo("bridge 1\nalone\n"));
+        Assert.That(await ShownAsync(), Is.EqualTo("default 1\nalone\n"));
 
         async Task<string> ShownAsync() =>
             await DockerAsync("inspect", "-f", "{{.HostConfig.NetworkMode}} {{len .NetworkSettings.Networks}}", "alone")
