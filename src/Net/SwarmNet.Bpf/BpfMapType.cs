@@ -9,6 +9,9 @@ public enum BpfMapType
     /// <summary>Keys are <c>int</c> from 0; all values exist from the start, as zeros.</summary>
     Array = 2,
 
+    /// <summary>Programs for <see cref="BpfHelper.TailCall"/>, written as <c>int</c> descriptors. It empties when its last descriptor closes.</summary>
+    ProgArray = 3,
+
     /// <summary>A hash table that makes room by dropping what was not used for longest.</summary>
     LruHash = 9,
 

@@ -3,6 +3,7 @@ using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Policy;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay;
@@ -63,6 +64,9 @@ internal sealed record VethPair
 
     /// <summary>Routes over the interface: destination and next hop.</summary>
     public IReadOnlyList<(IPNetwork Destination, IPAddress Gateway)> Routes { get; init; } = [];
+
+    /// <summary>The policy on the port's side, if any.</summary>
+    public PortPolicy? Policy { get; init; }
 
     public string PortName => PortOf(PortPrefix, Address);
 
@@ -172,6 +176,11 @@ internal sealed record VethPair
             {
                 LimitIPv6(Target, InterfaceName, isUsed: Address6 is not null);
             }
+        }
+
+        if (!IsInspection && !port!.IsUp)
+        {
+            Policy?.BeforeUp(this, port);
         }
 
         EnsurePort(portSide, port!, isPair ? repairs : null);

@@ -30,6 +30,9 @@ public enum BpfHelper
     /// <summary>(skb, offset, from, to, flags) → 0 or −errno.</summary>
     L4CsumReplace = 11,
 
+    /// <summary>(context, program array, index): continues in that program, and returns only if there is none.</summary>
+    TailCall = 12,
+
     /// <summary>() → process id &lt;&lt; 32 | thread id, as the first pid namespace counts.</summary>
     GetCurrentPidTgid = 14,
 

@@ -24,21 +24,28 @@ internal sealed class AcceleratedNetwork : IDisposable
     private readonly Dictionary<uint, (int Tunnel, BpfProgram FromEndpoint)> _subnets = [];
     private readonly TransitLink _transit;
     private readonly BpfCounters _counters;
+    private readonly BpfMap<int, int>? _policy;
 
-    public AcceleratedNetwork(FastPath path, OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links)
+    public AcceleratedNetwork(FastPath path, OverlayNetworkOptions options, NetworkNamespace ns, Rtnetlink links, bool isGuarded)
     {
         (Path, _links, _host) = (path, links, Rtnetlink.Open(options.HostNamespace));
         try
         {
             _transit = TransitLink.Ensure(options, ns, links, _host);
             _owned.Add(_counters = BpfCounters.Create(2, "fast_network"));
+            if (isGuarded)
+            {
+                _owned.Add(_policy = BpfMap.Create<int, int>(BpfMapType.ProgArray, 1, "fast_policy"));
+            }
+
             _hooks.Add((_host, _transit.Outside.Index, path.Send));
-            _hooks.Add((links, _transit.Inside.Index, Load(new DeliverProgram(path, _counters), "fast_deliver")));
+            _hooks.Add((links, _transit.Inside.Index, Load(new DeliverProgram(path, _counters, _policy), "fast_deliver")));
             foreach (OverlaySubnet subnet in options.Subnets)
             {
                 (uint vni, int tunnel) = (FastPathMaps.OnWire(subnet.Vni), links.GetLink(subnet.Tunnel).Index);
-                _subnets.Add(subnet.Vni, (tunnel, Load(new EndpointProgram(path, vni, _transit.Inside.Index, _counters), "fast_endpoint")));
-                _hooks.Add((links, tunnel, Load(new TunnelProgram(path, vni), "fast_tunnel")));
+                var fromEndpoint = new EndpointProgram(path, vni, _transit.Inside.Index, _counters, _policy);
+                _subnets.Add(subnet.Vni, (tunnel, Load(fromEndpoint, "fast_endpoint")));
+                _hooks.Add((links, tunnel, Load(new TunnelProgram(path, vni, _policy), "fast_tunnel")));
             }
 
             _hooks.ForEach(static hook => IngressFilter.Set(hook.Side, hook.Link, hook.Program));
@@ -51,6 +58,9 @@ internal sealed class AcceleratedNetwork : IDisposable
     }
 
     public FastPath Path { get; }
+
+    /// <summary>Whether the programs respect a policy on the network's ports.</summary>
+    public bool IsGuarded => _policy is not null;
 
     public FastPathCounts Counts => new(_counters[Sent], _counters[Received]);
 
@@ -66,6 +76,15 @@ internal sealed class AcceleratedNetwork : IDisposable
             {
                 IngressFilter.Remove(links, link.Index);
             }
+        }
+    }
+
+    /// <summary>Gives a guarded network the policy's program for deliveries.</summary>
+    public void UsePolicy(BpfProgram? program)
+    {
+        if (program is { Descriptor.IsClosed: false })
+        {
+            _policy![0] = program.Descriptor.Number;
         }
     }
 
@@ -90,7 +109,7 @@ internal sealed class AcceleratedNetwork : IDisposable
         }
 
         Remove(port);
-        IngressFilter.Set(_links, link.Index, program);
+        IngressFilter.Set(_links, link.Index, program, IsGuarded);
         try
         {
             // Of two endpoints with one address, the bridge serves the second.

@@ -3,6 +3,7 @@ using SwarmNet.Bpf;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Networks;
+using SwarmNet.Overlay.Policy;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Acceleration;
@@ -17,8 +18,13 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
     private readonly Dictionary<IPAddress, (string Port, uint Vni, MacAddress Mac, bool MayForward)> _endpoints = [];
     private FastPath? _wanted;
     private AcceleratedNetwork? _active;
+    private BpfProgram? _policy;
 
     public FastPathCounts? Counts => _active?.Counts;
+
+    /// <summary>The filters of an earlier process count too.</summary>
+    private bool IsGuarded =>
+        _policy is not null || links.GetLinks().Any(link => NetworkEndpoints.IsPort(link) && PolicyFilters.AreOn(links, link.Index));
 
     /// <inheritdoc cref="OverlayNetwork.UseFastPath"/>
     public void Use(FastPath? path)
@@ -45,6 +51,29 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
         else if (_active?.Path != path)
         {
             Restart();
+        }
+    }
+
+    /// <summary>Ports are about to get a policy's filters, or with null have lost them.</summary>
+    public void UsePolicy(BpfProgram? delivery)
+    {
+        if (delivery is not null && locks.OtherFastPath is not null)
+        {
+            throw new OverlayException($"Another OverlayNetwork object runs the fast path of network {options.Id}: guard through that one.");
+        }
+
+        _policy = delivery;
+        if (_active is null)
+        {
+            RemoveAbandoned();
+        }
+        else if (_active.IsGuarded != IsGuarded)
+        {
+            Restart();
+        }
+        else
+        {
+            _active.UsePolicy(delivery);
         }
     }
 
@@ -149,7 +178,8 @@ internal sealed class NetworkAcceleration(OverlayNetworkOptions options, Network
         Stop();
         locks.ReleaseFastPath();
         locks.ClaimFastPath(_wanted!.Maps.Endpoints.Id);
-        _active = FastPath.Explained(() => new AcceleratedNetwork(_wanted, options, ns, links));
+        _active = FastPath.Explained(() => new AcceleratedNetwork(_wanted, options, ns, links, IsGuarded));
+        _active.UsePolicy(_policy);
         foreach ((string port, uint vni, MacAddress mac, bool mayForward) in _endpoints.Values)
         {
             _active.Set(port, vni, mac, mayForward);

@@ -3,6 +3,7 @@ using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Mesh;
+using SwarmNet.Overlay.Policy;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Gateway;
@@ -61,6 +62,20 @@ public sealed partial class HostGateway : IDisposable
 
     /// <summary>The gateway's address: the default route of what is attached, and the host as seen from there.</summary>
     public IPAddress Gateway => Subnet.First;
+
+    /// <summary>The host's; null for that of this process.</summary>
+    internal NetworkNamespace? Namespace => _options.Namespace;
+
+    internal ulong NamespaceCookie
+    {
+        get
+        {
+            using NetworkNamespace? current = Namespace is null ? NetworkNamespace.OpenCurrent() : null;
+            return (Namespace ?? current!).Cookie;
+        }
+    }
+
+    internal PortPolicy? Policy { get; set; }
 
     /// <summary>Makes the gateway, or adopts one that an earlier process made.</summary>
     /// <exception cref="OverlayException">A link of that name exists that is not ours, or no subnet is free.</exception>
@@ -252,7 +267,7 @@ public sealed partial class HostGateway : IDisposable
     private static IEnumerable<uint> Addresses(IReadOnlyList<LinkEntry> links) =>
         links.Select(AddressOf).OfType<uint>();
 
-    private static uint? AddressOf(LinkEntry link) => VethPair.AddressOf(link, PortPrefix) ?? VethPair.AddressOf(link, OpenPrefix);
+    internal static uint? AddressOf(LinkEntry link) => VethPair.AddressOf(link, PortPrefix) ?? VethPair.AddressOf(link, OpenPrefix);
 
     private static string PortOf(IPAddress address, bool isOpen) => VethPair.PortOf(isOpen ? OpenPrefix : PortPrefix, address);
 
@@ -341,6 +356,7 @@ public sealed partial class HostGateway : IDisposable
         PrefixLength = Subnet.Length,
         Mac = address.ToMac(),
         Mtu = _options.Mtu,
+        Policy = Policy,
         Routes = [(new IPNetwork(IPAddress.Any, 0), Gateway)],
     };
 

@@ -2,6 +2,7 @@ using System.Net;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Acceleration;
+using SwarmNet.Overlay.Policy;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Networks;
@@ -32,11 +33,16 @@ internal sealed class NetworkEndpoints(
     /// <summary>Of their interfaces, in bytes.</summary>
     public int Mtu { get; set; } = options.Mtu;
 
+    public PortPolicy? Policy { get; set; }
+
     /// <summary>Their IPv4 addresses, in no order.</summary>
     public IEnumerable<IPAddress> Addresses => _endpoints.Keys;
 
     /// <summary>Whether a link of a network's namespace leads to an endpoint.</summary>
-    public static bool IsPort(LinkEntry link) => VethPair.AddressOf(link, PortPrefix) is not null;
+    public static bool IsPort(LinkEntry link) => AddressOf(link) is not null;
+
+    /// <summary>The address of a port's endpoint; null for other links.</summary>
+    public static uint? AddressOf(LinkEntry link) => VethPair.AddressOf(link, PortPrefix);
 
     /// <summary>Names of their ports, each with the subnet on whose bridge it belongs.</summary>
     public Dictionary<string, OverlaySubnet> Ports() => _endpoints.Keys.ToDictionary(PortOf, address => SubnetOf(address)!);
@@ -183,6 +189,7 @@ internal sealed class NetworkEndpoints(
             Address6 = address6,
             PrefixLength6 = options.IPv6Subnet?.PrefixLength ?? 0,
             Mtu = Mtu,
+            Policy = Policy,
             Group = NetworkPlanner.EndpointGroup,
             Routes = [.. _subnets.Where(other => other.Number != subnet.Number)
                 .Select(other => (new IPNetwork(other.Subnet.Network, other.Subnet.Length), subnet.Gateway))],

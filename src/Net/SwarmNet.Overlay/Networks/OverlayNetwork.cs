@@ -3,6 +3,7 @@ using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Acceleration;
+using SwarmNet.Overlay.Policy;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Networks;
@@ -86,6 +87,8 @@ public sealed class OverlayNetwork : IDisposable
             }
         }
     }
+
+    internal bool IsDisposed { get; private set; }
 
     /// <summary>The MAC address that endpoints have unless told otherwise: 02:42 and the four bytes of the IPv4 address.</summary>
     public static MacAddress MacOf(IPAddress endpointIp) => endpointIp.ToMac();
@@ -336,11 +339,26 @@ public sealed class OverlayNetwork : IDisposable
     {
         lock (_lock)
         {
+            IsDisposed = true;
             _acceleration.Dispose();
             _endpoints.Dispose();
             _locks.Dispose();
             _links.Dispose();
             Namespace.Dispose();
+        }
+    }
+
+    /// <summary>Tells the network that a policy guards its ports, or with null that none does any more.</summary>
+    internal void UsePolicy(PortPolicy? policy)
+    {
+        lock (_lock)
+        {
+            if (!IsDisposed)
+            {
+                using NetworkLocks.Turn turn = TakeTurn();
+                _acceleration.UsePolicy(policy?.Delivery);
+                _endpoints.Policy = policy;
+            }
         }
     }
 

@@ -19,6 +19,8 @@ internal sealed class IPv4Header(Value address) : Layout(address)
     /// <summary>It has "more fragments" or an offset.</summary>
     public Condition IsFragment => (BigEndian16(6) & 0x3fff) != 0;
 
+    public Value FragmentOffset => BigEndian16(6) & 0x1fff;
+
     public Field Protocol => U8(9);
 
     public Field Checksum => U16(ChecksumOffset);

@@ -160,7 +160,8 @@ internal abstract class ProgramWriter
                     Compute(call.Arguments[i], i);
                 }
 
-                Code.Call(call.Helper).Move(target, R0);
+                // A tail call that returns has no result.
+                Code.Call(call.Helper).Move(target, call.Helper == BpfHelper.TailCall ? (BpfOperand)0 : R0);
                 break;
             default:
                 throw new InvalidOperationException($"{GetType().Name} calls a helper inside an expression: assign its result first.");

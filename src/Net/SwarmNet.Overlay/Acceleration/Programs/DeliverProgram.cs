@@ -9,12 +9,12 @@ namespace SwarmNet.Overlay.Acceleration;
 /// </summary>
 internal sealed class DeliverProgram : FastPathProgram
 {
-    public DeliverProgram(FastPath path, BpfCounters counters)
+    public DeliverProgram(FastPath path, BpfCounters counters, BpfObject? policy)
         : base(path.Maps)
     {
         Field port = Let(Skb.Mark);
         Set(Skb.Mark, 0);
         Count(counters, AcceleratedNetwork.Received);
-        Deliver(port, path.Features);
+        Deliver(port, path.Features, policy);
     }
 }

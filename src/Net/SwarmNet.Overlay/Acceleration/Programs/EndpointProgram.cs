@@ -22,7 +22,8 @@ internal sealed class EndpointProgram : FastPathProgram
     /// <param name="vni">Of the endpoint's subnet, as <see cref="FastPathMaps.OnWire"/> gives it.</param>
     /// <param name="transit">Index of the network's end of its transit link.</param>
     /// <param name="counters">The network's.</param>
-    public EndpointProgram(FastPath path, uint vni, int transit, BpfCounters counters)
+    /// <param name="policy">See <see cref="FastPathProgram.Deliver"/>.</param>
+    public EndpointProgram(FastPath path, uint vni, int transit, BpfCounters counters, BpfObject? policy)
         : base(path.Maps)
     {
         Set(Skb.TcIndex, 0);
@@ -37,7 +38,7 @@ internal sealed class EndpointProgram : FastPathProgram
         If(local.Exists, () =>
         {
             Require(MaySkipBridge && local.Port != Skb.Ifindex);
-            Deliver(local.Port, path.Features);
+            Deliver(local.Port, path.Features, policy);
         });
 
         Value sourcePort = ChooseSourcePort();

@@ -76,6 +76,19 @@ internal abstract class FastPathProgram : PacketProgram
     }
 
     /// <summary>Ends the program: the endpoint behind a port receives the packet.</summary>
-    protected void Deliver(Value port, FastPathFeatures features) =>
-        Return(Call(features.DeliversToPeer ? BpfHelper.RedirectPeer : BpfHelper.Redirect, port, 0));
+    /// <param name="port">The port's index.</param>
+    /// <param name="features">Those of the kernel.</param>
+    /// <param name="policy">
+    /// In a guarded network, an array with the program that checks and delivers. Without that program, the port's egress hook checks.
+    /// </param>
+    protected void Deliver(Value port, FastPathFeatures features, BpfObject? policy)
+    {
+        if (policy is not null && features.DeliversToPeer)
+        {
+            Set(Skb.Cb0, port);
+            Do(Call(BpfHelper.TailCall, Context, policy, 0));
+        }
+
+        Return(Call(features.DeliversToPeer && policy is null ? BpfHelper.RedirectPeer : BpfHelper.Redirect, port, 0));
+    }
 }

@@ -1,3 +1,4 @@
+using SwarmNet.Bpf;
 using SwarmNet.Overlay.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
@@ -10,7 +11,8 @@ internal sealed class TunnelProgram : FastPathProgram
 {
     /// <param name="path">The host's fast path.</param>
     /// <param name="vni">Of the device, as <see cref="FastPathMaps.OnWire"/> gives it.</param>
-    public TunnelProgram(FastPath path, uint vni)
+    /// <param name="policy">See <see cref="FastPathProgram.Deliver"/>.</param>
+    public TunnelProgram(FastPath path, uint vni, BpfObject? policy)
         : base(path.Maps)
     {
         Field miss = Let(Skb.TcIndex);
@@ -29,6 +31,6 @@ internal sealed class TunnelProgram : FastPathProgram
         If(miss > LastMiss, () => Set(miss, (int)FastPathMiss.OtherLink));
         Count(Maps.Counters, miss);
         Require(MaySkipBridge);
-        Deliver(endpoint.Port, path.Features);
+        Deliver(endpoint.Port, path.Features, policy);
     }
 }

@@ -1,0 +1,196 @@
+using SwarmNet.Bpf;
+using SwarmNet.Overlay.Programs;
+
+namespace SwarmNet.Overlay.Policy;
+
+/// <summary>The part of a <see cref="PolicyProgram"/> that turns a packet into the key of its flow.</summary>
+internal abstract class FlowParser : PacketProgram
+{
+    protected const int Fin = 1, Syn = 2, Rst = 4, Ack = 16;
+
+    private const int Arp = 0x0806, Icmp = 1, Sctp = 132;
+
+    // IPv6 extension headers (RFC 8200 §4).
+    private const int HopByHop = 0, Routing = 43, Fragment = 44, DestinationOptions = 60;
+
+    private readonly Value _ip;
+    private readonly Field _offset;
+
+    protected FlowParser(PolicyMaps maps, PolicyScope scope, PolicyHook hook)
+    {
+        (Maps, Scope, Hook) = (maps, scope, hook);
+        Ethernet = new EthernetHeader(Allocate(2 + EthernetHeader.Length + IPv6Header.Length) + 2);
+        _ip = Ethernet.Address + EthernetHeader.Length;
+        Transport = new TransportHeader(Allocate(TransportHeader.Length));
+        Key = new PolicyLayouts.FlowKey(Allocate(PolicyLayouts.FlowKey.Length));
+        (_offset, Flags, Found) = (Let(EthernetHeader.Length), Let(0), Let(0));
+        Set(Key.Namespace, scope.Namespace);
+        Set(Key.Link, hook == PolicyHook.Delivery ? Skb.Cb0 : Skb.Ifindex);
+        Set(Key.Peer, 0);
+        Set(Key.Padding, 0);
+    }
+
+    protected PolicyMaps Maps { get; }
+
+    protected PolicyScope Scope { get; }
+
+    protected PolicyHook Hook { get; }
+
+    protected bool IsOutgoing => Hook == PolicyHook.FromEndpoint;
+
+    protected EthernetHeader Ethernet { get; }
+
+    protected PolicyLayouts.FlowKey Key { get; }
+
+    /// <summary>Those of a TCP segment; else 0.</summary>
+    protected Field Flags { get; }
+
+    /// <summary>The result of the last <see cref="Find"/>. One variable serves all lookups, because the stack is small.</summary>
+    protected Field Found { get; }
+
+    protected Condition IsIPv6 => Ethernet.Type == EthernetHeader.IPv6;
+
+    protected Condition IsIcmp => (Key.Protocol == Icmp && !IsIPv6) || (Key.Protocol == Icmp6 && IsIPv6);
+
+    /// <summary>Destination unreachable, time exceeded, parameter problem and packet too big (RFC 792, RFC 4443).</summary>
+    protected Condition IsIcmpError => IsIcmp
+        && ((IsIPv6 && Transport.Type < 128) || (!IsIPv6 && (Transport.Type == 3 || Transport.Type == 11 || Transport.Type == 12)));
+
+    protected Condition IsNeighbourDiscovery => IsIPv6 && Key.Protocol == Icmp6 && (Transport.Type == 135 || Transport.Type == 136);
+
+    protected Condition IsEchoRequest => IsIcmp && ((IsIPv6 && Transport.Type == 128) || (!IsIPv6 && Transport.Type == 8));
+
+    private TransportHeader Transport { get; }
+
+    protected void Find(BpfObject map, Value key) => Set(Found, Call(BpfHelper.MapLookupElem, map, key));
+
+    protected void Pass() => Return(Hook == PolicyHook.Delivery ? Call(BpfHelper.RedirectPeer, Key.Link, 0) : Next);
+
+    /// <summary>Finds the port's entry. The fast path also delivers to ports that are not guarded.</summary>
+    protected void FindPort()
+    {
+        Find(Maps.Ports.Map, Key.Address);
+        If(Found == 0, Hook == PolicyHook.Delivery ? Pass : () => Return(Drop));
+    }
+
+    /// <summary>Drops a packet that no rule can judge, unless its port is only audited.</summary>
+    protected void Refuse()
+    {
+        FindPort();
+        If(new PolicyLayouts.Port(Found).IsAudit != 0, Pass);
+        Return(Drop);
+    }
+
+    /// <summary>Fills the key. ARP passes, and what is neither ARP nor plain IP is refused.</summary>
+    /// <param name="laterFragment">Ends the program for a fragment without a transport header. The key has its addresses.</param>
+    protected void ParseFrame(Action laterFragment)
+    {
+        // A receiver accepts VLAN 0 as if the frame had no tag.
+        If(Load(Ethernet.Address, 0, EthernetHeader.Length + IPv4Header.Length) != 0 || Skb.VlanPresent != 0, Refuse);
+        If(Ethernet.Type == Arp, Pass);
+        If(Ethernet.Type != EthernetHeader.IPv4 && !IsIPv6, Refuse);
+        ParsePacket(IsOutgoing, isQuoted: false, laterFragment);
+    }
+
+    /// <summary>Replaces the key by that of the packet which an ICMP error quotes.</summary>
+    protected void ParseQuotedPacket()
+    {
+        Set(_offset, _offset + TransportHeader.ShortLength);
+        If(Load(_ip, _offset, IPv4Header.Length) != 0, Refuse);
+        ParsePacket(!IsOutgoing, isQuoted: true, Refuse);
+    }
+
+    protected void SetIPv4(PolicyLayouts.Address address, Value from)
+    {
+        Set(address.Head, 0);
+        Set(address.Tail, (from << 32) | 0xffff0000L);
+    }
+
+    private static Value Load(Value to, Value offset, int length) => Call(BpfHelper.SkbLoadBytes, Context, offset, to, length);
+
+    private void ParsePacket(bool isOutgoing, bool isQuoted, Action laterFragment)
+    {
+        (PolicyLayouts.Address source, PolicyLayouts.Address destination) = isOutgoing ? (Key.Local, Key.Remote) : (Key.Remote, Key.Local);
+        If(IsIPv6, () =>
+        {
+            var header = new IPv6Header(_ip);
+            If(Load(_ip, _offset, IPv6Header.Length) != 0, Refuse);
+            Copy(source.Address, _ip + 8, PolicyLayouts.Address.Length);
+            Copy(destination.Address, _ip + 24, PolicyLayouts.Address.Length);
+            Set(Key.Protocol, header.NextHeader);
+            Set(_offset, _offset + IPv6Header.Length);
+            If(Key.Protocol == Fragment, () =>
+            {
+                // The next header, a reserved byte, and the offset in the upper 13 bits (RFC 8200 §4.5).
+                If(Load(Transport.Address, _offset, TransportHeader.ShortLength) != 0, Refuse);
+                If((Transport.DestinationPort >> 3) != 0, laterFragment);
+                Set(Key.Protocol, Transport.Type);
+                Set(_offset, _offset + TransportHeader.ShortLength);
+            });
+            Field next = Key.Protocol;
+            If(next == HopByHop || next == Routing || next == Fragment || next == DestinationOptions, Refuse);
+        }, otherwise: () =>
+        {
+            // A source route would hide the destination.
+            var header = new IPv4Header(_ip);
+            If(!header.HasNoOptions, Refuse);
+            SetIPv4(source, header.Source);
+            SetIPv4(destination, header.Destination);
+            Set(Key.Protocol, header.Protocol);
+            Set(_offset, _offset + IPv4Header.Length);
+            If(header.FragmentOffset != 0, laterFragment);
+        });
+        ParsePorts(isOutgoing ? Key.LocalPort : Key.RemotePort, isOutgoing ? Key.RemotePort : Key.LocalPort, isQuoted);
+    }
+
+    private void ParsePorts(Field source, Field destination, bool isQuoted)
+    {
+        Set(source, 0);
+        Set(destination, 0);
+        Set(Transport.Type, 0);
+        if (isQuoted)
+        {
+            ParseShortHeader();
+            return;
+        }
+
+        If(Key.Protocol == Tcp, () =>
+        {
+            If(Load(Transport.Address, _offset, TransportHeader.Length) != 0, Refuse);
+            Set(Flags, Transport.Flags);
+            CopyPorts();
+        }, otherwise: ParseShortHeader);
+
+        void ParseShortHeader() => If(Key.Protocol == Tcp || Key.Protocol == Udp || Key.Protocol == Sctp || IsIcmp, () =>
+        {
+            If(Load(Transport.Address, _offset, TransportHeader.ShortLength) != 0, Refuse);
+
+            // The identifier of a ping stands for its client's port, so that a request is never taken for a reply.
+            If(!IsIcmp, CopyPorts, otherwise: () => If(IsEchoRequest, () => Set(source, Transport.Identifier), otherwise: () =>
+                If(Transport.Type == 0 || Transport.Type == 129, () => Set(destination, Transport.Identifier))));
+        });
+
+        void CopyPorts()
+        {
+            Set(source, Transport.SourcePort);
+            Set(destination, Transport.DestinationPort);
+        }
+    }
+
+    /// <summary>The start of a TCP, UDP, SCTP or ICMP header.</summary>
+    private sealed class TransportHeader(Value address) : Layout(address)
+    {
+        /// <summary>Up to TCP's flags, and what every ICMP error quotes.</summary>
+        public const int Length = 14, ShortLength = 8;
+
+        public Field SourcePort => BigEndian16(0);
+
+        public Field DestinationPort => BigEndian16(2);
+
+        public Field Flags => U8(13);
+
+        public Field Type => U8(0);
+
+        public Field Identifier => BigEndian16(4);
+    }
+}
