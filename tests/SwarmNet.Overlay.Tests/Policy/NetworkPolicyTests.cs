@@ -139,7 +139,7 @@ public sealed class NetworkPolicyTests(bool fastPath)
         await CheckAsync();
 
         lab.Policies[0] = NetworkPolicy.Open(lab.FolderOf(lab.Hosts[0]));
-        Assert.That(lab.Policies[0].IsGuarded(lab.Apps[0], App(11)));
+        Assert.That(lab.Policies[0].GetGuard(lab.Apps[0], App(11)), Is.EqualTo(PolicyMode.Deny));
         lab.Guard(11, "db");
         Assert.That(lab.Apply(workloads), Is.All.Zero);
         await CheckAsync();

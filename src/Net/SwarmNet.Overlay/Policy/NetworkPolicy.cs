@@ -98,11 +98,11 @@ public sealed class NetworkPolicy : IDisposable
     /// <summary>Limits what an attached namespace sends through a gateway to its workload's <see cref="Workload.Egress"/>.</summary>
     public void Guard(HostGateway gateway, GuardedEndpoint endpoint) => Guard(Owner.Of(gateway), endpoint);
 
-    /// <summary>Whether the endpoint with this address is guarded, also by an earlier process.</summary>
-    public bool IsGuarded(OverlayNetwork network, IPAddress address) => IsGuarded(Owner.Of(network), address);
+    /// <summary>How an endpoint is guarded, also by an earlier process. <see cref="PolicyMode.Allow"/> means that it is not.</summary>
+    public PolicyMode GetGuard(OverlayNetwork network, IPAddress address) => GetGuard(Owner.Of(network), address);
 
-    /// <inheritdoc cref="IsGuarded(OverlayNetwork, IPAddress)"/>
-    public bool IsGuarded(HostGateway gateway, IPAddress address) => IsGuarded(Owner.Of(gateway), address);
+    /// <inheritdoc cref="GetGuard(OverlayNetwork, IPAddress)"/>
+    public PolicyMode GetGuard(HostGateway gateway, IPAddress address) => GetGuard(Owner.Of(gateway), address);
 
     /// <summary>Stops guarding an endpoint. Call it after an endpoint was detached, too. One that is not guarded is no error.</summary>
     public void Release(OverlayNetwork network, IPAddress address) => Release(Owner.Of(network), address);
@@ -175,7 +175,8 @@ public sealed class NetworkPolicy : IDisposable
         }
     }
 
-    private bool IsGuarded(Owner owner, IPAddress address) => Locked(() => _maps.PortsOf(owner.Scope(), address).Any());
+    private PolicyMode GetGuard(Owner owner, IPAddress address) => Locked(() => _maps.PortsOf(owner.Scope(), address)
+        .Select(port => _maps.Ports.Entries[port].IsAudit != 0 ? PolicyMode.Audit : PolicyMode.Deny).DefaultIfEmpty().Max());
 
     private void Guard(Owner owner, GuardedEndpoint endpoint)
     {
@@ -189,7 +190,7 @@ public sealed class NetworkPolicy : IDisposable
 
     private void Release(Owner owner, IPAddress address)
     {
-        if (Locked(() => _scopes.ContainsKey(owner.Key) || (!owner.IsClosed() && IsGuarded(owner, address))))
+        if (Locked(() => _scopes.ContainsKey(owner.Key) || (!owner.IsClosed() && GetGuard(owner, address) != PolicyMode.Allow)))
         {
             GuardedPorts ports = PortsOf(owner);
             if (Locked(() =>

@@ -23,7 +23,7 @@ internal sealed class SkBuff(Value address) : Layout(address)
     public Field TcIndex => U32(44);
 
     /// <summary>The first word of <c>cb</c>, which carries an argument across a tail call.</summary>
-    public Field Cb0 => U32(48);
+    public Field Cb => U32(48);
 
     /// <summary>The start of the bytes that a program may read in place. The verifier wants a comparison with their end first.</summary>
     public Field Data => U32(76);

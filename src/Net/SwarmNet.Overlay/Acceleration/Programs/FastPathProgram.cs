@@ -85,7 +85,7 @@ internal abstract class FastPathProgram : PacketProgram
     {
         if (policy is not null && features.DeliversToPeer)
         {
-            Set(Skb.Cb0, port);
+            Set(Skb.Cb, port);
             Do(Call(BpfHelper.TailCall, Context, policy, 0));
         }
 

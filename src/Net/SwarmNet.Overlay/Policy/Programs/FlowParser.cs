@@ -25,7 +25,7 @@ internal abstract class FlowParser : PacketProgram
         Key = new PolicyLayouts.FlowKey(Allocate(PolicyLayouts.FlowKey.Length));
         (_offset, Flags, Found) = (Let(EthernetHeader.Length), Let(0), Let(0));
         Set(Key.Namespace, scope.Namespace);
-        Set(Key.Link, hook == PolicyHook.Delivery ? Skb.Cb0 : Skb.Ifindex);
+        Set(Key.Link, hook == PolicyHook.Delivery ? Skb.Cb : Skb.Ifindex);
         Set(Key.Peer, 0);
         Set(Key.Padding, 0);
     }
