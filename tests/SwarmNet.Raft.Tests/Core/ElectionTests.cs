@@ -22,6 +22,29 @@ public class ElectionTests
     }
 
     [Test]
+    public void Ticks_in_which_a_node_could_hear_nothing_start_no_election_and_depose_no_leader()
+    {
+        CoreDriver driver = new(1, s_three, new HardState(4, 0, 0));
+        Assert.That(Pass(isDeaf: true), Is.Empty);
+        Assert.That(Pass(isDeaf: false), Does.Contain(RaftMessageType.PreVote));
+
+        driver.Step(new RaftMessage { Type = RaftMessageType.PreVoteResponse, From = 2, Term = 4, Context = 4 });
+        driver.Drain();
+        driver.Step(new RaftMessage { Type = RaftMessageType.RequestVoteResponse, From = 2, Term = 5 });
+        driver.Drain();
+        Assert.That(Pass(isDeaf: true).Count(type => type == RaftMessageType.Heartbeat), Is.EqualTo(200));
+        Assert.That(driver.Core.Role, Is.EqualTo(RaftRole.Leader));
+        Pass(isDeaf: false);
+        Assert.That(driver.Core.Role, Is.Not.EqualTo(RaftRole.Leader));
+
+        List<RaftMessageType> Pass(bool isDeaf) => [.. Enumerable.Range(0, 100).SelectMany(_ =>
+        {
+            driver.Core.Tick(isDeaf);
+            return driver.Drain().Select(message => message.Type).ToList();
+        })];
+    }
+
+    [Test]
     public void A_pre_vote_of_another_term_or_a_second_one_of_a_voter_does_not_count()
     {
         CoreDriver driver = new(1, [1, 2, 3, 4, 5], new HardState(4, 0, 0));

@@ -62,9 +62,9 @@ public sealed partial class RaftCore
         return null;
     }
 
-    private void TickLeader()
+    private void TickLeader(bool isDeaf)
     {
-        if (++_electionElapsedTicks >= _options.ElectionTicks)
+        if (!isDeaf && ++_electionElapsedTicks >= _options.ElectionTicks)
         {
             _electionElapsedTicks = 0;
             // Thesis §6.2: "a leader steps down if an election timeout elapses without a successful round of heartbeats to a majority".

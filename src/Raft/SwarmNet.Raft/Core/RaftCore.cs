@@ -1,7 +1,7 @@
 namespace SwarmNet.Raft;
 
 /// <summary>
-/// The Raft algorithm as a state machine without IO, clock or threads: feed it with <see cref="Step"/>, <see cref="Tick"/> and
+/// The Raft algorithm as a state machine without IO, clock or threads: feed it with <see cref="Step"/>, <see cref="Tick()"/> and
 /// <see cref="Propose"/>, then do what <see cref="TryGetReady"/> hands out, in the order that <see cref="RaftReady"/> states, and call
 /// <see cref="Advance"/>. Between TryGetReady and Advance nothing else may be called. Sources: Ongaro and Ousterhout, "In Search of an
 /// Understandable Consensus Algorithm (Extended Version)" (the paper), and Ongaro, "Consensus: Bridging Theory and Practice" (the thesis).
@@ -70,14 +70,17 @@ public sealed partial class RaftCore
     public bool TryGetTerm(ulong index, out ulong term) => _log.TryTerm(index, out term);
 
     /// <summary>One unit of time: leaders send heartbeats and count their quorum, others count towards an election.</summary>
-    public void Tick()
+    public void Tick() => Tick(isDeaf: false);
+
+    /// <summary>A tick in which messages could not have reached this node says nothing about its peers. Heartbeats are still sent.</summary>
+    internal void Tick(bool isDeaf)
     {
         ThrowIfReadyOut();
         if (Role == RaftRole.Leader)
         {
-            TickLeader();
+            TickLeader(isDeaf);
         }
-        else if (++_electionElapsedTicks >= _electionTimeoutTicks)
+        else if (!isDeaf && ++_electionElapsedTicks >= _electionTimeoutTicks)
         {
             Campaign();
         }

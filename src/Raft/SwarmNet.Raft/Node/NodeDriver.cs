@@ -18,6 +18,7 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
     private const int IdleTurns = 30;
 
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly PoolBacklog _backlog = new();
     private int _dueTicks;
 
     private Exception? _fault;
@@ -91,7 +92,7 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
             {
                 inbox.Take(ref _inputs);
                 bool hadInput = _inputs.Count > 0;
-                heldBytes = state.Turn(_inputs, Math.Min(Interlocked.Exchange(ref _dueTicks, 0), MaxTicksAtOnce));
+                heldBytes = state.Turn(_inputs, Math.Min(Interlocked.Exchange(ref _dueTicks, 0), MaxTicksAtOnce), _backlog.IsLate);
                 Pace(isIdle: !hadInput && state.IsIdleAlone);
                 if (!mayWrite)
                 {
@@ -119,6 +120,11 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
 
     private void OnTimer()
     {
+        if (options.TimeProvider == TimeProvider.System)
+        {
+            _backlog.Probe();
+        }
+
         Interlocked.Increment(ref _dueTicks);
         inbox.WakeUp();
     }

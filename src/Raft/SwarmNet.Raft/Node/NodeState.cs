@@ -100,7 +100,7 @@ internal sealed class NodeState
 
     /// <summary>One turn; who has taken it lets the disk know of its jobs afterwards. A throw is the node's end.</summary>
     /// <returns>The bytes of commands that wait for the disk and for the state machine.</returns>
-    public long Turn(List<NodeInput> inputs, int ticks)
+    public long Turn(List<NodeInput> inputs, int ticks, bool isDeaf)
     {
         // What a follower gathers for its state machine goes there with the next heartbeat or tick.
         bool mayGather = !_isEager && ticks == 0;
@@ -114,7 +114,7 @@ internal sealed class NodeState
         _reads.AskForNew();
         for (int i = 0; i < ticks; i++)
         {
-            _core.Tick();
+            _core.Tick(isDeaf);
             _reads.Tick();
             _transfers.Tick();
             _sender.Tick();
