@@ -1,3 +1,4 @@
+using System.Runtime;
 using Microsoft.Extensions.Hosting;
 using SwarmNet.Linux;
 
@@ -33,7 +34,16 @@ internal sealed class MemoryTrimService : BackgroundService
         using var timer = new PeriodicTimer(_period);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            if (IsDue(GC.GetTotalAllocatedBytes(), GC.GetGCMemoryInfo().HeapSizeBytes))
+            var heapBytes = GC.GetGCMemoryInfo().HeapSizeBytes;
+            if (heapBytes > MaxHeapBytes && GCSettings.LatencyMode == GCLatencyMode.Batch)
+            {
+                // A blocking collection of a large heap can cost a leader its election. The first background collection starts the
+                // collector's thread, and this thread is in the host's namespaces.
+                GCSettings.LatencyMode = GCLatencyMode.Interactive;
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+            }
+
+            if (IsDue(GC.GetTotalAllocatedBytes(), heapBytes))
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 _ = LibCExtras.malloc_trim(0);
