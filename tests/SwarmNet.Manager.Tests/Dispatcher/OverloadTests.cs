@@ -52,6 +52,37 @@ public sealed class OverloadTests
     }
 
     [Test]
+    public async Task A_strained_leader_asks_for_patience_and_waits_as_much_longer_itself(CancellationToken cancellationToken)
+    {
+        var time = new ManualTime();
+        await using var manager = await TestManager.StartAsync(time);
+        using var node = await manager.AddNodeAsync("node1");
+        using var session = new DispatcherClient(node).Session(new() { Description = new() }, cancellationToken: cancellationToken);
+        var id = (await session.ReadAsync(cancellationToken))!.SessionId;
+        Assert.That(await BeatAsync(), Is.Null);
+
+        manager.Store.Load.Refused();
+        await PassAsync(TimeSpan.FromSeconds(2));
+        Assert.That(await BeatAsync(), Is.EqualTo(NodeLiveness.Patience));
+
+        // The next beat is due after 5 s, and is given up 20 s later.
+        await PassAsync(TimeSpan.FromSeconds(26));
+        Assert.That(await BeatAsync(), Is.Null, "the session lives, and the strain is over");
+
+        async Task<TimeSpan?> BeatAsync() => (await new DispatcherClient(node)
+            .HeartbeatAsync(new() { SessionId = id }, cancellationToken: cancellationToken)).Patience?.ToTimeSpan();
+
+        async Task PassAsync(TimeSpan span)
+        {
+            for (var passed = TimeSpan.Zero; passed < span; passed += s_tick)
+            {
+                await Eventually.UntilAsync(() => time.HasTimerWithin(s_tick), cancellationToken);
+                time.Advance(s_tick);
+            }
+        }
+    }
+
+    [Test]
     public void After_an_election_nobody_expires_while_nodes_keep_returning()
     {
         var table = new SessionTable();

@@ -13,9 +13,13 @@ namespace SwarmNet.Agent.Session;
 internal sealed partial class SessionConnection : IDisposable
 {
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_maxPatience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_reportRetry = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_descriptionPeriod = TimeSpan.FromSeconds(20);
+
+    // Many nodes open their sessions at once after an election. The connection itself must still be made within 5 s.
+    private static readonly TimeSpan s_openingTimeout = TimeSpan.FromSeconds(20);
 
     private readonly GrpcChannel _channel;
     private readonly GrpcChannel _bulk;
@@ -28,6 +32,7 @@ internal sealed partial class SessionConnection : IDisposable
     private readonly LogPublisher _logs;
     private readonly ILogger _logger;
     private readonly Func<SessionMessage, CancellationToken, ValueTask> _onMessage;
+    private long _patienceTicks = s_openingTimeout.Ticks;
 
     public SessionConnection(
         string address,
@@ -147,11 +152,12 @@ internal sealed partial class SessionConnection : IDisposable
     {
         try
         {
-            return await messages.MoveNext(cancellationToken).WaitAsync(s_callTimeout, _time, cancellationToken) ? messages.Current : throw Ended("session");
+            var isOpen = await messages.MoveNext(cancellationToken).WaitAsync(s_openingTimeout, _time, cancellationToken);
+            return isOpen ? messages.Current : throw Ended("session");
         }
         catch (TimeoutException)
         {
-            throw new RpcException(new Status(StatusCode.DeadlineExceeded, "The manager did not open the session within 5 s."));
+            throw new RpcException(new Status(StatusCode.DeadlineExceeded, "The manager did not open the session within 20 s."));
         }
     }
 
@@ -187,6 +193,8 @@ internal sealed partial class SessionConnection : IDisposable
         var request = new HeartbeatRequest { SessionId = SessionId, BeatsOnRequest = true, DigestsWanted = { Digests?.TakeQuestion() ?? [] } };
         var sentAt = _time.GetTimestamp();
         var response = await _dispatcher.HeartbeatAsync(request, Options(cancellationToken));
+        var patience = response.Patience?.ToTimeSpan() ?? TimeSpan.Zero;
+        Volatile.Write(ref _patienceTicks, Math.Clamp(patience.Ticks, s_callTimeout.Ticks, s_maxPatience.Ticks));
         Contact.Answered(sentAt, response.Period?.ToTimeSpan() ?? TimeSpan.Zero);
         if (response.NetworkDigests.Count > 0)
         {
@@ -277,7 +285,8 @@ internal sealed partial class SessionConnection : IDisposable
         while (Describe().Equals(registered));
     }
 
-    private static CallOptions Options(CancellationToken cancellationToken) => new(deadline: DateTime.UtcNow + s_callTimeout, cancellationToken: cancellationToken);
+    private CallOptions Options(CancellationToken cancellationToken) =>
+        new(deadline: DateTime.UtcNow.AddTicks(Volatile.Read(ref _patienceTicks)), cancellationToken: cancellationToken);
 
     private static RpcException Ended(string stream) => new(new Status(StatusCode.Unavailable, $"The manager ended the {stream} stream."));
 

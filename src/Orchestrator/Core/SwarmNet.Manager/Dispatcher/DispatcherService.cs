@@ -137,16 +137,24 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     {
         var session = _sessions.Get(call.CallerNode(), request.SessionId);
         var period = Spread(_liveness.Period);
+        var response = new HeartbeatResponse { Period = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(period) };
+        var grace = NodeLiveness.Grace(period);
+        if (_liveness.IsStrained)
+        {
+            // A node that waits longer for an answer also turns to another manager later.
+            response.Patience = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(NodeLiveness.Patience);
+            grace += NodeLiveness.Patience - SessionTable.AgentTimeout;
+        }
+
         if (request.IsLeaving)
         {
             _liveness.Leave(session);
         }
         else
         {
-            _sessions.Beat(session, _liveness.Now, NodeLiveness.Grace(period), period, request.BeatsOnRequest);
+            _sessions.Beat(session, _liveness.Now, grace, period, request.BeatsOnRequest);
         }
 
-        var response = new HeartbeatResponse { Period = Google.Protobuf.WellKnownTypes.Duration.FromTimeSpan(period) };
         if (request.DigestsWanted.Count > 0 && _store.Load.Pause == TimeSpan.Zero
             && _digests.TryGet(_store.View, _liveness.Now) is { } digests)
         {

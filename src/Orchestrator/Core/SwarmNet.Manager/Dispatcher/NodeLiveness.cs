@@ -22,9 +22,19 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
 
     private static readonly TimeSpan s_warningPause = TimeSpan.FromMinutes(1);
 
+    // Reconnections come in waves, so patience outlasts the strain.
+    private static readonly TimeSpan s_strainMemory = TimeSpan.FromSeconds(15);
+
     private readonly long _started = time.GetTimestamp();
     private volatile TaskCompletionSource? _left;
     private TimeSpan _warnedAt = -s_warningPause;
+    private long _strainedUntilTicks;
+
+    /// <summary>How long nodes are asked to wait for an answer while the managers are under strain.</summary>
+    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>Whether this leader is behind with its work, or many nodes are reconnecting, or either was so a moment ago.</summary>
+    public bool IsStrained => Now.Ticks < Volatile.Read(ref _strainedUntilTicks);
 
     // Monotonic: a clock that is set must not take nodes down.
     public TimeSpan Now => time.GetElapsedTime(_started);
@@ -135,9 +145,15 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             sessions.Excuse(late, now, Grace(Period));
         }
 
-        if (sessions.IsStorm(now) || store.Load.IsOverloaded)
+        var losesSessions = sessions.IsStorm(now) || store.Load.IsOverloaded;
+        if (losesSessions)
         {
             sessions.AwaitReconnections(now, Grace(Period));
+        }
+
+        if (losesSessions || store.Load.Pause > TimeSpan.Zero)
+        {
+            Volatile.Write(ref _strainedUntilTicks, (now + s_strainMemory).Ticks);
         }
 
         if (late >= s_standstill)

@@ -12,11 +12,13 @@ internal sealed class SessionTable
     /// <summary>A pause of this length since its last registration clears a node's count.</summary>
     public static readonly TimeSpan RegistrationWindow = TimeSpan.FromSeconds(8);
 
+    /// <summary>An agent gives a heartbeat up after this time, unless it was asked for patience.</summary>
+    public static readonly TimeSpan AgentTimeout = TimeSpan.FromSeconds(5);
+
     // So many nodes that reconnect together, and at least one in fifty, are a storm.
     private const int MinStorm = 10;
 
-    // An agent gives a heartbeat up after 5 s, and then waits up to 8 s between two attempts at a new session.
-    private static readonly TimeSpan s_agentTimeout = TimeSpan.FromSeconds(5);
+    // An agent waits up to 8 s between two attempts at a new session.
     private static readonly TimeSpan s_agentBackoff = TimeSpan.FromSeconds(8);
 
     private readonly Lock _lock = new();
@@ -85,7 +87,7 @@ internal sealed class SessionTable
 
             if (replaced is { IsExpected: true })
             {
-                _returningUntil = now + s_agentTimeout + s_agentBackoff;
+                _returningUntil = now + AgentTimeout + s_agentBackoff;
             }
         }
 
@@ -160,7 +162,7 @@ internal sealed class SessionTable
         {
             foreach (var session in _sessions.Values.Where(session => !session.HasLeft))
             {
-                var end = standstill >= s_agentTimeout && session.BeatDueAt < now ? now + s_agentBackoff + grace
+                var end = standstill >= AgentTimeout && session.BeatDueAt < now ? now + s_agentBackoff + grace
                     : session.ExpiresAt + standstill < now + grace ? session.ExpiresAt + standstill
                     : now + grace;
                 session.ExpiresAt = end > session.ExpiresAt ? end : session.ExpiresAt;
@@ -178,7 +180,7 @@ internal sealed class SessionTable
         {
             foreach (var (nodeId, time) in _reconnectedAt)
             {
-                _ = now - time > s_agentTimeout + s_agentBackoff && _reconnectedAt.Remove(nodeId);
+                _ = now - time > AgentTimeout + s_agentBackoff && _reconnectedAt.Remove(nodeId);
             }
 
             return _reconnectedAt.Count >= Math.Max(MinStorm, _sessions.Count / 50);
