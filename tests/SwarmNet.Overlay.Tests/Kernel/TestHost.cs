@@ -82,11 +82,13 @@ internal sealed class TestHost : IDisposable
 
     public void UseFastPath(TimeSpan lease, FastPathFeatures? features = null)
     {
+        Mesh.UseFastPath(null);
         FastPath?.Dispose();
         var options = new FastPathOptions { HostNamespace = Namespace, LocalVtep = IPAddress.Parse(Ip), Lease = lease };
         FastPath = features is null ? FastPath.Open(options) : FastPath.OpenUntested(options, features);
         Demo.UseFastPath(FastPath);
         Ingress.UseFastPath(FastPath);
+        Mesh.UseFastPath(FastPath);
     }
 
     /// <summary>A task: 10.0.1.T on demo (eth0), 10.0.0.T on ingress (eth1), the gateway (eth2).</summary>

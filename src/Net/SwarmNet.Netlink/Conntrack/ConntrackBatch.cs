@@ -48,7 +48,7 @@ public sealed class ConntrackBatch(int capacityBytes = 4096) : NetlinkBatch(capa
         PutBigEndian(CTA_TIMEOUT, flow.TimeoutSeconds);
         PutBigEndian(CTA_STATUS, (flow.Status & Settable) | ConntrackStatus.Confirmed);
         PutBigEndian(CTA_MARK, flow.Mark);
-        PutTcpState(flow.TcpState, liberal: true);
+        PutTcpState(flow.TcpState, liberal: flow.TcpState is not null);
         EndMessage();
         return this;
     }
@@ -81,7 +81,7 @@ public sealed class ConntrackBatch(int capacityBytes = 4096) : NetlinkBatch(capa
             PutBigEndian(CTA_STATUS, flow.Status | change.StatusSet | ConntrackStatus.Confirmed);
         }
 
-        PutTcpState(change.TcpState, liberal: false);
+        PutTcpState(change.TcpState, liberal: change.StopsWindowTracking);
         EndMessage();
         return this;
     }
@@ -203,19 +203,24 @@ public sealed class ConntrackBatch(int capacityBytes = 4096) : NetlinkBatch(capa
 
     private void PutTcpState(byte? state, bool liberal)
     {
-        if (state is null)
+        if (state is null && !liberal)
         {
             return;
         }
 
         int info = BeginNested(CTA_PROTOINFO);
         int tcp = BeginNested(CTA_PROTOINFO_TCP);
-        Put(CTA_PROTOINFO_TCP_STATE, state.Value);
+        if (state is not null)
+        {
+            Put(CTA_PROTOINFO_TCP_STATE, state.Value);
+        }
+
         if (liberal)
         {
             // struct nf_ct_tcp_flags: flags, mask
-            Put(CTA_PROTOINFO_TCP_FLAGS_ORIGINAL, [IP_CT_TCP_FLAG_BE_LIBERAL, IP_CT_TCP_FLAG_BE_LIBERAL]);
-            Put(CTA_PROTOINFO_TCP_FLAGS_REPLY, [IP_CT_TCP_FLAG_BE_LIBERAL, IP_CT_TCP_FLAG_BE_LIBERAL]);
+            const byte Mask = IP_CT_TCP_FLAG_BE_LIBERAL | IP_CT_TCP_FLAG_DATA_UNACKNOWLEDGED | IP_CT_TCP_FLAG_MAXACK_SET;
+            Put(CTA_PROTOINFO_TCP_FLAGS_ORIGINAL, [IP_CT_TCP_FLAG_BE_LIBERAL, Mask]);
+            Put(CTA_PROTOINFO_TCP_FLAGS_REPLY, [IP_CT_TCP_FLAG_BE_LIBERAL, Mask]);
         }
 
         EndNested(tcp);

@@ -20,4 +20,10 @@ public readonly record struct ConntrackChange
 
     /// <summary>As <see cref="ConntrackFlow.TcpState"/>.</summary>
     public byte? TcpState { get; init; }
+
+    /// <summary>
+    /// For a TCP flow of which some packets bypass tracking: segments outside the window are accepted from now on, and what is known of
+    /// acknowledgements is forgotten.
+    /// </summary>
+    public bool StopsWindowTracking { get; init; }
 }

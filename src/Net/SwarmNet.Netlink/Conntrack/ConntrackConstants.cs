@@ -52,6 +52,8 @@ internal static class ConntrackConstants
     internal const ushort CTA_PROTOINFO_TCP_FLAGS_ORIGINAL = 4;
     internal const ushort CTA_PROTOINFO_TCP_FLAGS_REPLY = 5;
     internal const byte IP_CT_TCP_FLAG_BE_LIBERAL = 8;
+    internal const byte IP_CT_TCP_FLAG_DATA_UNACKNOWLEDGED = 0x10;
+    internal const byte IP_CT_TCP_FLAG_MAXACK_SET = 0x20;
 
     internal const ushort CTA_NAT_V4_MINIP = 1;
     internal const ushort CTA_NAT_PROTO = 3;

@@ -30,6 +30,12 @@ public readonly ref struct ConntrackFlowView
     /// <summary>The flow's zone.</summary>
     public ushort Zone => _attributes.TryFind(CTA_ZONE, out NetlinkAttribute zone) ? zone.UInt16BigEndian : (ushort)0;
 
+    /// <summary>Whether it is a TCP flow whose segments are accepted outside the window too.</summary>
+    public bool IgnoresTcpWindow =>
+        _attributes.TryFind(CTA_PROTOINFO, out NetlinkAttribute info) && info.Nested.TryFind(CTA_PROTOINFO_TCP, out NetlinkAttribute tcp)
+        && tcp.Nested.TryFind(CTA_PROTOINFO_TCP_FLAGS_ORIGINAL, out NetlinkAttribute flags)
+        && (flags.Byte & IP_CT_TCP_FLAG_BE_LIBERAL) != 0;
+
     /// <summary>Reads an entry or a notification; false for another message, a family other than IPv4 and IPv6, or bad bytes.</summary>
     public static bool TryCreate(in NetlinkMessage message, out ConntrackFlowView view)
     {

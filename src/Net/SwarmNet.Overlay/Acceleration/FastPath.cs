@@ -108,7 +108,7 @@ public sealed class FastPath : IDisposable
         }
     });
 
-    /// <summary>Detaches the uplink's programs. Dispose the networks first, or take them off it.</summary>
+    /// <summary>Detaches the uplink's programs. Dispose the networks and the mesh first, or take them off it.</summary>
     public void Dispose()
     {
         lock (_lock)
@@ -170,6 +170,6 @@ public sealed class FastPath : IDisposable
             _hooks = null;
         }
 
-        _hooks = uplink is null ? null : new UplinkHooks(this, uplink);
+        _hooks = uplink is null ? null : UplinkHooks.ForTunnels(this, uplink);
     }
 }

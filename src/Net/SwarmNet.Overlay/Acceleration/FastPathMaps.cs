@@ -24,12 +24,14 @@ internal sealed class FastPathMaps : IDisposable
             Routes = BpfMap.Create<Key, Route>(BpfMapType.Hash, MaxLeases, "fast_routes");
             Senders = BpfMap.Create<Key, ulong>(BpfMapType.Hash, MaxLeases, "fast_senders");
             Counters = BpfCounters.Create(Learned + 1, "fast_counters");
+            Flows = new FlowTable();
         }
         catch
         {
             Endpoints?.Dispose();
             Routes?.Dispose();
             Senders?.Dispose();
+            Counters?.Dispose();
             throw;
         }
     }
@@ -44,6 +46,8 @@ internal sealed class FastPathMaps : IDisposable
     public BpfMap<Key, ulong> Senders { get; }
 
     public BpfCounters Counters { get; }
+
+    public FlowTable Flows { get; }
 
     /// <summary>A VNI as the second word of a VXLAN header has it (RFC 7348 §5), read by a little-endian host.</summary>
     public static uint OnWire(uint vni) => BinaryPrimitives.ReverseEndianness(vni << 8);
@@ -83,6 +87,7 @@ internal sealed class FastPathMaps : IDisposable
         Routes.Dispose();
         Senders.Dispose();
         Counters.Dispose();
+        Flows.Dispose();
     }
 
     /// <summary>12 bytes: the VNI, then a MAC or IPv4 address as on the wire, padded with zeros.</summary>

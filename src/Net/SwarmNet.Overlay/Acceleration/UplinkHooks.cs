@@ -9,29 +9,29 @@ using SwarmNet.Overlay.Programs;
 namespace SwarmNet.Overlay.Acceleration;
 
 /// <summary>
-/// The fast path's two programs on the uplink. They are tcx links where the kernel has those, which leave nothing behind. Otherwise they
-/// are tc filters, which outlive a killed process until the next one replaces or removes them. Not thread-safe.
+/// The fast path's two programs on an uplink, of tunnels or of clients. They are tcx links where the kernel has those, which leave
+/// nothing behind. Otherwise they are tc filters, which outlive a killed process until the next one replaces or removes them.
+/// Not thread-safe.
 /// </summary>
 internal sealed class UplinkHooks : IDisposable
 {
     private const string FilterName = "swarmnet_uplink";
 
     // Behind the filters of the link's owner, which so keep their say.
-    private const ushort FilterPriority = 0xfff0;
+    private const ushort TunnelPriority = 0xfff0, MeshPriority = 0xfff1;
 
     private readonly Rtnetlink _links;
     private readonly List<BpfLink> _attachments = [];
     private readonly List<(TcHandle Hook, int ProgramId)> _filters = [];
 
-    /// <exception cref="OverlayException">The link has a queueing discipline that leaves no room for the filters.</exception>
-    public UplinkHooks(FastPath path, LinkEntry link)
+    private UplinkHooks(FastPath path, LinkEntry link, ushort priority, PacketProgram ingress, PacketProgram egress)
     {
         (Link, _links) = (link, Rtnetlink.Open(path.Options.HostNamespace));
         try
         {
-            int linkHeader = link.Address is null ? 0 : EthernetHeader.Length;
-            using BpfProgram receive = FastPath.Load(new ReceiveProgram(path, linkHeader), "fast_receive", BpfAttachType.TcxIngress);
-            using BpfProgram learn = FastPath.Load(new LearnProgram(path, linkHeader), "fast_learn", BpfAttachType.TcxEgress);
+            string prefix = priority == MeshPriority ? "mesh" : "fast";
+            using BpfProgram receive = FastPath.Load(ingress, $"{prefix}_receive", BpfAttachType.TcxIngress);
+            using BpfProgram learn = FastPath.Load(egress, $"{prefix}_learn", BpfAttachType.TcxEgress);
             if (path.Features.HasTcx)
             {
                 _attachments.Add(receive.AttachToInterface(link.Index, path.Options.HostNamespace));
@@ -40,8 +40,8 @@ internal sealed class UplinkHooks : IDisposable
             else
             {
                 EnsureClsact();
-                SetFilter(TcHandle.ClsactIngress, receive, path.Options.Port);
-                SetFilter(TcHandle.ClsactEgress, learn, path.Options.Port);
+                SetFilter(TcHandle.ClsactIngress, receive, priority, path.Options.Port);
+                SetFilter(TcHandle.ClsactEgress, learn, priority, path.Options.Port);
             }
         }
         catch
@@ -54,6 +54,17 @@ internal sealed class UplinkHooks : IDisposable
     public LinkEntry Link { get; }
 
     public bool AreAttached => _attachments.TrueForAll(static link => link.IsAttached) && OwnFilters().Count == _filters.Count;
+
+    /// <exception cref="OverlayException">The link has a queueing discipline that leaves no room for the filters.</exception>
+    public static UplinkHooks ForTunnels(FastPath path, LinkEntry link)
+    {
+        int linkHeader = link.Address is null ? 0 : EthernetHeader.Length;
+        return new(path, link, TunnelPriority, new ReceiveProgram(path, linkHeader), new LearnProgram(path, linkHeader));
+    }
+
+    /// <inheritdoc cref="ForTunnels"/>
+    public static UplinkHooks ForMesh(FastPath path, LinkEntry link) =>
+        new(path, link, MeshPriority, new TranslateProgram(path, isReply: false), new LearnReplyProgram(path));
 
     /// <summary>
     /// An Ethernet link, or one that takes bare IP packets and needs no route to send them. Loopback has an address of zeros.
@@ -125,13 +136,13 @@ internal sealed class UplinkHooks : IDisposable
         }
     }
 
-    private void SetFilter(TcHandle hook, BpfProgram program, ushort port)
+    private void SetFilter(TcHandle hook, BpfProgram program, ushort priority, ushort port)
     {
         _links.Execute(new RtnetlinkBatch().ReplaceFilter(new BpfFilter
         {
             Link = Link.Index,
             Parent = hook,
-            Priority = FilterPriority,
+            Priority = priority,
             Handle = port,
             Name = FilterName,
             Program = program.Descriptor,

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Acceleration;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Repairs;
 
@@ -54,6 +55,7 @@ public sealed class RoutingMesh : IDisposable
     private readonly TranslatedBackends _translated = new(_table);
     private readonly PortGuard _guard;
     private readonly FlowOffload _offload;
+    private readonly MeshFastPath _fastPath;
     private readonly PortScreen _screen;
     private readonly ReplyRouting _replies;
     private readonly IngressLink? _link;
@@ -76,10 +78,13 @@ public sealed class RoutingMesh : IDisposable
             CarryOver = batch => _translated.Append(batch, [], TranslatedBackends.List(_engine!.Socket, _table)),
         };
         _offload = new FlowOffload(options, NfFamily.Ip, _engine.Socket);
+        _fastPath = new MeshFastPath(options, _engine.Socket);
         _screen = new PortScreen(_engine.Socket, NfFamily.Ip);
         _replies = new ReplyRouting(options, NfFamily.Ip, _engine.Socket);
         _link = options.IsolatesIngress ? new IngressLink(options, _engine.Socket) : null;
     }
+
+    internal MeshAcceleration? Acceleration => _fastPath.Active;
 
     /// <summary>
     /// Opens the mesh of a host: makes its table, without ports, unless an earlier process left one. From then on nobody but the
@@ -138,6 +143,21 @@ public sealed class RoutingMesh : IDisposable
         lock (_lock)
         {
             _ = _ports is null ? null : _link?.Repair(inspectOnly: false);
+            _fastPath.Follow();
+        }
+    }
+
+    /// <summary>
+    /// Lets a fast path translate busy IPv4 TCP connections to ports on the ingress overlay, which must use the same one. Their packets
+    /// skip the host's routing and rules, apart from one in each <see cref="FastPathOptions.Lease"/>. That ends while the owner's table
+    /// has rules or bytes are counted. <see cref="Repair"/> throws if the kernel refuses the programs.
+    /// </summary>
+    /// <param name="path">The host's; null leaves all connections to the kernel's path.</param>
+    public void UseFastPath(FastPath? path)
+    {
+        lock (_lock)
+        {
+            _fastPath.Use(path);
         }
     }
 
@@ -153,7 +173,7 @@ public sealed class RoutingMesh : IDisposable
             [
                 .. _screen.Repair(inspectOnly), .. _ports is null ? [] : _link?.Repair(inspectOnly) ?? [],
                 .. RepairTable(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip, inspectOnly),
-                .. _ports is null ? [] : _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly),
+                .. _ports is null ? [] : _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly), .. _fastPath.Repair(inspectOnly),
             ];
         }
     }
@@ -165,6 +185,7 @@ public sealed class RoutingMesh : IDisposable
         {
             (_ports, _exempt) = (null, null);
             _offload.SetPorts([]);
+            _fastPath.SetPorts([]);
             _engine.Delete();
             _link?.Delete();
             _replies.SetPublishing(false);
@@ -177,6 +198,7 @@ public sealed class RoutingMesh : IDisposable
     /// <summary>Closes the sockets; the table keeps forwarding.</summary>
     public void Dispose()
     {
+        _fastPath.Dispose();
         _guard.Dispose();
         _link?.Dispose();
         _engine.Dispose();
@@ -247,6 +269,7 @@ public sealed class RoutingMesh : IDisposable
         _exempt = exempt;
         _translated.Commit(wishes.Translated);
         _offload.SetPorts(ports);
+        _fastPath.SetPorts(ports);
         _offload.Forget(new MeshFlows(plan, _engine.Current, AddressFamily.InterNetwork).Find(_engine.Socket.Conntrack));
         return plan.Count + differences;
     }

@@ -11,6 +11,9 @@ internal sealed class EthernetHeader(Value address) : Layout(address)
 
     public Value Source => Address + 6;
 
+    /// <summary>The last four bytes of the source, as on the wire.</summary>
+    public Value SourceEnd => U16(8) | (U16(10) << 16);
+
     public Field Type => BigEndian16(12);
 
     /// <summary>Neither address is that of a group.</summary>

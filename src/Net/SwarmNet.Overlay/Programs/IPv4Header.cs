@@ -21,6 +21,10 @@ internal sealed class IPv4Header(Value address) : Layout(address)
 
     public Value FragmentOffset => BigEndian16(6) & 0x1fff;
 
+    public Value Dscp => TypeOfService >> 2;
+
+    public Field TimeToLive => U8(8);
+
     public Field Protocol => U8(9);
 
     public Field Checksum => U16(ChecksumOffset);

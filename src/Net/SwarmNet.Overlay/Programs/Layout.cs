@@ -17,4 +17,6 @@ internal abstract class Layout(Value address)
     protected Field U64(int offset) => new(address + offset, 8);
 
     protected Field BigEndian16(int offset) => new(address + offset, 2, isBigEndian: true);
+
+    protected Field BigEndian32(int offset) => new(address + offset, 4, isBigEndian: true);
 }

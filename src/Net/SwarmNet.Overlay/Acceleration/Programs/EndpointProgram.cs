@@ -26,12 +26,16 @@ internal sealed class EndpointProgram : FastPathProgram
     public EndpointProgram(FastPath path, uint vni, int transit, BpfCounters counters, BpfObject? policy)
         : base(path.Maps)
     {
+        Field stamp = Let(Skb.TcIndex);
         Set(Skb.TcIndex, 0);
         ReadInnerFrame();
 
         // The sender guard's rule: the source address is that of this port's endpoint.
         FastPathMaps.EndpointLayout sender = FindEndpoint(vni, Frame.Inner.Source);
         Require(sender.Exists && sender.Port == Skb.Ifindex);
+
+        // The lease of a published port's requests starts here, behind the queue of the host's veth pair, so that none overtakes another.
+        If(stamp == FlowStamp, () => Learn(isReply: false, path.Options.Lease));
 
         Value destination = KeyOfMac(vni, Frame.Inner.Destination);
         var local = new FastPathMaps.EndpointLayout(Lookup(Maps.Endpoints, destination));

@@ -8,7 +8,7 @@ namespace SwarmNet.Overlay.Acceleration;
 /// A packet that takes the kernel's path carries a stamp from one program to the next in <c>tc_index</c>, which no socket can set. On the
 /// way in it is a <see cref="FastPathMiss"/>. On the way out it is the size of the frame, which is larger than any of those.
 /// </remarks>
-internal abstract class FastPathProgram : PacketProgram
+internal abstract class FastPathProgram : FlowProgram
 {
     protected const int LastMiss = (int)FastPathMiss.Length;
 
@@ -18,6 +18,7 @@ internal abstract class FastPathProgram : PacketProgram
     private readonly FastPathMaps.KeyLayout _key;
 
     protected FastPathProgram(FastPathMaps maps)
+        : base(maps.Flows)
     {
         Maps = maps;
         Frame = new TunnelFrame(Allocate(2 + TunnelFrame.Length) + 2);

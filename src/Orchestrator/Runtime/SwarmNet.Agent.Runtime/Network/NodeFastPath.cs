@@ -23,6 +23,7 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly NetworkGate _gate;
     private readonly OverlayNetworks _overlays;
+    private readonly HostEdge _edge;
     private readonly ILogger _logger;
     private readonly RefreshLoop _loop;
     private readonly Meter _meter = new(AgentTelemetry.MeterName);
@@ -34,9 +35,10 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
     private (FastPathStatistics? Statistics, long Time) _newer;
     private volatile FastPathStatus _status = FastPathStatus.Unused;
 
-    public NodeFastPath(NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, TimeProvider time, ILogger logger)
+    public NodeFastPath(
+        NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, HostEdge edge, TimeProvider time, ILogger logger)
     {
-        (_options, _gate, _overlays, _time, _logger) = (options, gate, overlays, time, logger);
+        (_options, _gate, _overlays, _edge, _time, _logger) = (options, gate, overlays, edge, time, logger);
         _loop = new RefreshLoop(ApplyAsync, TimeSpan.FromMilliseconds(10), logger);
         overlays.Opened += _loop.Request;
         _meter.CreateObservableGauge("swarmnet.overlay.fast_path.on", () => _status.IsOn ? 1 : 0, null, "Whether the fast path is in use.");
@@ -69,6 +71,7 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
     /// <summary>The node has no network any more. Under the gate.</summary>
     public void Close()
     {
+        _edge.PortKernel.UseFastPath(null);
         _path?.Dispose();
         (_path, _status, _older, _newer) = (null, FastPathStatus.Unused, null, default);
     }
@@ -90,6 +93,11 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
                 {
                     var path = _options.UsesFastPath ? Open(network.Overlay.Options.Port, obstacle) : null;
                     network.Overlay.UseFastPath(network.Parameters.IsEncrypted ? null : path);
+                    if (network.Parameters.IsIngress)
+                    {
+                        _edge.PortKernel.UseFastPath(network.Parameters.IsEncrypted ? null : path);
+                    }
+
                     if (_path is null)
                     {
                         FastPath.RemoveAbandoned(OptionsFor(network.Overlay.Options.Port));

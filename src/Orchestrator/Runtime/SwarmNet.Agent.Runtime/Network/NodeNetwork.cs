@@ -55,7 +55,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _memory.Save(before with { Generation = generation });
         _security = new TunnelSecurity(options.TunnelAddress, options.AdvertisedTunnelAddress, edge) { Port = before.DataPort };
         _overlays = new OverlayNetworks(options, _gate, _security, edge, time, logger) { Generation = generation };
-        _fastPath = new NodeFastPath(options, _gate, _overlays, time, logger);
+        _fastPath = new NodeFastPath(options, _gate, _overlays, edge, time, logger);
         _lans = new LanNetworks(options, edge);
         _metrics = new TrafficMetrics(options.CountsPortBytes, time, logger);
         _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);

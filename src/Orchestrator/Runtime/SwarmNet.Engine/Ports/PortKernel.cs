@@ -2,6 +2,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Acceleration;
 using SwarmNet.Overlay.Counting;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
@@ -23,6 +24,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
     private readonly Lock _lock = new();
     private RoutingMesh? _mesh;
     private IPv6Mesh? _mesh6;
+    private FastPath? _fastPath;
 
     // The ports whose IPv6 side failed, until a repair succeeds.
     private IReadOnlyList<PublishedPort>? _lackingIPv6;
@@ -31,12 +33,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
     public static bool CanReachOverlay =>
         !HostEdge.IsInUserNamespace || NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null;
 
-    private RoutingMesh Mesh => _mesh ??= RoutingMesh.Open(new RoutingMeshOptions
-    {
-        IngressInterface = options.IngressInterface,
-        LocalSources = [gateway().Subnet],
-        IsolatesIngress = CanReachOverlay,
-    });
+    private RoutingMesh Mesh => _mesh ??= OpenMesh();
 
     private IPv6Mesh Mesh6 => _mesh6 ??= new IPv6Mesh(new RoutingMeshOptions { IngressInterface = options.IngressInterface });
 
@@ -71,6 +68,16 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
         lock (_lock)
         {
             _mesh?.UseIngressInterface();
+        }
+    }
+
+    /// <inheritdoc cref="RoutingMesh.UseFastPath"/>
+    public void UseFastPath(FastPath? path)
+    {
+        lock (_lock)
+        {
+            _mesh?.UseFastPath(path);
+            _fastPath = path;
         }
     }
 
@@ -109,6 +116,18 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
         }
 
         _mesh?.Dispose();
+    }
+
+    private RoutingMesh OpenMesh()
+    {
+        var mesh = RoutingMesh.Open(new RoutingMeshOptions
+        {
+            IngressInterface = options.IngressInterface,
+            LocalSources = [gateway().Subnet],
+            IsolatesIngress = CanReachOverlay,
+        });
+        mesh.UseFastPath(_fastPath);
+        return mesh;
     }
 
     /// <summary>What goes wrong on the host's IPv6 addresses takes no port from IPv4.</summary>
