@@ -139,6 +139,7 @@ paths() { # paths host|guest|bench
             on 1 service create -qd --no-resolve-image "${networks[@]}" --name $name --constraint node.hostname==node1 busybox sleep 1d
         done
         on 1 service create -q --no-resolve-image "${networks[@]}" --name server --constraint node.hostname==node2 -p 8080:8080 busybox sleep 1d
+        on 1 service create -q --no-resolve-image --network net --name backend --constraint node.hostname==node2 busybox sleep 1d
     } >&2
     if [ "$1" = host ]; then
         # A rule that asks for a connection's state turns tracking on, even in a chain that no packet reaches.
@@ -154,6 +155,7 @@ paths() { # paths host|guest|bench
     vip=$(on 1 service inspect server | jq -r --arg id "$network" '.[0].Endpoint.VirtualIPs[] | select(.NetworkID == $id).Addr')
     taskset -c 0 dotnet perf/SwarmNet.Perf.DataPlane/bin/Release/net10.0/SwarmNet.Perf.DataPlane.dll paths "$1" "${arguments[@]}" \
         "switch=$folder/switch.netns" "client=$(task 1 client)" "neighbour=$(task 1 neighbour)" "server=$(task 2 server)" \
+        "backend=$(task 2 backend)" "backend-address=$(address 2 backend net)" \
         "neighbour-address=$(address 1 neighbour net)" "server-address=$(address 2 server net)" "vip=${vip%/*}"
 }
 

@@ -4,8 +4,9 @@ namespace SwarmNet.Perf.DataPlane.Forwarding;
 
 /// <summary>The processor time of the shipped daemon's paths in a lab, against the hosts' own network and against Docker's swarm.</summary>
 /// <param name="lab">
-/// By name, the lab's namespaces (<c>host1</c> to <c>host6</c>, <c>switch</c>, and the tasks <c>client</c>, <c>neighbour</c> and
-/// <c>server</c>) and its overlay addresses (<c>neighbour-address</c>, <c>server-address</c>, <c>encrypted-address</c>, <c>vip</c>).
+/// By name, the lab's namespaces (<c>host1</c> to <c>host6</c>, <c>switch</c>, and the tasks <c>client</c>, <c>neighbour</c>,
+/// <c>backend</c> and the published <c>server</c>) and its overlay addresses (<c>neighbour-address</c>, <c>backend-address</c>,
+/// <c>server-address</c>, <c>encrypted-address</c>, <c>vip</c>).
 /// Hosts 1 and 2 are the swarm. Hosts 3 and 4 have no rules, and hosts 5 and 6 only track connections.
 /// </param>
 internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
@@ -28,13 +29,15 @@ internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
         using SocketPair bare = Pair("host3", "host4", "10.77.0.14");
         using SocketPair tracked = Pair("host5", "host6", "10.77.0.16");
         using SocketPair members = Pair("host1", "host2", "10.77.0.12");
-        using SocketPair tasks = Pair("client", "server", lab["server-address"]);
+        using SocketPair tasks = Pair("client", "backend", lab["backend-address"]);
+        using SocketPair published = Pair("client", "server", lab["server-address"]);
         using SocketPair vip = Pair("client", "server", lab["vip"]);
         using SocketPair loopback = Pair("client", "client", "127.0.0.1");
         using SocketPair local = Pair("client", "neighbour", lab["neighbour-address"]);
         Console.WriteLine(Row.Heading("processor time", "compared with"));
         Compare("task to task on two hosts", tasks, Baseline, bare, 1.25, 1.35, None);
-        Compare("task to VIP on two hosts", vip, "the task's address", tasks, 1.03, 1.03, 1.03);
+        Compare("task to published task on two hosts", published, Baseline, bare, 1.25, 1.35, None);
+        Compare("task to VIP on two hosts", vip, "the task's address", published, 1.03, 1.03, 1.03);
         Compare("task to task on one host", local, "loopback", loopback, 1.12, None, None);
         CompareMesh("mesh by the task's host", "10.77.0.12", 1.3, 1.4, 1.6);
         CompareMesh("mesh by another host", "10.77.0.11", 1.9, None, None);

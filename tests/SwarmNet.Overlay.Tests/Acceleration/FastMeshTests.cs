@@ -29,7 +29,8 @@ public sealed class FastMeshTests
         lab.Hosts[entry - 1].Mesh.UseFastPath(null);
         await FastPathLab.ExchangeAsync(connection);
         using NfTablesSocket host = NfTablesSocket.Open(lab.Hosts[entry - 1].Namespace);
-        Assert.That(host.Conntrack.GetFlows().Single(static flow => flow.Original.DestinationPort == 8080).TimeoutSeconds, Is.GreaterThan(300));
+        ConntrackFlow tracked = host.Conntrack.GetFlows().Single(static flow => flow.Original.DestinationPort == 8080);
+        Assert.That(tracked.TimeoutSeconds > 300 || (tracked.Status & ConntrackStatus.Offloaded) != 0, $"{tracked}");
     }
 
     [TestCase("ct direction original")]
@@ -157,12 +158,15 @@ public sealed class FastMeshTests
         await client.ConnectAsync(System.Net.IPAddress.Parse($"{subnet}.{entry}"), 8080).WaitAsync(TestNet.Patience);
         (Socket Client, Socket Server) connection = (client, lab.Net.Own(await listener.AcceptAsync()));
         client.NoDelay = connection.Server.NoDelay = true;
-        for (int round = 0; await CountSlowAsync(lab, entry, connection) > 50; round++)
+        for (int round = 0; await CountSlowAsync(lab, entry, connection) > 50 || !HasLeases(); round++)
         {
             Assert.That(round, Is.LessThan(2000), "the connection never skipped the forward hook");
         }
 
         return connection;
+
+        // The kernel's flow table skips that hook too. A packet size is learned only with a lease.
+        bool HasLeases() => lab.Hosts[entry - 1].FastPath!.Maps.Flows.Flows.ToList().Count(static flow => flow.Value.LargestPacket > 0) == 2;
     }
 
     /// <summary>How many packets of 100 requests and answers pass the forward hook.</summary>
