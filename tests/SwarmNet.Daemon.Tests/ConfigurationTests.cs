@@ -29,6 +29,7 @@ public sealed class ConfigurationTests
               "labels": ["storage=ssd", "bare"], "live-restore": true, "log-driver": "local", "log-opts": {"max-size": "1m", "max-file": "2"},
               "metrics-addr": "127.0.0.1:9323", "metrics-port-bytes": true, "metrics-otlp-endpoint": "http://collector:4318",
               "node-generic-resources": ["GPU=UUID1", "SSD=2"], "swarm-default-advertise-addr": "eth1",
+              "max-concurrent-downloads": 2, "max-concurrent-uploads": 4,
               "bip": "172.26.0.1/16", "mtu": 1450, "log-level": "warn", "init": true, "ipv6": true, "fixed-cidr-v6": "fd00:1::/64",
               "default-ipc-mode": "shareable", "default-cgroupns-mode": "private", "default-shm-size": "128M",
               "dns": ["192.0.2.53"], "dns-opts": ["ndots:2"], "dns-search": ["lan"], "host-gateway-ips": ["192.0.2.1"], "pidfile": "/run/pid",
@@ -95,6 +96,31 @@ public sealed class ConfigurationTests
         }
 
         Assert.That((current.ShmSize, reloads), Is.EqualTo((bytes, 1)));
+    }
+
+    [TestCase("1", 1, 0)]
+    [TestCase("64", 64, 0)]
+    [TestCase("0", 3, 0)]
+    [TestCase("65", 3, 1)]
+    [TestCase("-1", 3, 1)]
+    public void A_wrong_limit_of_downloads_is_only_a_warning(string json, int limit, int warnings)
+    {
+        var options = Load($$"""{"max-concurrent-downloads": {{json}}}""");
+        Assert.That((options.Registries.MaxConcurrentDownloads, options.Warnings.Count), Is.EqualTo((limit, warnings)));
+    }
+
+    [Test]
+    public void The_reload_event_has_the_settings_in_force()
+    {
+        var current = new CurrentOptions(new(_file, new Dictionary<DaemonSetting, IReadOnlyList<string>>()), Load("{}"));
+        File.WriteAllText(_file, """{"max-concurrent-uploads": 2, "insecure-registries": ["a:5000"], "default-ipc-mode": "shareable"}""");
+        current.Reload(NullLogger.Instance);
+
+        var engine = new EngineApi.EngineInfo { Id = "", Hostname = "", StateFolder = "", RuntimeName = "crun", RuntimePath = "/bin/crun" };
+        var told = EngineApi.Events.EngineEvent.OfReload(engine, current.Registries, current.ContainerDefaults, default).Attributes;
+        Assert.That(
+            (told["max-concurrent-uploads"], told["insecure-registries"], told["default-ipc-mode"], told["runtimes"]),
+            Is.EqualTo(("2", """["a:5000"]""", "private", "crun:/bin/crun")));
     }
 
     [Test]

@@ -61,6 +61,25 @@ public class ImageStoreTests
     }
 
     [Test]
+    public async Task The_time_of_the_last_tag_is_stored()
+    {
+        using var folder = new TemporaryFolder();
+        ImageRecord nameless, named;
+        DateTimeOffset? tagged;
+        using (var store = new ImageStore(folder.Path))
+        {
+            nameless = await store.ImportAsync(new MemoryStream(LayerTar), null, null, [], null, default);
+            named = await store.ImportAsync(new MemoryStream(LayerTar), "one", null, ["LABEL other=1"], null, default);
+            await store.TagAsync(nameless.Id, "two", default);
+            tagged = store.Inspect("two").LastTagTime;
+        }
+
+        using var again = new ImageStore(folder.Path);
+        Assert.That((nameless.LastTagTime, named.LastTagTime), Is.EqualTo(((DateTimeOffset?)null, named.Config.Created)));
+        Assert.That(again.Inspect("two").LastTagTime, Is.Not.Null.And.EqualTo(tagged));
+    }
+
+    [Test]
     public async Task The_last_untag_event_has_the_labels_of_the_removed_image()
     {
         using var folder = new TemporaryFolder();

@@ -18,7 +18,8 @@ public sealed class DefaultBridgeSubnetTests
         SubnetPool[] pools = [new(IPv4Prefix.Parse("198.19.64.0/22"), 24)];
         var wanted = bip is null ? (IPv4Prefix?)null : IPv4Prefix.Parse(bip);
         await using var edge = new HostEdge(
-            new() { GatewayBridge = "never_made", AddressPools = pools, GatewaySubnet = wanted }, NullLogger<HostEdge>.Instance);
+            new() { GatewayBridge = "never_made", AddressPools = pools, GatewaySubnet = wanted, Mtu = 1400 },
+            NullLogger<HostEdge>.Instance);
         await using var networks = new LocalNetworks(
             new() { StateFolder = folder["networks"], NamespaceFolder = folder["containers"], AddressPools = pools },
             edge,
@@ -29,5 +30,7 @@ public sealed class DefaultBridgeSubnetTests
 
         var bridge = networks.List().Single(network => network.Name == "bridge");
         Assert.That((bridge.Subnet, bridge.Gateway, made.Subnet), Is.EqualTo((subnet, gateway, next)));
+        Assert.That(bridge.Options, Does.ContainKey("com.docker.network.driver.mtu").WithValue("1400"));
+        Assert.That(bridge.Options, Does.ContainKey("com.docker.network.bridge.name").WithValue("never_made"));
     }
 }

@@ -44,6 +44,20 @@ public sealed class RegistryFaultTests : IDisposable
     }
 
     [Test]
+    public async Task Every_request_has_the_user_agent()
+    {
+        HashSet<string> agents = [];
+        _options = _options with { UserAgent = @"docker/1 UpstreamClient(a/2 \(linux\))" };
+        await using var registry = new MockRegistry((http, _) =>
+        {
+            agents.Add($"{http.Request.Headers.UserAgent}");
+            return Task.FromResult(false);
+        });
+        await PullAsync(registry);
+        Assert.That(agents.Single(), Does.StartWith(_options.UserAgent));
+    }
+
+    [Test]
     public async Task A_refusal_is_not_repeated([Values(403, 404, 429)] int status)
     {
         await using var registry = new MockRegistry((http, asked) => Fail(http, asked == "layer", status));

@@ -72,6 +72,14 @@ internal sealed class AttachTests
         Assert.That((answer.Status, answer.Body), Is.EqualTo((400, body)));
     }
 
+    [Test]
+    public async Task A_refusal_is_not_chunked()
+    {
+        await using var engine = await StartAsync();
+        var answer = await engine.SendAsync("POST", "/containers/shell/attach?detachKeys=left");
+        Assert.That((answer.Status, answer.Response.Headers.TransferEncoding.Count), Is.EqualTo((400, 0)));
+    }
+
     /// <summary>docker-py throws away what comes together with the head. For a client that is slow to read see <see cref="HijackedConnectionTests"/>.</summary>
     [Test]
     public async Task Output_that_is_there_already_comes_after_the_head_was_read(CancellationToken cancellationToken)

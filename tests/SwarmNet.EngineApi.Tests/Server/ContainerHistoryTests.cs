@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Tests.Support;
 
@@ -24,6 +25,57 @@ internal sealed class ContainerHistoryTests : EmbeddedRuntime
 
         Assert.That(await DockerAsync("inspect", "-f", State, "missing", "guest"), Is.EqualTo("created 127 true 0\ncreated 128 true 0\n"));
         Assert.That(actions, Is.EqualTo(["create", "create"]));
+    }
+
+    [Test]
+    public async Task A_program_that_ends_at_once_is_never_shown_as_created_after_its_start()
+    {
+        ConcurrentQueue<ContainerState> states = [];
+        Containers.Happened += happened =>
+        {
+            if (happened.Action == "start")
+            {
+                states.Enqueue(happened.Container.State);
+            }
+        };
+        for (var run = 0; run < 5; run++)
+        {
+            await DockerAsync("run", "--network", "none", "box:1", Busybox, "true");
+        }
+
+        Assert.That(states, Has.Exactly(5).Items.And.All.EqualTo(ContainerState.Running));
+    }
+
+    [Test]
+    public async Task The_files_of_a_failed_start_and_the_host_network_have_paths()
+    {
+        await DockerCommand.FailAsync(Engine, "run", "--name", "missing", "--network", "none", "box:1", "/missing");
+        await DockerAsync("run", "-d", "--name", "hosted", "--network", "host", "box:1", Busybox, "sleep", "1000");
+
+        var hosts = await DockerAsync("inspect", "-f", "{{.HostsPath}}", "missing");
+        var sandbox = await DockerAsync("inspect", "-f", "{{.NetworkSettings.SandboxKey}}", "hosted");
+        Assert.That(await File.ReadAllTextAsync(hosts.Trim()), Does.Contain("localhost"));
+        Assert.That(new FileInfo(sandbox.Trim()).LinkTarget, Is.EqualTo(new FileInfo("/proc/self/ns/net").LinkTarget));
+    }
+
+    [Test]
+    public async Task A_copy_reports_the_volumes_as_mounted_and_unmounted([Values("/data", "/missing")] string path)
+    {
+        await DockerAsync("create", "--name", "box", "--network", "none", "-v", "vol:/data", "box:1", Busybox);
+        await Engine.SendAsync("HEAD", $"/v1.47/containers/box/archive?path={path}");
+
+        var until = DateTimeOffset.UtcNow.ToString("O");
+        var told = await DockerAsync("events", "--until", until, "-f", "type=volume", "--format", "{{.Action}} {{.Actor.ID}}");
+        Assert.That(told, Is.EqualTo("mount vol\nunmount vol\n"));
+    }
+
+    [Test]
+    public async Task A_container_on_none_can_be_connected_to_none_only()
+    {
+        var id = (await DockerAsync("create", "--network", "none", "box:1", Busybox)).Trim();
+
+        await Containers.ConnectAsync(id, "none", new(), default);
+        Assert.That(() => Containers.ConnectAsync(id, "bridge", new(), default), Throws.Exception.With.Message.Contain("(none) mode"));
     }
 
     [Test]

@@ -135,6 +135,26 @@ internal sealed class RegistryTests : IDisposable
         string Login(string password) => $$"""{"username":"ann","password":"{{password}}","serveraddress":"{{server}}"}""";
     }
 
+    [Test]
+    public async Task The_client_is_named_in_the_user_agent_of_its_own_request_only()
+    {
+        List<string> agents = [];
+        var puller = new ImagePuller(_store, () =>
+        {
+            agents.Add(RegistryUserAgent.Current);
+            return new RegistryOptions();
+        });
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Images = _store, Puller = puller });
+        engine.Http.DefaultRequestHeaders.TryAddWithoutValidation("User-Agent", "tool/1 (a;b)\t" + new string('x', 1000));
+
+        await engine.SendAsync("GET", $"/v1.47/distribution/{_registry.Name("app:1")}/json");
+        var client = $@" UpstreamClient(tool/1 \(a\;b\)?{new string('x', 243)})";
+        Assert.That(agents.Distinct(), Is.EqualTo([RegistryUserAgent.Current + client]));
+
+        await engine.SendAsync("GET", "/v1.47/info");
+        Assert.That(agents[^1], Does.Match(@"^docker/[\d.]+ swarmnet/[\d.]+ os/linux$"));
+    }
+
     private Task<TestEngine> StartAsync() =>
         TestEngine.StartAsync(null, options => options with { Images = _store, Puller = new ImagePuller(_store, () => new RegistryOptions()) });
 }

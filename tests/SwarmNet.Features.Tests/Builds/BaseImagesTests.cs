@@ -47,6 +47,15 @@ public sealed class BaseImagesTests
         Assert.That((steps.Target, steps.ParentId), Is.EqualTo(("Two", "id-a")));
     }
 
+    [TestCase("Unknown instruction: \"RNU\" &imagebuilder.Step{}", "dockerfile parse error on line 3: unknown instruction: RNU")]
+    [TestCase("exit status 1", "exit status 1")]
+    public void An_unknown_instruction_is_reported_with_its_line(string error, string explained)
+    {
+        var steps = new DockerfileRewriter("FROM scratch\n\nrnu a"u8.ToArray(), new(), new Dictionary<string, BaseImage>(), "unique");
+
+        Assert.That(steps.Explain(error), Is.EqualTo(explained));
+    }
+
     private static async Task<string> PinAsync(string dockerfile, string target = "") => Encoding.UTF8.GetString(await BaseImages.PinAsync(
         Encoding.UTF8.GetBytes(dockerfile),
         new BuildRequest { Target = target, Arguments = new Dictionary<string, string> { ["GIVEN"] = "yes" } },

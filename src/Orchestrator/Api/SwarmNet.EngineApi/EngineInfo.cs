@@ -46,4 +46,8 @@ public sealed record EngineInfo
 
     /// <summary>Log drivers that services may name; the first is that of containers that name none.</summary>
     public IReadOnlyList<string> LogDrivers { get; init; } = ["json-file"];
+
+    /// <summary>The additional runtimes and the built-in one.</summary>
+    internal IEnumerable<KeyValuePair<string, string>> AllRuntimes =>
+        Runtimes.UnionBy([new(RuntimeName, RuntimePath)], runtime => runtime.Key).Where(runtime => runtime.Key.Length > 0);
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Registry;
 
 namespace SwarmNet.Daemon;
@@ -19,6 +20,15 @@ internal sealed partial class CurrentOptions(DaemonConfiguration configuration, 
 
     public long ShmSize => _options.ShmSize;
 
+    /// <summary>For the <c>reload</c> event. <c>shutdown-timeout</c> has no effect, and is only repeated if it is set.</summary>
+    public IEnumerable<(string Name, string Value)> ContainerDefaults =>
+    [
+        ("default-cgroupns-mode", AtStart.CgroupnsMode.Length > 0 ? AtStart.CgroupnsMode : HostOptions.DefaultCgroupnsMode),
+        ("default-ipc-mode", AtStart.IpcMode.Length > 0 ? AtStart.IpcMode : "private"),
+        ("default-shm-size", $"{(ShmSize > 0 ? ShmSize : 64 << 20)}"),
+        .. _options.Ignored.Where(setting => setting.Key == "shutdown-timeout").Select(setting => (setting.Key, setting.Value)),
+    ];
+
     public LogLevel MinLogLevel => _options.IsDebug ? LogLevel.Debug : _options.LogLevel;
 
     /// <summary>Reads the configuration again. When it is wrong, all stays as it is.</summary>
@@ -31,6 +41,7 @@ internal sealed partial class CurrentOptions(DaemonConfiguration configuration, 
             {
                 IsDebug = read.IsDebug,
                 LogLevel = read.LogLevel,
+                Ignored = read.Ignored,
                 Labels = read.Labels,
                 Registries = read.Registries,
                 ShmSize = read.ShmSize,

@@ -42,6 +42,13 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
             options = options with { Warnings = [.. options.Warnings, "fixed-cidr-v6 has no effect without ipv6"] };
         }
 
+        var limits = (options.Registries.MaxConcurrentDownloads, options.Registries.MaxConcurrentUploads);
+        if (options.Engine == EngineKind.Docker && limits != (registries.MaxConcurrentDownloads, registries.MaxConcurrentUploads))
+        {
+            const string Warning = "max-concurrent-downloads and max-concurrent-uploads have no effect: set them for Docker's daemon";
+            options = options with { Warnings = [.. options.Warnings, Warning] };
+        }
+
         var (http, https, exceptions) = options.Proxies;
         return problems.Count > 0 ? throw new FormatException(string.Join('\n', problems.Distinct()))
             : options.Proxies is (null, null, null) ? options

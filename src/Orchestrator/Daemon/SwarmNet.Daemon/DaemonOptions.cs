@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging;
@@ -158,6 +159,9 @@ public sealed record DaemonOptions
 
     /// <summary>Sentences about settings that are accepted but do not have Docker's effect.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The values of settings that have no effect, by key.</summary>
+    internal ImmutableDictionary<string, string> Ignored { get; init; } = [];
 
     /// <summary>The socket that all commands use.</summary>
     public string Socket => Path.Combine(ExecRoot, "swarm.sock");

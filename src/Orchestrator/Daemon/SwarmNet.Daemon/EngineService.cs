@@ -52,7 +52,8 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         await engine.ContainerNetworks.Local.ReleaseUnadoptedPortsAsync();
         var node = Node = Own(new SwarmNode(current, engine, events, loggers));
         var description = Describe();
-        current.Reloaded += () => events.Add(EngineEvent.OfReload(description, TimeProvider.System.GetUtcNow()));
+        current.Reloaded += () =>
+            events.Add(EngineEvent.OfReload(description, current.Registries, current.ContainerDefaults, TimeProvider.System.GetUtcNow()));
         Own(new NodeMetrics(node, engine.Containers, description));
         Own(new ServiceMetrics(() => node.Manager?.Store.View));
         Own(new ContainerMetrics(engine.Containers, new Dictionary<string, string> { ["com.docker.swarm.service.name"] = ServiceMetrics.NameTag }));

@@ -46,7 +46,8 @@ internal sealed class OwnHostEngine : HostEngine
     {
         var options = current.AtStart;
         var images = new ImageStore(options.DataRoot, logger: loggers.CreateLogger<ImageStore>());
-        var puller = new ImagePuller(images, () => current.Registries, loggers.CreateLogger<ImagePuller>());
+        var puller = new ImagePuller(
+            images, () => current.Registries with { UserAgent = RegistryUserAgent.Current }, loggers.CreateLogger<ImagePuller>());
         var edge = NewEdge(options, loggers);
         var networks = NewNetworks(options, "networks", edge, loggers);
         var paths = new DockerPaths(options.DataRoot, () => DockerSocket.LeadsTo(DockerSocket.DefaultPath, options.Socket));

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Engine.Registry;
 using SwarmNet.Overlay;
 using SwarmNet.Protocol;
 using SeccompOpts = SwarmNet.Protocol.Privileges.Types.SeccompOpts;
@@ -16,6 +17,7 @@ internal static class SettingValues
 {
     private const string MtuOption = "com.docker.network.driver.mtu";
     private const int MaxProfileBytes = 1 << 20;
+    private const int MaxTransfers = 64;
 
     public static IPAddress Address(string text) =>
         IPAddress.TryParse(text, out var address) && (address.AddressFamily == AddressFamily.InterNetworkV6 || $"{address}" == text)
@@ -50,6 +52,20 @@ internal static class SettingValues
                 && number * Math.Pow(1024, power) is >= 0 and < 1e18 and var bytes ? (long)bytes
             : throw new FormatException($"it takes a size such as 128M, not \"{text}\"");
     }
+
+    /// <summary>A limit of parallel transfers; 0 keeps the default. A wrong value only warns, because earlier releases took any.</summary>
+    public static DaemonSetting Transfers(string key, string usage, Func<RegistryOptions, int, RegistryOptions> set) => new(
+        key,
+        SettingKind.Text,
+        "int",
+        usage,
+        (options, text) => text is "" or "0" ? options
+            : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is > 0 and <= MaxTransfers
+                ? options with { Registries = set(options.Registries, count) }
+            : options with { Warnings = [.. options.Warnings, $"{key} has no effect: give a number from 1 to {MaxTransfers}"] })
+    {
+        IsReloadable = true,
+    };
 
     public static LogLevel Level(string text) => text.ToLowerInvariant() switch
     {

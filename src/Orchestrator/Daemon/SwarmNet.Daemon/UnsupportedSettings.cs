@@ -20,8 +20,8 @@ public static class UnsupportedSettings
         .. Ignored("there is no proxy process for each port", (Switch, "userland-proxy"), (Text, "userland-proxy-path")),
         .. Ignored("the daemon chooses its firewall rules itself", (Text, "firewall-backend"), (Switch, "ip6tables ip-forward-no-drop")),
         .. Ignored(
-            "transfers have fixed limits",
-            (Text, "max-concurrent-downloads max-concurrent-uploads max-download-attempts"),
+            "transfers follow fixed rules",
+            (Text, "max-download-attempts"),
             (List, "allow-nondistributable-artifacts")),
         .. Ignored("containers keep running when the daemon stops", (Text, "shutdown-timeout")),
         .. Ignored("the daemon's log has one format", (Text, "log-format"), (Switch, "raw-logs")),
@@ -58,8 +58,11 @@ public static class UnsupportedSettings
     private static IEnumerable<DaemonSetting> Ignored(string reason, params (SettingKind Kind, string Keys)[] groups) =>
         from same in groups
         from key in same.Keys.Split(' ')
-        select Setting(same.Kind, key, (options, _) =>
-            options with { Warnings = [.. options.Warnings.Union([$"{key} has no effect here: {reason}"])] });
+        select Setting(same.Kind, key, (options, value) => options with
+        {
+            Warnings = [.. options.Warnings.Union([$"{key} has no effect here: {reason}"])],
+            Ignored = options.Ignored.SetItem(key, value),
+        });
 
     private static DaemonSetting Refused(SettingKind kind, string key, string reason, params string[] harmless) => Setting(
         kind,

@@ -77,6 +77,9 @@ internal sealed partial class Observer(EngineSocket engine, Pseudonyms names)
     {
         "Driver" or "HostConfig.Runtime" or "image.Size" or "image.VirtualSize" or "image.SharedSize" or "image.DockerVersion" => "",
         _ when key.Contains("GraphDriver.", StringComparison.Ordinal) => "",
+
+        // The test turns Docker's firewall off.
+        "network.Options.com.docker.network.bridge.enable_ip_masquerade" => "set",
         "State.Pid" or "State.Error" or "list.Created" or "NetworkSettings.SandboxKey" or "NetworkSettings.SandboxID" => "set",
         _ when key.EndsWith(".EndpointID", StringComparison.Ordinal) => "set",
         "list.Status" => Duration().Replace(value, "TIME"),

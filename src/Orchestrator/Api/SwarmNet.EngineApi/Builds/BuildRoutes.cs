@@ -20,7 +20,8 @@ internal sealed class BuildRoutes(EngineApiOptions options)
         ? new ImageBuilder(puller, networks, options.Containers, options.Engine.StateFolder, options.Engine.CgroupParent, options.Time)
         : null;
 
-    public IEnumerable<ApiRoute> All => [new("POST", "/build", BuildAsync), new("POST", "/build/prune", PruneAsync)];
+    public IEnumerable<ApiRoute> All =>
+        [new("POST", "/build", RegistryUserAgent.PassOn(BuildAsync)), new("POST", "/build/prune", PruneAsync)];
 
     /// <summary>The cache as one record of <c>GET /system/df</c>; null while it is empty.</summary>
     public DiskUsageRoutes.Usage? CacheUsage()

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
+using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi.Json;
 
 namespace SwarmNet.EngineApi.Events;
@@ -57,19 +58,30 @@ public sealed record EngineEvent(
 
         var isStart = happened.Action == "start";
         var networks = container.Endpoints.Select(end => OfEndpoint(isStart ? "connect" : "disconnect", container, end, time));
-        var volumes = container.MountPoints.Where(mount => mount.Volume.Length > 0).Select(mount => isStart
-            ? OfVolume("mount", mount.Volume, mount.Driver ?? "local", time).With(
-                ("container", container.Id), ("destination", Runtime.ContainerJson.CleanPath(mount.Destination)), ("propagation", ""),
-                ("read/write", mount.IsReadOnly ? "false" : "true"))
-            : OfVolume("unmount", mount.Volume, mount.Driver ?? "local", time).With(("container", container.Id)));
         var seconds = (long)(container.FinishedAt - container.StartedAt).GetValueOrDefault().TotalSeconds;
-        return [.. networks, .. volumes, isStart ? own : own.With(("execDuration", $"{seconds}"))];
+        return [.. networks, .. OfVolumes(isStart, container, time), isStart ? own : own.With(("execDuration", $"{seconds}"))];
     }
 
     /// <summary>The daemon's, when it has read its configuration again.</summary>
     public static EngineEvent OfReload(EngineInfo engine, DateTimeOffset time) => Local("daemon", "reload", engine.Id, time).With(
         ("name", engine.Hostname), ("debug", engine.IsDebug() ? "true" : "false"),
-        ("labels", $"[{string.Join(',', engine.Labels().Select(label => $"\"{JsonEncodedText.Encode(label)}\""))}]"));
+        ("labels", JsonList(engine.Labels())));
+
+    /// <summary>The same, with the settings of images and containers that Docker reports too.</summary>
+    public static EngineEvent OfReload(
+        EngineInfo engine, RegistryOptions registries, IEnumerable<(string Name, string Value)> settings, DateTimeOffset time) =>
+        OfReload(engine, time).With(
+        [
+            ("allow-nondistributable-artifacts", "[]"),
+            ("default-runtime", engine.DefaultRuntime ?? engine.RuntimeName),
+            ("insecure-registries", JsonList(registries.InsecureRegistries)),
+            ("live-restore", "true"),
+            ("max-concurrent-downloads", $"{registries.MaxConcurrentDownloads}"),
+            ("max-concurrent-uploads", $"{registries.MaxConcurrentUploads}"),
+            ("registry-mirrors", JsonList(registries.Mirrors.Select(mirror => mirror.AbsoluteUri))),
+            ("runtimes", string.Join(' ', engine.AllRuntimes.Select(runtime => $"{runtime.Key}:{runtime.Value}"))),
+            .. settings,
+        ]);
 
     /// <summary>A managed plugin's.</summary>
     public static EngineEvent OfPlugin(string action, string id, string name, DateTimeOffset time) =>
@@ -83,9 +95,18 @@ public sealed record EngineEvent(
     public static EngineEvent OfVolume(string action, string name, DateTimeOffset time) =>
         Local("volume", action, name, time).With(("driver", "local"));
 
+    /// <summary>A <c>mount</c> or an <c>unmount</c> for each volume of a container.</summary>
+    internal static IEnumerable<EngineEvent> OfVolumes(bool isMount, ContainerRecord container, DateTimeOffset time) =>
+        container.MountPoints.Where(mount => mount.Volume.Length > 0).Select(mount => isMount
+            ? OfVolume("mount", mount.Volume, mount.Driver ?? "local", time).With(
+                ("container", container.Id), ("destination", Runtime.ContainerJson.CleanPath(mount.Destination)), ("propagation", ""),
+                ("read/write", mount.IsReadOnly ? "false" : "true"))
+            : OfVolume("unmount", mount.Volume, mount.Driver ?? "local", time).With(("container", container.Id)));
+
     internal static EngineEvent OfEndpoint(string action, ContainerRecord container, ContainerEndpoint end, DateTimeOffset time)
     {
-        var type = end.Network == "host" ? "host" : end.Lease is not null || container.Config.Owner.Length > 0 ? "overlay" : "bridge";
+        var type = end.Network == "host" ? "host" : end.Network == "none" ? "null"
+            : end.Lease is not null || container.Config.Owner.Length > 0 ? "overlay" : "bridge";
         return Local("network", action, end.NetworkId, time).With(("container", container.Id), ("name", end.Network), ("type", type));
     }
 
@@ -125,4 +146,7 @@ public sealed record EngineEvent(
         json.WriteNumber("timeNano", GoTime.UnixNanoseconds(Time));
         json.WriteEndObject();
     }
+
+    private static string JsonList(IEnumerable<string> texts) =>
+        $"[{string.Join(',', texts.Select(text => $"\"{JsonEncodedText.Encode(text)}\""))}]";
 }

@@ -13,6 +13,9 @@ internal sealed class LocalEvents(EventLog log, TimeProvider time)
     public void Network(string action, LocalNetwork network) =>
         log.Add(EngineEvent.Local("network", action, network.Id, time.GetUtcNow()).With(("name", network.Name), ("type", network.Driver)));
 
+    public void Volumes(bool isMount, ContainerRecord container) =>
+        EngineEvent.OfVolumes(isMount, container, time.GetUtcNow()).ToList().ForEach(log.Add);
+
     public void Pruned(string type, long bytes) =>
         log.Add(EngineEvent.Local(type, "prune", "", time.GetUtcNow()).With(("reclaimed", bytes.ToString(CultureInfo.InvariantCulture))));
 

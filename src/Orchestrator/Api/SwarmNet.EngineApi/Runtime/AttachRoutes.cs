@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Events;
@@ -48,7 +49,11 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
         catch (ApiException e) when (request.Http.Response is { HasStarted: false } response)
         {
             (response.StatusCode, response.ContentType) = (e.Status, "application/vnd.docker.raw-stream");
-            await response.WriteAsync(e.Message + "\r\n", request.Aborted);
+
+            // Old clients read the connection itself, and would print the lengths of chunks.
+            var text = Encoding.UTF8.GetBytes(e.Message + "\r\n");
+            response.ContentLength = text.Length;
+            await response.Body.WriteAsync(text, request.Aborted);
         }
     }
 

@@ -92,7 +92,8 @@ internal static class ContainerJson
         var folder = Path.GetDirectoryName(container.LogFolder);
         foreach (var (name, file) in new[] { ("ResolvConfPath", "resolv.conf"), ("HostnamePath", "hostname"), ("HostsPath", "hosts") })
         {
-            json.WriteString(name, folder is null || container.StartedAt is null ? "" : Path.Combine(folder, file));
+            // As in Docker, they show from the first attempt to start.
+            json.WriteString(name, folder is null || container is { StartedAt: null, Error: "" } ? "" : Path.Combine(folder, file));
         }
 
         var log = folder is null ? null : Path.Combine(folder, container.Id + "-json.log");
@@ -112,8 +113,10 @@ internal static class ContainerJson
         WriteMounts(json, container);
         ContainerConfigWriter.Write(json, container, image);
         json.WriteStartObject("NetworkSettings");
-        json.WriteString("SandboxID", container.NetworkNamespace.Length > 0 ? container.Id : "");
-        json.WriteString("SandboxKey", container.NetworkNamespace);
+        var sandbox = container is { Pid: > 0, Config.Host.NetworkMode: "host" } ? $"/proc/{container.Pid}/ns/net"
+            : container.NetworkNamespace;
+        json.WriteString("SandboxID", sandbox.Length > 0 ? container.Id : "");
+        json.WriteString("SandboxKey", sandbox);
         WriteBindings(json, "Ports", container.Ports, "0.0.0.0", UnpublishedOf(container));
         var first = container is { IsRunning: true, Endpoints.Count: > 0 }
             ? container.Endpoints.FirstOrDefault(end => end.Network == "bridge", container.Endpoints[0]) : null;
@@ -247,7 +250,8 @@ internal static class ContainerJson
 
         // In a Docker Engine, a task has the mode "none" and endpoints of ours.
         return host is { NetworkMode: "none", IsOnNone: false, FirstNetworkMode: not null } ? []
-            : host.IsOnNone || (host.NetworkMode == "none" && container.Endpoints.Count == 0) ? [new ContainerEndpoint("none", "", [])]
+            : host.IsOnNone || (host.NetworkMode == "none" && container.Endpoints.Count == 0)
+                ? [container.Endpoints.FirstOrDefault(end => end.Network == "none", new ContainerEndpoint("none", "", []))]
             : container.IsRunning || container.Config.Owner.Length > 0
                 ? container.Endpoints.Where(end => end is not { Lease: not null, Addresses.Count: 0 })
             : host.NetworkMode.StartsWith("container:", StringComparison.Ordinal) ? []
@@ -299,7 +303,7 @@ internal static class ContainerJson
 
     /// <summary>Ports that a running container exposes on a network of its own, and does not publish.</summary>
     private static IEnumerable<string> UnpublishedOf(ContainerRecord container) =>
-        container.NetworkNamespace.Length == 0 || container.Endpoints.Count == 0 ? []
+        container.NetworkNamespace.Length == 0 || container.Endpoints is [] or [{ Network: "none" }] ? []
             : container.ExposedPorts.Except(container.Ports.Select(port => $"{port.ContainerPort}/{port.Protocol}"));
 
     /// <summary>The first address of a family, and the length of its prefix.</summary>

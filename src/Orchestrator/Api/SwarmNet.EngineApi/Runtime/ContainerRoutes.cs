@@ -31,7 +31,7 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
         .. new RunRoutes(engine, image).All,
         .. new AttachRoutes(engine, events).All,
         .. _execs.All,
-        .. new FileRoutes(engine).All,
+        .. new FileRoutes(engine, events).All,
         .. new WatchRoutes(engine, time, events).All,
     ];
 

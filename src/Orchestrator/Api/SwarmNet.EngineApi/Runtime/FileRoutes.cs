@@ -1,13 +1,14 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http.Features;
 using SwarmNet.Engine.Containers;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>The files of containers: copied in and out, compared with their image, made into images.</summary>
-internal sealed class FileRoutes(IContainerEngine? engine)
+internal sealed class FileRoutes(IContainerEngine? engine, LocalEvents events)
 {
     private const int BufferBytes = 1 << 17;
 
@@ -23,24 +24,24 @@ internal sealed class FileRoutes(IContainerEngine? engine)
 
     private async Task StatAsync(ApiRequest request)
     {
-        using var files = await OpenAsync(request);
-        await WriteStatusAsync(request, files);
+        await CopyAsync(request, FileAccess.Read, files => WriteStatusAsync(request, files));
         await request.WriteEmptyAsync(200);
     }
 
-    private async Task ReadAsync(ApiRequest request)
+    private Task ReadAsync(ApiRequest request) => CopyAsync(request, FileAccess.Read, async files =>
     {
-        using var files = await OpenAsync(request);
         await WriteStatusAsync(request, files);
         await StreamAsync(request, "application/x-tar", body => files.Read(PathOf(request), body, request.Aborted));
-    }
+    });
 
     private async Task WriteAsync(ApiRequest request)
     {
         var (path, keepsKinds, isForUser) = (PathOf(request), request.QueryFlag("noOverwriteDirNonDir"), request.QueryFlag("copyUIDGID"));
-        using var files = await OpenAsync(request, FileAccess.ReadWrite);
-        var archive = request.UnlimitedBody();
-        await OnThread(request, () => files.Write(path, archive, keepsKinds, isForUser, request.Aborted));
+        await CopyAsync(request, FileAccess.ReadWrite, files =>
+        {
+            var archive = request.UnlimitedBody();
+            return OnThread(request, () => files.Write(path, archive, keepsKinds, isForUser, request.Aborted));
+        });
         await request.WriteEmptyAsync(200);
     }
 
@@ -58,7 +59,7 @@ internal sealed class FileRoutes(IContainerEngine? engine)
 
     private async Task ExportAsync(ApiRequest request)
     {
-        using var files = await OpenAsync(request);
+        using var files = await engine!.OpenFilesAsync(ContainerRoutes.Find(engine, request["id"]).Id, FileAccess.Read, request.Aborted);
         await StreamAsync(request, "application/octet-stream", body => files.Export(body, request.Aborted));
     }
 
@@ -89,8 +90,21 @@ internal sealed class FileRoutes(IContainerEngine? engine)
         });
     }
 
-    private Task<ContainerFiles> OpenAsync(ApiRequest request, FileAccess access = FileAccess.Read) =>
-        engine!.OpenFilesAsync(ContainerRoutes.Find(engine, request["id"]).Id, access, request.Aborted);
+    /// <summary>As in Docker, each request of a copy reports that it mounts and unmounts the container's volumes.</summary>
+    private async Task CopyAsync(ApiRequest request, FileAccess access, Func<ContainerFiles, Task> copy)
+    {
+        var container = ContainerRoutes.Find(engine, request["id"]);
+        using var files = await engine!.OpenFilesAsync(container.Id, access, request.Aborted);
+        events.Volumes(isMount: true, container);
+        try
+        {
+            await copy(files);
+        }
+        finally
+        {
+            events.Volumes(isMount: false, container);
+        }
+    }
 
     private static string PathOf(ApiRequest request) => request.Query("path") is { Length: > 0 } path ? path : throw new ApiException(400, "bad parameter: path cannot be empty");
 

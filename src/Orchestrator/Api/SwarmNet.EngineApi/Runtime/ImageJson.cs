@@ -100,7 +100,7 @@ internal static class ImageJson
         json.StringList("Layers", config.RootFs.DiffIds);
         json.WriteEndObject();
         json.WriteStartObject("Metadata");
-        json.WriteString("LastTagTime", GoTime.Zero);
+        json.WriteString("LastTagTime", image.LastTagTime is { } tagged ? GoTime.Format(tagged) : GoTime.Zero);
         json.WriteEndObject();
         json.WriteEndObject();
     }

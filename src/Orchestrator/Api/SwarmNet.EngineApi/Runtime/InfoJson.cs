@@ -216,8 +216,7 @@ internal static class InfoJson
     private static void WriteRuntimes(Utf8JsonWriter json, EngineInfo engine)
     {
         json.WriteStartObject("Runtimes");
-        var runtimes = engine.Runtimes.UnionBy([new(engine.RuntimeName, engine.RuntimePath)], runtime => runtime.Key);
-        foreach (var (name, path) in runtimes.Where(runtime => runtime.Key.Length > 0))
+        foreach (var (name, path) in engine.AllRuntimes)
         {
             json.WriteStartObject(name);
             json.WriteString("path", path);

@@ -14,11 +14,12 @@ internal sealed class RegistryRoutes(ImagePuller? puller, ImageRoutes images)
 {
     public IEnumerable<ApiRoute> All =>
     [
-        new("POST", "/images/create", request => request.Query("fromImage").Length > 0 ? PullAsync(request) : ImportAsync(request)),
-        new("POST", "/images/{name*}/push", PushAsync),
-        new("GET", "/images/search", SearchAsync),
-        new("GET", "/distribution/{name*}/json", InspectAsync),
-        new("POST", "/auth", LogInAsync),
+        new("POST", "/images/create",
+            RegistryUserAgent.PassOn(request => request.Query("fromImage").Length > 0 ? PullAsync(request) : ImportAsync(request))),
+        new("POST", "/images/{name*}/push", RegistryUserAgent.PassOn(PushAsync)),
+        new("GET", "/images/search", RegistryUserAgent.PassOn(SearchAsync)),
+        new("GET", "/distribution/{name*}/json", RegistryUserAgent.PassOn(InspectAsync)),
+        new("POST", "/auth", RegistryUserAgent.PassOn(LogInAsync)),
     ];
 
     private ImagePuller Puller => puller ?? throw new ApiException(501, "this engine does not talk to registries: load or import images");

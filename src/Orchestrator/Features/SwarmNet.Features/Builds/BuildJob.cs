@@ -50,9 +50,7 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah
             cancellationToken);
         if (error is not null)
         {
-            var hasRun = error.Contains("exit status", StringComparison.Ordinal);
-            throw new ApiException(500, steps.BuildKitSyntax is not { } syntax || hasRun ? error
-                : $"{syntax} needs BuildKit: build this Dockerfile with `docker buildx build` and the docker-container driver");
+            throw new ApiException(500, steps.Explain(error));
         }
 
         var id = (await File.ReadAllTextAsync(Path.Combine(folder, "id"), cancellationToken)).Trim();

@@ -19,6 +19,7 @@ internal sealed partial class DockerfileRewriter
     private readonly Dictionary<string, BaseImage> _bases;
     private readonly Dictionary<string, string> _arguments;
     private readonly List<string> _globalArguments = [];
+    private readonly List<DockerfileInstruction> _instructions;
     private readonly string _unique;
 
     /// <param name="dockerfile">The result of <see cref="BaseImages.PinAsync"/>.</param>
@@ -29,7 +30,7 @@ internal sealed partial class DockerfileRewriter
     {
         (_lines, _request, _unique) = (Encoding.Latin1.GetString(dockerfile).Split('\n'), request, unique);
         (_bases, _arguments) = (new(bases, StringComparer.OrdinalIgnoreCase), new(request.Arguments));
-        var instructions = DockerfileInstruction.Read(_lines).ToList();
+        var instructions = _instructions = DockerfileInstruction.Read(_lines).ToList();
         _globalArguments.AddRange(instructions.TakeWhile(one => one.Keyword != "FROM").Select(one => one.Rest));
         for (var at = _globalArguments.Count; at < instructions.Count;)
         {
@@ -61,6 +62,14 @@ internal sealed partial class DockerfileRewriter
 
     /// <summary>The first use of syntax that only BuildKit and some later versions of buildah know; null if there is none.</summary>
     public string? BuildKitSyntax { get; private set; }
+
+    /// <summary>buildah's error, or a clearer one for syntax that it does not know.</summary>
+    public string Explain(string error) =>
+        BuildKitSyntax is { } syntax && !error.Contains("exit status", StringComparison.Ordinal)
+            ? $"{syntax} needs BuildKit: build this Dockerfile with `docker buildx build` and the docker-container driver"
+        : _instructions.Find(step => error.Contains($"Unknown instruction: \"{step.Keyword}\"", StringComparison.Ordinal)) is { } unknown
+            ? $"dockerfile parse error on line {unknown.Lines.Start.Value + 1}: unknown instruction: {unknown.Keyword}"
+        : error;
 
     [GeneratedRegex(@"/(tcp|udp|sctp)\b", RegexOptions.IgnoreCase)]
     private static partial Regex Protocol();

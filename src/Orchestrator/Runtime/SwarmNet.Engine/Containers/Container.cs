@@ -206,7 +206,7 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
         var (file, process) = (_file, Process);
 
         // Until its end is on record.
-        var isRunning = process is { Pid: > 0 } && (!process.HasEnded || file.FinishedAt is null);
+        var isRunning = process is { HasStarted: true } && (!process.HasEnded || file.FinishedAt is null);
         return new ContainerRecord
         {
             Id = file.Id,

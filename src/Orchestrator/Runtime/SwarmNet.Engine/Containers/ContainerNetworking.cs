@@ -7,7 +7,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
 {
     public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) => ChangeNetworksAsync(
         id,
-        host => host.IsOnNone ? throw new ContainerException(
+        host => host.IsOnNone && network != "none" ? throw new ContainerException(
             "container cannot be connected to multiple networks with one of the networks in private (none) mode: "
             + "disconnect it from none first")
         : network == "none" ? host.NetworkMode == "none" ? host with { IsOnNone = true } : throw new ContainerException(

@@ -38,6 +38,9 @@ internal sealed class ContainerProcess : IDisposable
     /// <summary>The first process's id on this node; 0 until it exists.</summary>
     public int Pid { get; private set; }
 
+    /// <summary>Its program has begun. A short one may have ended before its <see cref="Pid"/> was seen.</summary>
+    public bool HasStarted => Pid > 0 || _started.Task.IsCompleted;
+
     /// <summary>Ends with the container: the exit code, 128 + signal when killed. Cancelled when the daemon ends first.</summary>
     public Task<int> Ended { get; }
 

@@ -75,7 +75,8 @@ internal sealed partial class ImageCatalog
         : image.RepoTags.Contains(name.FamiliarTag!);
 
     /// <summary>Registers an image whose layers are all there.</summary>
-    public ImageRecord Add(byte[] configJson, IReadOnlyList<ImageReference> names, string? repoDigest, string parent = "")
+    public ImageRecord Add(
+        byte[] configJson, IReadOnlyList<ImageReference> names, string? repoDigest, string parent = "", DateTimeOffset? tagTime = null)
     {
         var id = ImageStore.Digest(configJson);
         var old = _images.GetValueOrDefault(id);
@@ -89,6 +90,7 @@ internal sealed partial class ImageCatalog
                 RepoDigests = [.. digests],
                 Parent = old?.Parent ?? parent,
                 CanBePulled = repoDigest is not null && old?.CanBePulled != false,
+                LastTagTime = tagTime ?? old?.LastTagTime,
             });
             Save(names.Aggregate(_images.SetItem(id, record), (images, name) => WithName(images, id, name)));
             return _images[id];
@@ -100,8 +102,8 @@ internal sealed partial class ImageCatalog
         }
     }
 
-    public void Tag(string id, ImageReference name) =>
-        Save(WithName(_images.SetItem(id, _images[id] with { CanBePulled = false }), id, name));
+    public void Tag(string id, ImageReference name, DateTimeOffset now) =>
+        Save(WithName(_images.SetItem(id, _images[id] with { CanBePulled = false, LastTagTime = now }), id, name));
 
     /// <summary>Does nothing unless the image has no parent yet and a longer history than this one, so there are no cycles.</summary>
     public void SetParent(string id, string parentId)
@@ -209,6 +211,7 @@ internal sealed partial class ImageCatalog
             LayerBytes = sizes,
             Parent = names.Parent ?? "",
             CanBePulled = names.CanBePulled,
+            LastTagTime = names.LastTagTime,
             MountedLayers = Layers.Stack(config.RootFs.DiffIds),
         };
     }
@@ -227,6 +230,7 @@ internal sealed partial class ImageCatalog
                 RepoDigests = i.Value.RepoDigests,
                 Parent = i.Value.Parent,
                 CanBePulled = i.Value.CanBePulled,
+                LastTagTime = i.Value.LastTagTime,
             }).Concat(kept).ToDictionary(),
         };
         DurableFile.Replace(RepositoryPath, JsonSerializer.SerializeToUtf8Bytes(file, ImageJson.Default.RepositoryFile), DurableFile.Public);

@@ -115,4 +115,7 @@ internal sealed record RepositoryEntry
 
     /// <summary>See <see cref="ImageRecord.CanBePulled"/>; false in files of earlier versions.</summary>
     public bool CanBePulled { get; init; }
+
+    /// <summary>See <see cref="ImageRecord.LastTagTime"/>.</summary>
+    public DateTimeOffset? LastTagTime { get; init; }
 }

@@ -21,6 +21,9 @@ public sealed record ImageRecord(
     /// <summary>The image that it was committed or built from; empty if that is not known.</summary>
     public string Parent { get; init; } = "";
 
+    /// <summary>When it last got a name by a tag, build, commit or import; null if it never did.</summary>
+    public DateTimeOffset? LastTagTime { get; init; }
+
     /// <summary>The image and all its tags came from registries. It was never loaded, imported, committed or tagged here.</summary>
     internal bool CanBePulled { get; init; }
 

@@ -70,7 +70,7 @@ public sealed class ImageStore : IImageStore, IDisposable
         var name = ParseTag(target);
         using var turn = await LockAsync(cancellationToken);
         var id = Inspect(reference).Id;
-        _catalog.Tag(id, name);
+        _catalog.Tag(id, name, _time.GetUtcNow());
         Report(new ImageEvent("tag", id, name.ToString()));
     }
 
@@ -315,7 +315,7 @@ public sealed class ImageStore : IImageStore, IDisposable
         {
             var config = describe(import.AddLayer(cancellationToken), _time.GetUtcNow());
             var json = JsonSerializer.SerializeToUtf8Bytes(config, ImageJson.Plain.ImageConfigFile);
-            return _catalog.Add(json, name is null ? [] : [name], null, parent);
+            return _catalog.Add(json, name is null ? [] : [name], null, parent, name is null ? null : config.Created);
         }
     }
 

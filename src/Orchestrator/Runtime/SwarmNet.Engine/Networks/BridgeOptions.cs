@@ -16,6 +16,16 @@ internal static class BridgeOptions
 
     private const string Prefix = "com.docker.network.";
 
+    public static Dictionary<string, string> OfDefaultBridge(string link, int mtu) => new()
+    {
+        [Prefix + "bridge.default_bridge"] = "true",
+        [Prefix + "bridge.enable_ip_masquerade"] = "true",
+        [Prefix + "bridge.name"] = link,
+        [Communication] = "true",
+        [HostBinding] = "0.0.0.0",
+        [Mtu] = mtu.ToString(CultureInfo.InvariantCulture),
+    };
+
     /// <exception cref="ContainerException">A value is wrong, or ignoring it would weaken isolation.</exception>
     public static void Check(IReadOnlyDictionary<string, string> options)
     {

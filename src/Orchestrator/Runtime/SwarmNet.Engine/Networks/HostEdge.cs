@@ -31,6 +31,7 @@ public sealed partial class HostEdge : IAsyncDisposable
     private readonly RefreshLoop _firewalld;
     private readonly HostFirewall _firewall;
     private HostGateway? _gateway;
+    private int _gatewayMtu;
     private HostWatch? _watch;
     private RouteWatch? _routeWatch;
 
@@ -90,6 +91,10 @@ public sealed partial class HostEdge : IAsyncDisposable
             : _options.GatewaySubnet ?? SubnetPicker.Pick(_options.AddressPools, null, [.. TakenSubnets(), .. HostPeers.Read()]);
     }
 
+    /// <summary>The driver options that the gateway has as the default bridge, or would get if it were made now.</summary>
+    internal IReadOnlyDictionary<string, string> DescribeBridge() => BridgeOptions.OfDefaultBridge(
+        _options.GatewayBridge, Volatile.Read(ref _gateway) is null ? _options.Mtu ?? UplinkMtu() : _gatewayMtu);
+
     /// <summary>The way out, made when it is first asked for.</summary>
     /// <exception cref="OverlayException">It cannot be made.</exception>
     public HostGateway Gateway
@@ -106,7 +111,7 @@ public sealed partial class HostEdge : IAsyncDisposable
                         Name = _options.GatewayBridge,
                         Subnet = _options.GatewaySubnet is not null && HasAttachedContainers() ? null : _options.GatewaySubnet,
                         IPv6Subnet = IPv6Subnet,
-                        Mtu = _options.Mtu ?? UplinkMtu(),
+                        Mtu = _gatewayMtu = _options.Mtu ?? UplinkMtu(),
                         Pools = _options.AddressPools,
                         Taken = [.. TakenSubnets(), .. HostPeers.Read()],
                     });

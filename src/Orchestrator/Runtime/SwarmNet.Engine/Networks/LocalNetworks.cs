@@ -53,7 +53,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     public IReadOnlyList<LocalNetwork> List() =>
     [
         .. _store.List().Select(network => network.Name == "bridge" && _edge.ExpectedSubnet() is { } subnet
-            ? network with { Subnet = $"{subnet}", Gateway = $"{subnet.First}" } : network),
+            ? network with { Subnet = $"{subnet}", Gateway = $"{subnet.First}", Options = _edge.DescribeBridge() } : network),
     ];
 
     /// <inheritdoc />
@@ -360,7 +360,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         {
             HostAddress = sandbox.GatewayAddress is null ? null : _edge.Gateway.Gateway,
             GatewayInterface = sandbox.IsOpen ? "" : sandbox.Interfaces.GetValueOrDefault("", ""),
-            Endpoints = endpoints,
+            Endpoints = container.Config.Host.IsOnNone ? [new ContainerEndpoint("none", Local.Find("none")!.Id, [])] : endpoints,
             Ports = ports,
         };
     }
@@ -448,7 +448,9 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             return [];
         }
 
-        var defaultIp = networks.Find(n => !n.IsInternal && !n.IsLan)?.Options.GetValueOrDefault(BridgeOptions.HostBinding) ?? "";
+        // The default bridge shows 0.0.0.0, as in Docker, but publishes on IPv6 too.
+        var defaultIp = networks.Find(n => !n.IsInternal && !n.IsLan) is { IsPredefined: false } first
+            ? first.Options.GetValueOrDefault(BridgeOptions.HostBinding, "") : "";
         return ContainerPorts.Claim(
             _edge.Ports, PathOf(container.Id), container, backend, defaultIp, sandbox.Result?.Ports ?? container.Ports);
     }

@@ -14,7 +14,6 @@ namespace SwarmNet.Engine.Registry;
 /// <param name="logger">Logger; none when null.</param>
 public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> options, ILogger<ImagePuller>? logger = null)
 {
-    private const int LayersAtOnce = 3; // as Docker
     private const int MaxCandidates = 8;
     private static readonly TimeSpan s_checkTimeout = TimeSpan.FromSeconds(5);
 
@@ -143,7 +142,8 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
             do
             {
                 await Parallel.ForEachAsync(
-                    layers.Zip(manifest.Layers), new ParallelOptions { MaxDegreeOfParallelism = LayersAtOnce, CancellationToken = cancellationToken },
+                    layers.Zip(manifest.Layers),
+                    new ParallelOptions { MaxDegreeOfParallelism = Options.MaxConcurrentDownloads, CancellationToken = cancellationToken },
                     async (layer, cancellation) => await PullLayerAsync(repository, name, layer.First, layer.Second, brought, progress, cancellation));
 
                 // A layer that was there may have gone with another image meanwhile.

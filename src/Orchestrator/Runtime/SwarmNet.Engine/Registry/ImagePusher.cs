@@ -13,7 +13,6 @@ namespace SwarmNet.Engine.Registry;
 /// <param name="options">How registries are reached, which may change.</param>
 public sealed class ImagePusher(ImageStore store, Func<RegistryOptions> options)
 {
-    private const int LayersAtOnce = 5; // as Docker
     private const string ManifestType = "application/vnd.docker.distribution.manifest.v2+json";
     private const string ConfigType = "application/vnd.docker.container.image.v1+json";
     private const string LayerType = "application/vnd.docker.image.rootfs.diff.tar.gzip";
@@ -91,7 +90,8 @@ public sealed class ImagePusher(ImageStore store, Func<RegistryOptions> options)
 
         var sent = new ConcurrentDictionary<string, LayerBlob>(StringComparer.Ordinal);
         await Parallel.ForEachAsync(
-            diffIds.Distinct(StringComparer.Ordinal), new ParallelOptions { MaxDegreeOfParallelism = LayersAtOnce, CancellationToken = cancellationToken },
+            diffIds.Distinct(StringComparer.Ordinal),
+            new ParallelOptions { MaxDegreeOfParallelism = options().MaxConcurrentUploads, CancellationToken = cancellationToken },
             async (diffId, cancellation) =>
             {
                 var blob = sent[diffId] = await PushLayerAsync(repository, name, diffId, progress, cancellation);

@@ -45,7 +45,7 @@ internal sealed class RegistryConnection : IDisposable
         };
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         _client = new Client(_http, new Provider(endpoint.Credentials), new Cache(_tokens)) { RealmValidator = new Realms() };
-        _client.SetUserAgent("swarmnet");
+        _client.SetUserAgent(options.UserAgent);
         if (access != RegistryAccess.None)
         {
             _client.ScopeManager.SetActionsForRepository(

@@ -16,6 +16,15 @@ public sealed record RegistryOptions
     /// <summary>Folders with one folder per <c>host:port</c>: <c>*.crt</c> are roots to trust there, <c>*.cert</c> with <c>*.key</c> what the engine shows.</summary>
     public IReadOnlyList<string> CertificateFolders { get; init; } = ["/etc/docker/certs.d"];
 
+    /// <summary>The <c>User-Agent</c> header of requests to registries, in printable ASCII. Oras adds its own name.</summary>
+    public string UserAgent { get; init; } = "swarmnet";
+
+    /// <summary>How many layers one pull downloads at a time; at least 1.</summary>
+    public int MaxConcurrentDownloads { get; init => field = Math.Max(value, 1); } = 3;
+
+    /// <summary>How many layers one push uploads at a time; at least 1.</summary>
+    public int MaxConcurrentUploads { get; init => field = Math.Max(value, 1); } = 5;
+
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
     internal Uri Hub { get; init; } = new("https://registry-1.docker.io");
