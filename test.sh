@@ -11,7 +11,7 @@ give_up() { echo "$*" >&2; echo "0 passed, 1 failed"; exit 1; }
 lacks() { echo "$*" >&2; exit 1; }
 install_tools() {
     scripts/install-packages.sh crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io \
-        docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools apparmor zstd jq tzdata \
+        docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools wireguard-go tcpdump apparmor zstd jq tzdata \
         musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl ethtool rclone fuse3 \
         bind9-utils podman rsync || lacks "Packages are missing."
     scripts/unpack-packages.sh resolved systemd-resolved || lacks "systemd-resolved is missing."

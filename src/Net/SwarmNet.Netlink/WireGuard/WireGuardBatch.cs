@@ -56,6 +56,15 @@ public sealed class WireGuardBatch : NetlinkBatch
         return AddAllowedAddresses(link, peer.PublicKey, EndPeer(nests, peer.AllowedAddresses.Span));
     }
 
+    /// <summary>Changes only a peer's endpoint; nothing happens when there is no such peer.</summary>
+    public WireGuardBatch SetEndpoint(LinkRef link, WireGuardKey peer, IPEndPoint endpoint)
+    {
+        (int, int) nests = BeginPeer(link, "set endpoint of peer of", peer, WGPEER_F_UPDATE_ONLY);
+        WireGuardCodec.PutEndpoint(this, endpoint);
+        EndPeer(nests, []);
+        return this;
+    }
+
     /// <summary>Gives a peer more networks without touching those that it has; nothing happens when there is no such peer.</summary>
     public WireGuardBatch AddAllowedAddresses(LinkRef link, WireGuardKey peer, params ReadOnlySpan<IPNetwork> networks)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Bpf;
 using SwarmNet.Netlink;
@@ -26,6 +27,7 @@ public sealed class FastPath : IDisposable
     private readonly Lock _lock = new();
     private BpfProgram? _send;
     private volatile UplinkHooks? _hooks;
+    private (string Link, IPAddress Address)? _detour;
 
     private FastPath(FastPathOptions options, FastPathFeatures features) =>
         (Options, Features, Maps) = (options, features, new FastPathMaps());
@@ -56,6 +58,9 @@ public sealed class FastPath : IDisposable
     internal FastPathFeatures Features { get; }
 
     internal FastPathMaps Maps { get; }
+
+    /// <summary>The destination of the tunnel packets that arrive on the uplink.</summary>
+    internal IPAddress UplinkAddress => _detour?.Address ?? Options.LocalVtep;
 
     /// <summary>The program for the host's end of every transit link.</summary>
     internal BpfProgram Send => _send!;
@@ -108,6 +113,22 @@ public sealed class FastPath : IDisposable
         }
     });
 
+    /// <summary>
+    /// Moves to a link that carries the tunnels without having the tunnel end's address, such as that of a
+    /// <see cref="WireGuard.PeerMesh"/>. The same arguments again change nothing, unless the link has been made anew.
+    /// </summary>
+    /// <param name="link">Its name; null returns to the link that has the address.</param>
+    /// <param name="address">The destination of the tunnel packets that arrive on it.</param>
+    /// <exception cref="OverlayException">The kernel refuses.</exception>
+    public void UseUplink(string? link, IPAddress address)
+    {
+        lock (_lock)
+        {
+            _detour = link is null ? null : (link, address);
+            Repair();
+        }
+    }
+
     /// <summary>Detaches the uplink's programs. Dispose the networks and the mesh first, or take them off it.</summary>
     public void Dispose()
     {
@@ -158,6 +179,11 @@ public sealed class FastPath : IDisposable
     private LinkEntry? FindUplink()
     {
         using Rtnetlink links = Rtnetlink.Open(Options.HostNamespace);
+        if (_detour is var (name, _))
+        {
+            return links.FindLink(name);
+        }
+
         return Options.LocalVtep.AddressFamily == AddressFamily.InterNetwork
             && links.GetAddresses().FirstOrDefault(entry => entry.Address.Equals(Options.LocalVtep)) is { } address
             && links.FindLink(address.Link) is { } link && UplinkHooks.Suits(link) ? link : null;

@@ -30,7 +30,7 @@ internal sealed class ReceiveProgram : FastPathProgram
 
         ReadTunnelPacket(linkHeader, path.Options.Port);
         IPv4Header ip = Frame.OuterIp;
-        Require(Skb.PktType == PacketHost && ip.Destination == BitConverter.ToUInt32(path.Options.LocalVtep.GetAddressBytes()));
+        Require(Skb.PktType == PacketHost && ip.Destination == BitConverter.ToUInt32(path.UplinkAddress.GetAddressBytes()));
         FastPathMaps.EndpointLayout endpoint = FindEndpoint(Frame.Vxlan.Vni, Frame.Inner.Destination);
         Require(endpoint.Exists && Frame.Inner.IsUnicast);
         Field port = Let(endpoint.Port), transit = Let(endpoint.Transit);

@@ -1,0 +1,24 @@
+using System.Net;
+using SwarmNet.Netlink.WireGuard;
+
+namespace SwarmNet.Overlay.WireGuard.Paths;
+
+/// <summary>What a <see cref="PathSelector"/> asks its host to do, in this order. None of it may call the selector.</summary>
+internal interface IPathActions
+{
+    /// <summary>Gives the device <see cref="PeerState.Endpoint"/>.</summary>
+    void SetEndpoint(PeerState peer);
+
+    /// <summary>Replaces the device's peer with the <paramref name="old"/> key by one with <see cref="PeerState.Key"/>.</summary>
+    void ReplacePeer(PeerState peer, WireGuardKey old);
+
+    /// <summary>Gives the device this host's next private key.</summary>
+    void UseNextKey();
+
+    void Send(PeerState peer, Probe probe);
+
+    void Send(IPEndPoint target, Knock knock);
+
+    /// <summary>An unpredictable number.</summary>
+    ulong NewNonce();
+}

@@ -1,0 +1,319 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using SwarmNet.Linux;
+using SwarmNet.Netlink;
+using SwarmNet.Netlink.WireGuard;
+using SwarmNet.Overlay.WireGuard.Devices;
+using SwarmNet.Overlay.WireGuard.Paths;
+
+namespace SwarmNet.Overlay.WireGuard;
+
+/// <summary>
+/// Carries some ports' traffic between hosts over WireGuard, also through NAT: directly where that is possible, and otherwise through a
+/// relay, which sees only ciphertext. The caller distributes the members. IPv4 only. Thread-safe.
+/// </summary>
+/// <remarks>
+/// The link, its routes and its filter outlive this object and its process, and so do the paths that were chosen last. A new object
+/// adopts them. While it lives, it repairs them.
+/// </remarks>
+public sealed class PeerMesh : IAsyncDisposable, IPathActions
+{
+    /// <summary>The name of its nftables table, in the family ip.</summary>
+    public const string TableName = "swarmnet_wireguard";
+
+    private static readonly TimeSpan _checkPeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _repairPeriod = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _lock = new();
+    private readonly long _started = TimeProvider.System.GetTimestamp();
+    private readonly MeshLink _link;
+    private readonly MeshSockets _sockets;
+    private readonly PathSelector _selector;
+    private readonly Timer _timer;
+    private readonly Task _listening;
+    private Dictionary<WireGuardKey, DateTimeOffset> _handshakes = [];
+    private PeerMeshPlan? _plan;
+    private TimeSpan _nextCheck;
+    private TimeSpan _nextRepair;
+    private bool _isDisposed;
+    private volatile string? _fault;
+
+    private PeerMesh(PeerMeshOptions options)
+    {
+        Options = options;
+        _sockets = new MeshSockets(options.Namespace, options.Port);
+        _link = new MeshLink(options);
+        _selector = new PathSelector(options.Port, this);
+        _timer = new Timer(_ => Step(Tick));
+        _listening = _sockets.ListenAsync(
+            (sender, probe, isReply) => Step(() => Receive(sender, probe, isReply)),
+            (source, knock) => Step(() => _selector.Receive(source, knock, Now)));
+    }
+
+    /// <summary>
+    /// Raised on any thread, outside the lock, when <see cref="PrivateKey"/> or <see cref="Fault"/> has changed by itself.
+    /// </summary>
+    public event Action? Changed;
+
+    /// <summary>The addresses that meshes use for themselves: 247.0.0.0/8.</summary>
+    public static IPNetwork AddressRange => MeshAddresses.All;
+
+    /// <summary>Why this host has neither the kernel's WireGuard nor wireguard-go in its PATH; null when it has one.</summary>
+    public static string? WhyNot => MeshLink.HasKernelSupport(null) || UserspaceDevice.IsInstalled ? null : UserspaceDevice.Missing;
+
+    /// <summary>The host's side.</summary>
+    public PeerMeshOptions Options { get; }
+
+    /// <summary>Why the plan is not in force; null when it is. It is tried again every two seconds.</summary>
+    public string? Fault => _fault;
+
+    /// <summary>The key in use: the plan's private key, or its next one after the change. Null before the first plan.</summary>
+    public WireGuardSecret? PrivateKey => Volatile.Read(ref _plan)?.PrivateKey;
+
+    private TimeSpan Now => TimeProvider.System.GetElapsedTime(_started);
+
+    /// <summary>Opens its sockets, and changes nothing yet. It needs CAP_NET_ADMIN and CAP_NET_RAW.</summary>
+    /// <exception cref="ArgumentException">An address is not IPv4, or the MTU is too small.</exception>
+    public static PeerMesh Open(PeerMeshOptions options)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.UnderlayMtu, 576);
+        return options.Ports.SelectMany(static port => new[] { port.Local, port.Announced })
+            .FirstOrDefault(static address => address.AddressFamily != AddressFamily.InterNetwork) is { } other
+            ? throw new ArgumentException($"The WireGuard mesh needs IPv4 addresses, and {other} is none.")
+            : new PeerMesh(options);
+    }
+
+    /// <summary>Removes a mesh from the host. Dispose its object first. Absence is not an error.</summary>
+    public static void Delete(PeerMeshOptions options)
+    {
+        using var link = new MeshLink(options);
+        link.Delete();
+    }
+
+    /// <summary>The address that a member has in the tunnel. A host without a unique address of its own can announce this one.</summary>
+    public static IPAddress AddressOf(ushort number) => MeshAddresses.Of(number);
+
+    /// <summary>The public key of a private one.</summary>
+    /// <exception cref="OverlayException">OpenSSL is missing, or refuses.</exception>
+    public static WireGuardKey PublicKeyOf(WireGuardSecret privateKey) => PublicKeys.Of(privateKey);
+
+    /// <summary>Puts a plan into force. A peer that it no longer has is locked out when this returns.</summary>
+    /// <exception cref="ArgumentException">The members contradict each other. Nothing has changed.</exception>
+    /// <exception cref="OverlayException">
+    /// The host lacks something, which is named. The plan is kept and tried again, and its traffic is dropped unless its mode is
+    /// <see cref="PeerMeshMode.Accept"/>.
+    /// </exception>
+    public void Apply(PeerMeshPlan plan)
+    {
+        plan.Check();
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            _plan = plan;
+            Try(Repair);
+            _timer.Change(TimeSpan.Zero, PathSelector.TickPeriod);
+            if (_fault is { } fault)
+            {
+                throw new OverlayException(fault);
+            }
+        }
+    }
+
+    /// <summary>The path to each peer. Endpoints and handshakes are up to 2 s old, and 2 min in a mesh of more than 64 peers.</summary>
+    public IReadOnlyList<PeerPath> GetPaths()
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. _selector.Peers.Select(peer => new PeerPath(
+                    peer.Member.Number,
+                    _selector.IsProbed(peer) ? peer.IsUp : null,
+                    peer.IsRelayed ? null : peer.Endpoint,
+                    _selector.RelayIn(MeshAddresses.SlotOf(peer.Endpoint))?.Member.Number,
+                    _selector.IsProbed(peer) && peer.IsUp ? peer.RoundTrip : null,
+                    _handshakes.TryGetValue(peer.Key, out DateTimeOffset handshake) ? handshake : null,
+                    peer.IsRelayed ? Options.RelayedMtu : Options.DirectMtu)),
+            ];
+        }
+    }
+
+    /// <summary>Stops choosing paths. Traffic goes on.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        lock (_lock)
+        {
+            _isDisposed = true;
+            _link.Dispose();
+        }
+
+        await _timer.DisposeAsync().ConfigureAwait(false);
+        _sockets.Dispose();
+        await _listening.ConfigureAwait(false);
+    }
+
+    void IPathActions.SetEndpoint(PeerState peer)
+    {
+        if (peer.RoundTrip is null && !_handshakes.ContainsKey(peer.Key))
+        {
+            _link.Device.SetPeers([Wanted(peer)], []);
+        }
+        else
+        {
+            _link.Device.SetEndpoint(peer.Key, peer.Endpoint!);
+        }
+    }
+
+    void IPathActions.ReplacePeer(PeerState peer, WireGuardKey old) => _link.Device.SetPeers([Wanted(peer)], [old]);
+
+    void IPathActions.UseNextKey()
+    {
+        _plan = _plan! with { PrivateKey = _plan.NextPrivateKey!.Value, NextPrivateKey = null };
+        _link.Device.SetDevice(_plan.PrivateKey, port: null);
+    }
+
+    void IPathActions.Send(PeerState peer, Probe probe) => _sockets.Send(peer.Member.Number, probe);
+
+    void IPathActions.Send(IPEndPoint target, Knock knock) => _sockets.Send(target, knock);
+
+    ulong IPathActions.NewNonce() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+
+    private void Step(Action step)
+    {
+        bool hasChanged;
+        lock (_lock)
+        {
+            (WireGuardSecret?, string?) before = (PrivateKey, _fault);
+            if (_plan is not null && !_isDisposed)
+            {
+                Try(step);
+            }
+
+            hasChanged = before != (PrivateKey, _fault);
+        }
+
+        if (hasChanged)
+        {
+            Changed?.Invoke();
+        }
+    }
+
+    private void Try(Action step)
+    {
+        try
+        {
+            step();
+        }
+        catch (Exception e) when (e is IOException or OverlayException or UnauthorizedAccessException)
+        {
+            _fault = e is LinuxException { Errno: Errno.EADDRINUSE } or NetlinkException { Errno: Errno.EADDRINUSE }
+                ? $"Another program has WireGuard's port {Options.Port}/udp: 'ss -ulpn sport = {Options.Port}' finds it."
+                : e.Message;
+        }
+    }
+
+    private void Receive(ushort sender, Probe probe, bool isReply)
+    {
+        _selector.Receive(sender, probe, isReply, Now);
+        WakeEarly();
+    }
+
+    private void Tick()
+    {
+        if (Now >= _nextCheck)
+        {
+            _nextCheck = Now + _checkPeriod - (PathSelector.TickPeriod / 2);
+            if (_fault is not null || Now >= _nextRepair || !_link.IsIntact)
+            {
+                Repair();
+            }
+            else
+            {
+                _link.SetRules(_plan!.Mode);
+
+                // Reading a large device is costly, so it is done only for a peer that must be heard from first.
+                if (_selector.IsSmall || _selector.Peers.Any(static peer => peer.WantsEndpoint))
+                {
+                    _selector.Observe(EndpointsOf(Read()));
+                }
+            }
+        }
+
+        if (_fault is null)
+        {
+            _selector.Tick(Now);
+            WakeEarly();
+        }
+    }
+
+    private void WakeEarly()
+    {
+        if (_selector.Deadline is { } deadline)
+        {
+            _timer.Change(new TimeSpan(Math.Max((deadline - Now).Ticks, TimeSpan.TicksPerMillisecond)), PathSelector.TickPeriod);
+        }
+    }
+
+    /// <summary>Creating, adopting and repairing are the same.</summary>
+    private void Repair()
+    {
+        _nextRepair = Now + (_repairPeriod * (_plan!.Members.Count > PathSelector.SmallMesh ? 4 : 1));
+        _link.Ensure(_plan!);
+        WireGuardDevice device = Read();
+        if (device.PrivateKey is { } used && used == _plan!.NextPrivateKey)
+        {
+            _plan = _plan with { PrivateKey = used, NextPrivateKey = null };
+        }
+
+        PeerMeshPlan plan = _plan!;
+        if (device.PrivateKey != plan.PrivateKey || device.ListenPort != Options.Port)
+        {
+            _link.Device.SetDevice(plan.PrivateKey, device.ListenPort == Options.Port ? null : Options.Port);
+        }
+
+        PeerMeshMember self = plan.Self with
+        {
+            Key = PublicKeys.Of(plan.PrivateKey),
+            NextKey = plan.NextPrivateKey is { } next ? PublicKeys.Of(next) : null,
+        };
+        _selector.SetMembers(self, plan.Members, EndpointsOf(device), Now);
+        Dictionary<WireGuardKey, WireGuardPeer> found = device.Peers.ToDictionary(static peer => peer.PublicKey);
+        List<WireGuardPeer> changed =
+        [
+            .. _selector.Peers.Select(Wanted).Where(wanted => !found.Remove(wanted.PublicKey, out WireGuardPeer? peer)
+                || peer.KeepaliveSeconds != wanted.KeepaliveSeconds || !Equals(peer.Endpoint, wanted.Endpoint)
+                || peer.AllowedAddresses.Count != wanted.AllowedAddresses.Count
+                || !wanted.AllowedAddresses.All(peer.AllowedAddresses.Contains)),
+        ];
+        if (changed.Count + found.Count > 0)
+        {
+            _link.Device.SetPeers(changed, found.Keys);
+        }
+
+        _fault = null;
+    }
+
+    private WireGuardDevice Read()
+    {
+        (WireGuardDevice device, _handshakes) = _link.Device.Read();
+        return device;
+    }
+
+    private static Dictionary<WireGuardKey, IPEndPoint?> EndpointsOf(WireGuardDevice device) =>
+        device.Peers.ToDictionary(static peer => peer.PublicKey, static peer => peer.Endpoint);
+
+    /// <summary>A keepalive begins with a handshake. Without an endpoint that would fail, and delay the next one by five seconds.</summary>
+    private WireGuardPeer Wanted(PeerState peer) => new()
+    {
+        PublicKey = peer.Key,
+        Endpoint = peer.Endpoint,
+        KeepaliveSeconds = (ushort)(_selector.NeedsKeepalive && peer.Endpoint is not null ? PathSelector.SlowPeriod.TotalSeconds : 0),
+        AllowedAddresses =
+        [
+            .. peer.Member.Addresses.Append(MeshAddresses.Of(peer.Member.Number)).Distinct()
+                .Select(static address => new IPNetwork(address, 32)),
+            .. peer.Member.RelaySlot > 0 ? [MeshAddresses.RangeOf(peer.Member.RelaySlot)] : Array.Empty<IPNetwork>(),
+        ],
+    };
+}
