@@ -106,7 +106,7 @@ Architecture: all
 Maintainer: $maintainer
 Depends: swarmnet (>= $version)
 Conflicts: docker.io, docker-cli, docker-ce, docker-ce-cli, moby-cli, moby-engine, podman-docker
-Suggests: buildah, docker-buildx, docker-compose, openssh-client
+Suggests: buildah, docker-buildx, docker-compose, openssh-client, wireguard-go
 Section: admin
 Priority: optional
 Description: docker command for SwarmNet hosts

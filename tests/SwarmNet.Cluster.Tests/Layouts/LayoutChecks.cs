@@ -33,6 +33,9 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
     /// <summary>How many of the hosts are managers.</summary>
     private protected virtual int Managers => 1;
 
+    /// <summary>Further flags of <c>swarm init</c>.</summary>
+    private protected virtual string[] InitFlags => [];
+
     private string[] Names => [.. Hosts.Select(host => host.Name)];
 
     /// <summary>The first addresses of the ingress network and of the first overlay network, and those that the hosts need.</summary>
@@ -59,7 +62,7 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
             _routesBefore[host.Name] = await RoutesAsync(host);
         }
 
-        await Lab.InitAsync(nodes, Hosts[0].Flags[2..], n => Hosts[n - 1].Flags, Hosts[0].AdvertiseAddr, Managers);
+        await Lab.InitAsync(nodes, [.. Hosts[0].Flags[2..], .. InitFlags], n => JoinFlags(Hosts[n - 1]), Hosts[0].AdvertiseAddr, Managers);
         await PrepareSwarmAsync();
         await Swarm.DeployAsync(nodes);
         if (IsOff("SWARMNET_FAST_PATH"))
@@ -144,7 +147,7 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
         {
             var replies = await Swarm.AskFromTaskAsync(host.Name, ProbedSwarm.Requests(Outside, ProbedSwarm.Port));
             AssertAnswered(replies, $"from the task on {host.Name}");
-            Assert.That(replies.Select(reply => reply.Client), Is.All.EqualTo(host.AdvertiseAddr));
+            Assert.That(replies.Select(reply => reply.Client), Is.All.EqualTo(PublicAddressOf(host)));
             Assert.That(await Swarm.InTaskAsync(host.Name, "resolve", "outside.example"), Is.EqualTo(new[] { "192.0.2.53" }));
         }
     }
@@ -180,6 +183,11 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
 
     private protected static void AssertAnswered(IEnumerable<ProbeReply> replies, string where) =>
         Assert.That(replies.Where(reply => reply.Server is null).Select(reply => reply.ToString()).Distinct(), Is.Empty, where);
+
+    private protected virtual string[] JoinFlags(LayoutHost host) => host.Flags;
+
+    /// <summary>The source address that the client outside sees of a host.</summary>
+    private protected virtual string PublicAddressOf(LayoutHost host) => host.AdvertiseAddr;
 
     /// <summary>Runs once for each host, when its daemon runs and before it enters the swarm.</summary>
     private protected virtual Task PrepareHostAsync(LayoutHost host) => Task.CompletedTask;
@@ -239,6 +247,9 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
     {
         var script = $"for address in {string.Join(' ', Destinations)}; do echo route get $address; done | ip -force -batch -";
         var routes = await Swarm.InNetworkAsync(host.Name, "sh", "-c", script);
-        return [.. routes.Ok().Lines.Where(line => !line.StartsWith(' '))];
+
+        // The kernel names the local table once the host has any routing rule of its own.
+        return [.. routes.Ok().Lines.Where(line => !line.StartsWith(' '))
+            .Select(line => line.Replace(" table local", "", StringComparison.Ordinal))];
     }
 }

@@ -13,6 +13,9 @@ internal sealed class ProbedSwarm(LabHarness lab)
     /// <summary>Where the routing mesh publishes <c>web</c>, for TCP and UDP.</summary>
     public const int PublishedPort = 8080;
 
+    /// <summary>The network loses packets: a UDP request is repeated, and a large TCP request is smaller.</summary>
+    public bool IsLossy { get; set; }
+
     private string Probe => Path.Combine(lab.Folder, "probe");
 
     /// <summary>A small and a large request of each protocol. The large datagram is fragmented on most paths.</summary>
@@ -64,13 +67,13 @@ internal sealed class ProbedSwarm(LabHarness lab)
         return (await lab.SwarmAsync(node, ["exec", container, "probe", .. arguments])).Ok().Lines;
     }
 
-    public async Task<ProbeReply[]> AskFromTaskAsync(string node, IEnumerable<string> requests) =>
-        Parse(await InTaskAsync(node, ["ask", .. requests]), requests);
+    public Task<ProbeReply[]> AskFromTaskAsync(string node, IEnumerable<string> requests) =>
+        AskAsync(requests, some => InTaskAsync(node, ["ask", .. some]));
 
     /// <param name="host">A host, or <c>outside</c>.</param>
     /// <param name="requests">As for <c>probe ask</c>.</param>
-    public async Task<ProbeReply[]> AskFromHostAsync(string host, IEnumerable<string> requests) =>
-        Parse((await InNetworkAsync(host, [Probe, "ask", .. requests])).Ok().Lines, requests);
+    public Task<ProbeReply[]> AskFromHostAsync(string host, IEnumerable<string> requests) =>
+        AskAsync(requests, async some => (await InNetworkAsync(host, [Probe, "ask", .. some])).Ok().Lines);
 
     /// <summary>Waits until the routing mesh at an address loses no request and reaches exactly these nodes' tasks.</summary>
     public async Task MeshReachesAsync(string address, params string[] nodes)
@@ -92,6 +95,21 @@ internal sealed class ProbedSwarm(LabHarness lab)
             TestContext.Out.WriteLine(string.Join('\n', last.Distinct()));
             throw;
         }
+    }
+
+    private async Task<ProbeReply[]> AskAsync(IEnumerable<string> requests, Func<List<string>, Task<string[]>> ask)
+    {
+        var open = requests.Select(request => IsLossy ? request.Replace("/1000000", "/20000", StringComparison.Ordinal) : request).ToList();
+        List<ProbeReply> replies = [];
+        for (var retries = IsLossy ? 10 : 0; open.Count > 0; retries--)
+        {
+            var isLost = Parse(await ask(open), open)
+                .ToLookup(reply => retries > 0 && reply.Server is null && reply.Request.StartsWith("udp", StringComparison.Ordinal));
+            replies.AddRange(isLost[false]);
+            open = [.. isLost[true].Select(reply => reply.Request)];
+        }
+
+        return [.. replies];
     }
 
     private static ProbeReply[] Parse(string[] lines, IEnumerable<string> requests)

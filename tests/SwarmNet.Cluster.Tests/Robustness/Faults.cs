@@ -26,6 +26,12 @@ internal enum Fault
 
     /// <summary>The victim is promoted and demoted in turns, a second apart, and ends in its own role.</summary>
     RoleChanges,
+
+    /// <summary>The NATs forget the mappings of WireGuard and of the sessions. Only in a swarm that spans NAT.</summary>
+    NatFlush,
+
+    /// <summary>The host that relays between the workers loses its power. Only in a swarm that spans NAT.</summary>
+    RelayPowerOff,
 }
 
 /// <summary>How each fault strikes and is healed.</summary>
@@ -34,6 +40,9 @@ internal sealed class Faults(Workload workload)
     private static readonly int[] s_clockSteps = [-3000, -600, -30, 30, 600, 3000];
 
     private LabHarness Lab => workload.Lab;
+
+    /// <summary>The hosts are connected by a router, or by a switch.</summary>
+    private string Family => workload.SpansNat ? "ip" : "bridge";
 
     /// <summary>Returns what heals it.</summary>
     public async Task<Func<Task>> StrikeAsync(Round round)
@@ -51,7 +60,7 @@ internal sealed class Faults(Workload workload)
                 var paused = round.Fault == Fault.PauseDaemon ? [victim] : workload.Managers;
                 await Task.WhenAll(paused.Select(host => Lab.SignalAsync(host.Name, "STOP")));
                 return () => Task.WhenAll(paused.Select(host => Lab.SignalAsync(host.Name, "CONT")));
-            case Fault.PowerOff or Fault.LeaderPowerOff or Fault.Blackout:
+            case Fault.PowerOff or Fault.LeaderPowerOff or Fault.RelayPowerOff or Fault.Blackout:
                 var dark = round.Fault == Fault.Blackout ? workload.Hosts : [victim];
                 await Task.WhenAll(dark.Select(host => host.PowerOffAsync()));
                 return () => Task.WhenAll(dark.Select(host => host.PowerOnAsync()));
@@ -69,9 +78,12 @@ internal sealed class Faults(Workload workload)
                     healing.SetResult();
                     return changing;
                 };
+            case Fault.NatFlush:
+                (await Lab.OnAsync("outside", "sh", "-ec", "conntrack -D -p udp; conntrack -D -p tcp --dport 2377")).Ok();
+                return () => Task.CompletedTask;
             default:
                 await DropAsync(round);
-                return async () => (await Lab.OnAsync("outside", "nft", "delete table bridge fault")).Ok();
+                return async () => (await Lab.OnAsync("outside", "nft", $"delete table {Family} fault")).Ok();
         }
     }
 
@@ -116,15 +128,16 @@ internal sealed class Faults(Workload workload)
         string[] matches = round.Fault switch
         {
             Fault.Partition => [from, to],
-            Fault.OneWayPartition => [$"{(round.Dice % 2 == 0 ? from : to)} ether type != arp"],
+            Fault.OneWayPartition => [(round.Dice % 2 == 0 ? from : to) + (workload.SpansNat ? "" : " ether type != arp")],
             Fault.ManagerPortBlocked => [Port(2377)],
+            _ when workload.SpansNat => [Port(7945)],
             Fault.GossipPortBlocked => [Port(7946)],
             _ => [Port(4789)],
         };
         (await Lab.OnAsync(
             "outside", "nft",
-            "add table bridge fault; add chain bridge fault wires { type filter hook forward priority 0; }; "
-            + string.Concat(matches.Select(match => $"add rule bridge fault wires {match} drop; ")))).Ok();
+            $"add table {Family} fault; add chain {Family} fault wires {{ type filter hook forward priority 0; }}; "
+            + string.Concat(matches.Select(match => $"add rule {Family} fault wires {match} drop; ")))).Ok();
 
         string Port(int port) => $"{to} meta l4proto {{ tcp, udp }} th dport {port}";
     }

@@ -3,13 +3,13 @@ using System.Text.Json.Nodes;
 namespace SwarmNet.Cluster.Tests.Robustness;
 
 /// <summary>A lab host with a disk, a boot id and a wall clock of its own, and what can go wrong with it.</summary>
-internal sealed class FaultyHost(LabHarness lab, int number)
+internal sealed class FaultyHost(LabHarness lab, int number, string address)
 {
     public int Number => number;
 
     public string Name => $"node{number}";
 
-    public string Address => $"10.77.0.{10 + number}";
+    public string Address => address;
 
     public string Log => PathOf("daemon.log");
 
@@ -23,7 +23,7 @@ internal sealed class FaultyHost(LabHarness lab, int number)
         $"/proc/{JsonNode.Parse(File.ReadAllText(Path.Combine(lab.Folder, "lab.json")))!["Nodes"]![number - 1]!["Host"]!["Pid"]}/root";
 
     /// <summary>Compiles the programs of the hosts, and makes the switch's address independent of its ports.</summary>
-    public static async Task PrepareLabAsync(LabHarness lab)
+    public static async Task PrepareLabAsync(LabHarness lab, bool hasSwitch)
     {
         var sources = Path.Combine(TestContext.CurrentContext.TestDirectory, "Robustness");
         (await CommandResult.RunAsync("sh", ["-ec", $"""
@@ -41,7 +41,10 @@ internal sealed class FaultyHost(LabHarness lab, int number)
             gcc -o disk '{sources}/disk.c'
             gcc -shared -fPIC -o clock.so '{sources}/clock.c'
             """])).Ok();
-        (await lab.OnAsync("outside", "ip", "link", "set", "lab0", "address", "02:77:00:00:00:00")).Ok();
+        if (hasSwitch)
+        {
+            (await lab.OnAsync("outside", "ip", "link", "set", "lab0", "address", "02:77:00:00:00:00")).Ok();
+        }
     }
 
     /// <summary>Gives a host that the lab has just started its disk and its clock.</summary>

@@ -1,3 +1,5 @@
+using SwarmNet.Cluster.Tests.Layouts;
+
 namespace SwarmNet.Cluster.Tests.Robustness;
 
 /// <summary>
@@ -21,7 +23,8 @@ internal sealed class HeldConnections : IAsyncDisposable
         // The first VIP is in the ingress network.
         var vip = (await lab.SwarmAsync("node1", "service", "inspect", "--format", "{{(index .Endpoint.VirtualIPs 1).Addr}}", "web"))
             .Ok().Text.Split('/')[0];
-        var paths = await Task.WhenAll(hosts.Select(host => PathsAsync(lab, host, vip)));
+        var addresses = (await new ProbedSwarm(lab).HostsAsync()).ToDictionary(host => host.Name, host => host.Address);
+        var paths = await Task.WhenAll(hosts.Select(host => PathsAsync(lab, host, addresses[host], vip)));
         foreach (var path in paths.SelectMany(ofHost => ofHost).Where(path => kinds.Contains(path.Kind)))
         {
             foreach (var streams in (bool[])[false, true])
@@ -56,9 +59,9 @@ internal sealed class HeldConnections : IAsyncDisposable
         _connections.Clear();
     }
 
-    private static async Task<ConnectionPath[]> PathsAsync(LabHarness lab, string host, string vip)
+    private static async Task<ConnectionPath[]> PathsAsync(LabHarness lab, string host, string address, string vip)
     {
-        var (outside, address) = (Path.Combine(lab.Folder, "switch.netns"), $"10.77.0.1{host[^1]}");
+        var outside = Path.Combine(lab.Folder, "switch.netns");
         var client = (await lab.SwarmAsync(host, "ps", "-q", "--filter", "label=com.docker.swarm.service.name=client")).Ok().Text;
         var pid = (await lab.SwarmAsync(host, "container", "inspect", "--format", "{{.State.Pid}}", client)).Ok().Text;
         ConnectionPath[] paths =

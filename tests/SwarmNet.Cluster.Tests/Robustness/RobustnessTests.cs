@@ -34,16 +34,31 @@ public sealed class RobustnessTests
     /// <summary><c>SWARMNET_FAULT_SECONDS</c> is the duration. <c>SWARMNET_FAULTS</c> names faults, separated by commas.</summary>
     [Test]
     [Category("Long")]
-    public async Task The_swarm_is_whole_after_every_random_fault()
+    public Task The_swarm_is_whole_after_every_random_fault() => PlayRandomlyAsync(spansNat: false);
+
+    /// <summary>The same over WireGuard, with the workers behind NAT.</summary>
+    [Test]
+    [Category("Long")]
+    public Task A_swarm_across_NAT_is_whole_after_every_random_fault() => PlayRandomlyAsync(spansNat: true);
+
+    private static async Task PlayRandomlyAsync(bool spansNat)
     {
         var seed = TestSeed.Next();
         var random = new Random(seed);
         var seconds = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_FAULT_SECONDS") ?? "1800", CultureInfo.InvariantCulture);
         var faults = Environment.GetEnvironmentVariable("SWARMNET_FAULTS")?.Split(',').Select(Enum.Parse<Fault>).ToArray()
-            ?? Enum.GetValues<Fault>();
+            ?? [.. Enum.GetValues<Fault>().Where(fault => spansNat || fault is not (Fault.NatFlush or Fault.RelayPowerOff))];
         var changes = Enum.GetValues<Change>();
-        await Tester.RunAsync("random", random.Next(), async tester =>
+        await Tester.RunAsync(spansNat ? "random-nat" : "random", random.Next(), PlayAsync, spansNat);
+
+        async Task PlayAsync(Tester tester)
         {
+            if (spansNat)
+            {
+                await tester.PlayAsync(Fault.NatFlush, Change.None);
+                await tester.PlayAsync(Fault.RelayPowerOff, Change.None);
+            }
+
             for (var round = 0; tester.Elapsed.TotalSeconds < seconds; round++)
             {
                 if (round % faults.Length == 0)
@@ -53,6 +68,6 @@ public sealed class RobustnessTests
 
                 await tester.PlayAsync(faults[round % faults.Length], changes[random.Next(changes.Length)]);
             }
-        });
+        }
     }
 }

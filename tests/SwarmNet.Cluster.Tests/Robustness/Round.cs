@@ -27,6 +27,7 @@ internal sealed record Round(
         {
             Fault.LeaderPowerOff => leader,
             Fault.FullVolumeDisk => workload.DbHost,
+            Fault.RoleChanges when workload.SpansNat => managers[victimDice % managers.Length],
             Fault.ManagerPortBlocked => managers[victimDice % managers.Length],
             _ when movesJournal && (strikesSource ?? drainDice % 2 == 0) => source,
             _ when movesJournal => hosts.Where(host => host != source).ElementAt(victimDice % 4),
@@ -45,7 +46,8 @@ internal sealed record Round(
             Fault.KillResolver or Fault.KillShim when movesJournal =>
                 round with { Change = Change.MoveJournal, Seconds = 2, AwaitsWhy = false },
             Fault.KillResolver or Fault.KillShim => round with { Drained = other, Seconds = 2, AwaitsWhy = false },
-            Fault.ClockStep or Fault.Blackout or Fault.RoleChanges => round with { AwaitsWhy = false },
+            Fault.ClockStep or Fault.Blackout or Fault.RoleChanges or Fault.NatFlush => round with { AwaitsWhy = false },
+            Fault.RelayPowerOff => round with { Change = Change.None, Seconds = 20 },
             Fault.PauseManagers => round with { Change = Change.None, Seconds = 20, AwaitsWhy = false },
             Fault.FullVolumeDisk => round with { Change = Change.UpdateDb, AwaitsWhy = true },
             Fault.LeaderPowerOff or Fault.FullDisk => round with { AwaitsWhy = true },

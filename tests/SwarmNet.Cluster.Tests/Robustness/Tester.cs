@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using SwarmNet.Cluster.Tests.Layouts;
 
 namespace SwarmNet.Cluster.Tests.Robustness;
 
@@ -14,10 +15,11 @@ internal sealed class Tester(Workload workload, Random random)
     /// <summary>The time since the swarm was first whole.</summary>
     public TimeSpan Elapsed => _clock.Elapsed;
 
-    public static async Task RunAsync(string purpose, int seed, Func<Tester, Task> play)
+    public static async Task RunAsync(string purpose, int seed, Func<Tester, Task> play, bool spansNat = false)
     {
-        var lab = await LabHarness.UpAsync(5, purpose, engine: "own");
-        var workload = new Workload(lab);
+        var lab = await LabHarness.UpAsync(5, purpose, engine: "own", layout: spansNat ? "providers" : null);
+        var workload =
+            new Workload(lab, [.. (await new ProbedSwarm(lab).HostsAsync()).Select(host => host.Address)]) { SpansNat = spansNat };
         await using (lab)
         await using (workload)
         {
@@ -47,6 +49,7 @@ internal sealed class Tester(Workload workload, Random random)
         var round = Round.Draw(fault, change, random, workload, workload.Managers.Single(host => host.Name == leader), strikesSource);
         round = round with { Seconds = seconds ?? round.Seconds };
         round = victim is { } number ? round with { Victim = workload.Hosts[number - 1], AwaitsWhy = false } : round;
+        round = fault == Fault.RelayPowerOff ? await StrikingRelayAsync(round) : round;
         if (round.Victim.Processes(arguments => arguments is ["web"]).Count == 0)
         {
             // Earlier faults have moved its task away, and without one few requests could fail.
@@ -100,7 +103,7 @@ internal sealed class Tester(Workload workload, Random random)
         var isStruck = round.Fault switch
         {
             Fault.Blackout => true,
-            Fault.PowerOff or Fault.LeaderPowerOff or Fault.Partition or Fault.OneWayPartition => touchesVictim,
+            Fault.PowerOff or Fault.LeaderPowerOff or Fault.RelayPowerOff or Fault.Partition or Fault.OneWayPartition => touchesVictim,
             Fault.KillDaemon when round is { Seconds: 0, AwaitsWhy: false } => false,
             Fault.KillDaemon or Fault.PauseDaemon or Fault.GossipPortBlocked or Fault.VxlanPortBlocked => touchesVictim && crossesHosts,
             Fault.PauseManagers => crossesHosts
@@ -110,6 +113,17 @@ internal sealed class Tester(Workload workload, Random random)
         };
         return !isStruck && (path.Kind == PathKind.Standalone || liveTasks.Contains(connection.Server))
             && (path.Client is null || liveTasks.Contains(path.Client));
+    }
+
+    /// <summary>The victim becomes the manager that relays between the two workers.</summary>
+    private async Task<Round> StrikingRelayAsync(Round round)
+    {
+        FaultyHost? relay = null;
+        await LabHarness.UntilAsync(
+            async () => (await workload.ReadAsync(round.Witness, "/nodes/node4"))?["WireGuard"]?["Paths"]?[3]?["Via"] is { } via
+                && (relay = workload.Managers.FirstOrDefault(host => host.Name == $"{via}")) is not null,
+            "the workers have a relay");
+        return round with { Victim = relay!, Witness = workload.Managers.First(host => host != relay) };
     }
 
     /// <summary>Prints the swarm's state, and saves the daemons' whole logs in the test's working folder.</summary>

@@ -15,16 +15,19 @@ internal sealed class Workload : IAsyncDisposable
     private readonly FaultClient _reader;
     private Task _running = Task.CompletedTask;
 
-    public Workload(LabHarness lab)
+    public Workload(LabHarness lab, IReadOnlyList<string> addresses)
     {
         Lab = lab;
-        Hosts = [.. Enumerable.Range(1, 5).Select(number => new FaultyHost(lab, number))];
+        Hosts = [.. addresses.Select((address, index) => new FaultyHost(lab, index + 1, address))];
         Writer = new FaultClient(Managers.Select(host => lab.Socket(host.Name))) { PauseMs = 500 };
         Requests = new Requests(lab);
         _reader = new FaultClient(Hosts.Select(host => lab.Socket(host.Name)));
     }
 
     public LabHarness Lab { get; }
+
+    /// <summary>The managers are at three providers, the workers behind NAT, and the swarm uses WireGuard.</summary>
+    public bool SpansNat { get; init; }
 
     public FaultyHost[] Hosts { get; }
 
@@ -47,9 +50,9 @@ internal sealed class Workload : IAsyncDisposable
 
     public async Task StartAsync()
     {
-        await FaultyHost.PrepareLabAsync(Lab);
+        await FaultyHost.PrepareLabAsync(Lab, hasSwitch: !SpansNat);
         await Task.WhenAll(Hosts.Select(host => host.InstallAsync()));
-        await Lab.InitAsync(Hosts.Length, managers: Managers.Length);
+        await Lab.InitAsync(Hosts.Length, SpansNat ? ["--wireguard"] : [], manager: Hosts[0].Address, managers: Managers.Length);
         await RunAsync(Hosts[0], "network create -d overlay back");
         var create = $"service create -d --no-resolve-image --mount type=bind,src={Shared},dst=/shared --network back --restart-delay 0s "
             + "--stop-grace-period 1s --update-failure-action continue --update-monitor 1s --update-parallelism 2 "

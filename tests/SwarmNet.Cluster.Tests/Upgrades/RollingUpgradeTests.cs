@@ -54,6 +54,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             await ChangeEverythingAsync("old-leader", await ElectAsync("node1", "node2"));
             await ChangeEverythingAsync("new-leader", await ElectAsync("node3"));
             await AssertSkewIsShownAsync();
+            Assert.That((await lab.SwarmAsync("node3", "update", "--wireguard")).Error, Does.Contain("needs feature level"));
 
             // An old manager now serves what it has replicated from the new leader, and from a snapshot of that.
             await ChangeEverythingAsync("old-again", await ElectAsync("node1", "node2"));
@@ -67,6 +68,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
                 await AssertNewTaskGetsTheDataAsync($"all-new-{manager}", await ElectAsync(manager));
             }
 
+            await WireGuardTests.SwitchAsync(lab, s_hosts, isOn: true);
             Note($"{await held.AssertKeptAsync(_ => true)} connections lasted");
             var (mesh, vip) = await load.StopAsync(s_hosts);
             var after = await TasksAsync();

@@ -17,6 +17,9 @@ internal sealed record LabelFlag(LabelDefinition Label)
     /// <summary>Without dashes.</summary>
     public string Name => Label.Flag!;
 
+    /// <summary>It takes no value, and <c>--NAME=false</c> removes the label. Flags of services have always taken one.</summary>
+    private bool IsSwitch => Label is BooleanLabel { Targets: LabelTargets.Swarm };
+
     private string Usage => Label.Help
         + (Label is WordLabel { Words: var words } ? $" (\"{string.Join("\", \"", words)}\")" : "")
         + (Label.Default is not { } text ? "" : Label.TypeName == "string" ? $" (default \"{text}\")" : $" (default {text})");
@@ -25,7 +28,7 @@ internal sealed record LabelFlag(LabelDefinition Label)
     {
         foreach (var flag in all)
         {
-            flags.Add(flag.Name, "", FlagKind.Text, flag.Label.TypeName, flag.Usage);
+            flags.Add(flag.Name, "", flag.IsSwitch ? FlagKind.Bool : FlagKind.Text, flag.IsSwitch ? "" : flag.Label.TypeName, flag.Usage);
         }
     }
 
@@ -36,7 +39,7 @@ internal sealed record LabelFlag(LabelDefinition Label)
         {
             labels ??= new Dictionary<string, string>();
             labels.Remove(flag.Label.Name);
-            if (flags.Text(flag.Name) is { Length: > 0 } value)
+            if ((flag.IsSwitch ? flags.IsSet(flag.Name) ? "true" : "" : flags.Text(flag.Name)) is { Length: > 0 } value)
             {
                 labels[flag.Label.Name] = flag.Label.Portable(value);
             }

@@ -21,6 +21,9 @@ internal sealed record LabCard(IPAddress Address)
     /// <summary>The address that the router translates to and from <see cref="Address"/>; null without NAT.</summary>
     public IPAddress? PublicAddress { get; init; }
 
+    /// <summary>The home router that the card is behind; null if it is reachable.</summary>
+    public LabHome? Home { get; init; }
+
     public IPNetwork Subnet => new(InSubnet(0), PrefixLength);
 
     public IPAddress Gateway => InSubnet(1);

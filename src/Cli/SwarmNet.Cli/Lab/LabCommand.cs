@@ -33,6 +33,8 @@ internal static class LabCommand
                       two-cards    a public and a private card, each with its own routing table, strict rp_filter
                       mtu          hosts with MTUs of 1400, 1500, 9001 and 1280
                       mtu-no-icmp  the same, and the router drops ICMP
+                      homes        two public hosts, two behind one port-restricted NAT, the rest behind a symmetric NAT
+                      providers    three public hosts, one behind a port-restricted NAT, the rest behind a symmetric NAT
           exec      Run a command in a host: swarm lab exec [--name NAME] HOST [--] COMMAND [ARG...]
                     HOST is node1, node2, ... or "outside": a client that belongs to no host
           status    Show the hosts of a lab: swarm lab status [--name NAME] [--format json]

@@ -32,6 +32,11 @@ internal sealed record LabLayout(string Name, Func<int, LabCard[]> CardsOf)
         },
         new("mtu", WithMixedMtus),
         new("mtu-no-icmp", WithMixedMtus) { DropsIcmp = true },
+        new("homes", n => n switch { <= 2 => AtProvider(n), <= 4 => AtHome(n, isSymmetric: false), _ => AtHome(n, isSymmetric: true) })
+        {
+            HasStrictHosts = true,
+        },
+        new("providers", n => n <= 3 ? AtProvider(n) : AtHome(n, isSymmetric: n > 4)) { HasStrictHosts = true },
     ];
 
     /// <summary>The address of the client outside.</summary>
@@ -60,6 +65,14 @@ internal sealed record LabLayout(string Name, Func<int, LabCard[]> CardsOf)
 
     /// <summary>The address for <c>--data-path-addr</c>; null if the host needs none.</summary>
     public IPAddress? DataPathAddressOf(int number) => CardsOf(number) is [_, var second] ? second.Address : null;
+
+    private static LabCard[] AtProvider(int n) => [new($"{n switch { 1 => "203.0.113", 2 => "198.18.0", _ => "198.18.1" }}.{10 + n}")];
+
+    private static LabCard[] AtHome(int n, bool isSymmetric)
+    {
+        var home = isSymmetric ? 2 : 1;
+        return [new($"192.168.{home}.{10 + n}") { Home = new(IPAddress.Parse($"198.19.0.{home}"), isSymmetric) }];
+    }
 
     private static LabCard[] WithMixedMtus(int n) => [new($"10.77.{n}.10") { Mtu = _mtus[(n - 1) % _mtus.Length] }];
 }

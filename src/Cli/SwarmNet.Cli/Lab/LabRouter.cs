@@ -40,6 +40,17 @@ internal static class LabRouter
             addresses.AddAddress(new AddressEntry { Link = route.GetLink("lo").Index, Address = address, PrefixLength = 32 });
         }
 
+        foreach (var (_, home) in HomesOf(layout, hosts))
+        {
+            // The router's own replies need a route before they are translated.
+            addresses.AddRoute(new RouteEntry
+            {
+                Destination = new IPNetwork(home.PublicAddress, 32),
+                Link = route.GetLink("lo").Index,
+                Metrics = new RouteMetrics { MtuBytes = OutsideMssBytes + 40 },
+            });
+        }
+
         route.Execute(addresses);
         using var nft = NfTablesSocket.Open(ns);
         nft.Execute(Rules(layout, hosts));
@@ -133,7 +144,33 @@ internal static class LabRouter
             AddNat(batch, layout, hosts);
         }
 
+        foreach (var (subnet, home) in HomesOf(layout, hosts))
+        {
+            AddHome(batch, subnet, home);
+        }
+
         return batch;
+    }
+
+    private static IEnumerable<(IPNetwork Subnet, LabHome Home)> HomesOf(LabLayout layout, int hosts) => Enumerable.Range(1, hosts)
+        .Select(number => layout.CardsOf(number)[0]).Where(card => card.Home is not null).Select(card => (card.Subnet, card.Home!))
+            .Distinct();
+
+    /// <summary>The client outside is the router itself, so it also reaches the private addresses, as a client in the home would.</summary>
+    private static void AddHome(NfTablesBatch batch, IPNetwork subnet, LabHome home)
+    {
+        batch.AddBaseChain(_table, "input", NfChainType.Nat, NfHook.Input, NfPriority.SourceNat)
+            .AddBaseChain(_table, "postrouting", NfChainType.Nat, NfHook.Postrouting, NfPriority.SourceNat);
+        foreach (var chain in (string[])["input", "postrouting"])
+        {
+            batch.AddRule(_table, chain).SourceIn(subnet).Not.DestinationIn(subnet)
+                .SourceNatTo(home.PublicAddress, flags: home.IsSymmetric ? NfNatFlags.FullyRandom : default);
+        }
+
+        batch.AddRule(_table, "forward").Destination(home.PublicAddress).Drop();
+        batch.AddRule(_table, "forward").Not.SourceIn(subnet).DestinationIn(subnet).ConntrackDirection(NfCtDirection.Original).Drop();
+        batch.AddRule(_table, "forward").Not.SourceIn(subnet).DestinationIn(subnet).ConntrackState(NfCtState.Invalid).Drop();
+        batch.AddRule(_table, "forward").SourceIn(subnet).ConntrackState(NfCtState.Invalid).Not.DestinationIn(subnet).Drop();
     }
 
     /// <summary>1:1 NAT. A host reaches neither another host's private address nor, for lack of hairpinning, its own public one.</summary>

@@ -179,7 +179,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. new GrantRoutes(cluster, options.Time).All,
             .. new BackupRoutes(options.Node, cluster).All,
             .. new LiveRoutes(cluster, options.Node, options.Time).All,
-            .. ApiRoute.OfSwarm(new NodeRoutes(cluster).All),
+            .. ApiRoute.OfSwarm(new NodeRoutes(cluster, askNode).All),
             .. ApiRoute.OfSwarm(services.All),
             .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs).All, reads: RouteScope.Leader),
             .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),

@@ -34,6 +34,11 @@ public abstract class ManagerFeature
     {
     }
 
+    /// <summary>Refuses a change that the API is about to store. Null stands for an object that is new, or removed.</summary>
+    public virtual void CheckChange(StoreView view, Google.Protobuf.IMessage? before, Google.Protobuf.IMessage? after)
+    {
+    }
+
     /// <summary>Called in the transaction that gives a service a specification. It may still change the service, or refuse.</summary>
     /// <param name="transaction">Its view has the service as it was, if it was.</param>
     /// <param name="service">What is about to be stored.</param>

@@ -27,11 +27,14 @@ public static class FeatureLevel
     /// <summary>Knows which nodes have which volumes, and keeps tasks with their data.</summary>
     public const uint Volumes = 6;
 
+    /// <summary>Talks to other nodes over WireGuard.</summary>
+    public const uint WireGuard = 7;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => Volumes;
+    public static uint Current => WireGuard;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

@@ -14,6 +14,7 @@ using SwarmNet.Features.Schedules;
 using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Subnets;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.WireGuard;
 using SwarmNet.Manager;
 
 namespace SwarmNet.Daemon;
@@ -39,5 +40,6 @@ internal static class FeatureList
         new BenchFeature(),
         new VolumesFeature(),
         new MigrationFeature(),
+        new WireGuardFeature(),
     ];
 }

@@ -4,6 +4,7 @@ using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Backups;
+using SwarmNet.Features.WireGuard;
 using SwarmNet.Manager;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Control;
@@ -19,7 +20,7 @@ internal sealed class Founding(NodePlace place)
     private ManagerRole Role => place.Manager;
 
     public Task<string> InitAsync(SwarmInit request, CancellationToken cancellationToken) => ExplainAsync(
-        () => FoundAsync(Resolve(request), options => ManagerFactory.BootstrapAsync(
+        () => FoundAsync(Checked(request), options => ManagerFactory.BootstrapAsync(
             options with
             {
                 Availability = request.Availability,
@@ -77,6 +78,17 @@ internal sealed class Founding(NodePlace place)
                 throw;
             }
         });
+    }
+
+    private NodeAddresses Checked(SwarmInit request)
+    {
+        var addresses = Resolve(request);
+        if (WireGuardFeature.IsWanted(request.Spec))
+        {
+            WireGuardEnrolment.CheckHost(addresses.Advertise);
+        }
+
+        return addresses;
     }
 
     private NodeAddresses Resolve(SwarmInit request) => place.Resolve(request.ListenAddr, request.AdvertiseAddr, request.DataPathAddr);

@@ -1,8 +1,10 @@
+using System.Net;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.WireGuard;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Daemon;
@@ -84,6 +86,12 @@ internal sealed partial class Joining(NodePlace place)
             var certificate = await new CaClient(TimeProvider.System, new Random()).JoinAsync(request.RemoteAddrs, token, request.Availability, cancellationToken);
             var security = NodeSecurity.Create(place.Options.SwarmState, certificate);
             var file = addresses.ToFile(certificate.Identity.NodeRole == NodeRole.Manager) with { JoinAddrs = request.RemoteAddrs };
+            var folder = place.Options.SwarmState;
+            if (await WireGuardEnrolment.RunAsync(request.RemoteAddrs, certificate, file.Addresses, folder, cancellationToken) is { } alias)
+            {
+                file = file with { AdvertiseAddr = $"{new IPEndPoint(alias, addresses.AdvertisePort)}", DataPathAddr = $"{alias}" };
+            }
+
             if (file.IsManager)
             {
                 var manager = await place.Manager.OpenAsync(file, security, forceNewCluster: false, cancellationToken);

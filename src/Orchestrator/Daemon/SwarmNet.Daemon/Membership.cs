@@ -16,6 +16,7 @@ using SwarmNet.Features.Fencing;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Daemon;
 
@@ -47,6 +48,7 @@ internal sealed class Membership : IAsyncDisposable
         {
             AdvertisedTunnelAddress = IPAddress.Parse(file.DataPathAddr),
             GossipFault = () => gossip.Fault,
+            WireGuard = () => WireGuard,
         };
     }
 
@@ -59,6 +61,8 @@ internal sealed class Membership : IAsyncDisposable
     public NodeProbes Probes { get; }
 
     public required BenchNode Bench { get; init; }
+
+    public required WireGuardNode WireGuard { get; init; }
 
     public NodeGossip Gossip => _gossip;
 
@@ -107,6 +111,9 @@ internal sealed class Membership : IAsyncDisposable
             var advertise = file.AdvertiseAddress;
             var network =
                 Own(NewNetwork(current.AtStart, engine, IPAddress.Parse(file.LocalAddr), loggers, IPAddress.Parse(file.DataPathAddr)));
+            var wireGuard = Own(new WireGuardNode(
+                current.AtStart.SwarmState, file.Addresses, security, network, loggers.CreateLogger<WireGuardNode>()));
+            await wireGuard.StartAsync(isJoining, cancellationToken);
             var gossip =
                 Own(new NodeGossip(network, GossipAddress(listen.Address, advertise), advertise, loggers) { FallbackSeeds = otherHosts });
             var images = engine.Images is { } exchange ? new PeerImages(exchange) : null;
@@ -147,7 +154,7 @@ internal sealed class Membership : IAsyncDisposable
                 LostHosts = new GossipWitness(() => gossip).Lost,
                 LostHostsChanged = () => gossip.MembersChanged,
                 Logs = new TaskLogs(engine.Containers),
-                Features = images is null ? [tunnels, .. volumes] : [images, tunnels, .. volumes],
+                Features = images is null ? [wireGuard, tunnels, .. volumes] : [wireGuard, images, tunnels, .. volumes],
                 Digests = gossip.Digests,
                 Problems = engine.Problems,
                 IsJoining = isJoining,
@@ -163,6 +170,7 @@ internal sealed class Membership : IAsyncDisposable
             return new Membership(engine, file, security, network, gossip, executor, database, worker, session)
             {
                 Bench = bench,
+                WireGuard = wireGuard,
                 Watches = [Own(disk.Start(TimeProvider.System)), Own(TaskFence.Start(worker, session.Contact, TimeProvider.System))],
             };
         }
@@ -195,6 +203,7 @@ internal sealed class Membership : IAsyncDisposable
         await worker.StartAsync(cancellationToken);
         await worker.RemoveAllAsync(cancellationToken);
         await network.ResetAsync(cancellationToken);
+        WireGuardTunnel.Remove(current.AtStart.SwarmState, network);
     }
 
     private static NodeNetwork NewNetwork(
@@ -268,6 +277,15 @@ internal sealed class Membership : IAsyncDisposable
         await _session.LeaveAsync(cancellationToken);
         await _gossip.LeaveAsync(cancellationToken);
         await _network.ResetAsync(cancellationToken);
+        await WireGuard.RemoveAsync();
+    }
+
+    /// <summary>A join has failed. The tunnel's rules would keep the host from gossiping in another swarm.</summary>
+    public async ValueTask AbandonAsync()
+    {
+        await _session.DisposeAsync();
+        await WireGuard.RemoveAsync();
+        await DisposeAsync();
     }
 
     /// <summary>Stops everything; containers and their networks go on.</summary>
@@ -286,6 +304,7 @@ internal sealed class Membership : IAsyncDisposable
         Probes.Dispose();
         Bench.Dispose();
         await _gossip.DisposeAsync();
+        await WireGuard.DisposeAsync();
         await _network.DisposeAsync();
     }
 }

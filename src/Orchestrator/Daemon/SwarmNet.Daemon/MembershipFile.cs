@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using SwarmNet.Features.WireGuard;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Daemon;
@@ -56,6 +57,10 @@ internal sealed record MembershipFile
     public IPEndPoint ListenEndPoint => IPEndPoint.Parse(ListenAddr) is { Address: var address } listen && address.Equals(IPAddress.Any) && Socket.OSSupportsIPv6
         ? new IPEndPoint(IPAddress.IPv6Any, listen.Port)
         : IPEndPoint.Parse(ListenAddr);
+
+    internal HostAddresses Addresses => new(
+        AdvertiseAddress, IPAddress.Parse(DataPathAddr), IPAddress.Parse(LocalAddr), IPEndPoint.Parse(ListenAddr).Address,
+            HostAddress.IsOwn);
 
     public static string PathIn(string swarmState) => Path.Combine(swarmState, "membership.json");
 

@@ -141,7 +141,7 @@ internal sealed class NodePlace : IAsyncDisposable
         catch
         {
             await role.DisposeAsync();
-            await member.DisposeAsync();
+            await (isJoining ? member.AbandonAsync() : member.DisposeAsync());
             throw;
         }
 
@@ -224,7 +224,7 @@ internal sealed class NodePlace : IAsyncDisposable
         IEnumerable<IPAddress> OtherHosts() => (file.HasMoved || file.IsRestoredInPlace ? Manager.Current?.Store.View.Nodes.All ?? [] : [])
             .Where(node => node.Id != security.Certificate.Identity.NodeId)
             .OrderBy(node => node.Status?.State == Protocol.NodeState.Down)
-            .Select(node => IPAddress.TryParse(node.Status?.Addr, out var address) ? address : null)
+            .Select(node => IPAddress.TryParse(node.Wireguard?.Host.GossipAddr ?? node.Status?.Addr, out var address) ? address : null)
             .OfType<IPAddress>();
 
         var role = new RoleLoop(this, security);

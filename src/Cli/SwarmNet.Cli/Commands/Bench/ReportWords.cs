@@ -39,7 +39,8 @@ internal static class ReportWords
         from host in new[] { pair.Client, pair.Server }.Distinct()
         where host.Kernel.Length > 0
         select $"{host.Name}: SwarmNet {host.Version}, Linux {host.Kernel}, {host.Processors} CPUs"
-            + (host.FastPath.Length > 0 ? $", fast path {host.FastPath}" : "");
+            + (host.FastPath.Length > 0 ? $", fast path {host.FastPath}" : "")
+            + (host.WireGuard is { Length: > 0 } ? $", WireGuard {host.WireGuard}" : "");
 
     /// <summary>What a reader must know before trusting the figures.</summary>
     public static IEnumerable<string> Warnings(PairReport pair)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 
@@ -40,7 +41,23 @@ internal static class NodePretty
             output.WriteLine($" Leader:\t\t{(manager.IsTrue("Leader") ? "Yes" : "No")}");
         }
 
+        WriteWireGuard(output, node.At("WireGuard"));
         WriteDescription(output, node.At("Description"));
+    }
+
+    private static void WriteWireGuard(TextWriter output, Json wireGuard)
+    {
+        if (!wireGuard.Exists)
+        {
+            return;
+        }
+
+        var role = wireGuard.IsTrue("BehindNAT") ? " (behind NAT)" : wireGuard.IsTrue("Relay") ? " (relay)" : "";
+        output.WriteLine("WireGuard:");
+        output.WriteLine($" Public Key:\t\t{wireGuard.Text("PublicKey")}");
+        output.WriteLine($" Address:\t\t{wireGuard.Text("Addr")}{role}");
+        output.WriteLine($" Paths:{(wireGuard.Text("Error") is { Length: > 0 } error ? $"\t\t\tunknown: {error}" : "")}");
+        wireGuard.Items("Paths").ForEach(path => output.WriteLine($" - {WireGuardText.Line(path)}"));
     }
 
     private static void WriteDescription(TextWriter output, Json description)

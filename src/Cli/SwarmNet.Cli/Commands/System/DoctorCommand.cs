@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
@@ -58,6 +59,7 @@ internal static class DoctorCommand
             return exitCode;
         }
 
+        WritePaths(invocation.Out, report.Items("WireGuard"));
         findings.ForEach(finding => Write(invocation.Out, finding));
         var counts = outcomes.Select(same => Count(same.Count(), same.Key == "repaired" ? "repair" : same.Key)).DefaultIfEmpty("all is as it should be");
         if (report.Number("FastPathNodes") is > 0 and var fast && fast < report.Number("Nodes"))
@@ -69,6 +71,23 @@ internal static class DoctorCommand
             : $"{Count(report.Number("Nodes"), "node")} and {Count(report.Number("Pairs"), "pair")}";
         invocation.Out.WriteLine($"{scope} examined: {string.Join(", ", counts)}");
         return exitCode;
+    }
+
+    /// <summary>Paths that are not direct come first, in case there are too many to print.</summary>
+    private static void WritePaths(TextWriter output, List<Json> nodes)
+    {
+        const int MaxLines = 60;
+        var paths = nodes.SelectMany(node => node.Items("Paths").Select(path => (From: node.Text("Node"), Path: path)))
+            .OrderBy(one => one.Path.Text("State") == "direct").ToList();
+        foreach (var (from, path) in paths.Take(MaxLines))
+        {
+            output.WriteLine($"WireGuard from {from} to {WireGuardText.Line(path)}");
+        }
+
+        if (paths.Count > MaxLines)
+        {
+            output.WriteLine($"{Count(paths.Count - MaxLines, "more WireGuard path")}: 'swarm node inspect --pretty NODE' shows a node's.");
+        }
     }
 
     private static string Outcome(Json finding) => finding.IsTrue("Repaired") ? "repaired" : finding.Text("Severity");

@@ -138,6 +138,11 @@ internal static class InfoText
         }
 
         line($"  Node Address: {swarm.Text("NodeAddr")}");
+        if (swarm.Text("WireGuard") is { Length: > 0 } wireGuard)
+        {
+            line($"  WireGuard: {wireGuard}");
+        }
+
         if (swarm.Text("FastPath") is { Length: > 0 } fastPath)
         {
             line($"  Overlay Fast Path: {fastPath}");

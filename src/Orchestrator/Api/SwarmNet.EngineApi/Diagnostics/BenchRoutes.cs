@@ -18,7 +18,8 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
     public IEnumerable<ApiRoute> All =>
     [
         .. ApiRoute.OfSwarm([new("POST", "/swarmnet/bench", RunAsync)]),
-        OfNode("GET", "/swarmnet/node/bench", (request, _) => WriteAsync(request, Describe(), BenchJson.Default.BenchHost)),
+        OfNode("GET", "/swarmnet/node/bench",
+            (request, _) => WriteAsync(request, Describe(request.Query("peer")), BenchJson.Default.BenchHost)),
         OfNode("POST", "/swarmnet/node/bench/server", ServeAsync),
         OfNode("DELETE", "/swarmnet/node/bench/server", (request, bench) =>
         {
@@ -75,8 +76,11 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
         }
     }
 
-    private BenchHost Describe() =>
-        new("", ProductVersion.Current.Version, LoadMachine.Kernel, Environment.ProcessorCount, node.FastPath?.Text ?? "");
+    private BenchHost Describe(string? peer) => new(
+        "", ProductVersion.Current.Version, LoadMachine.Kernel, Environment.ProcessorCount, node.FastPath?.Text ?? "",
+        node.Probes?.WireGuard()?.Paths?.FirstOrDefault(path => path.NodeID == peer) is { } path
+            ? $"{path.State}{(path.State == "relayed" ? $" by {path.Via}" : "")}, MTU {path.MTU}"
+            : "");
 
     private async Task ServeAsync(ApiRequest request, BenchNode bench)
     {

@@ -19,6 +19,8 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
     [
         new("GET", "/swarmnet/doctor", request => ExamineAsync(request, repair: false)),
         new("POST", "/swarmnet/doctor", request => ExamineAsync(request, repair: true)),
+        OfNode("GET", "/swarmnet/node/wireguard", (request, probes) =>
+            WriteAsync(request, probes.WireGuard()?.Paths ?? [], DoctorJson.Default.IReadOnlyListWireGuardPath)),
         OfNode("POST", "/swarmnet/node/facts", FactsAsync),
         OfNode("POST", "/swarmnet/node/probes/{token}", (request, probes) => WriteAsync(request, probes.Open(Token(request), Port(request)), DoctorJson.Default.ProbeEnd)),
         OfNode("POST", "/swarmnet/node/probes/{token}/send", async (request, probes) =>

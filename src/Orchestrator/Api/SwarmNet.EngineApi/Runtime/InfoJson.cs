@@ -139,6 +139,7 @@ internal static class InfoJson
         }
 
         json.StringIfAny("Admission", node.Admission);
+        json.StringIfAny("WireGuard", node.Probes?.WireGuard()?.Status ?? "");
         var fastPath = node.FastPath;
         json.StringIfAny("FastPath", fastPath?.Text ?? "");
         json.StringIfAny("FastPathTraffic", fastPath?.Traffic ?? "");

@@ -1,11 +1,15 @@
+using System.Buffers;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Swarm;
 
 /// <summary>The routes under <c>/nodes</c>.</summary>
-internal sealed class NodeRoutes(Func<ClusterAccess> cluster)
+internal sealed class NodeRoutes(Func<ClusterAccess> cluster, AskNode ask)
 {
     public IEnumerable<ApiRoute> All =>
     [
@@ -31,10 +35,24 @@ internal sealed class NodeRoutes(Func<ClusterAccess> cluster)
         return request.WriteListAsync(nodes.OrderBy(node => node.Id, StringComparer.Ordinal), NodeJson.Write);
     }
 
-    private Task InspectAsync(ApiRequest request)
+    private async Task InspectAsync(ApiRequest request)
     {
         var node = ObjectLookup.Node(cluster().View, request["id"]);
-        return request.WriteJsonAsync(200, json => NodeJson.Write(json, node));
+        if (node.Wireguard is null)
+        {
+            await request.WriteJsonAsync(200, json => NodeJson.Write(json, node));
+            return;
+        }
+
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(buffer))
+        {
+            NodeJson.Write(writer, node);
+        }
+
+        var answer = JsonNode.Parse(buffer.WrittenSpan)!;
+        answer["WireGuard"] = await NodeWireGuardJson.ReadAsync(node, ask, request.Aborted);
+        await request.WriteJsonAsync(200, json => answer.WriteTo(json));
     }
 
     private async Task RemoveAsync(ApiRequest request)

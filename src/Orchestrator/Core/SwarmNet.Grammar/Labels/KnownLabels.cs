@@ -115,6 +115,16 @@ public static class KnownLabels
         SetBy = "`pull_policy`",
     };
 
+    /// <summary><c>swarmnet.wireguard</c>.</summary>
+    public static BooleanLabel WireGuard { get; } = new("swarmnet.wireguard")
+    {
+        Targets = Swarm,
+        Level = 7,
+        Help = "Carry the traffic between nodes over WireGuard, also through NAT",
+        Default = "false",
+        HasFlag = true,
+    };
+
     /// <summary><c>swarmnet.remove-dead-nodes</c>. Less than a minute would remove a node whose daemon restarts.</summary>
     public static DurationLabel RemoveDeadNodes { get; } =
         new("swarmnet.remove-dead-nodes", TimeSpan.FromMinutes(1), TimeSpan.FromDays(365))
@@ -288,6 +298,7 @@ public static class KnownLabels
         },
         RemoveDeadNodes,
         CertGrace,
+        WireGuard,
         new WordLabel("swarmnet.reach", "all", "read", "none")
         {
             Targets = Swarm,

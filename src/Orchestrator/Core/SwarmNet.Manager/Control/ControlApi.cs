@@ -44,6 +44,7 @@ public sealed partial class ControlApi(ClusterStore store)
             Admission?.Invoke(before, stored, wanted);
             SwarmLimits.CheckChange(transaction.View, stored, wanted);
             FeatureGate.CheckChange(transaction.View, stored, wanted);
+            Refuse.ByFeatures(before.Features, feature => feature.CheckChange(transaction.View, stored, wanted));
         }
 
         return value;

@@ -114,7 +114,8 @@ internal sealed class LostHosts(IHostWitness witness, SessionTable sessions, Nod
         (var before, _inquiries) = (_inquiries, []);
         foreach (var node in view.Nodes.All)
         {
-            var isLost = hosts.Contains(node.Status?.Addr ?? "");
+            // A NAT that loses its mappings silences all three witnesses at once, and its address may be another node's.
+            var isLost = hosts.Contains(node.Status?.Addr ?? "") && node.Wireguard?.Host.IsBehindNat != true;
             var session = (isLost ? sessions.Of(node.Id) : null)
                 ?? (node.ManagerStatus is { Leader: false } ? sessions.Expected(node.Id) : null);
             if (session is null || !IPAddress.TryParse(node.Status?.Addr, out var host))

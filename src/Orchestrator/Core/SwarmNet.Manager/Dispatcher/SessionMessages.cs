@@ -41,6 +41,7 @@ internal static class SessionMessages
         stable.Meta = null;
         stable.Status = null;
         stable.Description = null;
+        stable.Wireguard = null;
         stable.Outages.Clear();
         stable.Volumes.Clear();
         stable.VolumeMoves.Clear();

@@ -57,7 +57,8 @@ internal sealed partial class Admissions(ClusterStore store, Func<AdmissionTrial
 
     /// <summary>A leader that hears nobody suspects itself.</summary>
     private IEnumerable<Node> Unheard(IEnumerable<Node> nodes) => Witness?.Alive().Select(host => host.ToString()).ToHashSet() is { } alive
-        ? nodes.Where(node => node.ManagerStatus?.Leader == true ? alive.Count == 0 : alive.Count > 0 && !alive.Contains(node.Status.Addr))
+        ? nodes.Where(node => node.ManagerStatus?.Leader == true ? alive.Count == 0
+            : alive.Count > 0 && !alive.Contains(node.Wireguard?.Host.GossipAddr ?? node.Status.Addr))
         : [];
 
     /// <summary>Checks the next few of the chosen nodes in each period.</summary>

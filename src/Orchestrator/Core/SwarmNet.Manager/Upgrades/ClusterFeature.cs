@@ -29,6 +29,8 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
     /// <summary>Earlier releases would run its tasks without it.</summary>
     public static ClusterFeature Bridges { get; } = new("a swarm-scoped bridge network", FeatureLevel.Bridges, FeatureScope.SwarmNetNodes);
 
+    public static ClusterFeature WireGuard { get; } = new("WireGuard", FeatureLevel.WireGuard, FeatureScope.AllNodes);
+
     /// <summary>The features that a stored object uses.</summary>
     public static IEnumerable<ClusterFeature> UsedBy(IMessage? value) => value switch
     {
@@ -57,6 +59,8 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
             (cluster.Invitations.Count > 0, Invitations),
             (cluster.Spec?.CaConfig?.ExternalCas.Count > 0, ExternalCa),
             (cluster.RootCa?.RootRotation is not null, RootRotation),
+            (cluster.WireguardPhase != WireGuardPhase.Off
+                || KnownLabels.WireGuard.TextIn(cluster.Spec?.Annotations?.Labels) == "true", WireGuard),
         ];
         return features.Where(entry => entry.IsUsed).Select(entry => entry.Feature).Concat(OfLabels(cluster.Spec?.Annotations?.Labels));
     }

@@ -59,7 +59,9 @@ internal sealed class BenchRun(
                 await ProgressAsync(pair, $"warming up {path.Name}");
                 if ((stage.ProblemOf(path.From) ?? stage.ProblemOf(path.To) ?? await WarmUpAsync(sampler, path, ending.Token)) is { } why)
                 {
-                    results.Fail(path, null, path == BenchPath.Host ? $"{why}; open port {plan.Port} or choose another with --port" : why);
+                    results.Fail(path, null, path != BenchPath.Host ? why
+                        : pair.Server.Wireguard?.Host.IsBehindNat == true ? "the server's host is behind NAT"
+                        : $"{why}; open port {plan.Port} or choose another with --port");
                 }
             }
 
@@ -87,7 +89,8 @@ internal sealed class BenchRun(
         return results.Report(client, server, error);
 
         async Task<(BenchHost Client, BenchHost Server)> DescribeAsync() =>
-            (await sampler.DescribeAsync(pair.Client, ending.Token), await sampler.DescribeAsync(pair.Server, ending.Token));
+            (await sampler.DescribeAsync(pair.Client, pair.Server, ending.Token),
+                await sampler.DescribeAsync(pair.Server, pair.Client, ending.Token));
     }
 
     /// <summary>Waits until the path carries traffic. Returns why it does not, or null.</summary>

@@ -16,12 +16,13 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
 
     private readonly string _key = RandomNumberGenerator.GetHexString(32);
 
-    public async Task<BenchHost> DescribeAsync(Node node, CancellationToken cancellationToken)
+    public async Task<BenchHost> DescribeAsync(Node node, Node peer, CancellationToken cancellationToken)
     {
         var name = NodeAnswer.Sentence(node.Description.Hostname);
         try
         {
-            var answer = NodeAnswer.Cleaned(await ask(node.Id, "GET", Route, null, cancellationToken));
+            var answer = NodeAnswer.Cleaned(
+                await ask(node.Id, "GET", node.Wireguard is null ? Route : $"{Route}?peer={peer.Id}", null, cancellationToken));
             return Read(answer, BenchJson.Default.BenchHost) with { Name = name };
         }
         catch (ApiException error) when (error.Status == 404)

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using SwarmNet.Features.WireGuard;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
 using Target = SwarmNet.Protocol.NodeMigration.Types.Target;
@@ -18,6 +19,11 @@ internal sealed class NodeSwitchService(ClusterStore store) : NodeSwitch.NodeSwi
             transaction =>
             {
                 var stored = transaction.View.Nodes.Get(nodeId) ?? throw RpcError.NotFound($"node {nodeId} not found");
+                if (request.Target == Target.Docker && WireGuardFeature.IsInUse(transaction.View.Cluster))
+                {
+                    throw RpcError.Precondition("a Docker Engine cannot use WireGuard: first run `swarm update --wireguard=false`");
+                }
+
                 var node = Announced(stored, request.Target);
                 if (!node.Equals(stored))
                 {

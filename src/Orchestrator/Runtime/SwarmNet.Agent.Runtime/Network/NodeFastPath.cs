@@ -29,6 +29,7 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
     private readonly Meter _meter = new(AgentTelemetry.MeterName);
     private readonly ConcurrentDictionary<string, OverlayNetwork> _byName = new(StringComparer.Ordinal);
     private volatile FastPath? _path;
+    private string? _link;
 
     // The status describes the traffic since the older of the last two readings.
     private volatile FastPathStatistics? _older;
@@ -66,6 +67,22 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
         }
 
         return repairs;
+    }
+
+    /// <summary>Names the link that carries the tunnels in place of the uplink; null for none. Under the gate.</summary>
+    public void UseLink(string? link)
+    {
+        _link = link;
+        try
+        {
+            _path?.UseUplink(link, _options.AdvertisedTunnelAddress);
+            _status = _path is null ? _status : FastPathStatus.On(_path.Uplink);
+        }
+        catch (OverlayException e)
+        {
+            // The kernel's path carries the traffic, and the next repair tries again.
+            LogUnavailable(e.Message);
+        }
     }
 
     /// <summary>The node has no network any more. Under the gate.</summary>
@@ -119,8 +136,12 @@ internal sealed partial class NodeFastPath : IAsyncDisposable
         {
             if (obstacle is null)
             {
-                _path ??= FastPath.Open(OptionsFor(port));
-                _status = FastPathStatus.On(_path.Uplink);
+                if (_path is null)
+                {
+                    _path = FastPath.Open(OptionsFor(port));
+                    UseLink(_link);
+                }
+
                 return _path.Options.Port == port ? _path : null;
             }
         }

@@ -144,6 +144,24 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         Resumption.TakenUp(taskId);
     }
 
+    /// <summary>The MTU of the network between the nodes: the configured one, or else the uplink's up to a limit.</summary>
+    internal int HostMtu(int limit) => _options.UnderlayMtu ?? Math.Min(limit, _overlays.UnderlayMtu());
+
+    /// <summary>The MTU that the overlay networks count on, if a tunnel lowers it.</summary>
+    internal int? TunnelMtu => _overlays.TunnelMtu;
+
+    /// <inheritdoc cref="HostEdge.RefreshFirewall"/>
+    internal void RefreshFirewall(bool isNeeded) => _edge.RefreshFirewall(isNeeded);
+
+    /// <summary>Fits the networks to a tunnel below them, or with null to none. No task is interrupted.</summary>
+    /// <exception cref="TaskException">An encrypted network cannot get ESP. The tunnel must then stay the only path.</exception>
+    internal async Task UseTunnelAsync(NodeTunnel? tunnel, CancellationToken cancellationToken)
+    {
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        _overlays.UseTunnel(tunnel);
+        _fastPath.UseLink(tunnel?.Link);
+    }
+
     /// <summary>Moves a task from socket to packet balancing for good, so that a sidecar's firewall rules see the VIPs.</summary>
     internal async Task BalanceByPacketsAsync(string containerId, CancellationToken cancellationToken)
     {

@@ -3,6 +3,7 @@ using System.Net;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Network.Ports;
+using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Engine.Ports;
 using SwarmNet.Linux;
@@ -62,6 +63,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
     /// <summary>Of this start of the daemon: see <see cref="EndpointKey"/>.</summary>
     public required ulong Generation { get; init; }
+
+    /// <inheritdoc cref="NodeTunnel.Mtu"/>
+    public int? TunnelMtu { get; private set; }
 
     public IEnumerable<OverlayState> All => _networks.Values;
 
@@ -132,6 +136,21 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         {
             tables.Join(network.Parameters.Id);
             AnnounceAll(network.Parameters.Id);
+        }
+    }
+
+    /// <inheritdoc cref="NodeNetwork.UseTunnelAsync"/>
+    public void UseTunnel(NodeTunnel? tunnel)
+    {
+        _security.UseEsp(tunnel?.IsOnlyPath != true, _networks.Values);
+        if (TunnelMtu != tunnel?.Mtu)
+        {
+            TunnelMtu = tunnel?.Mtu;
+            foreach (var network in _networks.Values)
+            {
+                network.Parameters = network.Parameters with { Mtu = ParametersOf(Protocol.Network.Parser.ParseFrom(network.Message)).Mtu };
+                AnnounceAll(network.Parameters.Id);
+            }
         }
     }
 
@@ -369,8 +388,18 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     private static bool OverlapsHost(OverlayParameters parameters) => RouteReport.ReadHost()
         .Any(text => IPv4Prefix.TryParse(text, out var prefix) && parameters.AddressRanges.Any(range => range.Subnet.Overlaps(prefix)));
 
-    private OverlayParameters ParametersOf(Protocol.Network message) =>
-        OverlayParameters.Of(message, UnderlayMtu(), _options.TunnelAddress.AddressFamily);
+    private OverlayParameters ParametersOf(Protocol.Network message)
+    {
+        try
+        {
+            return OverlayParameters.Of(message, TunnelMtu ?? UnderlayMtu(), _options.TunnelAddress.AddressFamily);
+        }
+        catch (TaskException) when (TunnelMtu is not null)
+        {
+            // The tunnel may leave too little for IPv6. It then fragments.
+            return OverlayParameters.Of(message, UnderlayMtu(), _options.TunnelAddress.AddressFamily);
+        }
+    }
 
     /// <summary>All for an empty id.</summary>
     private List<OverlayState> Named(string networkId) => [.. _networks.Values.Where(n => networkId.Length == 0 || n.Parameters.Id == networkId)];
@@ -502,7 +531,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     }
 
     /// <summary>The MTU of the link that has the tunnel's address; Ethernet's where no link has it.</summary>
-    private int UnderlayMtu()
+    public int UnderlayMtu()
     {
         const int Ethernet = 1500;
         if (_options.UnderlayMtu is { } given)

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Networks;
+using SwarmNet.Overlay.WireGuard;
 using SwarmNet.Protocol;
 using NetworkMessage = SwarmNet.Protocol.Network;
 
@@ -94,7 +95,7 @@ internal sealed record OverlayParameters(
     /// <summary>No address of one host: unspecified, multicast (RFC 1112 §4, RFC 4291 §2.7) or broadcast.</summary>
     private static bool IsForMany(IPAddress address) => address.AddressFamily == AddressFamily.InterNetworkV6
         ? address.IsIPv6Multicast || address.Equals(IPAddress.IPv6Any)
-        : address.GetAddressBytes()[0] is 0 or >= 224;
+        : address.GetAddressBytes()[0] is 0 or >= 224 && !PeerMesh.AddressRange.Contains(address);
 
     private bool IsOwn(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetwork

@@ -19,6 +19,7 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
     private HostTrafficGuard? _hostTraffic;
     private ushort _guardedPort;
     private ulong _newestKey;
+    private bool _usesEsp = true;
 
     /// <summary>UDP port of the tunnels; settled before the first network is made.</summary>
     public ushort Port { get; set; }
@@ -60,7 +61,7 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
             Tunnels().Protect(subnet.Vni);
         }
 
-        if (!parameters.IsEncrypted)
+        if (!NeedsEsp(parameters))
         {
             foreach (var subnet in parameters.Subnets)
             {
@@ -86,7 +87,7 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
     /// <summary>After a network is made: has what leaves it encrypted, where it must be.</summary>
     public void Mark(OverlayParameters parameters, OverlayNetwork overlay)
     {
-        if (parameters.IsEncrypted)
+        if (NeedsEsp(parameters))
         {
             Encryption().Mark(parameters.Vni, overlay.Namespace);
         }
@@ -98,10 +99,35 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
         foreach (var subnet in parameters.Subnets)
         {
             Tunnels().SetPeers(subnet.Vni, tunnelEnds);
-            if (parameters.IsEncrypted)
+            if (NeedsEsp(parameters))
             {
                 Encryption().SetPeers(subnet.Vni, tunnelEnds);
             }
+        }
+    }
+
+    /// <summary>Gives the encrypted networks ESP, or takes it away. A failure undoes the change.</summary>
+    public void UseEsp(bool usesEsp, IEnumerable<OverlayState> networks)
+    {
+        if (_usesEsp == usesEsp)
+        {
+            return;
+        }
+
+        _usesEsp = usesEsp;
+        try
+        {
+            foreach (var network in networks.Where(network => network.Parameters.IsEncrypted))
+            {
+                Secure(network.Parameters);
+                Mark(network.Parameters, network.Overlay);
+                SetPeers(network.Parameters, network.Records.TunnelEnds);
+            }
+        }
+        catch
+        {
+            UseEsp(usesEsp: !usesEsp, usesEsp ? networks : []);
+            throw;
         }
     }
 
@@ -150,6 +176,8 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
         _tunnels?.Dispose();
         _hostTraffic?.Dispose();
     }
+
+    private bool NeedsEsp(OverlayParameters parameters) => parameters.IsEncrypted && _usesEsp;
 
     private TunnelEncryption Encryption()
     {

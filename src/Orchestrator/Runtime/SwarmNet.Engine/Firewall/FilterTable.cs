@@ -44,7 +44,11 @@ internal sealed class FilterTable(IReadOnlyDictionary<string, List<FilterRule>> 
 
     /// <summary>Whether each of these places has exactly these rules of ours, and no other place has any.</summary>
     public bool HasInPlace(IReadOnlyList<Placement> places, IReadOnlyList<string> texts) =>
-        OurRules.Count() == places.Count * texts.Count && (texts.Count == 0 || places.All(place => HasAt(place, texts)));
+        HasInPlace([.. places.Select(place => (place, texts))]);
+
+    /// <summary>The same, where the places have different rules.</summary>
+    public bool HasInPlace(IReadOnlyList<(Placement Place, IReadOnlyList<string> Texts)> wanted) =>
+        OurRules.Count() == wanted.Sum(one => one.Texts.Count) && wanted.All(one => one.Texts.Count == 0 || HasAt(one.Place, one.Texts));
 
     /// <summary>Accept rules may follow ours, so that we do not compete with another program that wants to be last.</summary>
     private bool HasAt(Placement place, IReadOnlyList<string> texts)

@@ -8,6 +8,9 @@ internal sealed record ForwardRule(string Interface, bool IsFrom)
     /// <summary>Only replies, and connections to published ports.</summary>
     public bool IsTracked { get; init; }
 
+    /// <summary>Whether the host itself must receive that traffic too.</summary>
+    public bool IsAlsoInput { get; init; }
+
     /// <summary>Whether the link carries IPv6 too.</summary>
     public bool HasIPv6 { get; init; }
 }

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Netlink;
+using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
+using SwarmNet.Overlay.WireGuard;
 
 namespace SwarmNet.Engine.Firewall;
 
@@ -15,6 +17,9 @@ internal sealed partial class HostFirewall : IAsyncDisposable
 
     // For iptables-legacy, which sends no notifications, and after a failure.
     private static readonly TimeSpan _pollPeriod = TimeSpan.FromSeconds(5);
+
+    /// <summary>The mesh's own table limits what passes its link.</summary>
+    private static readonly ForwardRule _wireGuard = new(PeerMeshOptions.DefaultLinkName, IsFrom: true) { IsAlsoInput = true };
 
     private readonly IReadOnlyList<ForwardRule> _rules;
     private readonly Protocol.NodeProblems _problems;
@@ -30,6 +35,16 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         (_rules, _problems, _logger) = (RulesOf(options), options.Problems, logger);
         _loop = new RefreshLoop(RefreshAsync, TimeSpan.FromMilliseconds(20), logger);
         _poll = new Timer(_ => _loop.Request(Poll), null, Timeout.Infinite, Timeout.Infinite);
+    }
+
+    /// <summary>The kernel is asked, because the mesh carries traffic before the node has resumed its membership.</summary>
+    public static bool HasWireGuard
+    {
+        get
+        {
+            using var socket = NfTablesSocket.Open();
+            return socket.FindTable(new NfTable(NfFamily.Ip, PeerMesh.TableName)) is not null;
+        }
     }
 
     /// <summary>What the host must forward. The mesh's own table limits the ingress link to published ports.</summary>
@@ -76,7 +91,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         {
             if (_isEnabled && (reason != Poll || _reported.Count > 0 || FirewallSnapshot.HasLegacy))
             {
-                Apply(_rules);
+                Apply(HasWireGuard ? [.. _rules, _wireGuard] : _rules);
             }
         }
 
@@ -89,7 +104,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         List<string> errors = [];
         Try(() =>
         {
-            using var snapshot = FirewallSnapshot.Read(_rules);
+            using var snapshot = FirewallSnapshot.Read([.. _rules, _wireGuard]);
             errors.AddRange(snapshot.Errors);
             foreach (var firewall in snapshot.Firewalls)
             {

@@ -52,8 +52,13 @@ internal sealed class IptablesFirewall : IFirewall
         // What Docker's own rules have not accepted before ours is a port that its containers have not published.
         string[] docker = _isIPv6 || rules.Count == 0 ? [] : Table.HasChain(DockerBridges) ? [ToDockerBridges, ToDocker0] : [ToDocker0];
         string[] wanted = [.. docker, .. rules.Where(rule => rule.HasIPv6 || !_isIPv6).Select(Accept)];
-        var place = Table.Place(Forward);
-        if (Table.HasInPlace([place], wanted))
+        var input = Table.Place(InputChains[0]);
+        (Placement Place, IReadOnlyList<string> Texts)[] all =
+        [
+            (Table.Place(Forward), wanted),
+            (input, [.. rules.Where(rule => rule.IsAlsoInput && input.DeniesByDefault && !_isIPv6).Select(Accept)]),
+        ];
+        if (Table.HasInPlace(all))
         {
             return false;
         }
@@ -62,7 +67,7 @@ internal sealed class IptablesFirewall : IFirewall
         [
             "*filter",
             .. Table.OurRules.Select(old => $"-D {old.Chain} {old.Rule.Text}"),
-            .. wanted.Select((text, i) => $"-I {place.Chain} {place.Index + i + 1} {text}"),
+            .. all.SelectMany(one => one.Texts.Select((text, i) => $"-I {one.Place.Chain} {one.Place.Index + i + 1} {text}")),
             "COMMIT\n",
         ];
         IptablesProgram.Run(Name + "-restore", ["-w", "5", "--noflush"], string.Join('\n', script));

@@ -61,8 +61,10 @@ internal sealed class NftFirewall : IFirewall
     public bool SetRules(IReadOnlyList<ForwardRule> rules)
     {
         var wanted = rules.Where(rule => rule.HasIPv6 || Filters(ipv6: false)).SelectMany(Expand).ToList();
-        var places = ForwardChains.Select(Table.Place).Where(place => _mayEdit && place.DeniesByDefault && wanted.Count > 0).ToList();
-        if (Table.HasInPlace(places, [.. wanted.Select(rule => rule.Comment)]))
+        var places = ForwardChains.Select(chain => (Place: Table.Place(chain), Rules: wanted))
+            .Concat(InputChains.Select(chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => one.Rule.IsAlsoInput))))
+            .Where(one => _mayEdit && one.Place.DeniesByDefault).ToList();
+        if (Table.HasInPlace([.. places.Select(one => (one.Place, (IReadOnlyList<string>)one.Rules.ConvertAll(rule => rule.Comment)))]))
         {
             return false;
         }
@@ -73,7 +75,7 @@ internal sealed class NftFirewall : IFirewall
             batch.DeleteRule(_table, chain, old.Handle);
         }
 
-        foreach (var (place, (rule, isDnat, comment)) in places.SelectMany(place => wanted.Select(rule => (place, rule))))
+        foreach (var (place, (rule, isDnat, comment)) in places.SelectMany(one => one.Rules.Select(rule => (one.Place, rule))))
         {
             var added = Table.ForeignRules(place.Chain).ElementAtOrDefault(place.Index) is { } next
                 ? batch.InsertRuleBefore(_table, place.Chain, next.Handle)

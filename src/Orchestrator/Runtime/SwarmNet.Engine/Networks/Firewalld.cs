@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Repairs;
+using SwarmNet.Overlay.WireGuard;
 using SwarmNet.Protocol;
 using Tmds.DBus.Protocol;
 
@@ -25,17 +26,24 @@ internal static partial class Firewalld
     public static async Task AdmitAsync(NodeProblems problems, ILogger logger, CancellationToken cancellationToken)
     {
         problems.Set(Service);
-        if (!HasRules())
+        if (HasRules())
         {
-            return;
+            await AdmitAsync(Interfaces, problems, logger, cancellationToken).ConfigureAwait(false);
+            if (Firewall.HostFirewall.HasWireGuard)
+            {
+                await AdmitAsync(PeerMeshOptions.DefaultLinkName, problems, logger, cancellationToken).ConfigureAwait(false);
+            }
         }
+    }
 
+    private static async Task AdmitAsync(string interfaces, NodeProblems problems, ILogger logger, CancellationToken cancellationToken)
+    {
         try
         {
             using var bus = new DBusConnection(DBusAddress.System!);
             await bus.ConnectAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
-            await bus.CallMethodAsync(AddInterface(bus)).WaitAsync(cancellationToken).ConfigureAwait(false);
-            LogAdmitted(logger, Interfaces, Zone);
+            await bus.CallMethodAsync(AddInterface(bus, interfaces)).WaitAsync(cancellationToken).ConfigureAwait(false);
+            LogAdmitted(logger, interfaces, Zone);
         }
         catch (DBusErrorReplyException e) when (e.ErrorMessage.Split(':')[0] is "ZONE_ALREADY_SET" or "ZONE_CONFLICT")
         {
@@ -43,7 +51,7 @@ internal static partial class Firewalld
         }
         catch (DBusExceptionBase e)
         {
-            LogNotAdmitted(logger, Interfaces, Zone, e.Message);
+            LogNotAdmitted(logger, interfaces, Zone, e.Message);
             problems.Set(Service, new NodeProblem
             {
                 Kind = NodeProblem.Types.Area.Firewall,
@@ -61,12 +69,12 @@ internal static partial class Firewalld
         return socket.FindTable(new NfTable(NfFamily.Inet, HostWatch.FirewalldTable)) is not null;
     }
 
-    private static MessageBuffer AddInterface(DBusConnection bus)
+    private static MessageBuffer AddInterface(DBusConnection bus, string interfaces)
     {
         using var writer = bus.GetMessageWriter();
         writer.WriteMethodCallHeader(Service, "/org/fedoraproject/FirewallD1", Service + ".zone", "addInterface", "ss");
         writer.WriteString(Zone);
-        writer.WriteString(Interfaces);
+        writer.WriteString(interfaces);
         return writer.CreateMessage();
     }
 

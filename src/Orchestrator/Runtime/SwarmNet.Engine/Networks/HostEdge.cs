@@ -127,6 +127,20 @@ public sealed partial class HostEdge : IAsyncDisposable
         }
     }
 
+    /// <summary>The WireGuard link has come or gone: the host's firewalls follow in the background.</summary>
+    /// <param name="isNeeded">Keeps them open from now on, even without a container.</param>
+    internal void RefreshFirewall(bool isNeeded)
+    {
+        if (isNeeded)
+        {
+            Watch();
+            _firewall.Enable();
+            _firewalld.Request(HostWatch.FirewalldTable);
+        }
+
+        _firewall.Refresh();
+    }
+
     /// <summary>Listens for changes of the host's rules from now on, and again when that has ended.</summary>
     public void Watch()
     {

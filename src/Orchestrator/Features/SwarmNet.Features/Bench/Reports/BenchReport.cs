@@ -11,8 +11,9 @@ internal sealed record BenchReport(int Format, DateTimeOffset Started, BenchSett
 /// <summary>All paths from one host to another. <c>Error</c> says why the measurement ended early, and is empty otherwise.</summary>
 internal sealed record PairReport(BenchHost Client, BenchHost Server, bool SharesMachine, IReadOnlyList<PathReport> Paths, string Error);
 
-/// <summary>One end of a pair. What is not known is empty or 0.</summary>
-internal sealed record BenchHost(string Name, string Version = "", string Kernel = "", int Processors = 0, string FastPath = "");
+/// <summary>One end of a pair. What is not known is empty or 0. <c>WireGuard</c> is its path to the other end.</summary>
+internal sealed record BenchHost(
+    string Name, string Version = "", string Kernel = "", int Processors = 0, string FastPath = "", string WireGuard = "");
 
 /// <summary>One path. <c>Baseline</c> names the path that its ratios refer to, and <c>Problems</c> say what was not measured.</summary>
 internal sealed record PathReport(

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
@@ -8,9 +9,14 @@ internal sealed record DoctorReport(int Nodes, int Pairs, IReadOnlyList<Finding>
     /// <summary>How many of the nodes use the fast path.</summary>
     public int FastPathNodes { get; init; }
 
+    /// <summary>Each node's paths to the others; absent without WireGuard.</summary>
+    public IReadOnlyList<NodeWireGuardPaths>? WireGuard { get; init; }
+
     /// <summary>True when the host is in no swarm and was examined alone; otherwise absent.</summary>
     public bool? HostOnly { get; init; }
 }
+
+internal sealed record NodeWireGuardPaths(string Node, IReadOnlyList<WireGuardPath> Paths);
 
 internal sealed record FactsQuestion(IReadOnlyList<string> Subnets, bool HasEncrypted)
 {

@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Engine.Firewall;
 using SwarmNet.Gossip;
+using SwarmNet.Overlay.WireGuard;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
@@ -9,6 +10,8 @@ internal static class FirewallFindings
 {
     /// <summary>Of each list that a node sends.</summary>
     private const int MaxItems = 40;
+
+    private static readonly string s_wireGuard = $"{PeerMeshOptions.DefaultPort}/udp";
 
     /// <summary>What the nodes must receive from each other.</summary>
     public static List<string> Ports(Survey survey, bool hasEncrypted) =>
@@ -59,14 +62,18 @@ internal static class FirewallFindings
         block => Needs(survey, node, block.Traffic) && (block.IsCertain || HasFailed(survey, node, block)),
         survey.Nodes.Count > 1);
 
-    private static string[] NodePorts(Survey survey) =>
-        [$"{GossipOptions.DefaultPort}/tcp", $"{GossipOptions.DefaultPort}/udp", $"{survey.DataPort}/udp"];
+    private static string[] NodePorts(Survey survey) => survey.IsWireGuardOnly ? [s_wireGuard] :
+    [
+        $"{GossipOptions.DefaultPort}/tcp", $"{GossipOptions.DefaultPort}/udp", $"{survey.DataPort}/udp",
+        .. survey.UsesWireGuard ? [s_wireGuard] : Array.Empty<string>(),
+    ];
 
     private static string? ManagerPort(ExaminedNode node) =>
         IPEndPoint.TryParse(node.Node.ManagerStatus?.Addr ?? "", out var address) ? $"{address.Port}/tcp" : null;
 
     private static bool Needs(Survey survey, ExaminedNode node, string port) =>
-        port == "esp" || port == ManagerPort(node) || NodePorts(survey).Contains(port);
+        port == "esp" || port == ManagerPort(node)
+        || (NodePorts(survey).Contains(port) && (port != s_wireGuard || node.Node.Wireguard?.Host.IsBehindNat != true));
 
     /// <summary>A chain that admits some addresses only is usually right, so it is named only when a probe has failed.</summary>
     private static bool HasFailed(Survey survey, ExaminedNode node, FirewallBlock block) => survey.Paths.Any(path => path.To == node

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using SwarmNet.Features.WireGuard;
 using SwarmNet.Gossip;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
@@ -47,6 +48,9 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
     /// <inheritdoc cref="Agent.Network.NodeGossip.Fault"/>
     public Func<string> GossipFault { get; init; } = static () => "";
 
+    /// <summary>The node's part of a swarm over WireGuard.</summary>
+    internal Func<WireGuardNode?> WireGuard { get; init; } = static () => null;
+
     /// <summary>Begins to listen at the swarm's data path port. Throws <see cref="InvalidOperationException"/> when 64 surveys are under way.</summary>
     public ProbeEnd Open(ulong token, ushort port)
     {
@@ -57,6 +61,12 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
             SharedMtu = _sharedMtu,
             GossipFault = GossipFault() is { Length: > 0 } fault ? fault : null,
         };
+        if (WireGuard() is { Mtu: { } mtu } wireGuard)
+        {
+            var paths = wireGuard.Paths?.OrderBy(path => path.State == "direct").Take(MaxPeers).ToList();
+            end = end with { Mtu = mtu, SharedMtu = mtu, WireGuardPaths = paths };
+        }
+
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);

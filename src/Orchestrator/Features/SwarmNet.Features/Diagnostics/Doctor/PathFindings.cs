@@ -9,7 +9,8 @@ internal static class PathFindings
             Finding.Error,
             "overlay",
             $"no overlay frames ({dataPort}/udp) get {group.Way}",
-            $"allow {dataPort}/udp to {group.Names(path => path.To.End!.Address)} in the firewalls of the hosts and between them")),
+            WireGuardFindings.RemedyFor(group)
+                ?? $"allow {dataPort}/udp to {group.Names(path => path.To.End!.Address)} in the firewalls of the hosts and between them")),
         .. PathGroup.Fold(paths, Carries, path => !path.Heard.HasOffloaded).Select(group => group.ToFinding(
             Finding.Error,
             "checksum",
@@ -30,7 +31,7 @@ internal static class PathFindings
             Finding.Error,
             "port",
             $"no {what} succeed {group.Way}",
-            PortRemedy(group, kind)));
+            (kind == PortKind.Manager ? null : WireGuardFindings.RemedyFor(group)) ?? PortRemedy(group, kind)));
 
     private static string PortRemedy(PathGroup group, PortKind kind)
     {

@@ -1,3 +1,4 @@
+using SwarmNet.Features.WireGuard;
 using SwarmNet.Overlay.Probes;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
@@ -23,6 +24,9 @@ public sealed record ProbeEnd(string Address, string Gossip, string Device, int 
 
     /// <summary>Why it has no tunnel for test frames although its networks may work; null when it has one or a <c>Fault</c>.</summary>
     public string? ProbeFault { get; init; }
+
+    /// <summary>Its paths to at most <see cref="NodeProbes.MaxPeers"/> other nodes; null without WireGuard.</summary>
+    public IReadOnlyList<WireGuardPath>? WireGuardPaths { get; init; }
 }
 
 /// <summary>What a node is to send.</summary>

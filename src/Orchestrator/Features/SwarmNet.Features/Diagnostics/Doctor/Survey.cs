@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.WireGuard;
 using SwarmNet.Gossip;
 using SwarmNet.Overlay.Probes;
 
@@ -33,6 +34,10 @@ internal sealed class Survey(StoreView view, IEnumerable<Node> nodes, AskNode as
     public IReadOnlyList<NodePath> Paths { get; private set; } = [];
 
     public uint DataPort => view.Cluster is { VxlanUdpPort: > 0 and var port } ? port : 4789;
+
+    public bool UsesWireGuard => WireGuardFeature.IsInUse(view.Cluster);
+
+    public bool IsWireGuardOnly => view.Cluster?.WireguardPhase == WireGuardPhase.Strict;
 
     /// <summary>Only what decides whether there is traffic at all, and what kernels answer however busy a daemon is: small frames and the gossip's TCP port.</summary>
     public bool IsBrief { get; init; }

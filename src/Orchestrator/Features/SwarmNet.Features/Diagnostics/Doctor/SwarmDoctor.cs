@@ -35,7 +35,7 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         // Now: a node whose broken paths make its later answers late has still shown them.
         var paths = PathFindings.Of([.. survey.Paths.Where(path => !path.To.IsDeadManager)], survey.DataPort);
         var pairs = survey.Paths.Where(path => path.HasFrames).DistinctBy(path => (Math.Min(path.From.Number, path.To.Number), Math.Max(path.From.Number, path.To.Number))).Count();
-        var hasEncrypted = overlays.Exists(network => network.DriverState.Options.ContainsKey("encrypted"));
+        var hasEncrypted = !survey.IsWireGuardOnly && overlays.Exists(network => network.DriverState.Options.ContainsKey("encrypted"));
         var question = new FactsQuestion([.. subnets.Keys], hasEncrypted) { Ports = FirewallFindings.Ports(survey, hasEncrypted) };
         await survey.ReadFactsAsync(question, cancellationToken);
         await survey.ExamineNetworksAsync(repair, cancellationToken);
@@ -44,12 +44,13 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         [
             .. SwarmFindings.Quorum(survey.Nodes, hasLeader), .. paths, .. NodeFindings.Of(survey.Nodes, subnets, repair, now),
             .. SwarmFindings.Pools(view), .. CertificateFindings.OfRoot(view, now), .. UpgradeFindings.Of(view, survey.Nodes, ownId),
-            .. FirewallFindings.Of(survey),
+            .. FirewallFindings.Of(survey), .. WireGuardFindings.OfSwitch(view),
         ];
         return new DoctorReport(
             survey.Nodes.Count(node => node.Silence is null), pairs, [.. findings.OrderBy(finding => (finding.Repaired, finding.Severity != Finding.Error)).Select(finding => finding.Printable())])
         {
             FastPathNodes = survey.Nodes.Count(node => node.Facts?.FastPath?.IsOn == true),
+            WireGuard = WireGuardFindings.PathsOf(survey.Nodes),
         };
     }
 

@@ -1,0 +1,87 @@
+using SwarmNet.Agent.Network;
+using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay;
+using SwarmNet.Overlay.WireGuard;
+
+namespace SwarmNet.Features.WireGuard;
+
+/// <summary>The node's peer mesh, and the order in which it and the overlay networks change. One call at a time.</summary>
+internal sealed class WireGuardTunnel(HostAddresses addresses, NodeNetwork network) : IAsyncDisposable
+{
+    /// <summary>Paths between providers are no wider, whatever the uplink is.</summary>
+    private const int InternetMtu = 1500;
+
+    private volatile PeerMesh? _mesh;
+    private PeerMeshPlan? _applied;
+
+    /// <inheritdoc cref="PeerMesh.Changed"/>
+    public event Action? Changed;
+
+    public PeerMesh? Mesh => _mesh;
+
+    /// <summary>Whether any process has left a mesh on the host. A node that never had one needs no privilege to find that out.</summary>
+    public static bool IsLeft(string folder)
+    {
+        using var links = Rtnetlink.Open();
+        return File.Exists(WireGuardStates.PathIn(folder)) || links.FindLink(PeerMeshOptions.DefaultLinkName) is not null;
+    }
+
+    /// <summary>Removes the mesh and the stored keys. Absence is not an error.</summary>
+    public static void Remove(string folder, NodeNetwork network)
+    {
+        if (IsLeft(folder))
+        {
+            PeerMesh.Delete(new PeerMeshOptions { Ports = [] });
+            network.RefreshFirewall(isNeeded: false);
+            File.Delete(WireGuardStates.PathIn(folder));
+        }
+    }
+
+    /// <exception cref="OverlayException">The mesh, or the encryption that must replace it, cannot be put into force.</exception>
+    public async Task ApplyAsync(PeerMeshPlan plan, ushort dataPathPort, CancellationToken cancellationToken)
+    {
+        if (_mesh is null)
+        {
+            _mesh =
+                PeerMesh.Open(new PeerMeshOptions { Ports = addresses.Ports(dataPathPort), UnderlayMtu = network.HostMtu(InternetMtu) });
+            _mesh.Changed += () => Changed?.Invoke();
+        }
+
+        if (plan == _applied && _mesh.Fault is null)
+        {
+            return;
+        }
+
+        // A relayed pair nearly always has a node behind NAT in it, and a network has the MTU of its narrowest node.
+        var options = _mesh.Options;
+        var tunnel = new NodeTunnel(
+            plan.Mode == PeerMeshMode.Accept ? null : options.LinkName,
+            plan.Members.First(member => member.Number == plan.Number).IsBehindNat ? options.RelayedMtu : options.DirectMtu,
+            IsOnlyPath: plan.Mode == PeerMeshMode.Strict);
+
+        // ESP returns before clear text is allowed, and goes only after it is dropped.
+        _applied = null;
+        if (!tunnel.IsOnlyPath)
+        {
+            await network.UseTunnelAsync(tunnel, cancellationToken);
+        }
+
+        try
+        {
+            _mesh.Apply(plan);
+        }
+        finally
+        {
+            network.RefreshFirewall(isNeeded: true);
+        }
+
+        await network.UseTunnelAsync(tunnel, cancellationToken);
+        _applied = plan;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _applied = null;
+        await (Interlocked.Exchange(ref _mesh, null)?.DisposeAsync() ?? default);
+    }
+}
