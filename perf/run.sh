@@ -157,6 +157,32 @@ paths() { # paths host|guest|bench
         "switch=$folder/switch.netns" "client=$(task 1 client)" "neighbour=$(task 1 neighbour)" "server=$(task 2 server)" \
         "backend=$(task 2 backend)" "backend-address=$(address 2 backend net)" \
         "neighbour-address=$(address 1 neighbour net)" "server-address=$(address 2 server net)" "vip=${vip%/*}"
+    [ "$1" != host ] || policy_paths
+}
+
+# In the lab of paths. Its server is published and so tracks connections, which makes it no fair comparison.
+policy_paths() {
+    local n rules
+    serve() { on 1 service create -q --no-resolve-image --name "$1" --network "$2" --constraint "node.hostname==node$3" "${@:4}" busybox sleep 1d; }
+    {
+        on 1 network create -d overlay guarded
+        serve plain net 2 -d
+        serve caller guarded 1 -d
+        serve near guarded 1 -d --accept-from "$(seq -s, -f 'other%g' 4),7000-7999/tcp=caller"
+        serve far guarded 2 --accept-from "$(seq -s, -f 'other%g' 4),7000-7999/tcp=caller"
+    } >&2
+    for rules in 10 10,000; do
+        if [ $rules != 10 ]; then
+            for n in $(seq "$([ -n "$smoke" ] && echo 1 || echo 40)"); do
+                serve "unused$n" guarded 1 -d --replicas 0 --accept-from "$(seq -s, -f "%g/tcp=other$n" 250)" >/dev/null
+            done
+        fi
+        taskset -c 0 dotnet perf/SwarmNet.Perf.DataPlane/bin/Release/net10.0/SwarmNet.Perf.DataPlane.dll paths policy rules=$rules \
+            "client=$(task 1 client)" "neighbour=$(task 1 neighbour)" "server=$(task 2 plain)" \
+            "guarded-client=$(task 1 caller)" "guarded-neighbour=$(task 1 near)" "guarded-server=$(task 2 far)" \
+            "neighbour-address=$(address 1 neighbour net)" "server-address=$(address 2 plain net)" \
+            "guarded-neighbour-address=$(address 1 near guarded)" "guarded-server-address=$(address 2 far guarded)"
+    done
 }
 
 # The guest's kernel has IPVS and IPsec. Engines need a local file system there, so both swarms live in memory.

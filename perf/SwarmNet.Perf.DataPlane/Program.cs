@@ -13,7 +13,7 @@ if (args is ["observe", var socket, var server, var client, var vip, var outside
 if (args is ["paths", var where, .. var lab])
 {
     var paths = new DaemonPaths(lab.Select(static pair => pair.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]));
-    (where == "guest" ? paths.RunInGuest : (Action)paths.Run)();
+    (where == "guest" ? paths.RunInGuest : where == "policy" ? paths.RunWithPolicy : (Action)paths.Run)();
     return 0;
 }
 

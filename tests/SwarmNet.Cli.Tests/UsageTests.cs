@@ -220,7 +220,8 @@ internal sealed class UsageTests
         lines.RemoveAll(line => Regex.IsMatch(line, "^  (exec|history|stats) .* of a service$"));
         var added = Walk(SwarmCli.Root, []).Select(found => found.Item2.Short).Except(Walk(SwarmCli.Core, []).Select(found => found.Item2.Short)).ToList();
         lines.RemoveAll(line => added.Exists(text => line.EndsWith("  " + text, StringComparison.Ordinal)));
-        foreach (var flag in s_newFlags.Concat(LabelFlag.OfService.Concat(LabelFlag.OfSwarm).Select(flag => "--" + flag.Name)))
+        foreach (var flag in s_newFlags.Concat(LabelFlag.OfService.Concat(LabelFlag.OfSwarm).Concat(LabelFlag.OfNetwork)
+            .Select(flag => "--" + flag.Name)))
         {
             var at = lines.FindIndex(line => line.StartsWith($"      {flag} ", StringComparison.Ordinal));
             if (at >= 0)

@@ -101,6 +101,23 @@ public class MeaningTests
     }
 
     [Test]
+    public void A_network_policy_becomes_labels_and_survives_an_export()
+    {
+        const string Services = "services: {web: {image: x, networks: [back], deploy: {x-accept-from: 80=proxy, x-egress-to: none}}}\n";
+        var stack = Load(Services + "networks: {back: {x-isolate: deny}}").ToStack();
+        foreach (var one in new[] { stack, Load(stack.ToYaml()).ToStack() })
+        {
+            var labels = one.Services.Single().Labels!;
+            Assert.That((labels["swarmnet.accept-from"], labels["swarmnet.egress-to"]), Is.EqualTo(("80=proxy", "none")));
+            Assert.That(one.Networks.Single().Labels!["swarmnet.isolate"], Is.EqualTo("deny"));
+        }
+
+        Assert.That(
+            () => Load(Services + "networks: {back: {external: true, x-isolate: deny}}").ToStack(),
+            Throws.TypeOf<ComposeException>().With.Message.Contains("network update --isolate"));
+    }
+
+    [Test]
     public void A_cluster_volume_is_not_taken_for_a_local_one() => Assert.That(
         () => Load("services: {web: {image: x, volumes: ['data:/data']}}\nvolumes: {data: {x-cluster-spec: {group: a}}}").ToStack(),
         Throws.TypeOf<ComposeException>().With.Message.Contains("cluster volumes"));

@@ -66,6 +66,12 @@ public sealed class LabelPageTests
 
         {Table(LabelTargets.Node)}
 
+        ## Networks
+
+        Set them with `network create`, `network update`, or under a network in a Compose file.
+
+        {Table(LabelTargets.Network)}
+
         ## The swarm
 
         Set them with the flags of `swarm init` and `swarm update`. The same label on a service or a node overrides the swarm's.
@@ -113,7 +119,7 @@ public sealed class LabelPageTests
         string?[] ways =
         [
             label.Flag is { } flag && target != LabelTargets.Node ? $"`--{flag}`" : null,
-            label.ComposeKey is { } key && target == LabelTargets.Service ? $"`{key}`" : null,
+            label.ComposeKey is { } key && target is LabelTargets.Service or LabelTargets.Network ? $"`{key}`" : null,
             label.SetBy,
         ];
         var @default = label.Default is { } text ? $"`{text}`" : "";

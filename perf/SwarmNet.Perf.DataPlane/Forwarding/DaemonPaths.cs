@@ -57,6 +57,20 @@ internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
         }
     }
 
+    /// <summary>
+    /// An allowed flow against one on a network without a policy. The tasks are <c>client</c>, <c>neighbour</c> and <c>server</c>, and
+    /// the same three with <c>guarded-</c> before their names.
+    /// </summary>
+    public void RunWithPolicy()
+    {
+        foreach ((string hosts, string server) in (ReadOnlySpan<(string, string)>)[("two hosts", "server"), ("one host", "neighbour")])
+        {
+            using SocketPair open = Pair("client", server, lab[$"{server}-address"]);
+            using SocketPair guarded = Pair("guarded-client", $"guarded-{server}", lab[$"guarded-{server}-address"]);
+            Compare($"{lab["rules"]} policy rules on {hosts}", guarded, "no policy", open, 1.05, 1.05, 1.05);
+        }
+    }
+
     /// <summary>The rows for which Docker needs IPVS and both swarms need IPsec.</summary>
     public void RunInGuest()
     {

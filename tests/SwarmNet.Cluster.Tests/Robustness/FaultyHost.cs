@@ -29,7 +29,7 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
         (await CommandResult.RunAsync("sh", ["-ec", $"""
             cd '{lab.Folder}'
             mkdir -p shared/alive bin
-            touch shared/overlaps shared/losses shared/acknowledged
+            touch shared/overlaps shared/losses shared/breaches shared/denials shared/acknowledged
             # A volume is read at 512 KiB a second, so that faults strike in the middle of its move.
             cat >bin/tar <<EOF
             #!/bin/sh

@@ -101,6 +101,7 @@ internal sealed class Invariants(Workload workload)
         Assert.That(workload.Writer.Violations, Is.Empty);
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "overlaps")), Is.Empty, "second writers of a volume");
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "losses")), Is.Empty, "acknowledged records that are missing");
+        Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "breaches")), Is.Empty, "connections that the policy denies");
     }
 
     /// <summary>What <c>why</c> lists, without the outages of the past. Null when the manager does not answer.</summary>
@@ -151,7 +152,8 @@ internal sealed class Invariants(Workload workload)
             ?? await WrongRouteAsync(web)
             ?? (await TroublesAsync(Manager))?.Find(trouble => trouble.StartsWith("node ", StringComparison.Ordinal))
             ?? await MissingWriteAsync()
-            ?? await IdleJournalAsync();
+            ?? await IdleJournalAsync()
+            ?? (new FileInfo(Path.Combine(workload.Shared, "denials")).Length == 0 ? "db has never tried to connect to web" : null);
 
         static bool IsCurrent(JsonNode task, JsonNode service) => $"{task["DesiredState"]}" == "running"
             && $"{task["Spec"]!["ForceUpdate"]}" == $"{service["Spec"]!["TaskTemplate"]!["ForceUpdate"]}";

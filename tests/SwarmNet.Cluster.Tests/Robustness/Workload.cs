@@ -5,7 +5,7 @@ namespace SwarmNet.Cluster.Tests.Robustness;
 /// <summary>
 /// Three managers and two workers with a writer through all managers, the request loop, and the services of <c>task.c</c>: <c>web</c>, a
 /// <c>client</c> on every host, <c>db</c>, whose one task writes a volume on one host, and <c>journal</c>, whose volume follows it. Some
-/// hosts also run a standalone container.
+/// hosts also run a standalone container. The network policy lets <c>client</c> connect to <c>web</c>, and not <c>db</c>, which keeps trying.
 /// </summary>
 internal sealed class Workload : IAsyncDisposable
 {
@@ -57,7 +57,10 @@ internal sealed class Workload : IAsyncDisposable
         var create = $"service create -d --no-resolve-image --mount type=bind,src={Shared},dst=/shared --network back --restart-delay 0s "
             + "--stop-grace-period 1s --update-failure-action continue --update-monitor 1s --update-parallelism 2 "
             + "-e NODE={{.Node.Hostname}} --name";
-        await RunAsync(Hosts[0], $"{create} web --replicas {WebTasks} -p 8080:80 -p {HeldConnections.MeshPort} busybox /shared/task web");
+        await RunAsync(
+            Hosts[0],
+            $"{create} web --replicas {WebTasks} -p 8080:80 -p {HeldConnections.MeshPort} --accept-from client --egress-to none "
+            + "busybox /shared/task web");
         await RunAsync(Hosts[0], $"{create} client --mode global -p {HeldConnections.HostModePort} busybox /shared/task client");
         await RunAsync(
             Hosts[0],

@@ -1,12 +1,14 @@
 // The tasks of the robustness tests. Each locks /shared/alive/HOSTNAME, so the kernel tells which ones live.
 //   task web     sends its host name to whoever connects to port 80
-//   task db      writes /data, and notes in /shared/overlaps when another one does too
+//   task db      writes /data, and notes in /shared/overlaps when another one does too. It keeps trying to connect to web,
+//                and notes a timeout in /shared/denials and a connection in /shared/breaches.
 //   task journal appends numbered records to /data, and a byte to /shared/acknowledged for each that is on disk. It notes a second
 //                writer in /shared/overlaps, and an acknowledged record that it does not find in /shared/losses.
 //   task client  at /shared/$NODE.sock: for 'g' it sends what web answers, for 'r' the addresses of tasks.web
 //   task echo    the standalone container, which takes no lock
 // All but db and journal greet on port 81 with their host name and $NODE, and then echo.
 #include <arpa/inet.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
 #include <pthread.h>
@@ -73,7 +75,29 @@ static void web(void) {
     }
 }
 
+static void *trespass(void *unused) {
+    struct addrinfo *web, hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+    struct timeval timeout = {.tv_usec = 200000};
+    int breaches = must(open("/shared/breaches", O_WRONLY | O_APPEND), "breaches");
+    int denials = must(open("/shared/denials", O_WRONLY | O_APPEND), "denials");
+    for (;; usleep(100000)) {
+        if (getaddrinfo("web.", "80", &hints, &web) == 0) {
+            int fd = socket(AF_INET, SOCK_STREAM, 0);
+            setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+            if (connect(fd, web->ai_addr, web->ai_addrlen) == 0) {
+                dprintf(breaches, "%s\n", name);
+            } else if (errno == EINPROGRESS) {
+                dprintf(denials, ".");
+            }
+            close(fd);
+            freeaddrinfo(web);
+        }
+    }
+    return unused;
+}
+
 static void db(void) {
+    detach(trespass, 0);
     // It uses its whole grace period, as a database does. Locking the folder works on a full disk.
     signal(SIGTERM, SIG_IGN);
     if (flock(must(open("/data", O_RDONLY), "/data"), LOCK_EX | LOCK_NB) != 0) {

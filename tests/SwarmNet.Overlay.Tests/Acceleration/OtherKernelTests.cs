@@ -10,6 +10,11 @@ public sealed class OtherKernelTests
     [Test]
     public void The_fast_path_passes_its_tests_on_the_older_kernel() => GuestRun.AssertPass(Fixtures, "--modules", Modules);
 
+    /// <summary>Its verifier is the stricter one, and its fast path delivers through the ports' egress hooks.</summary>
+    [Test]
+    public void The_network_policy_holds_on_the_older_kernel() =>
+        GuestRun.AssertPass(@"\.NetworkPolicyTests\(True\)\.(Audit|A_revoked|A_task_sends)", "--modules", Modules);
+
     [Test]
     public void The_fast_path_passes_its_tests_on_the_newer_kernel() =>
         GuestRun.AssertPass(Fixtures, "--modules", Modules, "--newer-kernel");

@@ -14,6 +14,8 @@ internal sealed record LabelFlag(LabelDefinition Label)
 
     public static IEnumerable<LabelFlag> OfSwarm => Of(LabelTargets.Swarm);
 
+    public static IEnumerable<LabelFlag> OfNetwork => Of(LabelTargets.Network);
+
     /// <summary>Without dashes.</summary>
     public string Name => Label.Flag!;
 

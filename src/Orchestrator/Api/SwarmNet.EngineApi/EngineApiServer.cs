@@ -171,11 +171,12 @@ public sealed class EngineApiServer : IAsyncDisposable
         options.Node.Trial = doctor.TryAsync;
         var networks = new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel, options.LocalEvents);
         var services = new ServiceRoutes(cluster, options.Networks);
+        var traffic = new TrafficMap(askNode, options.Time);
         return
         [
             .. new SystemRoutes(options, () => Quietly(cluster), tunnel).All,
             .. new SwarmRoutes(options.Node, cluster).All,
-            .. new TrafficRoutes(options.Node, cluster, new TrafficMap(askNode, options.Time)).All,
+            .. new TrafficRoutes(options.Node, cluster, traffic).All,
             .. new GrantRoutes(cluster, options.Time).All,
             .. new BackupRoutes(options.Node, cluster).All,
             .. new LiveRoutes(cluster, options.Node, options.Time).All,
@@ -190,7 +191,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. new BenchRoutes(options.Node, cluster, askNode, options.Time).All,
             .. new NetworkDoctorRoutes(options.Node, options.Engine.Hostname).All,
             .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
-            .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services).All),
+            .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services, traffic).All),
             .. new EventRoutes(options.Events, options.Time).All,
             .. new ScheduleRoutes(cluster).All,
             .. ApiRoute.OfSwarm(new RebalanceRoutes(cluster, options.Time).All),

@@ -65,6 +65,12 @@ public abstract class ManagerFeature
     /// <summary>The nodes that a pending task should run on; null if any will do. The first feature with an answer decides.</summary>
     public virtual Scheduler.TaskRoute? Route(StoreView view, SwarmTask task) => null;
 
+    /// <summary>The feature level that a task's node must have, and what for; null if any will do.</summary>
+    public virtual (uint Level, string Name)? Requires(StoreView view, SwarmTask task) => null;
+
+    /// <summary>What the feature adds to the nodes' assignments; called once for each term of leadership.</summary>
+    public virtual Dispatcher.IAssignmentExtension? ExtendAssignments(ClusterStore store) => null;
+
     /// <summary>Called in the transaction that removes a node.</summary>
     public virtual void Remove(StoreTransaction transaction, Node node)
     {

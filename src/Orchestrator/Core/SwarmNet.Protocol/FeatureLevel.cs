@@ -30,11 +30,14 @@ public static class FeatureLevel
     /// <summary>Talks to other nodes over WireGuard.</summary>
     public const uint WireGuard = 7;
 
+    /// <summary>Enforces the network policy, and as a leader sends it to the nodes.</summary>
+    public const uint Policy = 8;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => WireGuard;
+    public static uint Current => Policy;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

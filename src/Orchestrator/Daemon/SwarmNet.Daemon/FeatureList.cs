@@ -7,6 +7,7 @@ using SwarmNet.Features.Files;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Invitations;
 using SwarmNet.Features.Migration;
+using SwarmNet.Features.Policy;
 using SwarmNet.Features.PortScopes;
 using SwarmNet.Features.Rebalancing;
 using SwarmNet.Features.RemoteAccess;
@@ -33,6 +34,7 @@ internal static class FeatureList
         new InvitationsFeature(),
         new SubnetsFeature(),
         new PortScopesFeature(),
+        new PolicyFeature(),
         new DependenciesFeature(),
         new FilesFeature(),
         new ImageRelayFeature(),

@@ -124,7 +124,7 @@ internal sealed class Membership : IAsyncDisposable
             var worker = Own(new Worker(executor, database, logger: loggers.CreateLogger<Worker>())
             {
                 InheritsTasks = file.IsMigrated,
-                AssignmentsHandler = network.UseServiceNames,
+                AssignmentsHandler = network.UseAssignments,
                 SessionMessageHandler = async (message, token) =>
                 {
                     await network.UseKeysAsync(message.NetworkBootstrapKeys, token);
@@ -212,6 +212,7 @@ internal sealed class Membership : IAsyncDisposable
         {
             NamespaceDirectory = options.NamespaceFolder,
             MemoryDirectory = options.NetworkMemory,
+            PolicyMarkerPath = Path.Combine(options.DataRoot, "worker", "has-policy"),
             TunnelAddress = tunnelAddress,
             AdvertisedTunnelAddress = advertised ?? tunnelAddress,
             LocalNetworks = () => engine.Networks,

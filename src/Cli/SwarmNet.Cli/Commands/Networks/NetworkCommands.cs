@@ -105,7 +105,7 @@ internal static class NetworkCommands
             ConfigOnly = flags.IsSet("config-only"),
             ConfigFrom = flags.Text("config-from").Length > 0 ? new() { Network = flags.Text("config-from") } : null,
             Options = KeyValue.ToDictionary(flags.List("opt")),
-            Labels = KeyValue.ToDictionary(flags.List("label")),
+            Labels = Features.LabelFlag.Apply(Features.LabelFlag.OfNetwork, flags, KeyValue.ToDictionary(flags.List("label"))),
         };
         var request = JsonSerializer.SerializeToNode(network, EngineJson.Default.NetworksCreateParameters)!;
         var client = invocation.Context.Client;

@@ -21,6 +21,7 @@ internal static class NetworkFlags
         flags.Bool("ipv4", "", "Enable or disable IPv4 address assignment (default true)", true);
         flags.Bool("ipv6", "", "Enable or disable IPv6 address assignment");
         flags.AddList("label", "Set metadata on a network", FlagChecks.Label);
+        Features.LabelFlag.Declare(Features.LabelFlag.OfNetwork, flags);
         flags.Add("opt", "o", FlagKind.Map, "map", "Set driver specific options (default map[])");
         flags.AddText("scope", "Control the network's scope");
         flags.AddStrings("subnet", "Subnet in CIDR format that represents a network segment");

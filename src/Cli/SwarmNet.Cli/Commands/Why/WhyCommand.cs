@@ -16,7 +16,7 @@ internal static class WhyCommand
         Flags = flags =>
         {
             flags.AddText("format,f", FlagTexts.InspectFormat);
-            flags.AddText("from", "Explain how the name resolves in this service's tasks", type: "service");
+            flags.AddText("from", "Explain how the name resolves in this service's tasks, and whether they may connect", type: "service");
             flags.AddText("type", "Look only for a \"service\", \"task\", \"node\" or \"network\"");
         },
         Complete = context => [.. ServiceCommands.ServiceNames(context), .. context.Client.Get("/nodes").Items().Select(node => node.Text("Description", "Hostname")), .. NetworkCommands.NetworkNames(context)],

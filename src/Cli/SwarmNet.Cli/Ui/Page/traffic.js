@@ -36,10 +36,17 @@ function draw(traffic, error) {
     note('warn', error),
     note('warn', missing.length > 0 && [`Without ${count(missing.length, 'node')}:`, ...missing.slice(0, 3).map(({ Node, Reason }) => `\n${nodes.get(Node)?.Name ?? Node}: ${Reason}`)]),
     note('', edges.length > edgesDrawn && `The busiest ${edgesDrawn} of ${number(edges.length)} are drawn. Choose a service or filter for the others.`),
-    edges.length > 0 ? [h('div', { class: 'card graph' }, graph(edges.slice(0, edgesDrawn))), table(edges.slice(0, edgesListed))] : traffic && note('', 'No connections.'));
+    edges.length > 0 ? [h('div', { class: 'card graph' }, graph(edges.slice(0, edgesDrawn))), table(edges.slice(0, edgesListed))] : traffic && note('', 'No connections.'),
+    denials('Denied by the network policy', traffic?.Denied),
+    denials('Would be denied without audit mode', traffic?.Audited));
 }
 
-const table = edges => h('table', { class: 'card' },
-  h('tr', {}, ['From', 'To', 'Port', 'Connections'].map(title => h('th', {}, title))),
+function denials(title, all) {
+  const edges = (all ?? []).filter(isWanted).slice(0, edgesListed);
+  return edges.length > 0 && [h('h2', {}, title), table(edges, 'Attempts')];
+}
+
+const table = (edges, unit = 'Connections') => h('table', { class: 'card' },
+  h('tr', {}, ['From', 'To', 'Port', unit].map(title => h('th', {}, title))),
   edges.map(({ From, To, Port, Protocol, Connections }) =>
     h('tr', {}, [linkTo(services.get(From)) ?? From, linkTo(services.get(To)) ?? To, `${Port}/${Protocol}`, number(Connections)].map(cell => h('td', {}, cell)))));

@@ -4,6 +4,7 @@ using SwarmNet.Compose.Loading;
 using SwarmNet.Compose.Schema;
 using SwarmNet.Compose.Yaml;
 using SwarmNet.Grammar;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Compose.Conversion;
 
@@ -81,6 +82,11 @@ internal sealed class StackConverter(Option project, string name, Sources source
     {
         var network = Definition("network", key, user);
         var target = NameOf(network);
+        if (network["external"].IsTrue && network[KnownLabels.Isolate.ComposeKey!] is { Exists: true } isolate)
+        {
+            throw isolate.Error($"a stack does not change an external network: use \"swarm network update --isolate\" for {target}");
+        }
+
         if (!network["external"].IsTrue && !_networks.ContainsKey(target))
         {
             _networks[target] = Network(network, target);
@@ -110,6 +116,12 @@ internal sealed class StackConverter(Option project, string name, Sources source
                 AuxAddress = pool["aux_addresses"].Pairs,
             }).OrNull(),
         };
+        var labels = Labels(network);
+        if (network[KnownLabels.Isolate.ComposeKey!] is { Text: { } isolation } option && !labels.TryAdd(KnownLabels.Isolate.Name, isolation))
+        {
+            throw option.Error($"the label {KnownLabels.Isolate} says the same: keep one of the two");
+        }
+
         return new NetworksCreateParameters
         {
             Name = target,
@@ -121,7 +133,7 @@ internal sealed class StackConverter(Option project, string name, Sources source
             EnableIPv4 = network["enable_ipv4"].Switch == false ? false : null,
             EnableIPv6 = network["enable_ipv6"].TrueOrNull,
             IPAM = ipam is { Driver: "default", Options: null, Config: null } ? null : ipam,
-            Labels = Labels(network),
+            Labels = labels,
         };
     }
 

@@ -3,6 +3,7 @@ using System.Text.Unicode;
 using Docker.DotNet.Models;
 using SwarmNet.Compose.Schema;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar.Labels;
 using static SwarmNet.Compose.Export.Values;
 
 namespace SwarmNet.Compose.Export;
@@ -39,7 +40,8 @@ internal sealed class StackExporter(StackSpec stack)
         ("attachable", IfTrue(network.Attachable)),
         ("enable_ipv4", network.EnableIPv4 == false ? Switch(false) : null),
         ("enable_ipv6", IfTrue(network.EnableIPv6)),
-        ("labels", Pairs(network.Labels, StackLabels.Namespace)),
+        (KnownLabels.Isolate.ComposeKey!, Text(KnownLabels.Isolate.TextIn(network.Labels))),
+        ("labels", Pairs(network.Labels, StackLabels.Namespace, KnownLabels.Isolate.Name)),
         ("ipam", Map(
             ("driver", Text(network.IPAM?.Driver, unless: "default")),
             ("options", Pairs(network.IPAM?.Options)),

@@ -29,6 +29,7 @@ internal static class RouteTable
         .. For(
             Deploy,
             "POST /swarm/plan", "POST /services/create", "DELETE /services/{id}", "POST /networks/create", "DELETE /networks/{id}",
+            "POST /networks/{id}/update",
             "POST /secrets/create", "POST /secrets/{id}/update", "DELETE /secrets/{id}", "POST /configs/create", "POST /configs/{id}/update", "DELETE /configs/{id}"),
         .. For(Operate, "POST /nodes/{id}/update"),
 

@@ -3,14 +3,16 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Diagnostics.Traffic;
 using SwarmNet.Features.Planning;
+using SwarmNet.Features.Policy;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Plans;
 
 /// <summary><c>POST /swarm/plan</c>, which Docker has not. It counts as a write: it tells whether a guess of a secret's data is right.</summary>
-internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes networks, ServiceRoutes services)
+internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes networks, ServiceRoutes services, TrafficMap traffic)
 {
     /// <summary>Most objects in one request.</summary>
     public const int MaxObjects = 2000;
@@ -29,8 +31,10 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
             throw new ApiException(400, $"a plan takes at most {MaxObjects} objects, and this one has {count}: divide it");
         }
 
+        var before = draft.View;
         var planner = new Planner<GoObject>(draft, new Format(request, networks, services), request.Aborted);
         var steps = await planner.PlanAsync(removals, nets, secrets, configs, specs);
+        await PolicyCuts.WarnAsync(before, draft.View, steps, () => traffic.ReadAsync(before).WaitAsync(request.Aborted));
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();

@@ -9,7 +9,9 @@ using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
 using SwarmNet.Features.Diagnostics;
+using SwarmNet.Features.Policy;
 using SwarmNet.Grammar;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -30,6 +32,7 @@ internal sealed class NetworkRoutes(
         new("POST", "/networks/prune", PruneAsync) { Decide = request => Task.FromResult(request.IsForwarded ? RouteScope.Leader : RouteScope.Node) },
         new("GET", "/networks/{id}", InspectAsync),
         new("DELETE", "/networks/{id}", RemoveAsync) { Decide = async request => await IsLocalAsync(request) ? RouteScope.Node : RouteScope.Leader },
+        new("POST", "/networks/{id}/update", UpdateAsync) { Decide = static _ => Task.FromResult(RouteScope.Leader) },
         new("POST", "/networks/{id}/connect", other is null ? Connections.ConnectAsync : MoveOthersAsync) { Decide = OfNode },
         new("POST", "/networks/{id}/disconnect", other is null ? Connections.DisconnectAsync : MoveOthersAsync) { Decide = OfNode },
     ];
@@ -198,6 +201,10 @@ internal sealed class NetworkRoutes(
         if (IsLocal(body))
         {
             request.Caller.NeedAdmin("create a network of one host");
+            if (body.Map("Labels").ContainsKey(KnownLabels.Isolate.Name))
+            {
+                throw new ApiException(400, $"the label {KnownLabels.Isolate} cannot be enforced on a network of one host: use an overlay network");
+            }
         }
 
         if (other is not null && IsLocal(body))
@@ -368,6 +375,23 @@ internal sealed class NetworkRoutes(
         json.WriteString("Warning", warning);
         json.WriteEndObject();
     });
+
+    /// <summary>Not Docker's. Of a body like that of a creation, only the label <c>swarmnet.isolate</c> or its absence is applied.</summary>
+    private async Task UpdateAsync(ApiRequest request)
+    {
+        var labels = (await request.ReadObjectAsync("NetworkCreateRequest")).Map("Labels");
+        var version = request.Query("version") is not { Length: > 0 } text ? (ulong?)null
+            : ulong.TryParse(text, out var index) ? index : throw new ApiException(400, $"invalid network version '{text}'");
+        var (access, isolation) = (cluster(), labels.TryGetValue(KnownLabels.Isolate.Name, out var value) ? value : null);
+        var id = ObjectLookup.Network(access.View, request["id"]).Id;
+        await PolicyFeature.IsolateAsync(access.ControlFor(request), id, version, isolation, request.Aborted);
+        await request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("ID", id);
+            json.WriteEndObject();
+        });
+    }
 
     private async Task RemoveAsync(ApiRequest request)
     {

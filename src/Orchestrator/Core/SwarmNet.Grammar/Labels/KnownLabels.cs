@@ -104,6 +104,53 @@ public static class KnownLabels
         MustBeInPlace = true,
     };
 
+    /// <summary><c>swarmnet.accept-from</c>.</summary>
+    public static LabelDefinition AcceptFrom { get; } =
+        new TextLabel("swarmnet.accept-from", "none, or a list of [PORT=]SERVICE, [PORT=]stack:NAME or [PORT=]*", "services")
+        {
+            Targets = Service,
+            Level = 8,
+            Help = "Accept connections only from these services ([PORT=]SERVICE,... or \"none\")",
+            HasFlag = true,
+            HasComposeKey = true,
+            MustBeInPlace = true,
+        };
+
+    /// <summary><c>swarmnet.egress-to</c>.</summary>
+    public static LabelDefinition EgressTo { get; } =
+        new TextLabel("swarmnet.egress-to", "none, or a list of [PORT=]ADDRESS[/LENGTH]", "cidrs")
+        {
+            Targets = Service,
+            Level = 8,
+            Help = "Allow egress only to these addresses ([PORT=]CIDR,... or \"none\")",
+            HasFlag = true,
+            HasComposeKey = true,
+            MustBeInPlace = true,
+        };
+
+    /// <summary><c>swarmnet.policy-mode</c>.</summary>
+    public static WordLabel PolicyMode { get; } = new("swarmnet.policy-mode", "enforce", "audit")
+    {
+        Targets = Service,
+        Level = 8,
+        Help = "Whether the network policy denies this service's traffic or only counts it",
+        Default = "enforce",
+        HasFlag = true,
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
+    /// <summary><c>swarmnet.isolate</c>.</summary>
+    public static WordLabel Isolate { get; } = new("swarmnet.isolate", "deny", "audit")
+    {
+        Targets = Network,
+        Level = 8,
+        Help = "Deny or count the connections that no service accepts",
+        HasFlag = true,
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
     /// <summary><c>swarmnet.pull-policy</c>.</summary>
     public static WordLabel PullPolicy { get; } = new("swarmnet.pull-policy", "always", "missing", "never")
     {
@@ -196,6 +243,10 @@ public static class KnownLabels
             HasComposeKey = true,
             MustBeInPlace = true,
         },
+        AcceptFrom,
+        EgressTo,
+        PolicyMode,
+        Isolate,
         new WordLabel("swarmnet.strategy", "spread", "binpack", "random")
         {
             Targets = Service | Swarm,

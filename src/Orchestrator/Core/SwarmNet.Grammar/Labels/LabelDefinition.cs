@@ -25,7 +25,7 @@ public abstract class LabelDefinition(string name)
     /// <summary>The flag that takes its value, without dashes; null if it has none.</summary>
     public string? Flag => HasFlag ? ShortName : null;
 
-    /// <summary>The key under <c>deploy</c> that takes its value in a Compose file; null if it has none.</summary>
+    /// <summary>The key under <c>deploy</c>, or under a network, that takes its value in a Compose file; null if it has none.</summary>
     public string? ComposeKey => HasComposeKey ? "x-" + ShortName : null;
 
     /// <summary>The name of its type in the help of a flag.</summary>

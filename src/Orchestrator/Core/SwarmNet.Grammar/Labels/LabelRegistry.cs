@@ -50,6 +50,7 @@ public static class LabelRegistry
         {
             var all when all.HasFlag(LabelTargets.Service) => ("the service", "--label, or 'labels' under 'deploy' in a Compose file"),
             LabelTargets.Container => ("the containers", "--container-label, or 'labels' outside of 'deploy' in a Compose file"),
+            LabelTargets.Network => ("networks", $"'swarm network update --{label.ShortName}'"),
             LabelTargets.Swarm => ("the swarm", $"'swarm update --{label.ShortName}'"),
             _ => ("nodes", "'swarm node update --label-add'"),
         };

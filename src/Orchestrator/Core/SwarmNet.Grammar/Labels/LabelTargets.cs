@@ -24,4 +24,7 @@ public enum LabelTargets
 
     /// <summary>A config.</summary>
     Config = 32,
+
+    /// <summary>A network of the swarm.</summary>
+    Network = 64,
 }

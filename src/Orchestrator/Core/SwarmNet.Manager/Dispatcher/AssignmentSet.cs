@@ -9,7 +9,8 @@ namespace SwarmNet.Manager.Dispatcher;
 /// missed event costs nothing. Pure.
 /// </summary>
 /// <param name="nodeId">The node.</param>
-internal sealed class AssignmentSet(string nodeId)
+/// <param name="extensions">What features add.</param>
+internal sealed class AssignmentSet(string nodeId, params IReadOnlyList<IAssignmentExtension.IStream> extensions)
 {
     /// <summary>So many names of one network are told; further ones a node learns with their first task.</summary>
     public const int MaxServiceNames = 4096;
@@ -25,10 +26,14 @@ internal sealed class AssignmentSet(string nodeId)
     private long _sequence;
 
     /// <summary>What concerns the node beside its tasks: the ids of their networks, and of the files that they lack.</summary>
-    public IEnumerable<string> Topics => Networks.Concat(_withheld);
+    public IEnumerable<string> Topics => Networks.Concat(_withheld)
+        .Concat(extensions.SelectMany(extension => extension.WatchedNetworks).Select(TopicOfTasksOn));
 
     private IEnumerable<string> Networks => _tasks.Values.Where(task => task.Status.State <= TaskState.Running)
         .SelectMany(task => task.Networks).Select(attachment => attachment.Network.Id).Distinct();
+
+    /// <summary>The topic that is raised when any node's task gets or loses its address on a network.</summary>
+    public static string TopicOfTasksOn(string networkId) => "tasks/" + networkId;
 
     /// <summary>Whether a change of a task can change what its node is told. Most cannot: they are the node's own reports.</summary>
     public static bool Matters(SwarmTask? before, SwarmTask? after) => (before?.Status?.State, after?.Status?.State) switch
@@ -44,17 +49,16 @@ internal sealed class AssignmentSet(string nodeId)
     {
         var changes = Compare(view);
         var names = CompareServiceNames(view);
-        if (_sequence > 0 && changes.Count == 0 && names.Count == 0)
+        var message = new AssignmentsMessage();
+        var extended = extensions.Count(extension => extension.AddChanges(view, message));
+        if (_sequence > 0 && changes.Count + names.Count + extended == 0)
         {
             return null;
         }
 
-        var message = new AssignmentsMessage
-        {
-            Type = _sequence == 0 ? AssignmentsMessage.Types.Type.Complete : AssignmentsMessage.Types.Type.Incremental,
-            AppliesTo = _sequence == 0 ? "" : _sequence.ToString(CultureInfo.InvariantCulture),
-            ResultsIn = (++_sequence).ToString(CultureInfo.InvariantCulture),
-        };
+        message.Type = _sequence == 0 ? AssignmentsMessage.Types.Type.Complete : AssignmentsMessage.Types.Type.Incremental;
+        message.AppliesTo = _sequence == 0 ? "" : _sequence.ToString(CultureInfo.InvariantCulture);
+        message.ResultsIn = (++_sequence).ToString(CultureInfo.InvariantCulture);
         message.Changes.AddRange(changes);
         message.ServiceNames.Add(names);
         return message;

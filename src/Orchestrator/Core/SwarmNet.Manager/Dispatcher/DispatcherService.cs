@@ -44,7 +44,10 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     public DispatcherService(ClusterStore store, string managerId, TimeProvider time, Random random, IHostWitness? witness, ILogger logger, CancellationToken ended)
     {
         (_store, _time, _random, _logger, _ended) = (store, time, random, logger, ended);
-        _signals = new StreamSignals(_sessions, logger);
+        _signals = new StreamSignals(_sessions, logger)
+        {
+            Extensions = [.. store.View.Features.Select(feature => feature.ExtendAssignments(store)).OfType<IAssignmentExtension>()],
+        };
         _statuses = new StatusBatch(store, managerId, time, logger);
         (_problems, _resumptions) = (new(time), new(time));
         var lostHosts = witness is null ? null : new LostHosts(witness, _sessions, _signals.Sessions);
@@ -54,7 +57,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     /// <summary>Begins a term of leadership; see <see cref="NodeLiveness.StartAsync"/>.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        var changes = _store.Watch(StreamSignals.Wants, ClusterStore.LeaderWatchCapacity);
+        var changes = _store.Watch(change => StreamSignals.Wants(change) || _signals.ConcernsAllNodes(change), ClusterStore.LeaderWatchCapacity);
         await _liveness.StartAsync(cancellationToken);
         _loops = Task.WhenAll(_signals.RouteAsync(changes, _ended), _liveness.WatchHeartbeatsAsync(_ended), _statuses.RunAsync(_ended));
     }
@@ -180,7 +183,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         var session = _sessions.Get(nodeId, request.SessionId);
         using var signal = _signals.Assignments.Subscribe(nodeId);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, session.Ended, _ended);
-        var assignments = new AssignmentSet(nodeId);
+        var assignments = new AssignmentSet(nodeId, [.. _signals.Extensions.Select(extension => extension.Open(nodeId))]);
 
         // A node removes what a COMPLETE set lacks. The dispatcher only exists on a loaded store, so the first message may go at once.
         while (true)

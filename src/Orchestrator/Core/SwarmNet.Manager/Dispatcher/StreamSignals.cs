@@ -11,6 +11,11 @@ internal sealed partial class StreamSignals(SessionTable sessions, ILogger logge
 
     public NodeSignals Assignments { get; } = new();
 
+    public IReadOnlyList<IAssignmentExtension> Extensions { get; init; } = [];
+
+    public bool ConcernsAllNodes(StoreEvent change) =>
+        change.Subject is Service or Network && Extensions.Any(extension => extension.ConcernsAllNodes(change));
+
     public static bool Wants(StoreEvent change) => change.Subject switch
     {
         SwarmTask => AssignmentSet.Matters(change.Before as SwarmTask, change.After as SwarmTask),
@@ -39,9 +44,21 @@ internal sealed partial class StreamSignals(SessionTable sessions, ILogger logge
 
     public void Route(in StoreEvent change)
     {
+        if (ConcernsAllNodes(change))
+        {
+            Assignments.RaiseAll();
+        }
+
         switch (change.Subject)
         {
+            case Network:
+                break;
             case SwarmTask task:
+                foreach (var attachment in Extensions.Count > 0 ? task.Networks : [])
+                {
+                    Assignments.RaiseTopic(AssignmentSet.TopicOfTasksOn(attachment.Network.Id));
+                }
+
                 Assignments.Raise(task.NodeId);
                 if (change.Before is SwarmTask before && before.NodeId != task.NodeId)
                 {

@@ -1,5 +1,6 @@
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.NewNodes;
+using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Scheduler;
@@ -39,6 +40,11 @@ internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Fu
             count => $"overlay network check not passed on {Nodes(count)}",
             FilterKind.Overlay),
     ];
+
+    /// <summary>One filter for each feature level that the task needs by the current labels of its service and networks.</summary>
+    public static IEnumerable<Filter> OfFeatures(StoreView view, SwarmTask task) =>
+        view.Features.Select(feature => feature.Requires(view, task)).OfType<(uint Level, string Name)>().Select(need => new Filter(
+            _ => node => FeatureLevel.Of(node.Node) >= need.Level, count => $"{need.Name} not supported on {Nodes(count)}", FilterKind.Feature));
 
     public static bool IsReady(Node node) =>
         node.Status?.State == NodeState.Ready && (node.Spec?.Availability ?? NodeAvailability.Active) == NodeAvailability.Active

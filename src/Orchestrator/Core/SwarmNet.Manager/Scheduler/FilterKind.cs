@@ -13,4 +13,5 @@ internal enum FilterKind
     Ports,
     Replicas,
     Overlay,
+    Feature,
 }

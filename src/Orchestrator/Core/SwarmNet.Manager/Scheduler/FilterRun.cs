@@ -1,3 +1,5 @@
+using SwarmNet.Manager.Store;
+
 namespace SwarmNet.Manager.Scheduler;
 
 /// <summary>The filters at work for equal tasks: which nodes may have them, and why the others may not. A node that changed is asked again alone.</summary>
@@ -6,9 +8,9 @@ internal sealed class FilterRun
     private readonly List<(Filter Filter, Func<NodeInfo, bool> Passes)> _active = [];
     private readonly Dictionary<string, Filter> _refusals = new(StringComparer.Ordinal);
 
-    public FilterRun(SwarmTask task)
+    public FilterRun(StoreView view, SwarmTask task)
     {
-        foreach (var filter in Filter.All)
+        foreach (var filter in Filter.All.Concat(Filter.OfFeatures(view, task)))
         {
             if (filter.Prepare(task) is { } passes)
             {

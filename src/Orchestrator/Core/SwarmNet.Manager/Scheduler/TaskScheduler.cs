@@ -34,7 +34,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         : _unexplained.Count > 0 ? _explained + ExplainInterval : null;
 
     /// <inheritdoc/>
-    public bool Wants(in StoreEvent change) => change.Subject is Node or Service or Cluster
+    public bool Wants(in StoreEvent change) => change.Subject is Node or Service or Cluster or Network
         || (change.Subject is SwarmTask task && task.Status.State >= TaskState.Pending);
 
     /// <inheritdoc/>
@@ -75,6 +75,11 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         {
             case Node node:
                 ObserveNode(node, change.After is null, now);
+                break;
+            case Service or Network when change is { Before: { } before, After: { } after } && HasOtherLabels(before, after):
+                // What features require of a node may have changed.
+                _waiting.Refused.Where(group => after is not Service service || group.Key.ServiceId == service.Id).ToList().ForEach(_waiting.Retry);
+                Touch(now);
                 break;
             case SwarmTask task when change.After is null:
                 _waiting.Remove(task.Id);
@@ -118,6 +123,10 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
 
         return batch.Count > 0 ? batch : null;
     }
+
+    private static bool HasOtherLabels(Google.Protobuf.IMessage before, Google.Protobuf.IMessage after) => !Equals(
+        (before as Service)?.Spec?.Annotations ?? (before as Network)?.Spec?.Annotations,
+        (after as Service)?.Spec?.Annotations ?? (after as Network)?.Spec?.Annotations);
 
     private static bool IsSchedulable(SwarmTask task) =>
         task.Status.State == TaskState.Pending && task.DesiredState <= TaskState.Complete;
@@ -227,7 +236,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     private void Place(WriteBatch batch, StoreView view, WaitingTasks.Group group, Strategy strategy, DateTimeOffset now)
     {
         var tasks = group.Tasks.Values.ToList();
-        var filters = new FilterRun(tasks[0]);
+        var filters = new FilterRun(view, tasks[0]);
         tasks.RemoveAll(task => TryRoute(batch, view, task, strategy, filters, now));
         if (tasks.Count == 0)
         {

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Google.Protobuf;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Store;
@@ -53,6 +55,9 @@ public sealed record StoreView
 
     internal ServiceNameIndex ServiceNames { get; private init; } = ServiceNameIndex.Empty;
 
+    /// <summary>The ids of the services and networks for which <see cref="HoldsPolicy"/> is true.</summary>
+    internal ImmutableHashSet<string> PolicyHolders { get; private init; } = [];
+
     private SortedIndex<Node> NonWorkersById { get; init; } = SortedIndex<Node>.Empty;
 
     private TaskIndex<string> ByStack { get; init; } = TaskIndex<string>.Empty;
@@ -74,6 +79,14 @@ public sealed record StoreView
 
     /// <summary>All tasks whose <see cref="StackLabel"/> has this value, finished ones too, ordered by id.</summary>
     public IReadOnlyCollection<SwarmTask> TasksOfStack(string stack) => ByStack.In(Tasks, stack);
+
+    /// <summary>Whether a service or a network has a label that limits connections.</summary>
+    internal static bool HoldsPolicy(IMessage? value) => value switch
+    {
+        Service { Spec.Annotations.Labels: var labels } => (KnownLabels.AcceptFrom.TextIn(labels) ?? KnownLabels.EgressTo.TextIn(labels)) is not null,
+        Network { Spec.Annotations.Labels: var labels } => KnownLabels.Isolate.TextIn(labels) is not null,
+        _ => false,
+    };
 
     /// <summary>The ids of the removed services that still have tasks, in order.</summary>
     internal IEnumerable<string> RemovedServices() =>
@@ -135,8 +148,13 @@ public sealed record StoreView
                 ? NonWorkersById.Remove(node.Id)
                 : NonWorkersById.Set(node.Id, node, out _),
         },
-        Service service => this with { Services = Services.Set(service), ServiceNames = ServiceNames.Change(Services.Get(service.Id), service) },
-        Network network => this with { Networks = Networks.Set(network) },
+        Service service => this with
+        {
+            Services = Services.Set(service),
+            ServiceNames = ServiceNames.Change(Services.Get(service.Id), service),
+            PolicyHolders = PolicyHoldersWith(service.Id, service),
+        },
+        Network network => this with { Networks = Networks.Set(network), PolicyHolders = PolicyHoldersWith(network.Id, network) },
         Cluster cluster => this with { Clusters = Clusters.Set(cluster) },
         Secret secret => this with { Secrets = Secrets.Set(secret) },
         Config config => this with { Configs = Configs.Set(config) },
@@ -147,13 +165,21 @@ public sealed record StoreView
     {
         SwarmTask task => RemoveTask(task.Id),
         Node node => this with { Nodes = Nodes.Remove(node.Id), NonWorkersById = NonWorkersById.Remove(node.Id) },
-        Service service => this with { Services = Services.Remove(service.Id), ServiceNames = ServiceNames.Change(Services.Get(service.Id), null) },
-        Network network => this with { Networks = Networks.Remove(network.Id) },
+        Service service => this with
+        {
+            Services = Services.Remove(service.Id),
+            ServiceNames = ServiceNames.Change(Services.Get(service.Id), null),
+            PolicyHolders = PolicyHolders.Remove(service.Id),
+        },
+        Network network => this with { Networks = Networks.Remove(network.Id), PolicyHolders = PolicyHolders.Remove(network.Id) },
         Cluster cluster => this with { Clusters = Clusters.Remove(cluster.Id) },
         Secret secret => this with { Secrets = Secrets.Remove(secret.Id) },
         Config config => this with { Configs = Configs.Remove(config.Id) },
         _ => this,
     };
+
+    private ImmutableHashSet<string> PolicyHoldersWith(string id, IMessage value) =>
+        HoldsPolicy(value) ? PolicyHolders.Add(id) : PolicyHolders.Remove(id);
 
     private StoreView SetTask(SwarmTask task)
     {

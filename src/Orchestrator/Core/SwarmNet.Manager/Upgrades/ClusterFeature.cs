@@ -3,6 +3,7 @@ using Google.Protobuf.Collections;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Files;
+using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Upgrades;
@@ -37,8 +38,9 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
         Cluster cluster => Of(cluster),
         Service service => OfLabels(service.Spec?.Annotations?.Labels).Concat(OfLabels(service.Spec?.Task?.Container?.Labels)),
         Node node => OfLabels(node.Spec?.Annotations?.Labels),
-        Network network when IngressGrowth.HasGrown(network) => [LargerIngress],
+        Network network when IngressGrowth.HasGrown(network) => [LargerIngress, .. OfIsolation(network)],
         Network { Spec.DriverConfig.Name: "bridge" } network when !Control.NetworkRules.IsPredefined(network) => [Bridges],
+        Network network => OfIsolation(network),
         _ when StoredFile.Of(value) is { } file && (file.IsSuperseded || file.Number > 1) => [FileVersions],
         _ => [],
     };
@@ -64,6 +66,9 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
         ];
         return features.Where(entry => entry.IsUsed).Select(entry => entry.Feature).Concat(OfLabels(cluster.Spec?.Annotations?.Labels));
     }
+
+    private static IEnumerable<ClusterFeature> OfIsolation(Network network) =>
+        StoreView.HoldsPolicy(network) ? [new($"the label {KnownLabels.Isolate}", KnownLabels.Isolate.Level, FeatureScope.Managers)] : [];
 
     private static IEnumerable<ClusterFeature> OfLabels(MapField<string, string>? labels)
     {

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using SwarmNet.Features.Files;
 using SwarmNet.Features.PortScopes;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Files;
 
 namespace SwarmNet.Features.Planning;
@@ -108,8 +109,17 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         if (original.Networks.FindByName(step.Name) is { } existing && existing.Spec.Annotations.Name == step.Name)
         {
             (step.Id, step.Version, step.Action) = (existing.Id, existing.Meta?.Version?.Index ?? 0, "none");
-            step.Warnings.AddRange(SpecDifference.Of(existing, format.DriverOf(existing), format.ReadNetwork(body)).Select(change =>
+            var wanted = format.ReadNetwork(body);
+            var (from, to) = (KnownLabels.Isolate.TextIn(existing.Spec.Annotations.Labels), KnownLabels.Isolate.TextIn(wanted.Annotations.Labels));
+            wanted.Annotations.Labels.Remove(KnownLabels.Isolate.Name);
+            step.Warnings.AddRange(SpecDifference.Of(existing, format.DriverOf(existing), wanted).Select(change =>
                 $"{change.Field} stays {Shown(change.From)}, not {Shown(change.To)}: a network changes only by being removed and made anew"));
+            if (from != to)
+            {
+                (step.Action, step.Changes) = ("update", [new($"Labels.{KnownLabels.Isolate}", from, to)]);
+                await Policy.PolicyFeature.IsolateAsync(draft.Control, existing.Id, version: null, to, cancellationToken);
+            }
+
             return;
         }
 

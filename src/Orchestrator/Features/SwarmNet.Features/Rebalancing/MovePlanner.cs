@@ -25,7 +25,7 @@ internal sealed class MovePlanner(StoreView view, DateTimeOffset now)
 
         // As a new task would be: the placement may have changed without an update.
         var sample = new SwarmTask(any) { Spec = service.Spec.Task };
-        var filters = new FilterRun(sample);
+        var filters = new FilterRun(view, sample);
         var search = new Search(
             sample,
             StrategyLabel.Of(view, service.Id),

@@ -35,7 +35,7 @@ internal sealed class VolumeFollower : QueueReconciler
             return null;
         }
 
-        var filters = new FilterRun(task);
+        var filters = new FilterRun(view, task);
         var nodes = view.Nodes.All.OrderBy(node => node.Id, StringComparer.Ordinal).Select(node => VolumeMoves.InfoOf(view, node, names))
             .ToList();
         var target = nodes.Find(node => sources.Contains(node.Node) && filters.Passes(node));

@@ -64,7 +64,7 @@ internal static class VolumeMoves
                 ? $"{Wording.Name(node)} is not ready, or cannot copy volumes"
             : Active(view).Any(one => one.Move.Names.Intersect(names).Any()) ? "it is being moved already"
             : users.FirstOrDefault(task => task.JobIteration is not null) is { } job ? $"the job {Wording.Name(view, job)} uses it"
-            : users.FirstOrDefault(task => !new FilterRun(task).Passes(InfoOf(view, target, names))) is { } user
+            : users.FirstOrDefault(task => !new FilterRun(view, task).Passes(InfoOf(view, target, names))) is { } user
                 ? $"{Wording.Name(view, user)} cannot run there"
             : null;
         if (obstacle is not null)

@@ -76,6 +76,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
                 await JoinNetworkAsync(container.Id, cancellationToken);
             }
 
+            await _network.ProtectAsync(_task.Id, cancellationToken);
             executor.Dependencies.Write(_task, executor.Describe(), dependencies);
             await _engine.StartAsync(container.Id, cancellationToken);
         }

@@ -13,6 +13,12 @@ public interface INodeNetwork
     /// </summary>
     Task<TaskSandbox> CreateSandboxAsync(SwarmTask task, string containerId, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Returns when the network policy is in force on the task's sandbox, so that its container may start. Throws
+    /// <see cref="Tasks.TaskException"/> if a rule protects the task and this node cannot enforce it.
+    /// </summary>
+    Task ProtectAsync(string taskId, CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>The task runs (healthy): enter it into service discovery and load balancing everywhere.</summary>
     Task EnableServiceAsync(string taskId, CancellationToken cancellationToken);
 

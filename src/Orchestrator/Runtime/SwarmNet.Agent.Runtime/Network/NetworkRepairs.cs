@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
@@ -19,6 +20,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
     private readonly TaskBalancers _balancers;
     private readonly TunnelSecurity _security;
     private readonly NodeFastPath _fastPath;
+    private readonly NodePolicy _policy;
     private readonly HostEdge _edge;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -27,10 +29,10 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
     /// <summary>Starts the passes.</summary>
     public NetworkRepairs(
         NodeNetworkOptions options, NetworkGate gate, OverlayNetworks overlays, TaskSandboxes sandboxes, TaskBalancers balancers, TunnelSecurity security,
-        NodeFastPath fastPath, HostEdge edge, TimeProvider time, ILogger logger)
+        NodeFastPath fastPath, NodePolicy policy, HostEdge edge, TimeProvider time, ILogger logger)
     {
         (_gate, _overlays, _sandboxes, _balancers, _security, _edge, _time, _logger) = (gate, overlays, sandboxes, balancers, security, edge, time, logger);
-        _fastPath = fastPath;
+        (_fastPath, _policy) = (fastPath, policy);
         _edge.TablesChanged += RepairHostAsync;
         _reconciler = new Reconciler(ReconcileAsync, options.ReconcilePeriod, options.ReconcileJitter, time, Random.Shared.Next());
         _reconciler.Failed += error =>
@@ -55,6 +57,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
             taskIds = [.. _sandboxes.All.Select(s => s.TaskId)];
             ExamineHost(repair, findings, static _ => true);
             Examine(findings, "tunnels", repair, () => _fastPath.Repair(inspectOnly: !repair));
+            Examine(findings, "policy", repair, () => _policy.Repair(inspectOnly: !repair));
             Examine(findings, "balancer", repair, () => _balancers.Repair(inspectOnly: !repair));
         }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Agent.Network.Ports;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Agent.Storage;
@@ -29,6 +30,8 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     private readonly TaskBalancers _balancers;
     private readonly TaskSandboxes _sandboxes;
     private readonly TaskPorts _ports;
+    private readonly NodePolicy _policy;
+    private readonly DenialCounts _denials;
     private readonly IPv6PortWatch _ipv6Ports;
     private readonly ListenerWatch _listeners;
     private readonly NetworkRepairs _repairs;
@@ -61,14 +64,16 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);
         _balancers = new TaskBalancers(options, logger);
         _ports = new TaskPorts(edge, logger);
-        _sandboxes = new TaskSandboxes(options, _overlays, _lans, _ports, _balancers, edge, _metrics);
+        _policy = new NodePolicy(options, _gate, edge.Problems, logger);
+        _denials = new DenialCounts(_policy);
+        _sandboxes = new TaskSandboxes(options, _overlays, _lans, _ports, _balancers, _policy, edge, _metrics);
         _listeners = new ListenerWatch(_gate, _sandboxes, edge.Problems, time, logger);
         _ipv6Ports = new IPv6PortWatch(_gate, _sandboxes, _overlays, time, logger);
         _overlays.Changed += _sandboxes.Update;
         _overlays.MtuChanged += _sandboxes.FollowMtu;
         _overlays.IngressChanged += _metrics.UseIngress;
         Resumption = new NetworkResumption(_memory, _gate, _overlays, _sandboxes, _security, logger);
-        _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _balancers, _security, _fastPath, edge, time, logger);
+        _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _balancers, _security, _fastPath, _policy, edge, time, logger);
         _repairs.Repaired += finding => Repaired?.Invoke(finding);
     }
 
@@ -100,6 +105,16 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     /// <inheritdoc/>
     public Task<TaskSandbox> CreateSandboxAsync(SwarmTask task, string containerId, CancellationToken cancellationToken) =>
         AddAsync(task.Id, () => _sandboxes.Build(task, containerId), cancellationToken);
+
+    /// <inheritdoc/>
+    public async Task ProtectAsync(string taskId, CancellationToken cancellationToken)
+    {
+        await _policy.Known.WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (_policy.IsInUse)
+        {
+            await _gate.RunAsync(() => _policy.Require(taskId), cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     /// <inheritdoc/>
     public async Task EnableServiceAsync(string taskId, CancellationToken cancellationToken)
@@ -231,6 +246,13 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     /// <summary>Takes the names of services from a manager's message: no name server outside is asked for them. Messages come in order, one at a time.</summary>
     public void UseServiceNames(AssignmentsMessage message) => _overlays.UseServiceNames(message);
 
+    /// <summary>Takes the names of services and the network policy from a manager's message, before its tasks.</summary>
+    public void UseAssignments(AssignmentsMessage message)
+    {
+        _policy.Use(message);
+        UseServiceNames(message);
+    }
+
     /// <summary>The networks of the swarm that this node's tasks, or the node itself, use now.</summary>
     public async Task<IReadOnlyList<NetworkInUse>> ListInUseAsync(CancellationToken cancellationToken)
     {
@@ -251,7 +273,17 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     }
 
     /// <summary>Who talks to whom, as far as this node counts it. Read from the kernel as often as 0.2 % of the machine's processor time allow, and only when asked.</summary>
-    public Task<NodeTraffic> ReadTrafficAsync(CancellationToken cancellationToken) => _traffic.ReadAsync(cancellationToken);
+    public async Task<NodeTraffic> ReadTrafficAsync(CancellationToken cancellationToken)
+    {
+        var counted = await _traffic.ReadAsync(cancellationToken).ConfigureAwait(false);
+        var egress = counted.Edges.ToLookup(edge => System.Net.IPAddress.TryParse(edge.To, out _));
+        return new NodeTraffic(counted.Age, [.. egress[false]])
+        {
+            Egress = egress[true].Any() ? [.. egress[true]] : null,
+            Denied = _denials.ReadEdges(isAudit: false),
+            Audited = _denials.ReadEdges(isAudit: true),
+        };
+    }
 
     /// <summary>Removes everything that this node's network made: the node leaves its swarm.</summary>
     public async Task ResetAsync(CancellationToken cancellationToken)
@@ -259,6 +291,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
         _sandboxes.RemoveAll();
         _overlays.RemoveAll();
+        _policy.Delete();
         _fastPath.Close();
         _edge.RemoveUnused();
         _security.Delete();
@@ -275,9 +308,11 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _metrics.Dispose();
+        _denials.Dispose();
         await _ipv6Ports.DisposeAsync().ConfigureAwait(false);
         await _listeners.DisposeAsync().ConfigureAwait(false);
         await _repairs.DisposeAsync().ConfigureAwait(false);
+        await _policy.DisposeAsync().ConfigureAwait(false);
         await _fastPath.DisposeAsync().ConfigureAwait(false);
         await _overlays.DisposeAsync().ConfigureAwait(false);
         _fastPath.Close();
@@ -290,8 +325,11 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     }
 
     /// <summary>As <see cref="CreateSandboxAsync"/> for an attachment, in the namespace that its container has.</summary>
-    internal Task<TaskSandbox> ConnectAsync(SwarmTask task, LentSandbox lent, CancellationToken cancellationToken) =>
-        AddAsync(task.Id, () => _sandboxes.Connect(task, lent), cancellationToken);
+    internal async Task<TaskSandbox> ConnectAsync(SwarmTask task, LentSandbox lent, CancellationToken cancellationToken)
+    {
+        await _policy.KnownOrKept.WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await AddAsync(task.Id, () => _sandboxes.Connect(task, lent), cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Announces an attachment under its container's name, if that has changed.</summary>
     internal async Task RenameAsync(string taskId, string name)

@@ -14,6 +14,9 @@ public sealed record NodeNetworkOptions
     /// <summary>Folder for what a restarted daemon must know of them; empty after a restart of the host, as the namespaces are. Created if missing.</summary>
     public required string MemoryDirectory { get; init; }
 
+    /// <summary>A file that exists while the node has a network policy. It should outlast a restart of the host, as the tasks do.</summary>
+    public string PolicyMarkerPath { get => field ?? Path.Combine(MemoryDirectory, "has-policy"); init; }
+
     /// <summary>This node's end of the VXLAN tunnels: an address of this host.</summary>
     public required IPAddress TunnelAddress { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Engine.Names;
 using SwarmNet.Engine.Networks;
@@ -14,7 +15,8 @@ namespace SwarmNet.Agent.Network;
 
 /// <summary>The sandboxes of a node's tasks: building, adopting, keeping their view of names and services up to date, tearing down. Callers hold the gate.</summary>
 internal sealed class TaskSandboxes(
-    NodeNetworkOptions options, OverlayNetworks overlays, LanNetworks lans, TaskPorts ports, TaskBalancers balancers, HostEdge edge, TrafficMetrics metrics) : IDisposable
+    NodeNetworkOptions options, OverlayNetworks overlays, LanNetworks lans, TaskPorts ports, TaskBalancers balancers, NodePolicy policy,
+    HostEdge edge, TrafficMetrics metrics) : IDisposable
 {
     /// <summary>Of the files that keep their namespaces.</summary>
     public const string Prefix = "task-";
@@ -156,6 +158,7 @@ internal sealed class TaskSandboxes(
             EndpointNamespace.Delete(PathOf(taskId));
             ForgetEnded();
             overlays.DropLost(taskId);
+            policy.Remove(taskId);
         }
     }
 
@@ -201,6 +204,13 @@ internal sealed class TaskSandboxes(
             foreach (var endpoint in sandbox.Endpoints)
             {
                 var network = overlays.Acquire(task.Networks.First(a => a.Network.Id == endpoint.NetworkId).Network, task.Id);
+                policy.Add(sandbox, network.Overlay, endpoint);
+                if (sandbox.Shared is not null)
+                {
+                    // A standalone container may be running already.
+                    policy.Require(task.Id);
+                }
+
                 network.Overlay.AttachEndpoint(sandbox.Namespace, endpoint.InterfaceName, endpoint.Address, address6: endpoint.Address6?.Address);
                 network.Local.Add(endpoint.Id, endpoint);
                 if (sandbox.Shared is null && TaskBalancers.HasOnlySockets(task.Spec?.Container))
@@ -248,6 +258,7 @@ internal sealed class TaskSandboxes(
             || onLans.Exists(a => LanNetworks.IsBridge(a) && !a.Network.Spec.Internal))
         {
             sandbox.GatewayAddress = edge.Gateway.Attach(ns, $"eth{interfaces++}");
+            policy.Add(sandbox, edge.Gateway);
             if (IngressOf(sandbox) is { } ingress)
             {
                 ports.ShowSources(sandbox, task, overlays[ingress.NetworkId], ingress);
@@ -317,6 +328,8 @@ internal sealed class TaskSandboxes(
         {
             overlays.Detach(endpoint, sandbox.TaskId);
         }
+
+        policy.Remove(sandbox.TaskId);
     }
 
     /// <summary>Forgets a sandbox of which only a part could be adopted; its namespace, and the networks that it is on, stay.</summary>

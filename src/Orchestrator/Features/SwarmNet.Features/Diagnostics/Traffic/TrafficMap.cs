@@ -31,6 +31,8 @@ internal sealed class TrafficMap(AskNode askNode, TimeProvider time)
 
     private static bool IsKnown(StoreView view, string end) => end == TrafficEdge.Outside || view.Services.Get(end) is not null;
 
+    private static bool IsAddress(string end) => System.Net.IPAddress.TryParse(end, out var address) && address.ToString() == end;
+
     private async Task<TrafficReport> GatherAsync(StoreView view)
     {
         var (shares, missing) = (new ConcurrentBag<NodeTraffic>(), new ConcurrentBag<MissingNode>());
@@ -55,7 +57,20 @@ internal sealed class TrafficMap(AskNode askNode, TimeProvider time)
         return new TrafficReport(
             time.GetUtcNow().UtcDateTime - shares.Select(share => share.Age).DefaultIfEmpty().Max(),
             TrafficEdge.Merge(shares.SelectMany(share => share.Edges)),
-            [.. missing.OrderBy(node => node.Node, StringComparer.Ordinal)]);
+            [.. missing.OrderBy(node => node.Node, StringComparer.Ordinal)])
+        {
+            Egress = Merge(share => share.Egress),
+            Denied = Merge(share => share.Denied),
+            Audited = Merge(share => share.Audited),
+        };
+
+        // These lists also have addresses and other protocols. What is malformed in them is left out.
+        IReadOnlyList<TrafficEdge>? Merge(Func<NodeTraffic, IReadOnlyList<TrafficEdge>?> list) => TrafficEdge.Merge(
+            from share in shares
+            from edge in list(share)?.Take(TrafficEdge.MaxEdges) ?? []
+            where edge is { Protocol: "tcp" or "udp" or "sctp" or TrafficEdge.OtherProtocol, Connections: > 0 and <= int.MaxValue }
+            where IsKnown(view, edge.From) && (IsKnown(view, edge.To) || IsAddress(edge.To))
+            select edge) is { Count: > 0 } edges ? edges : null;
     }
 
     /// <summary>A node may lie about numbers, but it gets no text of its own into an edge.</summary>

@@ -22,6 +22,9 @@ internal sealed record NodeRefusal(string Need, string Fact, string Remedy)
         FilterKind.Ports => Ports(task, node),
         FilterKind.Replicas => Replicas(task, node),
         FilterKind.Overlay => Overlay(node),
+        FilterKind.Feature => [new(
+            $"a newer node ({filter.Explain(1).Split(" on ")[0]})", $"has feature level {FeatureLevel.Of(node.Node)}",
+            "upgrade the node, or replace its Docker Engine")],
         _ => [new(filter.Explain(1), "", "")],
     };
 

@@ -12,7 +12,7 @@ internal sealed class PlacementReasons(StoreView view)
     /// <summary>Why none of these nodes takes the task; nothing when one would.</summary>
     public List<Reason> Of(string subject, SwarmTask task, IEnumerable<Node> nodes)
     {
-        var filters = new FilterRun(task);
+        var filters = new FilterRun(view, task);
         var infos = nodes.Select(InfoOf).ToList();
         if (infos.Exists(filters.Passes))
         {

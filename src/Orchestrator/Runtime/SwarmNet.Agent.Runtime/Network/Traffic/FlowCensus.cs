@@ -23,6 +23,7 @@ internal sealed class FlowCensus
     // Services by number, so that a flow costs no string.
     private readonly OrderedDictionary<string, int> _services = new() { [""] = Outside };
     private readonly Owners _ofHost = [];
+    private readonly Owners _ofGateway = [];
     private readonly List<CountedTask> _tasks = [];
 
     /// <summary>Notes who has which address. The caller holds the gate.</summary>
@@ -46,6 +47,7 @@ internal sealed class FlowCensus
         {
             var (service, own) = (NumberOf(sandbox.ServiceId), new Dictionary<UInt128, Owners>());
             Add(_ofHost, service, sandbox.GatewayAddress);
+            Add(_ofGateway, service, sandbox.GatewayAddress);
             foreach (var endpoint in sandbox.Endpoints.Where(e => networks.ContainsKey(e.NetworkId)))
             {
                 Add(own, networks[endpoint.NetworkId], endpoint.Address, endpoint.Address6?.Address);
@@ -58,10 +60,14 @@ internal sealed class FlowCensus
         }
     }
 
-    /// <summary>Without the gate: for each namespace the kernel walks tables of the whole machine.</summary>
+    /// <summary>
+    /// Without the gate: for each namespace the kernel walks tables of the whole machine. Egress comes last, once more, by its address.
+    /// </summary>
     public IReadOnlyList<TrafficEdge> Count()
     {
-        List<TrafficEdge> edges = _ofHost.Count == 0 ? [] : [.. ToEdges(Tracked(null, (_, client, server) => (_ofHost.GetValueOrDefault(client), _ofHost.GetValueOrDefault(server))))];
+        Dictionary<(int From, UInt128 To, byte Protocol, ushort Port), int> egress = [];
+        List<TrafficEdge> edges = _ofHost.Count == 0 ? [] : [.. ToEdges(Tracked(
+            null, (_, client, server) => (_ofHost.GetValueOrDefault(client), _ofHost.GetValueOrDefault(server)), CountEgress))];
         foreach (var task in _tasks)
         {
             try
@@ -76,7 +82,19 @@ internal sealed class FlowCensus
             }
         }
 
-        return TrafficEdge.Merge(edges);
+        return [.. TrafficEdge.Merge(edges), .. TrafficEdge.Merge(egress.Select(flow => new TrafficEdge(
+            IdOf(flow.Key.From), $"{new IPAddress(BinaryPrimitives.ReverseEndianness((uint)flow.Key.To))}",
+            TrafficEdge.NameOf(flow.Key.Protocol)!, flow.Key.Port, flow.Value)))];
+
+        // Tasks have only IPv4 on the gateway.
+        void CountEgress(UInt128 client, UInt128 destination, Flow flow)
+        {
+            var key = (From: _ofGateway.GetValueOrDefault(client), destination, flow.Protocol, flow.Port);
+            if (key.From != Outside && (egress.Count < TrafficEdge.MaxEdges || egress.ContainsKey(key)))
+            {
+                egress[key] = egress.GetValueOrDefault(key) + 1;
+            }
+        }
     }
 
     private static void Add<T>(Dictionary<UInt128, T> to, T value, params IPAddress?[] addresses)
@@ -129,7 +147,8 @@ internal sealed class FlowCensus
         }
     }
 
-    private static List<Flow> Tracked(NetworkNamespace? ns, Func<byte, UInt128, UInt128, (int From, int To)> ends)
+    private static List<Flow> Tracked(
+        NetworkNamespace? ns, Func<byte, UInt128, UInt128, (int From, int To)> ends, Action<UInt128, UInt128, Flow>? taken = null)
     {
         using var socket = ConntrackSocket.Open(ns);
         return [.. socket.SelectFlows<Flow>(new ConntrackFilter { StatusSet = SeenReply }, Take)];
@@ -138,7 +157,13 @@ internal sealed class FlowCensus
         {
             var (from, to) = ends(view.Original.Protocol, KeyOf(view.Original.Source), KeyOf(view.Reply.Source));
             flow = new Flow(from, to, view.Original.Protocol, view.Original.DestinationPort);
-            return (from != Outside || to != Outside) && TrafficEdge.NameOf(flow.Protocol) is not null;
+            if ((from == Outside && to == Outside) || TrafficEdge.NameOf(flow.Protocol) is null)
+            {
+                return false;
+            }
+
+            taken?.Invoke(KeyOf(view.Original.Source), KeyOf(view.Original.Destination), flow);
+            return true;
         }
     }
 

@@ -2,7 +2,7 @@ namespace SwarmNet.Agent.Network.Traffic;
 
 /// <summary>Who opens connections to whom.</summary>
 /// <param name="From">A service's id, or <see cref="Outside"/>.</param>
-/// <param name="To">Likewise.</param>
+/// <param name="To">Likewise, or an address in the lists of egress and denials.</param>
 /// <param name="Protocol"><c>tcp</c>, <c>udp</c> or <c>sctp</c>.</param>
 /// <param name="Port">The port that the client asked for; 0 = all that are not listed.</param>
 /// <param name="Connections">Answered flows that connection tracking knows: open ones, and those that ended a short while ago.</param>
@@ -10,6 +10,9 @@ public sealed record TrafficEdge(string From, string To, string Protocol, ushort
 {
     /// <summary>Whatever is no task of a service.</summary>
     public const string Outside = "outside";
+
+    /// <summary>The protocol of a denial that has no port, such as ICMP.</summary>
+    public const string OtherProtocol = "other";
 
     /// <summary>Ports listed for one pair and protocol: tasks choose them.</summary>
     public const int MaxPorts = 16;
