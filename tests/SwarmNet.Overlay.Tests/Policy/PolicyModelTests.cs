@@ -33,7 +33,9 @@ public sealed class PolicyModelTests
             lab.Apply(workloads, isolation);
 
             List<(NetworkNamespace From, IPEndPoint To, bool IsUdp, bool Expected)> probes = [];
-            foreach ((int from, int port, bool isUdp) in from task in tasks from n in (int[])[80, 81] from u in (bool[])[false, true]
+            foreach ((int from, int port, bool isUdp) in from task in tasks
+                                                         from n in (int[])[80, 81]
+                                                         from u in (bool[])[false, true]
                                                          select (task, n, u))
             {
                 Workload? client = Of(from);
