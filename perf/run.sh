@@ -12,6 +12,7 @@ list() {
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network and Docker's; in the guest also Docker's VIP, mesh and encryption"
+    echo "  wireguard       [guest|idle] task to task over WireGuard against a plain WireGuard link; in the guest with the kernel's; or idle hosts with 1,000 peers against Docker's"
     echo "  bench           swarm bench on a lab of two hosts: the same paths as rates of separate threads"
     echo "  calibration     [ROUNDS] the figures of swarm bench beside those of iperf3 and sockperf"
     echo "  growth          [WORD...] how costs grow from 10 to 100,000; words choose (services, tasks, peers, entries); rewrites its tables in perf/README.md and their pictures"
@@ -38,7 +39,7 @@ lab=perf built=${SWARMNET_PERF_BUILT:-} smoke=''
 build() { [ -n "$built" ] || dotnet build "$1" -c Release -v q -nologo >&2 || exit 1; }
 packages() { [ -n "$smoke" ] || scripts/install-packages.sh "$@" || exit 1; }
 
-control_plane() { # control_plane swarm|footprint|engine|all|lossless
+control_plane() { # control_plane swarm|footprint|engine|all|lossless|idle [wireguard]
     packages crun busybox-static docker.io docker-registry iproute2 curl procps jq
     command -v docker >/dev/null || { echo "control-plane needs the stock docker CLI" >&2; exit 1; }
     build perf/SwarmNet.Perf.ControlPlane
@@ -52,7 +53,7 @@ control_plane() { # control_plane swarm|footprint|engine|all|lossless
     {
         "$swarm" lab up --nodes 3 --name "$lab" || exit 1
         on() { "$swarm" lab exec --name "$lab" "$@"; }
-        on node1 -- swarm init --advertise-addr 10.77.0.11
+        on node1 -- swarm init --advertise-addr 10.77.0.11 ${2:+--wireguard}
         token=$(on node1 -- swarm join-token -q worker)
         scripts/busybox-rootfs.sh "$image"
         for n in 2 3; do on node$n -- swarm join --token "$token" 10.77.0.11:2377 || exit 1; done
@@ -60,6 +61,7 @@ control_plane() { # control_plane swarm|footprint|engine|all|lossless
         "$stock" up 3 && "$stock" swarm 1 || exit 1
         hosts=$("$swarm" lab status --name "$lab" --format json) || exit 1
         our_pids=$(jq -r 'map(.Pid) | join(",")' <<<"$hosts") our_socket=$(jq -r '.[0].Socket' <<<"$hosts")
+        [ -z "${2:-}" ] || add_wireguard_peers "$([ -n "$smoke" ] && echo 3 || echo 1000)"
         stock_pids=$(for n in 1 2 3; do "$stock" pid $n; done | paste -sd,)
     } >&2
     echo "machine: $(nproc) processors, $(uname -r); stock engine $(docker -H "unix://$("$stock" sock 1)" version -f '{{.Server.Version}}')"
@@ -74,6 +76,22 @@ control_plane() { # control_plane swarm|footprint|engine|all|lossless
         "'$swarm' lab stop --name $lab --power-off node3" "'$swarm' -H unix://$our_socket" "$swarm" \
         "Docker" "$("$stock" sock 1)" "$stock_pids" "'$stock' crash 3" "docker -H unix://$("$stock" sock 1)" \
         "$(for program in docker dockerd docker-proxy containerd containerd-shim-runc-v2; do readlink -f "$(command -v $program || echo /usr/sbin/$program)"; done | paste -sd,)"
+}
+
+# In the lab of control_plane. Hollow workers report a key and vanish, and the real hosts keep them as peers.
+add_wireguard_peers() {
+    local n
+    packages wireguard-go wireguard-tools
+    build perf/SwarmNet.Perf.Scale
+    nsenter --net="${our_socket%/node1/*}/switch.netns" unshare --mount --propagation private sh -c 'mount -t tmpfs tmpfs /dev/shm && exec "$@"' sh \
+        dotnet perf/SwarmNet.Perf.Scale/bin/Release/net10.0/SwarmNet.Perf.Scale.dll wireguard-peers /dev/shm 10.77.0.11:2377 "$token" "$1" || exit 1
+    for n in $(seq 120); do
+        [ "$(on node1 -- swarm node ls --format '{{.Status}}' | grep -c Down)" -lt "$1" ] || break
+        sleep 1
+    done
+    for n in 1 2 3; do
+        [ "$(on node$n -- wg show swarm_wg peers | wc -l)" = $(($1 + 2)) ] || { echo "node$n lacks some of its WireGuard peers" >&2; exit 1; }
+    done
 }
 
 dataplane() {
@@ -107,6 +125,7 @@ prepare_lab() { # prepare_lab SUFFIX: the native file, and functions for a lab t
     host() { hosts status --format json | jq -r ".[$1 - 1].$2"; } # host NUMBER FIELD
     on() { "$swarm" -H "unix://$folder/node$1/run/swarm.sock" "${@:2}" || exit 1; }
     task() { echo "/proc/$(host "$1" Pid)/root/proc/$(on "$1" inspect -f '{{.State.Pid}}' "$(on "$1" ps -qf "name=${2:-.}")")/ns/net"; } # task HOST [NAME]
+    address() { on "$1" inspect -f "{{.NetworkSettings.Networks.$3.IPAddress}}" "$(on "$1" ps -qf "name=$2")"; } # address HOST TASK NETWORK
     clean
     trap clean EXIT
 }
@@ -129,7 +148,6 @@ paths() { # paths host|guest|bench
         return
     fi
 
-    address() { on "$1" inspect -f "{{.NetworkSettings.Networks.$3.IPAddress}}" "$(on "$1" ps -qf "name=$2")"; } # address HOST TASK NETWORK
     {
         scripts/busybox-rootfs.sh "$image"
         for n in 1 2; do on $n image import "$image" busybox:latest; done
@@ -185,13 +203,47 @@ policy_paths() {
     done
 }
 
-# The guest's kernel has IPVS and IPsec. Engines need a local file system there, so both swarms live in memory.
-paths_guest() {
-    packages crun busybox-static docker.io iproute2 util-linux procps curl jq nftables qemu-system-x86 kmod
+# Hosts, their tunnels and the load share one processor.
+wireguard() {
+    local n key keys=()
+    packages crun busybox-static iproute2 util-linux jq wireguard-go wireguard-tools
+    build perf/SwarmNet.Perf.DataPlane
+    prepare_lab w
+    {
+        taskset -pc 0 $BASHPID
+        hosts up --nodes 2
+        folder=$(host 1 Socket) folder=${folder%/node1/*}
+        on 1 init --wireguard --advertise-addr 10.77.0.11
+        on 2 join --token "$(on 1 join-token -q worker)" 10.77.0.11:2377
+        scripts/busybox-rootfs.sh "$image"
+        for n in 1 2; do on $n image import "$image" busybox:latest && keys+=("$(wg genkey)"); done
+        on 1 network create -d overlay net
+        on 1 service create -qd --no-resolve-image --network net --name client --constraint node.hostname==node1 busybox sleep 1d
+        on 1 service create -q --no-resolve-image --network net --name server --constraint node.hostname==node2 busybox sleep 1d
+        for n in 1 2; do
+            key=$(wg pubkey <<<"${keys[2 - n]}")
+            hosts exec node$n -- sh -ec "ip link add plain type wireguard 2>/dev/null || wireguard-go plain >/dev/null 2>&1
+                echo ${keys[n - 1]} >/run/plain.key
+                wg set plain listen-port 51820 private-key /run/plain.key peer $key endpoint 10.77.0.1$((3 - n)):51820 allowed-ips 192.0.2.0/24
+                ip address add 192.0.2.$n/24 dev plain
+                ip link set plain up"
+        done
+    } >&2
+    echo "machine: $(uname -r); $(hosts exec node1 -- ip -j -d link show swarm_wg | jq -r '.[0].linkinfo.info_kind | sub("tun"; "wireguard-go")')"
+    echo
+    dotnet perf/SwarmNet.Perf.DataPlane/bin/Release/net10.0/SwarmNet.Perf.DataPlane.dll paths wireguard \
+        "host1=/proc/$(host 1 Pid)/ns/net" "host2=/proc/$(host 2 Pid)/ns/net" plain-address=192.0.2.2 \
+        "client=$(task 1 client)" "server=$(task 2 server)" "server-address=$(address 2 server net)"
+}
+
+# The guest's kernel has IPVS, IPsec and WireGuard. Engines need a local file system there, so the swarms live in memory.
+in_guest() { # in_guest ARGUMENT...
+    packages crun busybox-static docker.io iproute2 util-linux procps curl jq nftables qemu-system-x86 kmod wireguard-go wireguard-tools
     build perf/SwarmNet.Perf.DataPlane
     [ -n "${SWARMNET_BINARY:-}" ] || scripts/publish.sh || exit 1
     SWARMNET_BINARY=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} SWARMNET_PERF_BUILT=1 SWARMNET_LABS=/run/perf/labs \
-        tests/tools/vm-run.sh --newer-kernel --mem 3G --timeout 3600 -- sh -c 'mkdir /run/perf && mount -t tmpfs tmpfs /run/perf && TMPDIR=/run/perf exec perf/run.sh paths in-guest'
+        tests/tools/vm-run.sh --newer-kernel --mem 3G --timeout 3600 -- \
+        sh -c 'mkdir /run/perf && mount -t tmpfs tmpfs /run/perf && TMPDIR=/run/perf exec perf/run.sh "$@"' sh "$@"
 }
 
 calibration() {
@@ -382,6 +434,8 @@ smoke() {
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
     has paths crun busybox jq nft && try paths paths host
+    has wireguard crun busybox jq wg wireguard-go && try wireguard wireguard
+    has "wireguard idle" dockerd docker crun busybox curl jq wg wireguard-go && try "wireguard idle" control_plane idle wireguard
     has scale crun jq && try scale scale nodes=5 tasks=60 idle=1
     has observe crun busybox jq iperf3 wrk nginx && try observe observe
     exit $failed
@@ -403,8 +457,16 @@ case "${1:-}" in
     paths)
         case "${2:-host}" in
             host) paths host ;;
-            guest) paths_guest ;;
+            guest) in_guest paths in-guest ;;
             in-guest) paths guest ;;
+            *) list >&2; exit 2 ;;
+        esac
+        ;;
+    wireguard)
+        case "${2:-host}" in
+            host) wireguard ;;
+            guest) in_guest wireguard ;;
+            idle) control_plane idle wireguard ;;
             *) list >&2; exit 2 ;;
         esac
         ;;

@@ -13,11 +13,16 @@ internal static class Measurements
 {
     private static readonly int Tasks = Smoke.Or(20, 1);
 
-    /// <summary>What an engine takes of a host, and of its user's patience.</summary>
-    public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] Footprint =
+    public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] Idle =
     [
         ("processor time of idle hosts", 0.5, true, IdleProcessorAsync),
         ("memory of an idle manager", 1, true, IdleAsync),
+    ];
+
+    /// <summary>What an engine takes of a host, and of its user's patience.</summary>
+    public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] Footprint =
+    [
+        .. Idle,
         ("what is copied to a host", 1, true, SizeAsync),
         ("start of the command line", 1, true, CliAsync),
         ("memory under and after a soak", 1, true, SoakAsync),

@@ -6,7 +6,7 @@ using SwarmNet.Perf.ControlPlane;
 // Arguments: what to measure, then once per engine, ours first: NAME SOCKET PID,PID,... KILL-COMMAND CLI FILE,FILE,...
 if (args.Length != 13)
 {
-    Console.Error.WriteLine("usage: swarm|footprint|engine|all NAME SOCKET PIDS KILL CLI FILES   NAME SOCKET PIDS KILL CLI FILES   (ours, then the peer)");
+    Console.Error.WriteLine("usage: swarm|footprint|idle|engine|all NAME SOCKET PIDS KILL CLI FILES   NAME SOCKET PIDS KILL CLI FILES   (ours, then the peer)");
     return 2;
 }
 
@@ -16,6 +16,7 @@ Console.WriteLine(Row.Heading(ours.Target.Name, peer.Target.Name));
 foreach (var (title, goal, lowerIsBetter, measure) in args[0] switch
 {
     "footprint" => Measurements.Footprint,
+    "idle" => Measurements.Idle,
     "swarm" => Measurements.Swarm,
     "engine" => Containers.All,
     _ => [.. Measurements.Footprint, .. Containers.All, .. Measurements.Swarm],

@@ -13,7 +13,14 @@ if (args is ["observe", var socket, var server, var client, var vip, var outside
 if (args is ["paths", var where, .. var lab])
 {
     var paths = new DaemonPaths(lab.Select(static pair => pair.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]));
-    (where == "guest" ? paths.RunInGuest : where == "policy" ? paths.RunWithPolicy : (Action)paths.Run)();
+    Action run = where switch
+    {
+        "guest" => paths.RunInGuest,
+        "policy" => paths.RunWithPolicy,
+        "wireguard" => paths.RunOverWireGuard,
+        _ => paths.Run,
+    };
+    run();
     return 0;
 }
 

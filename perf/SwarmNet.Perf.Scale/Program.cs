@@ -6,6 +6,9 @@ switch (args)
     case ["workers", var folder, var manager, var token]:
         await new WorkerHost(folder, manager, token).ServeAsync(Console.In, Console.Out);
         return 0;
+    case ["wireguard-peers", var folder, var manager, var token, var count]:
+        await new WorkerHost(folder, manager, token, reportsKeys: true).JoinAsync(Number(count)).WaitAsync(TimeSpan.FromMinutes(10));
+        return 0;
     case ["run", var folder, var nodes, var tasks, var idle, var disrupt, .. var managers] when managers.Length > 0:
         using (var run = new Scenario(folder, Number(nodes), Number(tasks), [.. managers.Select(socket => new ManagerApi(socket))]))
         {

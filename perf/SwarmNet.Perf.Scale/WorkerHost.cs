@@ -12,7 +12,7 @@ namespace SwarmNet.Perf.Scale;
 /// A process full of hollow workers. Each is the daemon's own agent with a certificate, a connection and a task database of its own.
 /// They run no containers and do not gossip.
 /// </summary>
-internal sealed class WorkerHost(string folder, string manager, string token)
+internal sealed class WorkerHost(string folder, string manager, string token, bool reportsKeys = false)
 {
     // All come from one address, for which a manager allows 64 connections without a certificate.
     private const int JoinsAtOnce = 24;
@@ -34,8 +34,7 @@ internal sealed class WorkerHost(string folder, string manager, string token)
                     await output.WriteLineAsync(Interlocked.Exchange(ref _lagMs, 0).ToString(CultureInfo.InvariantCulture));
                     continue;
                 case ["join", var count]:
-                    var atOnce = new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce };
-                    await Parallel.ForAsync(0, int.Parse(count, CultureInfo.InvariantCulture), atOnce, JoinAsync);
+                    await JoinAsync(int.Parse(count, CultureInfo.InvariantCulture));
                     break;
                 case ["vanish", var count]:
                     for (var left = int.Parse(count, CultureInfo.InvariantCulture); left > 0 && _living.TryDequeue(out var worker); left--)
@@ -53,6 +52,9 @@ internal sealed class WorkerHost(string folder, string manager, string token)
         }
     }
 
+    public Task JoinAsync(int count) =>
+        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce }, JoinAsync);
+
     private void NoteLag(long queuedAt) =>
         Volatile.Write(ref _lagMs, Math.Max(Volatile.Read(ref _lagMs), Environment.TickCount64 - queuedAt));
 
@@ -66,16 +68,17 @@ internal sealed class WorkerHost(string folder, string manager, string token)
         var executor = new HollowExecutor(name);
         var worker = new Worker(executor, TaskDatabase.Open(state));
         await worker.StartAsync(cancellationToken);
+        var key = reportsKeys ? new WireGuardKeyReport(number) : null;
         var session = AgentSession.Start(new AgentSessionOptions
         {
             StateDirectory = state,
             Security = NodeSecurity.Create(state, certificate),
             Host = worker,
             Managers = [manager],
-            Features = [new IdleStreams()],
+            Features = [key ?? (ISessionFeature)new IdleStreams()],
         });
         worker.Reporter = session;
         _living.Enqueue((executor, session));
-        await session.SessionEstablished;
+        await (key?.Stored ?? session.SessionEstablished);
     }
 }

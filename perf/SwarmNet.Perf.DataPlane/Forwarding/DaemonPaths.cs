@@ -71,6 +71,19 @@ internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
         }
     }
 
+    /// <summary>
+    /// The tasks <c>client</c> and <c>server</c> of a swarm over WireGuard, against a plain WireGuard link between their hosts, on which
+    /// host 2 has <c>plain-address</c>. Everything must share one processor.
+    /// </summary>
+    public void RunOverWireGuard()
+    {
+        _rounds = 15;
+        using var plain = new SocketPair(Namespace("host1"), Namespace("host2"), lab["plain-address"], _port++) { HasWorkers = true };
+        using var tasks = new SocketPair(Namespace("client"), Namespace("server"), lab["server-address"], _port++) { HasWorkers = true };
+        Console.WriteLine(Row.Heading("processor time", "compared with"));
+        Compare("task to task", tasks, "plain WireGuard", plain, 1.2, 1.2, 1.2);
+    }
+
     /// <summary>The rows for which Docker needs IPVS and both swarms need IPsec.</summary>
     public void RunInGuest()
     {

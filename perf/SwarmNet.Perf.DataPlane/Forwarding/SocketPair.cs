@@ -16,6 +16,7 @@ internal sealed unsafe class SocketPair : IDisposable
     private const int Exchanges = 1000;
     private const int Mebibytes = 16;
     private const int Connections = 100;
+    private const int MonotonicClock = 1; // CLOCK_MONOTONIC
 
     private readonly byte[] _buffer = new byte[WriteBytes];
     private readonly NetworkNamespace _client;
@@ -41,6 +42,12 @@ internal sealed unsafe class SocketPair : IDisposable
     /// <summary>What <see cref="Measure"/> returns, in its order.</summary>
     public static string[] Loads { get; } = ["request and answer", "1 MiB", "fresh connection"];
 
+    /// <summary>
+    /// Whether other threads carry the packets, as WireGuard's do. Elapsed time is then measured, which is the processor time of all of
+    /// them if they share one processor and have it to themselves.
+    /// </summary>
+    public bool HasWorkers { get; init; }
+
     /// <summary>Microseconds of processor time for each of the <see cref="Loads"/>.</summary>
     public double[] Measure() => _client.Run<double[]>(() =>
     [
@@ -60,21 +67,21 @@ internal sealed unsafe class SocketPair : IDisposable
         _listener.Dispose();
     }
 
-    private static double Time(int count, Action operation)
+    private double Time(int count, Action operation)
     {
-        double start = ThreadMicroseconds();
+        double start = Microseconds();
         for (int i = 0; i < count; i++)
         {
             operation();
         }
 
-        return (ThreadMicroseconds() - start) / count;
+        return (Microseconds() - start) / count;
     }
 
-    private static double ThreadMicroseconds()
+    private double Microseconds()
     {
         timespec time;
-        Check(LibCExtras.clock_gettime(LibCExtras.CLOCK_THREAD_CPUTIME_ID, &time));
+        Check(LibCExtras.clock_gettime(HasWorkers ? MonotonicClock : LibCExtras.CLOCK_THREAD_CPUTIME_ID, &time));
         return ((long)time.tv_sec * 1e6) + ((long)time.tv_nsec / 1e3);
     }
 

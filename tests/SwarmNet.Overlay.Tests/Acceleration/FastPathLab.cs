@@ -30,6 +30,7 @@ internal sealed class FastPathLab : IDisposable
             Array.ForEach(_tasks, task => Hosts[task.Host - 1].AddTask(task.Name, task.Number));
             Array.ForEach(Hosts, static host => host.Demo.SetPeers([.. _tasks.Select(static task => Peer(task.Name, task.Host))]));
             Array.ForEach(Hosts[..fastHosts], host => host.UseFastPath(lease, features));
+            Array.ForEach(Hosts[fastHosts..], static host => host.UseKernelPath());
         }
         catch
         {

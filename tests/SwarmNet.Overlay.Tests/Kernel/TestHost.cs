@@ -91,6 +91,19 @@ internal sealed class TestHost : IDisposable
         Mesh.UseFastPath(FastPath);
     }
 
+    /// <summary>Undoes <c>SWARMNET_FAST_PATH=1</c>, for a test that needs a host without the fast path.</summary>
+    public void UseKernelPath()
+    {
+        if (FastPath is not null)
+        {
+            Mesh.UseFastPath(null);
+            Demo.UseFastPath(null);
+            Ingress.UseFastPath(null);
+            FastPath.Dispose();
+            FastPath = null;
+        }
+    }
+
     /// <summary>A task: 10.0.1.T on demo (eth0), 10.0.0.T on ingress (eth1), the gateway (eth2).</summary>
     public NetworkNamespace AddTask(string name, int number)
     {
