@@ -85,6 +85,26 @@ public sealed class NetworkPolicyTests(bool fastPath)
     }
 
     [Test]
+    public async Task The_programs_alone_stop_a_busy_connection_that_is_revoked([Values(12, 13)] int task, [Values] bool onIngress)
+    {
+        using PolicyLab lab = Start(11, task);
+        lab.Apply([_db, _api]);
+        (Socket client, Socket server) = await lab.ConnectAsync(lab[task], lab[11], onIngress ? Ingress(11) : App(11));
+        await FastPathLab.ExchangeAsync((client, server));
+
+        lab.Apply([_db with { Accept = [] }, _api], onlyHost: 0);
+        await TestNet.Until(IsStopped, TestNet.Patience, "the connection's packets are dropped");
+        server.Send([1]);
+        Assert.That(client.Poll(TimeSpan.FromMilliseconds(300), SelectMode.SelectRead), Is.False);
+
+        bool IsStopped()
+        {
+            client.Send([1]);
+            return !server.Poll(TimeSpan.FromMilliseconds(300), SelectMode.SelectRead) || server.Receive(new byte[1]) == 0;
+        }
+    }
+
+    [Test]
     public async Task Connections_survive_the_first_policy_and_its_removal()
     {
         using var lab = new PolicyLab(fastPath);

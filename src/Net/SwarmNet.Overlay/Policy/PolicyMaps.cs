@@ -13,6 +13,7 @@ internal sealed class PolicyMaps : IDisposable
 
     public const int MaxPorts = 16_384, MaxEntries = 1 << 18, MaxRules = 1 << 20;
     public const int MaxConnections = 131_072, MaxOtherFlows = 32_768, MaxDenials = 4096;
+    public const int RecentFlowBits = 10;
 
     private readonly List<BpfObject> _owned = [];
     private readonly string _folder;
@@ -31,6 +32,7 @@ internal sealed class PolicyMaps : IDisposable
             Connections = Open<FlowKey, Flow>(BpfMapType.LruHash, MaxConnections, "policy_tcp");
             OtherFlows = Open<FlowKey, Flow>(BpfMapType.LruHash, MaxOtherFlows, "policy_flows");
             Denials = Open<DenialKey, long>(BpfMapType.LruHash, MaxDenials, "policy_denials");
+            _owned.Add(RecentFlows = BpfProcessorArray.Create(1 << RecentFlowBits, PolicyLayouts.RecentFlow.Length, "policy_recent"));
         }
         catch
         {
@@ -64,6 +66,9 @@ internal sealed class PolicyMaps : IDisposable
     public BpfMap<FlowKey, Flow> OtherFlows { get; }
 
     public BpfMap<DenialKey, long> Denials { get; }
+
+    /// <summary>A direct-mapped cache of allowed TCP connections over IPv4. It is not pinned, because it may start empty.</summary>
+    public BpfProcessorArray RecentFlows { get; }
 
     /// <summary>A name's identity is its hash, so it is the same after a restart and nothing has to allocate it.</summary>
     public static long IdOf(string? name) =>

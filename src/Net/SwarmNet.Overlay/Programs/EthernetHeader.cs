@@ -14,6 +14,9 @@ internal sealed class EthernetHeader(Value address) : Layout(address)
     /// <summary>The last four bytes of the source, as on the wire.</summary>
     public Value SourceEnd => U16(8) | (U16(10) << 16);
 
+    /// <summary>The last four bytes of the destination, as on the wire.</summary>
+    public Value DestinationEnd => U16(2) | (U16(4) << 16);
+
     public Field Type => BigEndian16(12);
 
     /// <summary>Neither address is that of a group.</summary>

@@ -13,8 +13,10 @@ internal abstract class FlowParser : PacketProgram
     // IPv6 extension headers (RFC 8200 §4).
     private const int HopByHop = 0, Routing = 43, Fragment = 44, DestinationOptions = 60;
 
+    private const long FibonacciHash = unchecked((long)0x9e37_79b9_7f4a_7c15);
+
     private readonly Value _ip;
-    private readonly Field _offset;
+    private readonly Field _offset, _data;
 
     protected FlowParser(PolicyMaps maps, PolicyScope scope, PolicyHook hook)
     {
@@ -23,7 +25,7 @@ internal abstract class FlowParser : PacketProgram
         _ip = Ethernet.Address + EthernetHeader.Length;
         Transport = new TransportHeader(Allocate(TransportHeader.Length));
         Key = new PolicyLayouts.FlowKey(Allocate(PolicyLayouts.FlowKey.Length));
-        (_offset, Flags, Found) = (Let(EthernetHeader.Length), Let(0), Let(0));
+        (_offset, _data, Flags, Found) = (Let(EthernetHeader.Length), Let(0), Let(0), Let(0));
         Set(Key.Namespace, scope.Namespace);
         Set(Key.Link, hook == PolicyHook.Delivery ? Skb.Cb : Skb.Ifindex);
         Set(Key.Peer, 0);
@@ -98,6 +100,32 @@ internal abstract class FlowParser : PacketProgram
         Set(_offset, _offset + TransportHeader.ShortLength);
         If(Load(_ip, _offset, IPv4Header.Length) != 0, Refuse);
         ParsePacket(!IsOutgoing, isQuoted: true, Refuse);
+    }
+
+    /// <summary>
+    /// Finds the slot of a TCP segment over IPv4 in <see cref="PolicyMaps.RecentFlows"/>, and does nothing for other packets. It reads the
+    /// headers in place, which costs a fraction of <see cref="ParseFrame"/>.
+    /// </summary>
+    /// <param name="key">Takes the segment's key.</param>
+    /// <param name="use">Is given the slot and the segment's header.</param>
+    protected void FindRecent(PolicyLayouts.RecentFlow key, Action<PolicyLayouts.RecentFlow, TcpHeader> use)
+    {
+        // The slot's index is needed only for the lookup, so it borrows the part of the key that is never compared.
+        (Field data, Field index) = (_data, key.LeaseEnd);
+        var (frame, ip) = (new EthernetHeader(data), new IPv4Header(data + EthernetHeader.Length));
+        var tcp = new TcpHeader(ip.Address + IPv4Header.Length);
+        Set(data, Skb.Data);
+        If(tcp.Address + TcpHeader.Length <= Skb.DataEnd && Skb.VlanPresent == 0 && frame.Type == EthernetHeader.IPv4 && ip.HasNoOptions
+            && !ip.IsFragment && ip.Protocol == Tcp, () =>
+        {
+            Value ports = IsOutgoing ? tcp.SourcePort | (tcp.DestinationPort << 16) : tcp.DestinationPort | (tcp.SourcePort << 16);
+            Set(key.Port, new Field(Key.Address, sizeof(long)));
+            Set(key.Addresses, IsOutgoing ? ip.Source | (ip.Destination << 32) : ip.Destination | (ip.Source << 32));
+            Set(key.PortsAndPeer, Scope.IsIngress ? ports | ((IsOutgoing ? frame.DestinationEnd : frame.SourceEnd) << 32) : ports);
+            Set(index, ((key.Port ^ key.Addresses ^ key.PortsAndPeer) * FibonacciHash) >> (64 - PolicyMaps.RecentFlowBits));
+            Find(Maps.RecentFlows, index.Address);
+            If(Found != 0, () => use(new PolicyLayouts.RecentFlow(Found), tcp));
+        });
     }
 
     protected void SetIPv4(PolicyLayouts.Address address, Value from)

@@ -110,6 +110,21 @@ internal static class PolicyLayouts
         public Field Closed => U16(14);
     }
 
+    /// <summary>An entry of <see cref="PolicyMaps.RecentFlows"/>. Only programs know it.</summary>
+    internal sealed class RecentFlow(Value address) : Layout(address)
+    {
+        public const int Length = 32;
+
+        public Field Port => U64(0);
+
+        public Field Addresses => U64(8);
+
+        /// <summary>Both TCP ports, and on an ingress network the end of the peer's MAC address.</summary>
+        public Field PortsAndPeer => U64(16);
+
+        public Field LeaseEnd => U64(24);
+    }
+
     internal sealed class DenialKey(Value address) : Layout(address)
     {
         public const int Length = 40;

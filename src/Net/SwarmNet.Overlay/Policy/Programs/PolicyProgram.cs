@@ -5,8 +5,8 @@ using static SwarmNet.Overlay.Policy.PolicyMaps;
 namespace SwarmNet.Overlay.Policy;
 
 /// <summary>
-/// Enforces the policy at an endpoint's port. A packet of a known flow costs one lookup. The rules are read for a flow's first packet,
-/// and again whenever its lease has ended, so a change needs no walk through the flows.
+/// Enforces the policy at an endpoint's port. A packet of a known flow costs one lookup, in a cache or else in a table. The rules are read
+/// for a flow's first packet, and again whenever its lease has ended, so a change needs no walk through the flows.
 /// </summary>
 internal sealed class PolicyProgram : FlowParser
 {
@@ -31,6 +31,8 @@ internal sealed class PolicyProgram : FlowParser
         _scratch = Allocate(PolicyLayouts.DenialKey.Length);
         (_own, _peer, _isOutbound, _verdict) = (Let(0), Let(scope.IsGateway ? Outside : Unknown), Let(IsOutgoing ? 1 : 0), Let(Allow));
 
+        PassIfRecent();
+
         // A later fragment is never reassembled unless the first one was allowed.
         ParseFrame(laterFragment: () =>
         {
@@ -50,7 +52,7 @@ internal sealed class PolicyProgram : FlowParser
 
         // One reset gets through a revoked connection, so that closing either end closes both.
         If(_flow.Verdict == Deny && ((Flags & Rst) == 0 || (_flow.Closed & Reset) != 0), () => Return(Drop));
-        If((Flags & (Fin | Rst)) != 0, Close);
+        If((Flags & (Fin | Rst)) != 0, Close, otherwise: () => Remember(_flow.LeaseEnd));
         Pass();
     }
 
@@ -58,6 +60,26 @@ internal sealed class PolicyProgram : FlowParser
 
     /// <summary>A host would forward a packet for a global address. Link-local and multicast addresses start with fe and ff.</summary>
     private Condition StaysOnLink => Scope.IsGateway && IsOutgoing ? new Field(Key.Remote.Address, 1) >= 0xfe : IsIPv6;
+
+    /// <summary>An entry is a copy of a flow's lease, so a change of the rules reaches it as soon as it reaches the flow.</summary>
+    private void PassIfRecent()
+    {
+        var key = new PolicyLayouts.RecentFlow(_scratch);
+        FindRecent(key, (slot, tcp) => If(
+            (tcp.Flags & (Ack | Fin | Rst)) == Ack && slot.PortsAndPeer == key.PortsAndPeer && slot.Addresses == key.Addresses
+                && slot.Port == key.Port && Now < slot.LeaseEnd,
+            Pass));
+    }
+
+    private void Remember(Value leaseEnd)
+    {
+        var key = new PolicyLayouts.RecentFlow(_scratch);
+        FindRecent(key, (slot, _) =>
+        {
+            Set(key.LeaseEnd, leaseEnd);
+            Copy(slot.Address, key.Address, PolicyLayouts.RecentFlow.Length);
+        });
+    }
 
     private void FindFlow()
     {
@@ -258,6 +280,7 @@ internal sealed class PolicyProgram : FlowParser
         Set(flow.Closed, 0);
         If(Key.Protocol == Tcp, () => Update(Maps.Connections, Key.Address, _scratch),
             otherwise: () => Update(Maps.OtherFlows, Key.Address, _scratch));
+        Remember(Now + Lease);
     }
 
     /// <summary>A closed connection moves to the table whose entries expire. Its last segments still find it there.</summary>
