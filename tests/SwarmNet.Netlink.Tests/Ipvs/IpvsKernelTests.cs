@@ -212,7 +212,8 @@ public sealed class IpvsKernelTests
             {
                 IpvsStatistics before = _ipvs.FindService(_web)!.Value.Statistics;
                 shown = Words(Lines(_host.Exec("ipvsadm", "-Ln --stats --exact -t 10.0.0.1:80"))[^2])[2..];
-                return before.IncomingBytes >= 1000 && before == _ipvs.FindService(_web)!.Value.Statistics;
+                IpvsStatistics after = _ipvs.FindService(_web)!.Value.Statistics;
+                return before.IncomingBytes >= 1000 && Counters(before).SequenceEqual(Counters(after));
             },
             Is.True.After(20_000, 500));
         IpvsDestinationEntry entry = _ipvs.GetDestinations(_web).Single();
