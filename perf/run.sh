@@ -92,6 +92,8 @@ add_wireguard_peers() {
     for n in 1 2 3; do
         [ "$(on node$n -- wg show swarm_wg peers | wc -l)" = $(($1 + 2)) ] || { echo "node$n lacks some of its WireGuard peers" >&2; exit 1; }
     done
+    # The first peers were probed while the mesh was small, and WireGuard repeats an unanswered handshake for 90 s.
+    [ -n "$smoke" ] || sleep 150
 }
 
 dataplane() {

@@ -114,7 +114,7 @@ internal sealed class Engine : IDisposable
     }
 
     /// <summary>Proportional set size, in KiB, of the engine's processes.</summary>
-    public long MemoryKiB(bool managerOnly) => Read(managerOnly ? _target.DaemonPids[..1] : _target.DaemonPids, folder => long.Parse(
+    public long MemoryKiB(bool managerOnly, string? without = null) => Read(_target.DaemonPids[..(managerOnly ? 1 : ^0)], without, folder => long.Parse(
         File.ReadLines(folder + "/smaps_rollup").First(l => l.StartsWith("Pss:", StringComparison.Ordinal))
             .Split(' ', StringSplitOptions.RemoveEmptyEntries)[1],
         CultureInfo.InvariantCulture)).Sum();
@@ -123,7 +123,7 @@ internal sealed class Engine : IDisposable
     /// Processor time of the engine's processes on one host so far, in milliseconds. A process's own clock counts nanoseconds, includes
     /// threads that have ended, and does not count waiting for a processor.
     /// </summary>
-    public double ProcessorMilliseconds(int host) => Read([_target.DaemonPids[host]], folder =>
+    public double ProcessorMilliseconds(int host, string? without = null) => Read([_target.DaemonPids[host]], without, folder =>
     {
         if (File.ReadAllText(folder + "/cmdline").Contains("\0host-init\0", StringComparison.Ordinal))
         {
@@ -137,7 +137,7 @@ internal sealed class Engine : IDisposable
     }).Sum();
 
     /// <summary>Reads the folders in /proc of all processes on these daemons' hosts that are not inside a container.</summary>
-    private static List<T> Read<T>(int[] daemons, Func<string, T> read)
+    private static List<T> Read<T>(int[] daemons, string? without, Func<string, T> read)
     {
         // Each host and each container has a pid namespace of its own.
         var namespaces = daemons.Select(pid => new FileInfo($"/proc/{pid}/ns/pid").LinkTarget).OfType<string>().ToHashSet();
@@ -160,7 +160,7 @@ internal sealed class Engine : IDisposable
         return values;
 
         // What only the lab needs: the hosts' first processes.
-        static bool Ignored(string command) => command is "docker-init" or "sleep";
+        bool Ignored(string command) => command is "docker-init" or "sleep" || command == without;
     }
 
     [DllImport("libc", EntryPoint = "clock_gettime")]

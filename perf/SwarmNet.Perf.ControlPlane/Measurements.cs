@@ -13,16 +13,18 @@ internal static class Measurements
 {
     private static readonly int Tasks = Smoke.Or(20, 1);
 
-    public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] Idle =
+    /// <summary>Each figure also without wireguard-go, which a kernel with WireGuard does not need.</summary>
+    public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] IdleOverWireGuard =
     [
-        ("processor time of idle hosts", 0.5, true, IdleProcessorAsync),
-        ("memory of an idle manager", 1, true, IdleAsync),
+        ("processor time of idle hosts", 0.5, true, engine => IdleProcessorAsync(engine, [null, "wireguard-go"])),
+        ("memory of an idle manager", 1, true, engine => IdleAsync(engine, [null, "wireguard-go"])),
     ];
 
     /// <summary>What an engine takes of a host, and of its user's patience.</summary>
     public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] Footprint =
     [
-        .. Idle,
+        ("processor time of idle hosts", 0.5, true, engine => IdleProcessorAsync(engine, [null])),
+        ("memory of an idle manager", 1, true, engine => IdleAsync(engine, [null])),
         ("what is copied to a host", 1, true, SizeAsync),
         ("start of the command line", 1, true, CliAsync),
         ("memory under and after a soak", 1, true, SoakAsync),
@@ -38,22 +40,27 @@ internal static class Measurements
     ];
 
     /// <summary>Over three rounds of the slowest upkeep, so that each host has its turn in the overlay check.</summary>
-    private static async Task<Figure[]> IdleProcessorAsync(Engine engine)
+    private static async Task<Figure[]> IdleProcessorAsync(Engine engine, string?[] leftOut)
     {
         await Task.Delay(TimeSpan.FromSeconds(Smoke.Or(30, 0)));
-        var (manager, workers, clock) = (engine.ProcessorMilliseconds(0), Workers(), Stopwatch.StartNew());
+        var (before, clock) = (Used(), Stopwatch.StartNew());
         await Task.Delay(TimeSpan.FromSeconds(Smoke.Or(90, 0.1)));
-        return
-        [
-            new Figure("idle manager, processor time", (engine.ProcessorMilliseconds(0) - manager) / clock.Elapsed.TotalSeconds, "ms/s"),
-            new Figure("idle worker, processor time", (Workers() - workers) / clock.Elapsed.TotalSeconds, "ms/s"),
-        ];
+        return [.. Used().Zip(before, (now, then) => now with { Value = (now.Value - then.Value) / clock.Elapsed.TotalSeconds })];
 
-        double Workers() => Enumerable.Range(1, engine.Target.DaemonPids.Length - 1).Average(engine.ProcessorMilliseconds);
+        Figure[] Used() => [.. leftOut.SelectMany(program => new Figure[]
+        {
+            new(Without("idle manager, processor time", program), engine.ProcessorMilliseconds(0, program), "ms/s"),
+            new(Without("idle worker, processor time", program), Workers(program), "ms/s"),
+        })];
+
+        double Workers(string? without) =>
+            Enumerable.Range(1, engine.Target.DaemonPids.Length - 1).Average(host => engine.ProcessorMilliseconds(host, without));
     }
 
-    private static Task<Figure[]> IdleAsync(Engine engine) =>
-        Task.FromResult<Figure[]>([new Figure("idle manager's daemon(s), memory", engine.MemoryKiB(managerOnly: true) / 1024.0, "MiB")]);
+    private static Task<Figure[]> IdleAsync(Engine engine, string?[] leftOut) => Task.FromResult<Figure[]>([.. leftOut.Select(program =>
+        new Figure(Without("idle manager's daemon(s), memory", program), engine.MemoryKiB(managerOnly: true, program) / 1024.0, "MiB"))]);
+
+    private static string Without(string title, string? program) => program is null ? title : $"{title}, without {program}";
 
     private static Task<Figure[]> SizeAsync(Engine engine) =>
         Task.FromResult<Figure[]>([new Figure("files to install: engine and command line", engine.Target.Files.Sum(path => new FileInfo(path).Length) / 1024.0 / 1024, "MiB")]);

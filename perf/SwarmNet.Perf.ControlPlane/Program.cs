@@ -16,7 +16,7 @@ Console.WriteLine(Row.Heading(ours.Target.Name, peer.Target.Name));
 foreach (var (title, goal, lowerIsBetter, measure) in args[0] switch
 {
     "footprint" => Measurements.Footprint,
-    "idle" => Measurements.Idle,
+    "idle" => Measurements.IdleOverWireGuard,
     "swarm" => Measurements.Swarm,
     "engine" => Containers.All,
     _ => [.. Measurements.Footprint, .. Containers.All, .. Measurements.Swarm],

@@ -94,6 +94,7 @@ public sealed class PathSelectorTests
         long before = net.Packets;
         net.Run(100);
         Assert.That(net.Packets - before, Is.InRange(20, 50));
+        Assert.That(net.Hosts[2].Selector!.Watched.Select(peer => peer.Member.RelaySlot), Is.EqualTo(new[] { 1, 2 }));
     }
 
     [Test]

@@ -139,6 +139,15 @@ public sealed class PeerMesh : IAsyncDisposable, IPathActions
         }
     }
 
+    /// <summary>The numbers of the peers whose <see cref="PeerPath.IsUp"/> is false. It costs nothing for unprobed peers.</summary>
+    public IReadOnlyList<ushort> GetSilentPeers()
+    {
+        lock (_lock)
+        {
+            return [.. _selector.Watched.Where(peer => _selector.IsProbed(peer) && !peer.IsUp).Select(static peer => peer.Member.Number)];
+        }
+    }
+
     /// <summary>Stops choosing paths. Traffic goes on.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -233,7 +242,7 @@ public sealed class PeerMesh : IAsyncDisposable, IPathActions
                 _link.SetRules(_plan!.Mode);
 
                 // Reading a large device is costly, so it is done only for a peer that must be heard from first.
-                if (_selector.IsSmall || _selector.Peers.Any(static peer => peer.WantsEndpoint))
+                if (_selector.IsSmall || _selector.Watched.Any(static peer => peer.WantsEndpoint))
                 {
                     _selector.Observe(EndpointsOf(Read()));
                 }

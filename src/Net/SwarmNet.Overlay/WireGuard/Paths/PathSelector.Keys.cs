@@ -25,7 +25,7 @@ internal sealed partial class PathSelector
     private void RotateKeys(TimeSpan now)
     {
         Deadline = null;
-        foreach (PeerState peer in _peers.Values)
+        foreach (PeerState peer in _watched)
         {
             // A peer with a next key that falls silent has probably changed to it, and its announcement was lost.
             if (peer.KeyChangeAt <= now || peer is { HasPendingKey: true, RoundTrip: not null, Unanswered: > 2 * PeerState.MaxMisses })

@@ -34,9 +34,13 @@ internal sealed partial class PathSelector(ushort port, IPathActions actions)
 
     private Dictionary<ushort, PeerState> _peers = [];
     private List<PeerState> _relays = [];
+    private List<PeerState> _watched = [];
     private PeerMeshMember _self = null!;
 
     public IReadOnlyCollection<PeerState> Peers => _peers.Values;
+
+    /// <summary>The peers that were probed or relayed when the members or endpoints were last taken. A tick skips all others.</summary>
+    public IReadOnlyList<PeerState> Watched => _watched;
 
     public bool IsSmall => _peers.Count <= SmallMesh;
 
@@ -82,6 +86,7 @@ internal sealed partial class PathSelector(ushort port, IPathActions actions)
         }
 
         _relays = [.. _peers.Values.Where(static peer => peer.Member.RelaySlot > 0).OrderBy(static peer => peer.Member.RelaySlot)];
+        Watch();
     }
 
     /// <summary>Takes the endpoints that the device has now.</summary>
@@ -95,12 +100,14 @@ internal sealed partial class PathSelector(ushort port, IPathActions actions)
                 Use(peer, Reachable(peer).FirstOrDefault());
             }
         }
+
+        Watch();
     }
 
     public void Tick(TimeSpan now)
     {
         RotateKeys(now);
-        foreach (PeerState peer in _peers.Values)
+        foreach (PeerState peer in _watched)
         {
             if (!IsProbed(peer))
             {
@@ -195,6 +202,8 @@ internal sealed partial class PathSelector(ushort port, IPathActions actions)
     /// </summary>
     private bool MayUse(PeerState peer, int slot) => slot == 0
         || ((_self.RelaySlot == 0 || slot < _self.RelaySlot) && (peer.Member.RelaySlot == 0 || slot < peer.Member.RelaySlot));
+
+    private void Watch() => _watched = [.. _peers.Values.Where(peer => IsProbed(peer) || peer.IsRelayed)];
 
     private TimeSpan PeriodOf(PeerState peer) => IsSmall || (_self.IsBehindNat && peer.Member.RelaySlot > 0) ? _probePeriod : SlowPeriod;
 

@@ -138,7 +138,7 @@ internal sealed partial class WireGuardNode(
         }
 
         _reportDue.Writer.TryWrite(true);
-        if (_problems.Update(fault, plan, _tunnel.Mesh?.GetPaths() ?? []))
+        if (_problems.Update(fault, plan, _tunnel.Mesh))
         {
             LogFault(fault!);
         }
@@ -182,7 +182,7 @@ internal sealed partial class WireGuardNode(
                     await _tunnel.ApplyAsync(meshPlan, (ushort)plan.DataPathPort, cancellationToken);
                     report.Phase = plan.Phase;
                     report.ReachesAll = plan.Phase == WireGuardPhase.Accept
-                        && !WireGuardProblems.Unreached(plan, _tunnel.Mesh!.GetPaths()).Any()
+                        && !WireGuardProblems.Unreached(plan, _tunnel.Mesh).Any()
                         && plan.Members.All(member => member.IsDown || member.Host is not null);
                 }
             }

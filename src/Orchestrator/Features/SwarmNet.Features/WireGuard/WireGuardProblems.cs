@@ -14,17 +14,18 @@ internal sealed class WireGuardProblems(NodeProblems problems, TimeProvider time
     private string? _fault;
 
     /// <summary>The nodes that are not down, and do not answer in the tunnel.</summary>
-    public static IEnumerable<WireGuardMember> Unreached(WireGuardPlan plan, IReadOnlyList<PeerPath> paths)
+    public static IEnumerable<WireGuardMember> Unreached(WireGuardPlan plan, PeerMesh? mesh)
     {
-        var silent = paths.Where(path => path.IsUp == false).Select(path => (uint)path.Number).ToHashSet();
-        return plan.Members.Where(member => member is { IsDown: false, Host: { } host } && silent.Contains(host.Number));
+        var silent = (mesh?.GetSilentPeers() ?? []).Select(number => (uint)number).ToHashSet();
+        return silent.Count == 0 ? []
+            : plan.Members.Where(member => member is { IsDown: false, Host: { } host } && silent.Contains(host.Number));
     }
 
     /// <returns>Whether <paramref name="fault"/> is a new one.</returns>
-    public bool Update(string? fault, WireGuardPlan? plan, IReadOnlyList<PeerPath> paths)
+    public bool Update(string? fault, WireGuardPlan? plan, PeerMesh? mesh)
     {
         problems.Report("WireGuard", fault?.TrimEnd('.'), "fix the cause; the node tries again by itself");
-        var unreached = plan is null || fault is not null ? [] : Unreached(plan, paths).ToList();
+        var unreached = plan is null || fault is not null ? [] : Unreached(plan, mesh).ToList();
         _unreachedSince = unreached.ToDictionary(
             member => member.NodeId, member => _unreachedSince.GetValueOrDefault(member.NodeId, time.GetTimestamp()));
         var names = unreached.Where(member => time.GetElapsedTime(_unreachedSince[member.NodeId]) >= s_grace)
