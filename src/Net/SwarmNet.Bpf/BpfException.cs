@@ -20,7 +20,8 @@ public sealed class BpfException : IOException
 
     private static string Describe(Errno errno) => errno switch
     {
-        Errno.EPERM => "not permitted; it takes CAP_BPF, and CAP_NET_ADMIN for programs of the network, in the first user namespace",
+        Errno.EPERM => "not permitted; it takes CAP_BPF, and CAP_NET_ADMIN for programs of the network, in the first user namespace"
+            + (Environment.OSVersion.Version < new Version(5, 11) ? ", and on this kernel enough locked memory (ulimit -l)" : ""),
         Errno.ENOSYS => "this kernel has no bpf system call (CONFIG_BPF_SYSCALL)",
         _ => Marshal.GetPInvokeErrorMessage((int)errno),
     };
