@@ -122,7 +122,8 @@ internal sealed class FlowAdmission(FlowTable table, NetworkNamespace? host) : I
 
     public void Dispose() => _conntrack.Dispose();
 
-    private static bool Suits(in ConntrackFlow flow) => flow.TcpState == Established
+    /// <summary>The kernel's flow table has only established connections, and older kernels do not report their state.</summary>
+    private static bool Suits(in ConntrackFlow flow) => (flow.TcpState == Established || (flow.Status & ConntrackStatus.Offloaded) != 0)
         && (flow.Status & (ConntrackStatus.DestinationNat | ConntrackStatus.SourceNat | ConntrackStatus.Assured))
             == (ConntrackStatus.DestinationNat | ConntrackStatus.Assured);
 
