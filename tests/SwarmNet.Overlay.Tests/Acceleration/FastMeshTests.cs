@@ -38,7 +38,7 @@ public sealed class FastMeshTests
     public async Task A_firewall_rule_stops_a_connection_that_never_pauses(string match)
     {
         await using var lab = new MeshLab();
-        (Socket client, Socket server) = await ConnectAsync(lab, entry: 2);
+        (Socket client, Socket server) = await ConnectAsync(lab, entry: 2, hasFlowTable: false);
         (Socket from, Socket to) = match.EndsWith("reply", StringComparison.Ordinal) ? (server, client) : (client, server);
         lab.Net.Exec("host2", $"nft add rule ip spy c {match} drop");
         for (long end = Environment.TickCount64 + (2 * (long)_lease.TotalMilliseconds); Environment.TickCount64 < end; await Task.Delay(1))
@@ -75,7 +75,7 @@ public sealed class FastMeshTests
     public async Task An_idle_connection_gets_the_timeout_of_an_established_one([Values] bool isDownload, [Values] bool isTakenOver)
     {
         await using var lab = new MeshLab();
-        (Socket client, Socket server) = await ConnectAsync(lab, entry: 2);
+        (Socket client, Socket server) = await ConnectAsync(lab, entry: 2, hasFlowTable: false);
         await (isDownload ? MeshLab.CarryAsync(server, client, 20_000_000) : MeshLab.CarryAsync(client, server, 20_000_000));
         RoutingMesh mesh = lab.Hosts[1].Mesh;
         using NfTablesSocket host = NfTablesSocket.Open(lab.Hosts[1].Namespace);
@@ -145,13 +145,18 @@ public sealed class FastMeshTests
         Assert.That(client.Poll(TestNet.Patience, SelectMode.SelectRead), Is.True);
     }
 
-    /// <summary>A connection that has reached the fast path.</summary>
-    private static async Task<(Socket Client, Socket Server)> ConnectAsync(
-        MeshLab lab, int entry, bool isOldKernel = false, string subnet = "10.99.0")
+    /// <summary>A connection that has reached the fast path. The kernel's flow table has its own timeouts, and skips later rules.</summary>
+    internal static async Task<(Socket Client, Socket Server)> ConnectAsync(
+        MeshLab lab, int entry, bool isOldKernel = false, string subnet = "10.99.0", bool hasFlowTable = true)
     {
         lab.Publish(MeshLab.Backend);
         Array.ForEach(lab.Hosts, host => host.UseFastPath(_lease, isOldKernel ? FastPathLab.OldKernel : null));
         using NfTablesSocket host = NfTablesSocket.Open(lab.Hosts[entry - 1].Namespace);
+        if (!hasFlowTable)
+        {
+            lab.Net.Script($"host{entry}", "nft 'add table ip swarmnet_flows; delete table ip swarmnet_flows'");
+        }
+
         host.Execute(new NfTablesBatch().AddTable(_spy).AddBaseChain(_spy, "c", NfChainType.Filter, NfHook.Forward, 0)
             .AddRule(_spy, "c").Counter().End());
         Socket listener = lab.Listen(ipv6: false), client = lab.Open("stranger", SocketType.Stream, ipv6: false);

@@ -7,7 +7,7 @@ using SwarmNet.Overlay.Mesh;
 
 namespace SwarmNet.Overlay.Acceleration;
 
-/// <summary>The fast path on Debian 12's own kernel, which lacks tcx and has WireGuard.</summary>
+/// <summary>The fast path on Debian 12's own kernel, which lacks tcx and has WireGuard and flow tables.</summary>
 [GuestFixture]
 public sealed class FastPathGuestTests
 {
@@ -62,5 +62,15 @@ public sealed class FastPathGuestTests
             socket.Execute(socket.NewBatch().SetDevice("wg0", WireGuardSecret.Generate(), listenPort: 51_000));
             return socket;
         }
+    }
+
+    [Test]
+    public async Task A_connection_to_a_published_port_takes_it_beside_the_flow_table()
+    {
+        await using var lab = new MeshLab();
+        (Socket client, Socket server) = await FastMeshTests.ConnectAsync(lab, entry: 2);
+        await MeshLab.CarryAsync(client, server, 30_000);
+        await MeshLab.CarryAsync(server, client, 30_000);
+        Assert.That(lab.Net.Exec("host2", "nft list flowtables"), Does.Contain("swarmnet_flows"));
     }
 }

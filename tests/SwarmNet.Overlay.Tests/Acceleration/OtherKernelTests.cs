@@ -4,7 +4,7 @@ namespace SwarmNet.Overlay.Acceleration;
 [Category("Long")]
 public sealed class OtherKernelTests
 {
-    private const string Fixtures = @"\.(FastPath|FastPathGuard|FastPathVariant|PathComparison)Tests\.|\.FastMeshTests\.(A_long|A_backend)";
+    private const string Fixtures = @"\.(FastPath|FastPathGuard|FastPathVariant|PathComparison)Tests\.|\.FastMeshTests\.(?!A_reset)";
     private const string Modules = "br_netfilter tun";
 
     [Test]
