@@ -72,6 +72,10 @@ internal sealed class EngineSocket(StockEngine host) : IAsyncDisposable
         {
             return Answer.None;
         }
+        catch (TaskCanceledException e)
+        {
+            throw new TimeoutException($"{HostName} has not answered {method} {path}", e);
+        }
     }
 
     public Task<Answer> GetAsync(string path) => SendAsync("GET", path);
