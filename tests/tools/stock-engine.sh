@@ -26,6 +26,8 @@ down() {
 
 crash() {
   local p
+  # A process that cgroup v1 has frozen outlives SIGKILL.
+  find /sys/fs/cgroup/freezer/"$NAME" -name freezer.state -exec sh -c 'echo THAWED >"$1"' sh {} \; 2>/dev/null
   p=$(rd "$D/init.pid"); alive "$p" && { kill -KILL "$p"; wait_gone "$p"; }
   p=$(rd "$D/unshare.pid"); [ -n "$p" ] && wait_gone "$p"
   ip link del "$NAME-o" 2>/dev/null

@@ -38,4 +38,48 @@ public sealed class EndingContainerTests
             shim.SendSignal(SIGCONT);
         }
     }
+
+    [Test]
+    [CancelAfter(120_000)]
+    public async Task A_paused_container_in_its_PID_namespace_does_not_keep_it_alive(CancellationToken cancellationToken)
+    {
+        await using var node = await TestNode.StartAsync();
+        List<string> ids = [];
+        try
+        {
+            var (owner, other) = (await RunAsync(""), await RunAsync(""));
+            var middle = await RunAsync($"container:{owner}");
+            var (sharer, unrelated) = (await RunAsync($"container:{middle}"), await RunAsync($"container:{other}"));
+            await node.Engine.PauseAsync(sharer, true, cancellationToken);
+            await node.Engine.PauseAsync(unrelated, true, cancellationToken);
+
+            await node.Engine.RemoveAsync(middle, force: true, cancellationToken);
+            Assert.That(StateOf(sharer), Is.EqualTo(ContainerState.Paused));
+
+            await node.Engine.StopAsync(owner, TimeSpan.Zero, cancellationToken);
+            await TestNode.UntilAsync(() => StateOf(sharer) == ContainerState.Exited);
+            Assert.That((StateOf(owner), StateOf(unrelated)), Is.EqualTo((ContainerState.Exited, ContainerState.Paused)));
+        }
+        finally
+        {
+            foreach (var id in ids.Where(id => StateOf(id) is not null).Reverse())
+            {
+                await node.Engine.RemoveAsync(id, force: true, CancellationToken.None);
+            }
+        }
+
+        ContainerState? StateOf(string id) => node.Engine.List().FirstOrDefault(container => container.Id == id)?.State;
+
+        async Task<string> RunAsync(string pidMode)
+        {
+            var config = new ContainerConfig
+            {
+                Spec = new ContainerSpec { Image = "busybox", Args = { "sleep", "1000" } },
+                Host = new HostOptions { NetworkMode = "none", PidMode = pidMode },
+            };
+            ids.Add((await node.Engine.CreateAsync(config, cancellationToken)).Id);
+            await node.Engine.StartAsync(ids[^1], cancellationToken);
+            return ids[^1];
+        }
+    }
 }

@@ -6,7 +6,7 @@ using SwarmNet.Manager.Peers;
 namespace SwarmNet.Cluster.Tests.Differential.Generated;
 
 /// <summary>An engine that runs under <c>restartable.sh</c>: its API, and its host's files.</summary>
-internal sealed class EngineSocket(StockEngine host) : IAsyncDisposable
+internal sealed class EngineSocket(StockEngine host, string product) : IAsyncDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler
     {
@@ -74,7 +74,7 @@ internal sealed class EngineSocket(StockEngine host) : IAsyncDisposable
         }
         catch (TaskCanceledException e)
         {
-            throw new TimeoutException($"{HostName} has not answered {method} {path}", e);
+            throw new TimeoutException($"{product} has not answered {method} {path}", e);
         }
     }
 

@@ -25,10 +25,10 @@ internal sealed class SequenceRunner : IAsyncDisposable
 
             // Live restore is always on in SwarmNet. No step needs a firewall.
             var docker = $"{dockerd} --live-restore --iptables=false --ip6tables=false";
-            foreach (var daemon in new[] { docker, EnginePair.OurDaemon })
+            foreach (var (product, daemon) in new[] { ("Docker", docker), ("SwarmNet", EnginePair.OurDaemon) })
             {
                 var command = $"bash {ComparedEngine.PathOf("Generated/restartable.sh")} {daemon} --bip 172.20.0.1/16";
-                runner._engines.Add(new EngineSocket(await StockEngine.StartOtherAsync(command, CancellationToken.None)));
+                runner._engines.Add(new EngineSocket(await StockEngine.StartOtherAsync(command, CancellationToken.None), product));
             }
 
             var versions = await Task.WhenAll(runner._engines.Select(engine => engine.GetAsync("/version")));
@@ -62,7 +62,13 @@ internal sealed class SequenceRunner : IAsyncDisposable
         Played.Clear();
         foreach (var step in steps.TakeWhile(_ => !hasDiverged))
         {
-            await Task.WhenAll(players.Select(player => player.PerformAsync(step)));
+            var performed = Task.WhenAll(players.Select(player => player.PerformAsync(step)));
+            await performed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (performed.Exception is { } failure)
+            {
+                throw new AggregateException($"{step} has failed in SWARMNET_STEPS='{string.Join("; ", steps)}'", failure.InnerExceptions);
+            }
+
             List<Difference> fresh = [];
             Observation[] seen = [];
             await EngineSocket.UntilAsync(

@@ -6,6 +6,7 @@ using SwarmNet.Engine.Containers.Receivers;
 using SwarmNet.Engine.Containers.Shim;
 using SwarmNet.Engine.Images;
 using SwarmNet.Protocol;
+using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers;
 
@@ -195,14 +196,14 @@ internal sealed partial class ContainerSupervisor(
 
         // The event must precede that of the exit.
         containers.Publish("kill", container, "signal", signal.ToString(CultureInfo.InvariantCulture));
+        var sharers = signal == SIGKILL ? PausedSharersOf(container) : [];
         process.Signal(signal);
         if (thaws && container.IsPaused)
         {
-            container.IsPaused = false;
-            containers.Publish("unpause", container);
-            Cgroups.Thaw(container.File.Cgroup);
+            Thaw(container);
         }
 
+        sharers.ForEach(Thaw);
         return true;
     }
 
@@ -256,6 +257,28 @@ internal sealed partial class ContainerSupervisor(
     }
 
     public void Dispose() => _events.Dispose();
+
+    /// <summary>
+    /// The paused containers that end with this one, because they are in its PID namespace. A process that cgroup v1 has frozen cannot
+    /// exit, and the namespace's first process waits for it.
+    /// </summary>
+    private List<Container> PausedSharersOf(Container owner)
+    {
+        var paused = containers.All.Where(other => other.IsPaused && ContainerTable.IsShared(other.File.Config.Host.PidMode)).ToList();
+        return paused.Count > 0 && owner.File.Config.Host.PidMode.Length == 0 && NamespaceOf(owner) is { } owned
+            ? paused.FindAll(other => NamespaceOf(other) == owned)
+            : [];
+
+        static string? NamespaceOf(Container container) =>
+            container.Process is { HasExited: false, Pid: > 0 and var pid } ? new FileInfo($"/proc/{pid}/ns/pid").LinkTarget : null;
+    }
+
+    private void Thaw(Container container)
+    {
+        container.IsPaused = false;
+        containers.Publish("unpause", container);
+        Cgroups.Thaw(container.File.Cgroup);
+    }
 
     private void LoadAppArmor(Container container)
     {
