@@ -59,7 +59,12 @@ systemctl stop swarm-ui
 [ "$(systemctl is-active swarm-ui)" = inactive ]
 rm /etc/swarmnet/ui-*.pem
 
-echo "# restart, reload and a killed daemon stop no container"
+echo "# restart, reload and a killed daemon stop no container, and no tunnel"
+swarm update --wireguard >/dev/null
+is_encrypted() { swarm info | grep -q 'WireGuard: on'; }
+tunnel() { ip -o link show swarm_wg | cut -d: -f1; wg show swarm_wg public-key; }
+until_ok is_encrypted
+first_tunnel=$(tunnel)
 systemctl restart swarm
 until_ok serves
 [ "$(containers)" = "$before" ]
@@ -90,6 +95,7 @@ until_ok serves
 [ "$(swarm info --format '{{.Labels}}')" = "[kept=yes]" ]
 pings
 [ "$(stat -c %i /run/swarmnet/swarm.sock)" = "$socket" ]
+[ "$(tunnel)" = "$first_tunnel" ]
 
 echo "# remove: nothing runs, nothing is lost"
 # As a socket that still closes does, this keeps the kernel from ending a task's namespace.
@@ -105,6 +111,8 @@ for pid in $(cut -d' ' -f2 <<<"$before"); do [ ! -e "/proc/$pid" ]; done
 exec 9<&-
 dpkg -i "$package"
 until_ok serves
+until_ok is_encrypted
+[ "$(tunnel | tail -n 1)" = "$(tail -n 1 <<<"$first_tunnel")" ]
 
 echo "# purge"
 dpkg -P swarmnet

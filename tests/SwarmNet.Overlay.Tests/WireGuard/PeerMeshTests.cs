@@ -41,6 +41,7 @@ public sealed class PeerMeshTests
         lab.Net.Exec($"h{dead}", "ip link set eth0 down");
         await lab.UntilAsync(() => lab.Path(3, 5) is { IsUp: true } path && path.Relay == 3 - dead, "the other relay is used");
         Assert.That(await lab.AskAsync(5, 3), Does.StartWith("h3"));
+        await lab.UntilAsync(() => lab.Meshes[3].GetSilentPeers().SequenceEqual([(ushort)dead]), "only the dead relay is silent");
 
         lab.Net.Script("r5", "ip address flush dev eth0; ip address add 203.0.113.55/24 dev eth0; conntrack -F");
         await lab.UntilAsync(() => $"{lab.Path(3 - dead, 5).Endpoint?.Address}" == "203.0.113.55", "the new address is known");

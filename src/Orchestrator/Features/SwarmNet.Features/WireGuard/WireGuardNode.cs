@@ -108,6 +108,10 @@ internal sealed partial class WireGuardNode(
     {
         await _tunnel.DisposeAsync();
         WireGuardTunnel.Remove(folder, network);
+        if (File.Exists(WireGuardStates.PathIn(folder)))
+        {
+            File.Delete(WireGuardStates.PathIn(folder));
+        }
     }
 
     /// <summary>The tunnel stays.</summary>

@@ -26,14 +26,13 @@ internal sealed class WireGuardTunnel(HostAddresses addresses, NodeNetwork netwo
         return File.Exists(WireGuardStates.PathIn(folder)) || links.FindLink(PeerMeshOptions.DefaultLinkName) is not null;
     }
 
-    /// <summary>Removes the mesh and the stored keys. Absence is not an error.</summary>
+    /// <summary>Removes the mesh. The stored keys and plan stay, so that the next daemon fails closed. Absence is not an error.</summary>
     public static void Remove(string folder, NodeNetwork network)
     {
         if (IsLeft(folder))
         {
             PeerMesh.Delete(new PeerMeshOptions { Ports = [] });
             network.RefreshFirewall(isNeeded: false);
-            File.Delete(WireGuardStates.PathIn(folder));
         }
     }
 
