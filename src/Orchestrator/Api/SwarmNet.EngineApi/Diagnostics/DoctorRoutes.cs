@@ -22,7 +22,8 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
         OfNode("GET", "/swarmnet/node/wireguard", (request, probes) =>
             WriteAsync(request, probes.WireGuard()?.Paths ?? [], DoctorJson.Default.IReadOnlyListWireGuardPath)),
         OfNode("POST", "/swarmnet/node/facts", FactsAsync),
-        OfNode("POST", "/swarmnet/node/probes/{token}", (request, probes) => WriteAsync(request, probes.Open(Token(request), Port(request)), DoctorJson.Default.ProbeEnd)),
+        OfNode("POST", "/swarmnet/node/probes/{token}", (request, probes) =>
+            WriteAsync(request, probes.Open(Token(request), Port(request), request.QueryFlag("brief")), DoctorJson.Default.ProbeEnd)),
         OfNode("POST", "/swarmnet/node/probes/{token}/send", async (request, probes) =>
             await WriteAsync(request, await probes.SendAsync(Token(request), await ReadAsync(request, DoctorJson.Default.ProbeOrder)), DoctorJson.Default.BooleanArray)),
         OfNode("GET", "/swarmnet/node/probes/{token}", (request, probes) => WriteAsync(request, probes.Collect(Token(request)), DoctorJson.Default.ProbeResult)),

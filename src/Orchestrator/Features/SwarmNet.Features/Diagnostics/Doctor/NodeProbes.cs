@@ -52,7 +52,10 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
     internal Func<WireGuardNode?> WireGuard { get; init; } = static () => null;
 
     /// <summary>Begins to listen at the swarm's data path port. Throws <see cref="InvalidOperationException"/> when 64 surveys are under way.</summary>
-    public ProbeEnd Open(ulong token, ushort port)
+    public ProbeEnd Open(ulong token, ushort port) => Open(token, port, isBrief: false);
+
+    /// <summary>A brief answer lacks the WireGuard paths, which cost a pass over all peers.</summary>
+    internal ProbeEnd Open(ulong token, ushort port, bool isBrief)
     {
         var link = LinkWith(tunnelAddress, host);
         var end = new ProbeEnd(
@@ -63,7 +66,7 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
         };
         if (WireGuard() is { Mtu: { } mtu } wireGuard)
         {
-            var paths = wireGuard.Paths?.OrderBy(path => path.State == "direct").Take(MaxPeers).ToList();
+            var paths = isBrief ? null : wireGuard.Paths?.OrderBy(path => path.State == "direct").Take(MaxPeers).ToList();
             end = end with { Mtu = mtu, SharedMtu = mtu, WireGuardPaths = paths };
         }
 

@@ -109,7 +109,8 @@ internal sealed class Survey(StoreView view, IEnumerable<Node> nodes, AskNode as
 
     private async Task OpenAsync(ExaminedNode node, CancellationToken cancellationToken)
     {
-        var end = Read(await ask(node.Node.Id, "POST", $"{route}?port={DataPort}", null, cancellationToken), DoctorJson.Default.ProbeEnd);
+        var opening = $"{route}?{(IsBrief ? "brief=1&" : "")}port={DataPort}";
+        var end = Read(await ask(node.Node.Id, "POST", opening, null, cancellationToken), DoctorJson.Default.ProbeEnd);
 
         // Other nodes will send there, and a person may paste the device's name into a shell.
         node.End = IPAddress.TryParse(end.Address, out var address) && IPEndPoint.TryParse(end.Gossip, out var gossip) && gossip.Port == GossipOptions.DefaultPort
