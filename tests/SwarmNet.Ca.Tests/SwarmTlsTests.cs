@@ -57,6 +57,13 @@ public sealed class SwarmTlsTests
     }
 
     [Test]
+    public void A_connection_that_ends_under_a_request_is_not_reported_as_a_disposed_object()
+    {
+        var cause = new HttpRequestException("", new ObjectDisposedException(typeof(System.Net.Security.SslStream).FullName));
+        Assert.That(new RpcException(new Status(StatusCode.Unavailable, "", cause)).Reason(), Is.EqualTo("the connection was closed"));
+    }
+
+    [Test]
     public async Task The_servers_certificate_changes_without_a_restart(CancellationToken cancellationToken)
     {
         await using var swarm = await StartAsync();

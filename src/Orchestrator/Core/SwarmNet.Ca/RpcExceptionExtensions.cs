@@ -13,6 +13,12 @@ public static class RpcExceptionExtensions
     {
         while (failure.InnerException is { } inner && failure is RpcException or HttpRequestException or IOException)
         {
+            // HttpClient disposes the stream of a connection that has ended, under a request that is still being written.
+            if (inner is ObjectDisposedException { ObjectName: "System.Net.Security.SslStream" })
+            {
+                return "the connection was closed";
+            }
+
             failure = inner;
         }
 
