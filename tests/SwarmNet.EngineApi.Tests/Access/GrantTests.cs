@@ -15,6 +15,7 @@ internal sealed class GrantTests
     private static readonly string[] s_adminsAlone =
     [
         "GET /swarm/unlockkey", "GET /swarm/backup", "POST /swarm/update", "POST /swarm/leave", "POST /swarm/restore", "DELETE /nodes/node2",
+        "POST /swarm/migrate",
         "GET /swarmnet/access", "POST /swarmnet/access/create", "DELETE /swarmnet/access/x", "GET /swarmnet/audit", "GET /swarmnet/node/audit",
         "POST /containers/create", "POST /containers/x/update", "POST /commit", "POST /volumes/create", "POST /networks/x/connect", "POST /networks/prune",
         "POST /images/load", "POST /images/x/tag", "GET /images/x/get", "GET /images/get", "POST /build", "POST /grpc", "GET /unheard-of",
