@@ -9,6 +9,7 @@ public sealed class DockerSettingsTests
     // Like nvidia-container-runtime, it changes the bundle only for "create".
     private const string Runtime = """
         #!/bin/sh
+        [ "$1 $2" = "--name it's a gpu" ] && shift 2 || exit 1
         case " $* " in *" create "*) for argument; do
             [ "$last" != --bundle ] || sed -i 's/"env":\[/&"RUNTIME=gpu",/' "$argument/config.json"
             last=$argument
@@ -51,6 +52,7 @@ public sealed class DockerSettingsTests
             Assert.That(own, Is.SupersetOf(new[] { "search own", "1350", "init sh" }).And.None.EqualTo("RUNTIME=gpu"));
             Assert.That(File.Exists(Path.Combine(etc, "hooked")));
         });
+        Assert.That((await SwarmAsync("info", "--format", "{{json .Runtimes.gpu}}")).Text, Does.Contain("\"runtimeArgs\":[\"--name\","));
         var onHost = await SwarmAsync("run", "--rm", "--network", "host", "busybox", "cat", "/etc/resolv.conf");
         Assert.That(onHost.Lines, Does.Contain("nameserver 127.0.0.53"));
         Assert.That((await SwarmAsync("exec", "plain", "env")).Lines, Does.Contain("GPU=0"));
@@ -133,7 +135,7 @@ public sealed class DockerSettingsTests
             {
               "dns": ["127.0.0.53"], "dns-search": ["lan"], "dns-opts": ["ndots:3"], "mtu": 1400, "bip": "172.26.0.1/16", "init": true,
               "host-gateway-ip": "192.0.2.7", "seccomp-profile": "{{etc}}/seccomp.json", "cdi-spec-dirs": ["{{etc}}"],
-              "runtimes": {"gpu": {"path": "{{etc}}/gpu-runtime"} }, "default-runtime": "gpu",
+              "runtimes": {"gpu": {"path": "{{etc}}/gpu-runtime", "runtimeArgs": ["--name", "it's a gpu"]} }, "default-runtime": "gpu",
               "proxies": {"http-proxy": "http://127.0.0.1:9", "https-proxy": "http://127.0.0.1:9"},
               "default-network-opts": {
                 "bridge": {"com.docker.network.driver.mtu": "1350"}, "overlay": {"com.docker.network.driver.mtu": "1300"}

@@ -34,7 +34,8 @@ public sealed class ConfigurationTests
               "default-ipc-mode": "shareable", "default-cgroupns-mode": "private", "default-shm-size": "128M",
               "dns": ["192.0.2.53"], "dns-opts": ["ndots:2"], "dns-search": ["lan"], "host-gateway-ips": ["192.0.2.1"], "pidfile": "/run/pid",
               "default-network-opts": {"overlay": {"com.docker.network.driver.mtu": "1400"}}, "cdi-spec-dirs": ["/cdi"],
-              "runtimes": {"gpu": {"path": "gpu-runtime", "args": []}}, "default-runtime": "gpu", "seccomp-profile": "unconfined",
+              "runtimes": {"gpu": {"path": "gpu-runtime", "args": [], "runtimeArgs": ["--a=b", "c d"]}},
+              "default-runtime": "gpu", "seccomp-profile": "unconfined",
               "proxies": {"http-proxy": "http://proxy:1", "https-proxy": "proxy:2", "no-proxy": ".lan"},
               "tls": false, "tlscacert": "/a", "tlscert": "/b", "tlskey": "/c", "tlsverify": false
             }
@@ -51,6 +52,7 @@ public sealed class ConfigurationTests
             Assert.That(options.ImageGc, Is.EqualTo((90, 70)));
             Assert.That((options.IpcMode, options.CgroupnsMode), Is.EqualTo(("shareable", "private")));
             Assert.That((options.Mtu, options.OverlayMtu, options.Runtimes["gpu"]), Is.EqualTo((1450, 1400, "gpu-runtime")));
+            Assert.That(options.RuntimeArguments["gpu"], Is.EqualTo(["--a=b", "c d"]));
             Assert.That(options.Proxies, Is.EqualTo(("http://proxy:1", "proxy:2", ".lan")));
             Assert.That(options.Registries.InsecureRegistries, Is.EqualTo(new[] { "registry:5000", "10.0.0.0/8" }));
             Assert.That(options.Registries.Mirrors, Is.EqualTo(new[] { new Uri("https://mirror.example") }));
@@ -81,6 +83,11 @@ public sealed class ConfigurationTests
     public void Each_setting_without_an_effect_is_one_warning() => Assert.That(
         Load("""{"storage-driver": "zfs", "exec-opts": ["a=b", "c=d"], "features": {"buildkit": true}}""").Warnings.Select(text => text.Split(' ')[0]),
         Is.EqualTo(new[] { "storage-driver", "exec-opts", "features" }));
+
+    [TestCase("""{"tlsverify": true}""")]
+    [TestCase("""{"tls": true}""")]
+    public void TLS_without_an_address_is_a_warning(string json) =>
+        Assert.That(Load(json).Warnings, Has.One.Contain("no effect without a TCP address"));
 
     [TestCase("\"128M\"", 128 << 20)]
     [TestCase("\"1.5kb\"", 1536)]
@@ -166,7 +173,9 @@ public sealed class ConfigurationTests
     [TestCase("""{"fixed-cidr-v6": "10.0.0.0/8"}""", "it takes a global or unique local IPv6 subnet")]
     [TestCase("""{"ipv6": true, "mtu": 1000}""", "ipv6 needs an mtu of at least 1280")]
     [TestCase("""{"ipv6": true, "fixed-cidr-v6": "fd00::/112", "bip": "10.0.0.1/8"}""", "has fewer addresses than bip")]
-    [TestCase("""{"runtimes": {"a": {"path": "/a", "runtimeArgs": ["-x"]}}}""", "runtimeArgs of a is not supported")]
+    [TestCase("""{"runtimes": {"a": {"path": "/a", "runtimeArgs": "-x"}}}""", "runtimeArgs of a is not supported in this form")]
+    [TestCase("""{"runtimes": {"a": {"runtimeType": "io.containerd.kata.v2"}}}""", "runtimeType of a is not supported")]
+    [TestCase("""{"runtimes": {"a": {"runtimeArgs": ["-x"]}}}""", "a runtime needs a name and a path")]
     [TestCase("""{"default-network-opts": {"overlay": {"encrypted": ""}}}""", "set encrypted on each network")]
     [TestCase("""{"bip": "172.26.0.1"}""", "it takes an IPv4 address with a prefix length")]
     [TestCase("""{"seccomp-profile": "/nonexistent"}""", "/nonexistent cannot be read")]

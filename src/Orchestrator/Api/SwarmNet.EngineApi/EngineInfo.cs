@@ -38,6 +38,10 @@ public sealed record EngineInfo
     /// <summary>Paths of additional OCI runtimes, by name.</summary>
     public IReadOnlyDictionary<string, string> Runtimes { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Arguments that come before every command of one of the <see cref="Runtimes"/>, by its name.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> RuntimeArguments { get; init; } =
+        new Dictionary<string, IReadOnlyList<string>>();
+
     /// <summary>The runtime of containers that name none; null for <see cref="RuntimeName"/>.</summary>
     public string? DefaultRuntime { get; init; }
 

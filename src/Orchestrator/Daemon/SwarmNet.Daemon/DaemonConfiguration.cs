@@ -42,6 +42,13 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
             options = options with { Warnings = [.. options.Warnings, "fixed-cidr-v6 has no effect without ipv6"] };
         }
 
+        // Docker then listens on localhost:2376, which would open a port that this configuration has not had.
+        if ((options.Tls.IsOn || options.Tls.IsVerified) && options is { Hosts: [], ActivatedSockets: [] })
+        {
+            const string Warning = "tls and tlsverify have no effect without a TCP address in hosts, such as tcp://127.0.0.1:2376";
+            options = options with { Warnings = [.. options.Warnings, Warning] };
+        }
+
         var limits = (options.Registries.MaxConcurrentDownloads, options.Registries.MaxConcurrentUploads);
         if (options.Engine == EngineKind.Docker && limits != (registries.MaxConcurrentDownloads, registries.MaxConcurrentUploads))
         {

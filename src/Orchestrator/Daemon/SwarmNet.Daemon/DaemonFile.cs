@@ -105,18 +105,31 @@ internal sealed class DaemonFile(string path, List<string> problems)
     {
         ("default-network-opts", JsonValueKind.Object) =>
             entry.Value.EnumerateObject().Select(option => $"{entry.Name}={option.Name}={Item(key, option.Value)}"),
-        ("runtimes", JsonValueKind.Object) => [$"{entry.Name}={RuntimePath(entry)}"],
+        ("runtimes", JsonValueKind.Object) => [$"{entry.Name}={RuntimeCommand(entry)}"],
         _ => [$"{entry.Name}={Item(key, entry.Value)}"],
     };
 
-    private string RuntimePath(JsonProperty runtime)
+    /// <summary>The path and its arguments, separated by the NUL character, which none of them can hold.</summary>
+    private string RuntimeCommand(JsonProperty runtime)
     {
-        var others =
-            runtime.Value.EnumerateObject().Where(field => field.Name != "path" && !IsEmpty(field.Value)).Select(field => field.Name);
-        return others.FirstOrDefault() is { } other
-            ? throw new FormatException($"\"runtimes\" in {path}: {other} of {runtime.Name} is not supported: "
-                + "give only a path, which may be that of a script that adds arguments")
-            : runtime.Value.TryGetProperty("path", out var program) ? Item("runtimes", program) : "";
+        var (program, arguments) = ("", new List<string>());
+        foreach (var field in runtime.Value.EnumerateObject().Where(field => !IsEmpty(field.Value)))
+        {
+            switch (field.Name, field.Value.ValueKind)
+            {
+                case ("path", _):
+                    program = Item("runtimes", field.Value);
+                    break;
+                case ("runtimeArgs", JsonValueKind.Array):
+                    arguments = [.. field.Value.EnumerateArray().Select(argument => Item("runtimes", argument))];
+                    break;
+                default:
+                    throw new FormatException($"\"runtimes\" in {path}: {field.Name} of {runtime.Name} is not supported in this form: "
+                        + "give a \"path\", and optionally a list of \"runtimeArgs\"");
+            }
+        }
+
+        return program.Length > 0 ? string.Join('\0', [program, .. arguments]) : "";
     }
 
     /// <summary>

@@ -142,6 +142,10 @@ public sealed record DaemonOptions
     /// <summary>Programs of additional OCI runtimes, by name.</summary>
     public IReadOnlyDictionary<string, string> Runtimes { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Arguments that come before every command of one of the <see cref="Runtimes"/>, by its name.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> RuntimeArguments { get; init; } =
+        new Dictionary<string, IReadOnlyList<string>>();
+
     /// <summary>The runtime of containers that name none; null for crun, else runc.</summary>
     public string? DefaultRuntime { get; init; }
 

@@ -106,7 +106,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
             with { Shorthand = "p" },
         List("registry-mirrors", "list", "Mirrors of Docker Hub, which are tried first: https://HOST[:PORT]", (o, v) => o with { Registries = o.Registries.WithMirror(v) })
             with { Flag = "registry-mirror", IsReloadable = true },
-        List("runtimes", "runtime", "Additional OCI runtimes: NAME=PATH; in the file {\"NAME\": {\"path\": \"PATH\"}}",
+        List("runtimes", "runtime",
+            "Additional OCI runtimes: NAME=PATH; in the file {\"NAME\": {\"path\": \"PATH\", \"runtimeArgs\": []}}",
             SettingValues.Runtime) with { Flag = "add-runtime" },
         Text("seccomp-profile", "string", "Default seccomp profile of containers: a file, unconfined or builtin (default \"builtin\")",
             (o, v) => o with { Seccomp = SettingValues.Seccomp(v) }),

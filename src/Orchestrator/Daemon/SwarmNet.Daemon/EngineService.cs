@@ -157,6 +157,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             RuntimeName = runtimeName,
             RuntimePath = runtimePath,
             Runtimes = Options.Runtimes,
+            RuntimeArguments = Options.RuntimeArguments,
             DefaultRuntime = Options.DefaultRuntime,
             Labels = () => [.. current.Labels.Select(label => $"{label.Key}={label.Value}")],
             IsDebug = () => current.MinLogLevel <= LogLevel.Debug,

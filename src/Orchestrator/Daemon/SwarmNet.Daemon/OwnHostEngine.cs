@@ -67,6 +67,7 @@ internal sealed class OwnHostEngine : HostEngine
                 CgroupnsMode = options.CgroupnsMode,
                 Seccomp = options.Seccomp,
                 Runtimes = options.Runtimes,
+                RuntimeArguments = options.RuntimeArguments,
                 DefaultRuntime = options.DefaultRuntime ?? "",
                 HostGatewayAddresses = options.HostGatewayAddresses,
                 BindSource = paths.SourceOf,

@@ -125,8 +125,13 @@ internal static class SettingValues
     };
 
     public static DaemonOptions Runtime(DaemonOptions options, string text) =>
-        text.Split('=', 2, StringSplitOptions.TrimEntries) is [[_, ..] name, [_, ..] path]
-            ? options with { Runtimes = With(options.Runtimes, name, path) }
+        text.Split('=', 2, StringSplitOptions.TrimEntries) is [[_, ..] name, [_, ..] command]
+            && command.Split('\0') is [var path, .. var arguments]
+            ? options with
+            {
+                Runtimes = With(options.Runtimes, name, path),
+                RuntimeArguments = new Dictionary<string, IReadOnlyList<string>>(options.RuntimeArguments) { [name] = arguments },
+            }
             : throw new FormatException($"a runtime needs a name and a path, such as gvisor=/usr/bin/runsc, not \"{text}\"");
 
     public static DaemonOptions DefaultRuntime(DaemonOptions options, string name) => options with

@@ -221,6 +221,7 @@ internal static class InfoJson
         {
             json.WriteStartObject(name);
             json.WriteString("path", path);
+            json.StringListIfAny("runtimeArgs", engine.RuntimeArguments.GetValueOrDefault(name, []));
             json.WriteEndObject();
         }
 

@@ -39,6 +39,10 @@ public sealed record ContainerEngineOptions
     /// <summary>Paths of additional OCI runtimes, by the name that containers ask for. A bare file name is looked for on PATH.</summary>
     public IReadOnlyDictionary<string, string> Runtimes { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Arguments that come before every command of one of the <see cref="Runtimes"/>, by its name.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> RuntimeArguments { get; init; } =
+        new Dictionary<string, IReadOnlyList<string>>();
+
     /// <summary>The key in <see cref="Runtimes"/> for new containers that name none; empty for <see cref="RuntimePath"/>.</summary>
     public string DefaultRuntime { get; init; } = "";
 
