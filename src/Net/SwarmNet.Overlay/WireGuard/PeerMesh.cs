@@ -252,7 +252,22 @@ public sealed class PeerMesh : IAsyncDisposable, IPathActions
         if (_fault is null)
         {
             _selector.Tick(Now);
+            AlignTicks();
             WakeEarly();
+        }
+    }
+
+    /// <summary>
+    /// A large mesh sends few probes, so waking is most of its idle cost. It ticks when the timer clock reaches a multiple of the period,
+    /// and so shares the wake-up with the process's other timers that do the same.
+    /// </summary>
+    private void AlignTicks()
+    {
+        const long ToleranceMs = 10;
+        long periodMs = (long)PathSelector.TickPeriod.TotalMilliseconds;
+        if (!_selector.IsSmall && Environment.TickCount64 % periodMs is > ToleranceMs and var lateMs)
+        {
+            _timer.Change(TimeSpan.FromMilliseconds(periodMs - lateMs + (2 * lateMs > periodMs ? periodMs : 0)), PathSelector.TickPeriod);
         }
     }
 

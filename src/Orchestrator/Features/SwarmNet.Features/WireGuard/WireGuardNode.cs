@@ -69,7 +69,8 @@ internal sealed partial class WireGuardNode(
             do
             {
                 await SyncAsync(cancellationToken);
-                var period = _state is null ? Timeout.InfiniteTimeSpan : _plan?.Phase == WireGuardPhase.Accept ? s_switchPeriod : s_period;
+                var period = _state is null ? Timeout.InfiniteTimeSpan
+                    : _plan?.Phase == WireGuardPhase.Accept ? s_switchPeriod : Polling.Delay(s_period, TimeProvider.System);
                 timer.Change(period, Timeout.InfiniteTimeSpan);
             }
             while (await _due.Reader.ReadAsync(cancellationToken));

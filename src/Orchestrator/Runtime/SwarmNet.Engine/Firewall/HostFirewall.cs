@@ -4,6 +4,7 @@ using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.WireGuard;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Firewall;
 
@@ -60,7 +61,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     public void Enable()
     {
         _isEnabled = true;
-        _poll.Change(_pollPeriod, _pollPeriod);
+        _poll.Change(Polling.Delay(_pollPeriod, TimeProvider.System), _pollPeriod);
         Refresh();
     }
 
