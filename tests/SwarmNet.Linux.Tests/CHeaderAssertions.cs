@@ -53,11 +53,11 @@ internal sealed class CHeaderAssertions
         }
     }
 
-    /// <summary>Size of a struct and offsets of its fields.</summary>
+    /// <summary>Size of a struct and offsets of its fields, except the reserved ones: the kernel renames those when it uses them.</summary>
     internal void Struct(Type type, string cName)
     {
         Equal($"sizeof({cName})", Marshal.SizeOf(type));
-        foreach (FieldInfo field in type.GetFields(All).Where(f => !f.IsStatic))
+        foreach (FieldInfo field in type.GetFields(All).Where(f => !f.IsStatic && !IsReserved(f.Name)))
         {
             Equal($"offsetof({cName}, {field.Name})", Marshal.OffsetOf(type, field.Name));
         }
@@ -91,6 +91,9 @@ internal sealed class CHeaderAssertions
             File.Delete(file);
         }
     }
+
+    private static bool IsReserved(string member) =>
+        member.Split('_')[^1].TrimEnd("0123456789".ToCharArray()) is "pad" or "res" or "resvd" or "reserved" or "unused";
 
     private static T WithByte<T>(int at)
         where T : unmanaged
