@@ -309,6 +309,18 @@ links_and_host_names_resolve() {
   quiet docker rm -f linked beside db
 }
 
+a_shared_network_gives_its_names_at_each_start() {
+  quiet docker create --name early --network container:owner --domainname own.test box sh -c \
+    'cat /etc/hostname /proc/sys/kernel/hostname /proc/sys/kernel/domainname; echo $HOSTNAME'
+  for name in first second; do
+    quiet docker run -d --name owner -h $name --domainname $name.test box sleep 99
+    docker start -a early
+    docker inspect -f '{{.Config.Hostname}} {{.Config.Domainname}}' early
+    quiet docker rm -f owner
+  done
+  quiet docker rm early
+}
+
 events_and_lists_name_the_image() {
   quiet docker tag full moving:1
   quiet docker create --name moved -w /made/here moving:1

@@ -88,6 +88,21 @@ internal sealed class ContainerMaker(
         MakeBundle(container, ViewOf(image), image.Config.Config);
     }
 
+    /// <summary>As in Docker, a container on another's network takes that one's host and domain name at each start.</summary>
+    public void TakeNamesOf(Container container, Container owner)
+    {
+        var (name, domain) = (owner.File.Hostname, owner.File.Config.Host.Domainname);
+        if ((name, domain) != (container.File.Hostname, container.File.Config.Host.Domainname))
+        {
+            container.Change(file => file with
+            {
+                Hostname = name,
+                Config = file.Config with { Host = file.Config.Host with { Domainname = domain } },
+            });
+            Remake(container);
+        }
+    }
+
     /// <summary>The image's file tree, for names of users and folders.</summary>
     public LayerView ViewOf(Container container) => ViewOf(images.Find(container.File.ImageId));
 

@@ -79,7 +79,13 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
         if (container.Owner.Length == 0)
         {
             maker.SetLinked(container, [.. LinkedVariables(container)]);
-            maker.Connect(container, await SandboxOfAsync(container, cancellationToken));
+            var sandbox = await SandboxOfAsync(container, cancellationToken);
+            if (containers.SharedBy(container.File.Config.Host.NetworkMode) is { } owner)
+            {
+                maker.TakeNamesOf(container, owner);
+            }
+
+            maker.Connect(container, sandbox);
         }
     }
 
