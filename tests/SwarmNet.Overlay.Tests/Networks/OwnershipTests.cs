@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Text.RegularExpressions;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Gateway;
@@ -103,6 +105,37 @@ public sealed class OwnershipTests
         Assert.That(Open().Endpoints, Has.Count.EqualTo(Callers));
         _net.ServeTcp(tasks[0], 80, "first");
         Assert.That(await TestNet.AskTcp(tasks[^1], "10.0.1.10", 80), Does.StartWith("first"));
+    }
+
+    [Test]
+    public async Task A_network_that_is_made_during_a_cleanup_stays()
+    {
+        string path = Options.NamespacePath;
+        await File.WriteAllTextAsync(path, "");
+
+        // The lock on the folder stops the cleanup after it has seen the empty file.
+        var start = new ProcessStartInfo("flock", [_net.Folder, "cat"]) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        using Process holder = Process.Start(start)!;
+        Task<bool> cleanup;
+        try
+        {
+            await holder.StandardInput.WriteLineAsync("locked");
+            await holder.StandardOutput.ReadLineAsync();
+            cleanup = Task.Factory.StartNew(
+                () => OverlayNetwork.DeleteUnused(path), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            string waiter = $"-> FLOCK .*:{_net.Exec("host", $"stat -c %i {_net.Folder}").Trim()} ";
+            await TestNet.Until(() => Regex.IsMatch(File.ReadAllText("/proc/locks"), waiter), TestNet.Patience, "the cleanup waits");
+            File.Delete(path);
+            NetworkNamespace.Create(path).Dispose();
+            Open();
+        }
+        finally
+        {
+            holder.StandardInput.Close();
+        }
+
+        Assert.That(await cleanup, Is.False);
+        Assert.That(_net.Exec("demo", "ip link"), Does.Contain("vxlan0"));
     }
 
     [Test]

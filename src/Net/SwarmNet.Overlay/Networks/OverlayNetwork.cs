@@ -118,13 +118,14 @@ public sealed class OverlayNetwork : IDisposable
     /// <exception cref="LinuxException">Something other than a network namespace or an empty file is at that path.</exception>
     public static bool DeleteUnused(string namespacePath)
     {
-        using NetworkNamespace? ns = EndpointNamespace.TryOpen(namespacePath);
-        if (ns is null)
+        if (!Path.Exists(namespacePath))
         {
-            NetworkNamespace.Delete(namespacePath);
             return true;
         }
 
+        // A leftover file becomes a namespace first. Only the holder of a namespace's turn may remove its pin, because another caller
+        // may be making the network just now.
+        using NetworkNamespace ns = NetworkNamespace.OpenOrCreate(namespacePath);
         using Rtnetlink links = Rtnetlink.Open(ns);
         using var locks = new NetworkLocks(ns);
         using NetworkLocks.Turn turn = locks.TakeTurn();
