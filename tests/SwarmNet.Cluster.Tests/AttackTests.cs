@@ -69,7 +69,7 @@ public sealed class AttackTests
 
         async Task ConnectAsync(string address)
         {
-            var container = (await _lab.OnAsync("node3", "swarm", "ps", "-q", "--filter", "name=web")).Ok().Text;
+            var container = (await _lab.OnAsync("node3", "swarm", "ps", "-q", "--filter", "name=^web")).Ok().Text;
             await _lab.OnAsync("node3", "swarm", "exec", container, "sh", "-c", $"timeout 2 nc {address} {Port} </dev/null");
         }
     }

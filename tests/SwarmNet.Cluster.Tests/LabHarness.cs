@@ -133,6 +133,18 @@ internal sealed partial class LabHarness : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits for a condition, and describes the state in the failure's message if it does not come.</summary>
+    public static async Task UntilAsync(Func<Task<bool>> condition, string what, Func<Task<string>> state)
+    {
+        for (var deadline = Environment.TickCount64 + (PatienceSeconds * 1000L); !await condition(); await Task.Delay(200))
+        {
+            if (Environment.TickCount64 >= deadline)
+            {
+                Assert.Fail($"not within {PatienceSeconds} s: {what}\n{await state()}");
+            }
+        }
+    }
+
     /// <summary>Waits until a service shows these replicas, such as <c>5/5</c>.</summary>
     public async Task ReplicasAsync(string service, string replicas, int seconds = PatienceSeconds, string manager = "node1")
     {
@@ -170,7 +182,7 @@ internal sealed partial class LabHarness : IAsyncDisposable
     public async Task<CommandResult> InServiceAsync(string service, params string[] command)
     {
         var node = (await OnAsync("node1", "swarm", "service", "ps", service, "--filter", "desired-state=running", "--format", "{{.Node}}")).Ok().Text;
-        var container = (await OnAsync(node, "swarm", "ps", "-q", "--filter", "name=" + service)).Ok().Text;
+        var container = (await OnAsync(node, "swarm", "ps", "-q", "--filter", "name=^" + service)).Ok().Text;
         return await OnAsync(node, ["swarm", "exec", container, .. command]);
     }
 

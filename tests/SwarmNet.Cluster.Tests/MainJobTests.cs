@@ -122,7 +122,7 @@ public sealed class MainJobTests(string engine)
             Assert.That(tasks.Split('\n').Count(l => l.StartsWith("Address", StringComparison.Ordinal) && !l.Contains("127.0.0.11", StringComparison.Ordinal)), Is.EqualTo(3), tasks);
         });
         // A task of the service itself is on the ingress network too, where the service has another virtual address.
-        var task = (await _lab!.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=web")).Ok().Lines[0];
+        var task = (await _lab!.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=^web")).Ok().Lines[0];
         Assert.That((await _lab!.OnAsync("node1", "swarm", "exec", task, "nslookup", "web")).Ok().Text, Does.Contain($"Address: {address}\n"));
         var answers = new List<string>();
         for (var i = 0; i < 9; i++)
@@ -137,7 +137,7 @@ public sealed class MainJobTests(string engine)
     {
         (await _lab!.OnAsync("node1", "swarm", "service", "scale", "--detach", "web=5")).Ok();
         await _lab!.ReplicasAsync("web", "5/5");
-        var victim = (await _lab!.OnAsync("node2", "swarm", "ps", "-q", "--no-trunc", "--filter", "name=web")).Ok().Lines[0];
+        var victim = (await _lab!.OnAsync("node2", "swarm", "ps", "-q", "--no-trunc", "--filter", "name=^web")).Ok().Lines[0];
         var pid = (await _lab!.OnAsync("node2", "swarm", "inspect", "--format", "{{.State.Pid}}", victim)).Ok().Text;
         (await _lab!.OnAsync("node2", "sh", "-c", $"kill -9 {pid}")).Ok();
         await LabHarness.UntilAsync(async () => !(await _lab!.OnAsync("node2", "swarm", "ps", "-q", "--no-trunc")).Lines.Contains(victim), "the killed task is gone");
@@ -183,7 +183,9 @@ public sealed class MainJobTests(string engine)
         (await _lab!.LabAsync(30, "start", "node3")).Ok();
         await LabHarness.UntilAsync(
             async () => (await _lab!.OnAsync("node1", "swarm", "node", "ls", "--format", "{{.Hostname}} {{.Status}}")).Lines.Contains("node3 Ready"), "node3 is Ready");
-        await LabHarness.UntilAsync(async () => (await _lab!.OnAsync("node3", "swarm", "ps", "-q", "--filter", "name=web")).Lines.Length == 0, "no old task runs on node3");
+        await LabHarness.UntilAsync(
+            async () => (await _lab!.OnAsync("node3", "swarm", "ps", "-q", "--filter", "name=^web")).Lines.Length == 0,
+            "no old task runs on node3");
         await _lab!.AnswerersAsync("http://10.77.0.13:8080/", 5);
     }
 

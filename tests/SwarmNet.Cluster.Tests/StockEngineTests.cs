@@ -58,9 +58,9 @@ public sealed class StockEngineTests
         await CreateAsync("plain", "--endpoint-mode", "dnsrr");
         await _lab.ReplicasAsync("web", "2/2");
         await _lab.ReplicasAsync("plain", "2/2");
-        _ours = (await _lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=web")).Ok().Text;
-        _theirs = await DockerAsync("ps", "-q", "--filter", "name=web");
-        await LabHarness.UntilAsync(async () => (await NamesAsync("tasks.web")).Length == 2, "our resolver knows both tasks");
+        _ours = (await _lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=^web")).Ok().Text;
+        _theirs = await DockerAsync("ps", "-q", "--filter", "name=^web");
+        await LabHarness.UntilAsync(async () => (await NamesAsync("tasks.web")).Length == 2, "our resolver knows both tasks", StateAsync);
         await LabHarness.UntilAsync(async () => (await AskManyAsync(InOursAsync, "http://web/")).SetEquals([_ours, _theirs]), "both answer on the virtual address");
         Assert.That(await NamesAsync("plain"), Has.Length.EqualTo(2), "without a virtual address");
     }
@@ -108,8 +108,8 @@ public sealed class StockEngineTests
         (await _lab.OnAsync(
             "node1", "swarm", "service", "create", "-d", "--name", "both", "--mode", "global", "--network", "dual", "--no-resolve-image", "busybox", "sh", "-c", Serve)).Ok();
         await _lab.ReplicasAsync("both", "2/2");
-        var theirs = await DockerAsync("ps", "-q", "--filter", "name=both");
-        var ours = (await _lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=both")).Ok().Text;
+        var theirs = await DockerAsync("ps", "-q", "--filter", "name=^both");
+        var ours = (await _lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=^both")).Ok().Text;
         var addresses = await DockerAsync("inspect", "--format", "{{range .NetworkSettings.Networks}}{{.IPAddress}} {{.GlobalIPv6Address}} {{end}}", theirs);
         Assert.That(addresses, Does.Match("10\\.0\\.66\\.[0-9]+ fd00:66::[0-9a-f]+"), "both, as the manager gave them");
         await LabHarness.UntilAsync(
@@ -132,6 +132,21 @@ public sealed class StockEngineTests
 
     private async Task CreateAsync(string name, params string[] options) => (await _lab.OnAsync(
         "node1", ["swarm", "service", "create", "-d", "--name", name, "--mode", "global", "--network", "demo", "--no-resolve-image", .. options, "busybox", "sh", "-c", Serve])).Ok();
+
+    /// <summary>What both nodes say of the service, in the few lines that the summary of a test run shows.</summary>
+    private async Task<string> StateAsync()
+    {
+        string[][] commands =
+        [
+            ["exec", _ours, "nslookup", "tasks.web"],
+            ["service", "ps", "--no-trunc", "--format", "{{.Node}} {{.CurrentState}} {{.Error}}", "web"],
+            ["why", "web"],
+        ];
+        var ours = await Task.WhenAll(commands.Select(command => _lab.SwarmAsync("node1", command)));
+        var log = await File.ReadAllLinesAsync(Path.Combine(_engine.Folder, "dockerd.log"));
+        var theirs = log.Where(line => !line.Contains("net.ipv4.vs", StringComparison.Ordinal));
+        return string.Join('\n', ours.Select(result => result.Output.ReplaceLineEndings(" ")).Concat(theirs.TakeLast(8)));
+    }
 
     private async Task<string> DockerAsync(params string[] arguments)
     {

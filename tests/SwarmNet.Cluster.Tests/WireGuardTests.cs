@@ -122,7 +122,7 @@ public sealed class WireGuardTests
 
     private async Task<string> InTaskAsync(string host, string service, string script)
     {
-        var container = (await _lab.SwarmAsync(host, "ps", "-q", "--filter", $"name={service}")).Ok().Text;
+        var container = (await _lab.SwarmAsync(host, "ps", "-q", "--filter", $"name=^{service}")).Ok().Text;
         return (await _lab.SwarmAsync(host, "exec", container, "sh", "-c", script)).Text;
     }
 
