@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using SwarmNet.Testing;
@@ -15,6 +16,9 @@ internal sealed class GeneratedTests
 
     private static readonly TimeSpan s_shortWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(8);
+
+    // With a container that keeps restarting, each attempt waits until its timeouts.
+    private static readonly TimeSpan s_maxShrinking = TimeSpan.FromMinutes(2);
 
     /// <summary>The oracle is the installed Docker Engine, which needs no download and does not change under the test.</summary>
     /// <remarks>The single seeds reach rare cases: an image filter, a used-up restart policy, and two sources of one volume.</remarks>
@@ -72,8 +76,9 @@ internal sealed class GeneratedTests
                     IReadOnlyList<Step> shown = [.. sequence.Take(last + 1)];
                     if (!kinds.Contains(news.Kind) && shrunk++ < shrinks)
                     {
-                        shown = await Shrinker.ShrinkAsync(shown, async fewer =>
-                            (await runner.PlayAsync(fewer, s_shortWait, kinds)).Exists(one => one.Kind == news.Kind));
+                        var shrinking = Stopwatch.StartNew();
+                        shown = await Shrinker.ShrinkAsync(shown, async fewer => shrinking.Elapsed < s_maxShrinking
+                            && (await runner.PlayAsync(fewer, s_shortWait, kinds)).Exists(one => one.Kind == news.Kind));
                     }
 
                     var text = $"{name}: SWARMNET_STEPS='{string.Join("; ", shown)}'\n"
