@@ -123,25 +123,18 @@ internal sealed partial class LabHarness : IAsyncDisposable
         CommandResult.RunAsync("docker", ["-H", "unix://" + Socket(host), .. arguments], 90);
 
     /// <summary>Waits for a condition, asked every 200 ms or so.</summary>
-    public static async Task UntilAsync(Func<Task<bool>> condition, string what, int seconds = PatienceSeconds, int everyMs = 200)
+    public static async Task UntilAsync(
+        Func<Task<bool>> condition, string what, int seconds = PatienceSeconds, int everyMs = 200, Func<Task<string>>? state = null)
     {
         var deadline = Environment.TickCount64 + (seconds * 1000L);
         while (!await condition())
         {
-            Assert.That(Environment.TickCount64, Is.LessThan(deadline), $"not within {seconds} s: {what}");
-            await Task.Delay(everyMs);
-        }
-    }
-
-    /// <summary>Waits for a condition, and describes the state in the failure's message if it does not come.</summary>
-    public static async Task UntilAsync(Func<Task<bool>> condition, string what, Func<Task<string>> state)
-    {
-        for (var deadline = Environment.TickCount64 + (PatienceSeconds * 1000L); !await condition(); await Task.Delay(200))
-        {
             if (Environment.TickCount64 >= deadline)
             {
-                Assert.Fail($"not within {PatienceSeconds} s: {what}\n{await state()}");
+                Assert.Fail($"not within {seconds} s: {what}{(state is null ? "" : "\n" + await state())}");
             }
+
+            await Task.Delay(everyMs);
         }
     }
 

@@ -60,7 +60,8 @@ public sealed class StockEngineTests
         await _lab.ReplicasAsync("plain", "2/2");
         _ours = (await _lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=^web")).Ok().Text;
         _theirs = await DockerAsync("ps", "-q", "--filter", "name=^web");
-        await LabHarness.UntilAsync(async () => (await NamesAsync("tasks.web")).Length == 2, "our resolver knows both tasks", StateAsync);
+        await LabHarness.UntilAsync(
+            async () => (await NamesAsync("tasks.web")).Length == 2, "our resolver knows both tasks", state: StateAsync);
         await LabHarness.UntilAsync(async () => (await AskManyAsync(InOursAsync, "http://web/")).SetEquals([_ours, _theirs]), "both answer on the virtual address");
         Assert.That(await NamesAsync("plain"), Has.Length.EqualTo(2), "without a virtual address");
     }
