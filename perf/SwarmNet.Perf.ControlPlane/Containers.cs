@@ -8,6 +8,7 @@ internal static class Containers
 {
     private static readonly int Runs = Smoke.Or(21, 1);
     private static readonly int Together = Smoke.Or(20, 2);
+    private static readonly int Rounds = Smoke.Or(9, 1);
     private static readonly int LogMegabytes = Smoke.Or(200, 1);
 
     public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] All =
@@ -34,11 +35,16 @@ internal static class Containers
 
     private static async Task<Figure[]> TogetherAsync(Engine engine)
     {
-        var clock = Stopwatch.StartNew();
-        await StartAsync(engine, Together);
-        var seconds = clock.Elapsed.TotalSeconds;
-        await RemoveAsync(engine, Together);
-        return [new($"{Together} containers started at once", seconds, "s")];
+        List<double> seconds = [];
+        while (seconds.Count < Rounds)
+        {
+            var clock = Stopwatch.StartNew();
+            await StartAsync(engine, Together);
+            seconds.Add(clock.Elapsed.TotalSeconds);
+            await RemoveAsync(engine, Together);
+        }
+
+        return [new($"{Together} containers started at once (median of {Rounds})", seconds.Order().ElementAt(Rounds / 2), "s")];
     }
 
     /// <summary>What the daemons grow by, and what stands beside each container; not the container's own processes.</summary>

@@ -84,18 +84,21 @@ public sealed class DamagedFileTests
     }
 
     [Test]
-    public async Task A_container_whose_bundle_is_unreadable_starts([Values("", "{\"proc", "null", null)] string? text)
+    public async Task A_container_whose_bundle_is_unreadable_starts_and_runs_commands(
+        [Values("config.json", "process.json")] string name, [Values("", "zeros", "{\"proc", "null", "{}", null)] string? text)
     {
         await using var node = await TestNode.StartAsync();
-        var spec = new ContainerSpec { Image = "busybox", Command = { "touch", "/ran" } };
+        var spec = new ContainerSpec { Image = "busybox", Command = { "sleep", "1000" } };
         var id = (await node.Engine.CreateAsync(new Engine.Containers.ContainerConfig { Spec = spec }, default)).Id;
-        var bundle = Path.Combine(node.State, "containers", id, "config.json");
-        await (text is null ? Task.Run(() => File.Delete(bundle)) : File.WriteAllTextAsync(bundle, text));
+        var bundle = Path.Combine(node.State, "containers", id, name);
+        await (text is null ? Task.Run(() => File.Delete(bundle))
+            : File.WriteAllTextAsync(bundle, text == "zeros" ? new string('\0', 5000) : text));
         try
         {
             await node.Engine.StartAsync(id, default);
-            await TestNode.UntilAsync(() => File.Exists(Path.Combine(node.State, "containers", id, "upper", "ran")));
-            Assert.That(File.Exists(bundle + ".damaged"), Is.EqualTo(text is { Length: > 0 }));
+            await using var exec = await node.Engine.StartExecAsync(id, new Engine.Containers.ExecRequest("echo", "ran"), default);
+            Assert.That(await new StreamReader(exec.Output).ReadToEndAsync(), Is.EqualTo("ran\n"));
+            Assert.That(File.Exists(bundle + ".damaged"), Is.EqualTo(text is not (null or "" or "zeros")));
         }
         finally
         {

@@ -125,26 +125,45 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
             var file = change(_file);
             if (!IsOrphan)
             {
+                // It is synced before the rename, so a power cut leaves the old record or the new one.
+                var path = Path.Combine(Folder, "container.json");
                 var json = JsonSerializer.SerializeToUtf8Bytes(file, ContainerFileJson.Default.ContainerFile);
-                WriteSynced(Path.Combine(Folder, "container.json"), json);
+                DurableFile.WriteAside(path + ".new", json, DurableFile.Public);
+                System.IO.File.Move(path + ".new", path, overwrite: true);
             }
 
             (_file, IsUnsaved) = (file, false);
         }
     }
 
-    /// <summary>For what a later start reads. It is synced before the rename, so a power cut leaves the old file or the new one.</summary>
-    public static void WriteSynced(string path, ReadOnlySpan<byte> bytes)
+    /// <summary>Changes the record in memory. The next <see cref="Change"/> stores it.</summary>
+    public void Stage(Func<ContainerFile, ContainerFile> change)
     {
-        DurableFile.WriteAside(path + ".new", bytes, DurableFile.Public);
-        System.IO.File.Move(path + ".new", path, overwrite: true);
+        lock (_saving)
+        {
+            _file = change(_file);
+        }
     }
 
     /// <summary>Whole or not at all for the next daemon: written beside and renamed. Not flushed, which would hold up every start: a power cut ends the container too.</summary>
     public static void Write(string path, ReadOnlySpan<byte> bytes)
     {
-        System.IO.File.WriteAllBytes(path + ".new", bytes);
+        WriteInPlace(path + ".new", bytes);
         System.IO.File.Move(path + ".new", path, overwrite: true);
+    }
+
+    /// <summary>
+    /// Creates or overwrites a file without truncating it first. ext4 writes a truncated file to disk when it is closed, and every
+    /// container's next sync would wait for that.
+    /// </summary>
+    public static void WriteInPlace(string path, ReadOnlySpan<byte> bytes)
+    {
+        using var handle = System.IO.File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
+        RandomAccess.Write(handle, bytes, fileOffset: 0);
+        if (RandomAccess.GetLength(handle) > bytes.Length)
+        {
+            RandomAccess.SetLength(handle, bytes.Length);
+        }
     }
 
     /// <summary>

@@ -79,7 +79,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
             }
             else if (Container.Open(folder, log) is { } container)
             {
-                _containers.Add("", () => container);
+                _containers.Add(container);
                 volumes.Adopt(container);
             }
             else

@@ -63,7 +63,8 @@ internal sealed class ContainerMaker(
             Cgroup = CgroupOf(config.Host.CgroupParent, id),
             StopSignal = StopSignal(spec, defaults),
         };
-        var container = containers.Add(config.Name, () => Container.Create(Path.Combine(Folder, id), config.Name.Length > 0 ? file : file with { Config = config with { Name = FreeName() } }));
+        var container = containers.Add(
+            id, config.Name, name => Container.Create(Path.Combine(Folder, id), file with { Config = config with { Name = name } }));
         try
         {
             MakeBundle(container, view, defaults);
@@ -111,24 +112,38 @@ internal sealed class ContainerMaker(
     /// <summary>What depends on the network: namespace, hosts, name servers. Stored at once with the options that it follows from, where those are new.</summary>
     public void Connect(Container container, Sandbox sandbox, HostOptions? host = null)
     {
-        container.Change(file => file with
-        {
-            Config = file.Config with { Host = host ?? file.Config.Host },
-            NetworkNamespace = sandbox.NamespacePath,
-            Endpoints = sandbox.Endpoints,
-            GatewayInterface = sandbox.GatewayInterface,
-            Ports = sandbox.Ports,
-            IsChangingNetworks = false,
-        });
+        container.Change(file => Connected(file, sandbox, host));
+        WriteNetworkFiles(container, sandbox);
+    }
+
+    /// <summary>Connects a container that is about to be launched. The launch stores its record, which saves one sync.</summary>
+    public void ConnectForLaunch(Container container, Sandbox sandbox)
+    {
+        container.Stage(file => Connected(file, sandbox, host: null));
+        WriteNetworkFiles(container, sandbox);
+    }
+
+    private static ContainerFile Connected(ContainerFile file, Sandbox sandbox, HostOptions? host) => file with
+    {
+        Config = file.Config with { Host = host ?? file.Config.Host },
+        NetworkNamespace = sandbox.NamespacePath,
+        Endpoints = sandbox.Endpoints,
+        GatewayInterface = sandbox.GatewayInterface,
+        Ports = sandbox.Ports,
+        IsChangingNetworks = false,
+    };
+
+    private void WriteNetworkFiles(Container container, Sandbox sandbox)
+    {
         var (name, domain) = (container.File.Hostname, container.File.Config.Host.Domainname);
         var full = domain.Length > 0 ? $"{name}.{domain}" : name;
         var names = full.Split('.') is [var first, _, ..] ? $"{full} {first}" : full;
         var hosts = sandbox.HostsFile(WithHostGateway(container.File.Config.Spec), names);
 
         // In place: a container that runs has the files mounted, not their names.
-        File.WriteAllText(Path.Combine(container.Folder, "resolv.conf"), sandbox.ResolvConf);
-        File.WriteAllText(Path.Combine(container.Folder, "hostname"), container.File.Hostname + "\n");
-        File.WriteAllText(Path.Combine(container.Folder, "hosts"), hosts);
+        Container.WriteInPlace(Path.Combine(container.Folder, "resolv.conf"), Encoding.UTF8.GetBytes(sandbox.ResolvConf));
+        Container.WriteInPlace(Path.Combine(container.Folder, "hostname"), Encoding.UTF8.GetBytes(name + "\n"));
+        Container.WriteInPlace(Path.Combine(container.Folder, "hosts"), Encoding.UTF8.GetBytes(hosts));
     }
 
     /// <summary>Puts variables of linked containers into its environment, where it has none of the same name, and for those of its last start.</summary>
@@ -160,7 +175,7 @@ internal sealed class ContainerMaker(
                 environment.Add((JsonNode)variable!);
             }
 
-            Container.WriteSynced(path, Encoding.UTF8.GetBytes(document.ToJsonString()));
+            Container.Write(path, Encoding.UTF8.GetBytes(document.ToJsonString()));
         }
     }
 
@@ -169,10 +184,13 @@ internal sealed class ContainerMaker(
     {
         var bundle = CurrentBundle(container);
         BundleCompletion.Apply(bundle, container, containers);
-        Container.WriteSynced(Path.Combine(container.Folder, "config.json"), Encoding.UTF8.GetBytes(bundle.ToJsonString()));
+        Container.Write(Path.Combine(container.Folder, "config.json"), Encoding.UTF8.GetBytes(bundle.ToJsonString()));
     }
 
-    /// <summary>Reads the bundle. One that is unreadable or out of date is made again, since all of it follows from the record.</summary>
+    /// <summary>
+    /// Reads the bundle. One that is unreadable or out of date is made again, since all of it follows from the record. That is why its
+    /// files need no sync.
+    /// </summary>
     private JsonObject CurrentBundle(Container container)
     {
         if (container.File.IsFromFormat1)
@@ -184,33 +202,42 @@ internal sealed class ContainerMaker(
         }
 
         var path = Path.Combine(container.Folder, "config.json");
-        var bundle = TryReadBundle(path);
+        var bundle = ReadOrSetAside(path, static document => document["process"] is JsonObject);
+        var process = ReadOrSetAside(Path.Combine(container.Folder, "process.json"), static document => document["env"] is JsonArray);
         var limits = OciBundle.Rlimits(container.File.Config.Spec, options.Ulimits).ToJsonString();
-        if (bundle is not null && (bundle["process"]!["rlimits"]?.ToJsonString() ?? "[]") == limits)
+        if (bundle is not null && process is not null && (bundle["process"]!["rlimits"]?.ToJsonString() ?? "[]") == limits)
         {
             return bundle;
-        }
-
-        // An empty file, as a power cut leaves one, has nothing to keep.
-        if (bundle is null && new FileInfo(path) is { Exists: true, Length: > 0 })
-        {
-            File.Move(path, path + ".damaged", overwrite: true);
         }
 
         Remake(container);
         return JsonNode.Parse(File.ReadAllText(path))!.AsObject();
     }
 
-    private static JsonObject? TryReadBundle(string path)
+    /// <summary>Returns null for a file that is missing or damaged. A damaged one is renamed, unless it has nothing to keep.</summary>
+    private static JsonObject? ReadOrSetAside(string path, Func<JsonObject, bool> isComplete)
     {
-        try
+        var text = File.Exists(path) ? File.ReadAllText(path) : "";
+        if (text.All(character => character == '\0'))
         {
-            return JsonNode.Parse(File.ReadAllText(path)) is JsonObject bundle && bundle["process"] is JsonObject ? bundle : null;
-        }
-        catch (Exception e) when (e is System.Text.Json.JsonException or FileNotFoundException)
-        {
+            // A power cut leaves a file that was not synced empty, or full of zeros.
             return null;
         }
+
+        try
+        {
+            if (JsonNode.Parse(text) is JsonObject document && isComplete(document))
+            {
+                return document;
+            }
+        }
+        catch (System.Text.Json.JsonException)
+        {
+            // It is set aside like any other damaged file.
+        }
+
+        File.Move(path, path + ".damaged", overwrite: true);
+        return null;
     }
 
     public bool HasStopSignal(Container container) =>
@@ -285,23 +312,16 @@ internal sealed class ContainerMaker(
         return config with { Spec = spec };
     }
 
-    private string FreeName()
-    {
-        string name;
-        do
-        {
-            name = RandomNames.Next(Random.Shared);
-        }
-        while (containers.Named(name) is not null);
-        return name;
-    }
-
     private void MakeBundle(Container container, LayerView view, ImageConfig? defaults)
     {
         var (config, file) = (container.File.Config, container.File);
         var features = runtimes.Of(container).Features();
         var plan = MountPlan.Make(container, defaults, view, volumes, plugins, features, options);
-        container.Change(file => file with { Subpaths = plan.Subpaths, MountPoints = plan.Points });
+        if (!file.Subpaths.SequenceEqual(plan.Subpaths) || !file.MountPoints.SequenceEqual(plan.Points))
+        {
+            container.Change(file => file with { Subpaths = plan.Subpaths, MountPoints = plan.Points });
+        }
+
         var mounts = plan.Mounts;
         var user = ContainerUser.Resolve(view, file.User, config.Spec.Groups);
         var command = file.Command;
@@ -340,7 +360,7 @@ internal sealed class ContainerMaker(
         var document = bundle.ToJson();
         cdi.AddHooks(document);
         features.Check(document);
-        Container.WriteSynced(Path.Combine(container.Folder, "process.json"), Encoding.UTF8.GetBytes(bundle.Process([]).ToJsonString()));
-        Container.WriteSynced(Path.Combine(container.Folder, "config.json"), Encoding.UTF8.GetBytes(document.ToJsonString()));
+        Container.Write(Path.Combine(container.Folder, "process.json"), Encoding.UTF8.GetBytes(bundle.Process([]).ToJsonString()));
+        Container.Write(Path.Combine(container.Folder, "config.json"), Encoding.UTF8.GetBytes(document.ToJsonString()));
     }
 }

@@ -85,7 +85,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
                 maker.TakeNamesOf(container, owner);
             }
 
-            maker.Connect(container, sandbox);
+            maker.ConnectForLaunch(container, sandbox);
         }
     }
 

@@ -6,6 +6,7 @@ namespace SwarmNet.Engine.Containers;
 internal sealed class ContainerTable
 {
     private readonly ConcurrentDictionary<string, Container> _containers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _reserved = new(StringComparer.Ordinal); // IDs of containers being created, by name
     private readonly Lock _naming = new();
     private TaskCompletionSource _changed = NewSignal();
 
@@ -33,17 +34,43 @@ internal sealed class ContainerTable
     /// <summary>The container whose namespace a mode names; null for another mode.</summary>
     public Container? SharedBy(string mode) => IsShared(mode) ? Resolve(mode.Split(':', 2)[1]) : null;
 
-    /// <summary>Adds a container that is made for the purpose, unless its name is taken.</summary>
-    /// <exception cref="ContainerException">It is.</exception>
-    public Container Add(string name, Func<Container> make)
+    /// <summary>Adds a container that an earlier process stored.</summary>
+    public void Add(Container container)
+    {
+        _containers[container.Id] = container;
+        Signal();
+    }
+
+    /// <summary>
+    /// Reserves the name, or a random one if it is empty, and adds the container that <paramref name="create"/> stores under it. That
+    /// runs outside the lock, so that containers do not wait for each other's disk writes.
+    /// </summary>
+    /// <exception cref="ContainerException">The name is taken.</exception>
+    public Container Add(string id, string name, Func<string, Container> create)
     {
         lock (_naming)
         {
             Refuse(name);
-            var container = make();
-            _containers[container.Id] = container;
-            Signal();
+            while (name.Length == 0 || HolderOf(name) is not null)
+            {
+                name = RandomNames.Next(Random.Shared);
+            }
+
+            _reserved[name] = id;
+        }
+
+        try
+        {
+            var container = create(name);
+            Add(container);
             return container;
+        }
+        finally
+        {
+            lock (_naming)
+            {
+                _reserved.Remove(name);
+            }
         }
     }
 
@@ -71,12 +98,15 @@ internal sealed class ContainerTable
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private string? HolderOf(string name) => _reserved.GetValueOrDefault(name) ?? Named(name)?.Id;
+
     private void Refuse(string name)
     {
-        if (name.Length > 0 && Named(name) is { } other)
+        if (name.Length > 0 && HolderOf(name) is { } other)
         {
             throw new ContainerException(
-                $"Conflict. The container name \"/{name}\" is already in use by container \"{other.Id}\". You have to remove (or rename) that container to be able to reuse that name.",
+                $"Conflict. The container name \"/{name}\" is already in use by container \"{other}\". "
+                + "You have to remove (or rename) that container to be able to reuse that name.",
                 ContainerError.Conflict);
         }
     }

@@ -75,12 +75,8 @@ public static unsafe class ContainerShim
     }
 
     /// <summary>Nobody finds half a file.</summary>
-    internal static void WriteWhole(string folder, string name, string text)
-    {
-        var path = Path.Combine(folder, name);
-        File.WriteAllText(path + ".new", text);
-        File.Move(path + ".new", path, overwrite: true);
-    }
+    internal static void WriteWhole(string folder, string name, string text) =>
+        Container.Write(Path.Combine(folder, name), Encoding.UTF8.GetBytes(text));
 
     /// <summary>
     /// In a session of its own, deaf to what ends a daemon; what the runtime of .NET may still have to say goes to a file. Until everything is mounted SIGTERM ends it: a server
