@@ -113,6 +113,61 @@ public sealed class DockerSettingsTests
         async Task<CommandResult> SwarmAsync(params string[] arguments) => (await lab.SwarmAsync("node1", arguments)).Ok();
     }
 
+    [Test]
+    public async Task Ports_of_the_default_bridge_get_the_daemons_address_and_keep_it_while_they_run()
+    {
+        await using var lab = await LabHarness.UpAsync(1, "bridgeip", engine: "own");
+        await ConfigureAsync("""{"ip": "127.0.0.1"}""");
+        await lab.InitAsync(1, []);
+        await SwarmAsync("network", "create", "local");
+        string[] server = ["busybox", "httpd", "-f", "-h", "/etc"];
+        await SwarmAsync(["run", "-d", "--name", "web", "-p", "8080:80", "-p", "0.0.0.0:8081:80", .. server]);
+        await SwarmAsync(["run", "-d", "--name", "other", "--network", "local", "-p", "8082:80", .. server]);
+        await lab.ServeAsync("node1", "task", "1/1", ["-p", "mode=host,published=8083,target=80", .. server]);
+        await lab.ServeAsync("node1", "meshed", "1/1", ["-p", "mode=host,published=8084,target=80", "-p", "8085:80", .. server]);
+        foreach (var port in new[] { 8081, 8082, 8084, 8085 })
+        {
+            await AnswersAsync("outside", $"10.77.0.11:{port}");
+        }
+
+        foreach (var port in new[] { 8080, 8083 })
+        {
+            await AnswersAsync("node1", $"127.0.0.1:{port}");
+            Assert.That(await GetsAsync("outside", $"10.77.0.11:{port}"), Is.False);
+        }
+
+        await SwarmAsync("why", "task");
+        var shown = await SwarmAsync("network", "inspect", "-f", "{{json .Options}}", "bridge");
+        Assert.That(shown.Text, Does.Contain("host_binding_ipv4\":\"127.0.0.1\""));
+
+        await ConfigureAsync("""{"ip": "192.0.2.1"}""");
+        await SwarmAsync("network", "connect", "local", "web");
+        await AnswersAsync("node1", "127.0.0.1:8080");
+        Assert.That((await lab.SwarmAsync("node1", "restart", "-t", "0", "web")).Error, Does.Contain("192.0.2.1: it is no address"));
+        await SwarmAsync("service", "update", "-d", "--force", "--stop-grace-period", "0s", "task");
+        await LabHarness.UntilAsync(
+            async () => (await lab.SwarmAsync("node1", "why", "task")).Text.Contains("setting \"ip\"", StringComparison.Ordinal),
+            "why names the setting");
+
+        await ConfigureAsync("{}");
+        await SwarmAsync("start", "web");
+        await AnswersAsync("outside", "10.77.0.11:8080");
+
+        async Task<CommandResult> SwarmAsync(params string[] arguments) => (await lab.SwarmAsync("node1", arguments)).Ok();
+
+        async Task<bool> GetsAsync(string host, string address) =>
+            (await lab.OnAsync(host, "curl", "-fsm", "2", $"http://{address}/hosts")).ExitCode == 0;
+
+        Task AnswersAsync(string host, string address) => LabHarness.UntilAsync(() => GetsAsync(host, address), $"{address} answers");
+
+        async Task ConfigureAsync(string settings)
+        {
+            (await lab.LabAsync(30, "stop", "node1")).Ok();
+            await File.WriteAllTextAsync(Path.Combine(lab.Folder, "node1", "etc", "daemon.json"), settings);
+            await lab.StartAsync("node1");
+        }
+    }
+
     private static async Task WriteAsync(string etc)
     {
         await File.WriteAllTextAsync($"{etc}/gpu-runtime", Runtime);

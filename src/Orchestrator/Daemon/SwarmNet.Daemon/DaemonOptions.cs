@@ -108,6 +108,9 @@ public sealed record DaemonOptions
     /// <summary>The subnet of the default bridge; null for a free one.</summary>
     public IPv4Prefix? BridgeSubnet { get; init; }
 
+    /// <summary>The host address of the default bridge's published ports that name none; null for all addresses.</summary>
+    public IPAddress? BridgeHostAddress { get; init; }
+
     /// <summary>Whether containers on the default bridge have IPv6 too.</summary>
     public bool BridgeHasIPv6 { get; init; }
 
@@ -254,6 +257,7 @@ public sealed record DaemonOptions
             ("default-ulimits", Ulimits.Count > 0),
             ("insecure-registries and registry-mirrors", Registries.InsecureRegistries.Count + Registries.Mirrors.Count > 0),
             ("init", Init),
+            ("ip", BridgeHostAddress is not null),
             ("ipv6", BridgeHasIPv6),
             ("default-shm-size", ShmSize is not (0 or 64 << 20)),
             ("default-ipc-mode", IpcMode == "shareable"),

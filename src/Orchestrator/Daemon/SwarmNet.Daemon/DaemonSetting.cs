@@ -78,6 +78,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Switch("init", "Run an init process in containers that do not say otherwise", (o, on) => o with { Init = on }),
         List("insecure-registries", "list", "Registries without TLS or with an untrusted certificate: HOST[:PORT] or 10.0.0.0/8", (o, v) => o with { Registries = o.Registries.WithInsecure(v) })
             with { Flag = "insecure-registry", IsReloadable = true },
+        Text("ip", "string", "Default IPv4 host address for the published ports of the default bridge (default: all addresses)",
+            (o, v) => o with { BridgeHostAddress = SettingValues.HostAddress(v) }),
         Switch("ipv6", "Give containers on the default bridge IPv6 too", (o, on) => o with { BridgeHasIPv6 = on }),
         List("labels", "list", "Labels of this engine, for constraints on engine.labels.NAME", (o, v) => o with { Labels = With(o.Labels, v) }) with { Flag = "label", IsReloadable = true },
         Switch("live-restore", "Keep containers running while the daemon is stopped; cannot be disabled (default true)",

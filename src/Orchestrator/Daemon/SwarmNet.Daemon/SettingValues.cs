@@ -23,6 +23,11 @@ internal static class SettingValues
         IPAddress.TryParse(text, out var address) && (address.AddressFamily == AddressFamily.InterNetworkV6 || $"{address}" == text)
             ? address : throw new FormatException($"it takes an IP address without a port, not \"{text}\"");
 
+    /// <summary>One IPv4 address of the host; null for all of its addresses.</summary>
+    public static IPAddress? HostAddress(string text) => text is "" or "0.0.0.0" ? null
+        : Address(text) is { AddressFamily: AddressFamily.InterNetwork } address ? address
+        : throw new FormatException($"it takes an IPv4 address, not \"{text}\": give each port its IPv6 address");
+
     public static string Word(string text) => text.Length is > 0 and <= 255 && !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c))
         ? text : throw new FormatException($"it takes words of 1 to 255 characters without spaces, not \"{text}\"");
 

@@ -38,7 +38,6 @@ public static class UnsupportedSettings
         Refused(Switch, "iptables", "the daemon always writes its own nftables rules", "true"),
         Refused(Switch, "ip-forward", "the daemon always enables forwarding", "true"),
         Refused(Switch, "ip-masq", "egress is always masqueraded", "true"),
-        Refused(Text, "ip", "ports would be published on all addresses; give each port its address", "0.0.0.0"),
         Refused(Switch, "allow-direct-routing", "containers are only reachable through published ports", "false"),
         Refused(Text, "bridge-accept-fwmark", "containers are only reachable through published ports"),
         Refused(Text, "bip6", "choose the default bridge's IPv6 subnet with fixed-cidr-v6"),

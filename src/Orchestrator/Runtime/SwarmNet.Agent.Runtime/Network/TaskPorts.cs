@@ -73,6 +73,13 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
             return null;
         }
 
+        // Docker puts a task without networks on the default bridge. A port's own scope is more specific than the daemon's setting.
+        var hostIp = task.Networks.Count == 0 && wanted.Exists(port => ScopeCodec.Of(port) is null) ? edge.BridgeHostAddress : null;
+        if (hostIp is not null && earlier is null && ContainerPorts.ProblemOf(hostIp) is { } problem)
+        {
+            throw new TaskException(problem);
+        }
+
         var status = new PortStatus();
         try
         {
@@ -90,6 +97,7 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
                     new MeshPort(ProtocolOf(port), (ushort)port.PublishedPort, [new PortBackend(backend, (ushort)port.TargetPort)])
                     {
                         Scope = ScopeCodec.Of(port),
+                        HostIp = ScopeCodec.Of(port) is null ? hostIp : null,
                     });
             });
         }

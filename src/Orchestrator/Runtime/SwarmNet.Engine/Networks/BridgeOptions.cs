@@ -16,13 +16,13 @@ internal static class BridgeOptions
 
     private const string Prefix = "com.docker.network.";
 
-    public static Dictionary<string, string> OfDefaultBridge(string link, int mtu) => new()
+    public static Dictionary<string, string> OfDefaultBridge(string link, int mtu, IPAddress? hostAddress) => new()
     {
         [Prefix + "bridge.default_bridge"] = "true",
         [Prefix + "bridge.enable_ip_masquerade"] = "true",
         [Prefix + "bridge.name"] = link,
         [Communication] = "true",
-        [HostBinding] = "0.0.0.0",
+        [HostBinding] = $"{hostAddress ?? IPAddress.Any}",
         [Mtu] = mtu.ToString(CultureInfo.InvariantCulture),
     };
 

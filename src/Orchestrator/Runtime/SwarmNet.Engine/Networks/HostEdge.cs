@@ -69,6 +69,9 @@ public sealed partial class HostEdge : IAsyncDisposable
     /// <inheritdoc cref="HostEdgeOptions.GatewayIPv6Subnet"/>
     internal System.Net.IPNetwork? IPv6Subnet => _options.GatewayIPv6Subnet;
 
+    /// <inheritdoc cref="HostEdgeOptions.BridgeHostAddress"/>
+    internal System.Net.IPAddress? BridgeHostAddress => _options.BridgeHostAddress;
+
     /// <summary>Subnets that the way out must not have: those of networks that only containers see.</summary>
     internal Func<IReadOnlyList<IPv4Prefix>> TakenSubnets { get; set; } = static () => [];
 
@@ -93,7 +96,7 @@ public sealed partial class HostEdge : IAsyncDisposable
 
     /// <summary>The driver options that the gateway has as the default bridge, or would get if it were made now.</summary>
     internal IReadOnlyDictionary<string, string> DescribeBridge() => BridgeOptions.OfDefaultBridge(
-        _options.GatewayBridge, Volatile.Read(ref _gateway) is null ? _options.Mtu ?? UplinkMtu() : _gatewayMtu);
+        _options.GatewayBridge, Volatile.Read(ref _gateway) is null ? _options.Mtu ?? UplinkMtu() : _gatewayMtu, BridgeHostAddress);
 
     /// <summary>The way out, made when it is first asked for.</summary>
     /// <exception cref="OverlayException">It cannot be made.</exception>

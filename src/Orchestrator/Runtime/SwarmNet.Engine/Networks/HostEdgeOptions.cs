@@ -39,6 +39,9 @@ public sealed record HostEdgeOptions
     /// <summary>The IPv6 subnet of the default bridge; null for IPv4 only.</summary>
     public IPNetwork? GatewayIPv6Subnet { get; init; }
 
+    /// <summary>The host address of the default bridge's published ports that name none; null for all addresses.</summary>
+    public IPAddress? BridgeHostAddress { get; init; }
+
     /// <summary>Name servers, search domains and resolver options of containers that do not set their own; null for the host's.</summary>
     public ContainerSpec.Types.DNSConfig? Dns { get; init; }
 }

@@ -448,11 +448,17 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             return [];
         }
 
-        // The default bridge shows 0.0.0.0, as in Docker, but publishes on IPv6 too.
-        var defaultIp = networks.Find(n => !n.IsInternal && !n.IsLan) is { IsPredefined: false } first
-            ? first.Options.GetValueOrDefault(BridgeOptions.HostBinding, "") : "";
-        return ContainerPorts.Claim(
-            _edge.Ports, PathOf(container.Id), container, backend, defaultIp, sandbox.Result?.Ports ?? container.Ports);
+        var (before, endpoints) = (sandbox.Result?.Ports ?? container.Ports, sandbox.Result?.Endpoints ?? container.Endpoints);
+        var wasOnBridge = endpoints.Select(end => Local.Find(end.NetworkId)).FirstOrDefault(CanPublish) is { IsPredefined: true };
+        var defaultIp = networks.Find(CanPublish) switch
+        {
+            null => "",
+            { IsPredefined: true } => ContainerPorts.DefaultIpOnBridge(wanted, wasOnBridge ? before : [], _edge.BridgeHostAddress),
+            var network => network.Options.GetValueOrDefault(BridgeOptions.HostBinding, ""),
+        };
+        return ContainerPorts.Claim(_edge.Ports, PathOf(container.Id), container, backend, defaultIp, before);
+
+        static bool CanPublish(LocalNetwork? network) => network is { IsInternal: false, IsLan: false };
     }
 
     private LocalSegment SegmentOf(LocalNetwork network)

@@ -51,6 +51,33 @@ internal static class ContainerPorts
             earlier[(port.ContainerPort, port.Protocol)].FirstOrDefault(old => !taken.Contains(old))?.HostPort;
     }
 
+    /// <summary>
+    /// The host address of the default bridge's bindings that name none; empty for all. A running container keeps the one that it has,
+    /// so a restart of the daemon with another setting neither closes its ports nor opens them to more clients.
+    /// </summary>
+    /// <param name="wanted">The container's bindings, as it was created.</param>
+    /// <param name="bound">The same bindings as they are published on the default bridge; empty if they are not.</param>
+    /// <param name="setting">The daemon's setting.</param>
+    /// <exception cref="ContainerException">The host does not have that address.</exception>
+    public static string DefaultIpOnBridge(IReadOnlyList<PortBinding> wanted, IReadOnlyList<PortBinding> bound, IPAddress? setting)
+    {
+        if (wanted.Zip(bound).FirstOrDefault(pair => pair.First.HostIp.Length == 0).Second is { } published)
+        {
+            return published.HostIp;
+        }
+
+        if (setting is null || wanted.All(port => port.HostIp.Length > 0))
+        {
+            return "";
+        }
+
+        return ProblemOf(setting) is { } problem ? throw new ContainerException(problem, ContainerError.NotStarted) : $"{setting}";
+    }
+
+    /// <summary>Why no port can be published on the address of the daemon's setting; null if one can.</summary>
+    public static string? ProblemOf(IPAddress setting) => IPAddress.IsLoopback(setting) || IPv6Bindings.IsOfHost(setting) ? null
+        : $"a port cannot be published on {setting}: it is no address of this host. Correct the daemon's setting \"ip\"";
+
     private static ProtocolType ProtocolOf(PortBinding port) => port.Protocol switch
     {
         "udp" => ProtocolType.Udp,
