@@ -132,7 +132,7 @@ say "Scale up"
 on node1 -- swarm service scale web=5
 
 say "Kill one task's process: it is replaced"
-victim=$(quiet node2 -- swarm ps -q --filter name=web | head -1)
+victim=$(quiet node2 -- swarm ps -q --filter name=^web | head -1)
 pid=$(quiet node2 -- swarm inspect --format '{{.State.Pid}}' "$victim")
 on node2 -- sh -c "kill -9 $pid"
 running() { [ "$(quiet node1 -- swarm service ls --filter name=web --format '{{.Replicas}}')" = "$1" ]; }

@@ -33,7 +33,7 @@ public sealed class DockerEngineTests(string setup)
         await lab.ServeAsync(
             "node1", "web", "1/1", "--network", "demo", "--host", "db:10.9.9.9", "--stop-signal", "KILL",
             "--mount", "type=bind,source=/var/run/docker.sock,target=/docker.sock", "busybox", "sh", "-c", Serve);
-        var task = await DockerAsync("ps", "-q", "--filter", "name=web");
+        var task = await DockerAsync("ps", "-q", "--filter", "name=^web");
         var mounted = $"/proc/{await DockerAsync("inspect", "-f", "{{.State.Pid}}", task)}/root/docker.sock";
         var services = await lab.OnAsync("node1", "curl", "-sS", "--unix-socket", mounted, "http://engine/services");
         Assert.That(services.Ok().Text, Does.Contain("\"Name\":\"web\""), "the task's socket knows the swarm");
@@ -74,7 +74,9 @@ public sealed class DockerEngineTests(string setup)
 
         // Without live-restore an engine ends what has run when it starts again.
         (await lab.OnAsync("node1", "sh", "-c", RestartEngine)).Ok();
-        await LabHarness.UntilAsync(async () => (await lab.DockerAsync("node1", "ps", "-q", "--filter", "name=web")) is { ExitCode: 0, Text: { Length: > 0 } now } && now != task, "the task is replaced");
+        await LabHarness.UntilAsync(
+            async () => await lab.DockerAsync("node1", "ps", "-qf", "name=^web") is { ExitCode: 0, Text: [_, ..] now } && now != task,
+            "the task is replaced");
         await lab.ReplicasAsync("web", "1/1");
         Assert.That((await lab.OnAsync("node1", "swarm", "service", "ps", "--no-trunc", "--format", "{{.Error}}", "web")).Ok().Text, Does.Contain("non-zero exit (137)"));
         await PausesAsync(1);

@@ -21,7 +21,7 @@ public sealed class DoctorTests
 
         var id = (await lab.OnAsync("node1", "swarm", "network", "inspect", "--format", "{{.Id}}", "demo")).Ok().Text;
         var pin = Path.Combine(lab.Folder, "node2", "run", "netns", "net-" + id);
-        var container = (await lab.OnAsync("node2", "swarm", "ps", "-q", "--filter", "name=web")).Ok().Text;
+        var container = (await lab.OnAsync("node2", "swarm", "ps", "-q", "--filter", "name=^web")).Ok().Text;
         var pid = (await lab.OnAsync("node2", "swarm", "inspect", "--format", "{{.State.Pid}}", container)).Ok().Text;
         string[] damage =
         [

@@ -59,7 +59,8 @@ public sealed class MixedPoolTests
         foreach (var (index, host) in hosts.Index())
         {
             await LabHarness.UntilAsync(
-                async () => await Task.WhenAll(hosts.Select(one => one("ps", "-q", "--filter", "name=web"))) is var tasks && tasks.All(task => task.Length == 12)
+                async () => await Task.WhenAll(hosts.Select(one => one("ps", "-q", "--filter", "name=^web"))) is var tasks
+                    && tasks.All(task => task.Length == 12)
                     && (await host("exec", tasks[index], "sh", "-c", AskAll)).Split('\n').Order().SequenceEqual(tasks.Order()),
                 $"{when}, host {index} knows and reaches {hosts.Length} tasks",
                 everyMs: 1000);

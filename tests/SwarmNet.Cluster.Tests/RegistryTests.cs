@@ -112,7 +112,7 @@ public sealed class RegistryTests
         foreach (var node in nodes)
         {
             Assert.That(await DockerAsync(node, "images"), Does.Contain(Registry + "/team/web"));
-            var id = await DockerAsync(node, "ps -q --filter name=web");
+            var id = await DockerAsync(node, "ps -q --filter name=^web");
             Assert.That(id, Has.Length.EqualTo(12), node);
 
             // Typed, and so on a terminal.
@@ -125,9 +125,11 @@ public sealed class RegistryTests
             async () => await DockerAsync("node2", $"run --rm --network my-network {Image} nslookup tasks.web | grep -c Name:") == "3",
             "node2 knows all three tasks");
 
-        var stopped = await DockerAsync("node3", "ps -q --filter name=web");
+        var stopped = await DockerAsync("node3", "ps -q --filter name=^web");
         await DockerAsync("node3", $"stop -t 1 {stopped}");
-        await LabHarness.UntilAsync(async () => await DockerAsync("node3", "ps -q --filter name=web") is { Length: 12 } id && id != stopped, "another container takes the stopped one's place");
+        await LabHarness.UntilAsync(
+            async () => await DockerAsync("node3", "ps -q --filter name=^web") is { Length: 12 } id && id != stopped,
+            "another container takes the stopped one's place");
         await lab.ReplicasAsync("web", "3/3");
 
         // Privileges and devices, once the swarm allows them. The stock client loses neither when it writes the swarm or the service.

@@ -198,10 +198,10 @@ services_have_the_same_defaults() {
   await eval 'docker service logs web | grep " 0$"'
   docker service logs --raw web
   docker service logs --details web | grep -o 'COLOR=red' | uniq
-  local task; task=$(docker ps -q -f name=web)
+  local task; task=$(docker ps -q -f name=^web)
   succeeds docker restart -t 0 "$task"
   succeeds docker rm -f "$task"
-  await eval "docker ps -q -f name=web | grep -v $task"
+  await eval "docker ps -q -f name=^web | grep -v $task"
   quiet docker service rm web keeper
 }
 

@@ -63,7 +63,7 @@ internal sealed class ProbedSwarm(LabHarness lab)
     /// <summary>Runs the probe in the task of <c>web</c> on a node.</summary>
     public async Task<string[]> InTaskAsync(string node, params string[] arguments)
     {
-        var container = (await lab.SwarmAsync(node, "ps", "-q", "--filter", "name=web")).Ok().Text;
+        var container = (await lab.SwarmAsync(node, "ps", "-q", "--filter", "name=^web")).Ok().Text;
         return (await lab.SwarmAsync(node, ["exec", container, "probe", .. arguments])).Ok().Lines;
     }
 
