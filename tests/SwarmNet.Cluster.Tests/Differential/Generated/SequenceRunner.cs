@@ -84,8 +84,9 @@ internal sealed class SequenceRunner : IAsyncDisposable
                 timeout);
             Array.ForEach(players, player => player.EndStep());
             found.AddRange(fresh);
-            Played.Add((step, seen[0].GetValueOrDefault(("", "status"), "")));
-            history = $"; {step}{history}";
+            var status = seen[0].GetValueOrDefault(("", "status"), "");
+            Played.Add((step, status));
+            history = $"; {step}{(status.StartsWith(Difference.Refused, StringComparison.Ordinal) ? " (refused)" : "")}{history}";
         }
 
         return found;
