@@ -107,6 +107,39 @@ public sealed class DamagedFileTests
     }
 
     [Test]
+    public async Task A_container_starts_with_its_data_when_a_power_cut_has_left_only_its_record([Values] bool keepsLengths)
+    {
+        await using var node = await TestNode.StartAsync();
+        var spec = new ContainerSpec
+        {
+            Image = "busybox",
+            Command = { "sh", "-c", "echo run >> /data/runs; exit $(wc -l < /data/runs)" },
+            Mounts = { new Mount { Type = MountType.Volume, Target = "/data" } },
+        };
+        var id = (await node.Engine.CreateAsync(new Engine.Containers.ContainerConfig { Spec = spec }, default)).Id;
+        try
+        {
+            Assert.That(await RunAsync(), Is.EqualTo(1));
+            var folder = Path.Combine(node.State, "containers", id);
+            var unsynced = new[] { "", "io", "log" }.SelectMany(name => new DirectoryInfo(Path.Combine(folder, name)).GetFiles())
+                .Where(file => file is { Name: not "container.json", Length: > 0 });
+            await node.RestartAsync(() =>
+                Task.WhenAll(unsynced.Select(file => File.WriteAllBytesAsync(file.FullName, new byte[keepsLengths ? file.Length : 0]))));
+            Assert.That(await RunAsync(), Is.EqualTo(2));
+        }
+        finally
+        {
+            await node.Engine.RemoveAsync(id, force: true, default);
+        }
+
+        async Task<int> RunAsync()
+        {
+            await node.Engine.StartAsync(id, default);
+            return await node.Engine.WaitAsync(id, Engine.Containers.WaitCondition.NotRunning, default);
+        }
+    }
+
+    [Test]
     public async Task An_interrupted_removal_is_finished()
     {
         await using var node = await TestNode.StartAsync();

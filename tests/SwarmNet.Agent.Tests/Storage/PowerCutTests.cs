@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using SwarmNet.Agent.Session;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Engine.Tests.Images;
@@ -48,10 +49,13 @@ public sealed class PowerCutTests
 
         new VolumeStore(Path.Combine(_folder, "volumes"), TimeProvider.System, new LogText()).Ensure("data", new Dictionary<string, string>(), "", null);
         RemoteManagersFile.Save(_folder, [new Peer { NodeId = "n1", Addr = "192.0.2.1:2377" }]);
+        var record = new ContainerFile { Id = "c1", Config = new(), ImageId = "", Created = default, Cgroup = "" };
+        Container.Create(Path.Combine(_folder, "c1"), record).Dispose();
         await File.WriteAllBytesAsync(Path.Combine(_folder, "not flushed"), [0]);
 
         var files = Directory.GetFiles(_folder, "*", SearchOption.AllDirectories);
-        Assert.That(files.Select(Path.GetFileName), Is.SupersetOf(new[] { "motd", "repositories.json", "volume.json", "state.json" }));
+        Assert.That(
+            files.Select(Path.GetFileName), Is.SupersetOf(["motd", "repositories.json", "volume.json", "state.json", "container.json"]));
         List<string?> lost = [.. files.Where(IsLost).Select(Path.GetFileName)];
         Assert.That(lost, Is.EqualTo(new[] { "not flushed" }));
     }
