@@ -43,6 +43,15 @@ a_removed_link_leaves_no_variables() {
   quiet docker rm linked
 }
 
+exec_sees_link_variables_after_an_update() {
+  quiet docker run -d --name linked --link donor:far box sleep 99
+  quiet docker update --cpu-shares 512 linked
+  docker exec linked env | grep ^FAR_NAME
+  quiet docker restart -t 0 linked
+  docker exec linked sh -c 'tr "\0" "\n" </proc/1/environ | grep -c ^FAR_NAME'
+  quiet docker rm -f linked
+}
+
 a_taken_port_is_the_error_of_a_start() {
   quiet docker run -d --name holder -p 127.0.0.1:9999:80 box sleep 99
   quiet succeeds docker run -d --name rival -p 127.0.0.1:9999:80 box true

@@ -203,7 +203,7 @@ internal sealed class ContainerMaker(
 
         var path = Path.Combine(container.Folder, "config.json");
         var bundle = ReadOrSetAside(path, static document => document["process"] is JsonObject);
-        var process = ReadOrSetAside(Path.Combine(container.Folder, "process.json"), static document => document["env"] is JsonArray);
+        var process = ReadProcess(container);
         var limits = OciBundle.Rlimits(container.File.Config.Spec, options.Ulimits).ToJsonString();
         if (bundle is not null && process is not null && (bundle["process"]!["rlimits"]?.ToJsonString() ?? "[]") == limits)
         {
@@ -213,6 +213,15 @@ internal sealed class ContainerMaker(
         Remake(container);
         return JsonNode.Parse(File.ReadAllText(path))!.AsObject();
     }
+
+    /// <summary>The variables that its links got at its last start. <c>exec</c> needs them also after the bundle is made again.</summary>
+    private static IEnumerable<string> LinkedVariablesOf(Container container) =>
+        container.File.LinkVariableNames is { Count: > 0 } names && ReadProcess(container) is { } process
+            ? process["env"]!.AsArray().Select(variable => (string)variable!).Where(one => names.Contains(ContainerEnvironment.Name(one)))
+            : [];
+
+    private static JsonObject? ReadProcess(Container container) =>
+        ReadOrSetAside(Path.Combine(container.Folder, "process.json"), static document => document["env"] is JsonArray);
 
     /// <summary>Returns null for a file that is missing or damaged. A damaged one is renamed, unless it has nothing to keep.</summary>
     private static JsonObject? ReadOrSetAside(string path, Func<JsonObject, bool> isComplete)
@@ -343,7 +352,7 @@ internal sealed class ContainerMaker(
             Hostname = file.Hostname,
             CgroupPath = file.Cgroup,
             Command = command,
-            Environment = cdi.Environment(ContainerEnvironment.Of(file, user.Home)),
+            Environment = cdi.Environment([.. ContainerEnvironment.Of(file, user.Home), .. LinkedVariablesOf(container)]),
 
             // The runtime makes it where it is missing, but not at the end of a link.
             WorkingFolder = view.Resolve(file.WorkingFolder),
