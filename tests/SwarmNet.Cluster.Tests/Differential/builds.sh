@@ -23,6 +23,26 @@ change_argument_in_settings() {
   for part in ExposedPorts Volumes WorkingDir StopSignal User; do config $part; done | xargs
 }
 change_argument_in_run() { build $'FROM box\nARG V\nRUN echo $V >/out' --build-arg V="$1" --network none; inside 'cat /out'; }
+change_proxy_default_in_run() { build $'FROM box\nARG no_proxy='"$1"$'\nRUN echo $no_proxy >/out' --network none; inside 'cat /out'; }
+change_declared_proxy_in_run() {
+  build $'FROM box\nARG HTTP_PROXY=\nRUN echo $HTTP_PROXY >/out' --build-arg HTTP_PROXY="$1" --network none; inside 'cat /out'
+}
+change_default_in_run() { build $'FROM box\nARG V='"$1"$'\nRUN echo $V >/out' --network none; inside 'cat /out'; }
+change_argument_in_source() { echo a >f1; echo b >f2; build $'FROM box\nARG V\nCOPY f$V /out' --build-arg V="$1"; inside 'cat /out'; }
+change_source_order() {
+  mkdir -p d1 d2; echo a >d1/file; echo b >d2/file
+  build $'FROM box\nCOPY d'"$1 d$((3 - $1))"' /out/'; inside 'cat /out/file'
+}
+change_empty_folder() { rm -rf in; mkdir -p "in/$1"; build $'FROM box\nCOPY in /out'; inside 'ls /out'; }
+change_archive() { echo "$1" >file; tar --mtime=@1 -cf in.tar file; build $'FROM box\nADD in.tar /out/'; inside 'cat /out/file'; }
+change_copied_image() {
+  build $'FROM box\nRUN echo '"$1"' >/in' --network none && docker tag built source && sed -i '$d' ../ids
+  build $'FROM box\nCOPY --from=source /in /out'; inside 'cat /out'
+}
+change_source_in_stage() {
+  build $'FROM box AS one\nRUN echo a >/f1; echo b >/f2\nFROM box\nCOPY --from=one /f'"$1"' /out' --network none; inside 'cat /out'
+}
+change_target() { build $'FROM box AS s1\nENV A=a\nFROM box AS s2\nENV A=b' --target "s$1"; config Env; }
 change_destination() { echo x >file; build $'FROM box\nARG V\nCOPY file /out/$V' --build-arg V="$1"; inside 'ls /out'; }
 change_file() { echo "$1" >file; touch -d @1 file; build $'FROM box\nCOPY file /out'; inside 'cat /out'; }
 change_file_name() { rm -f f*; echo x >"f$1"; build $'FROM box\nCOPY f* /out/'; inside 'ls /out'; }

@@ -47,6 +47,19 @@ public sealed class BaseImagesTests
         Assert.That((steps.Target, steps.ParentId), Is.EqualTo(("Two", "id-a")));
     }
 
+    [TestCase("ARG HTTP_PROXY=", true)]
+    [TestCase("ARG OTHER=", false)]
+    public void A_proxy_is_part_of_a_steps_cache_key_only_if_it_is_declared(string declaration, bool isPart)
+    {
+        Assert.That(Rewritten("one") != Rewritten("two"), Is.EqualTo(isPart));
+
+        string Rewritten(string proxy) => Encoding.UTF8.GetString(new DockerfileRewriter(
+            Encoding.UTF8.GetBytes($"FROM a\n{declaration}\nRUN env"),
+            new BuildRequest { Arguments = new Dictionary<string, string> { ["HTTP_PROXY"] = proxy } },
+            new Dictionary<string, BaseImage>(),
+            "unique").Dockerfile);
+    }
+
     [TestCase("Unknown instruction: \"RNU\" &imagebuilder.Step{}", "dockerfile parse error on line 3: unknown instruction: RNU")]
     [TestCase("exit status 1", "exit status 1")]
     public void An_unknown_instruction_is_reported_with_its_line(string error, string explained)

@@ -160,6 +160,12 @@ internal sealed partial class DockerfileRewriter
             return [_unique];
         }
 
+        // buildah leaves a proxy variable out of a step's key if its ARG has a default.
+        if (step.Keyword == "RUN" && declared.Exists(one => one.Contains("_proxy", StringComparison.OrdinalIgnoreCase)))
+        {
+            return ArgumentInputs(declared, text: "");
+        }
+
         if (step.Keyword is "RUN" or "HEALTHCHECK" or "ONBUILD")
         {
             return [];
@@ -167,15 +173,16 @@ internal sealed partial class DockerfileRewriter
 
         var flags = step.Flags.Where(flag => !flag.StartsWith("--from=", StringComparison.Ordinal));
         var text = string.Join(' ', [.. step.Flags, step.Rest]);
-        if (!text.Contains('$', StringComparison.Ordinal))
-        {
-            return flags;
-        }
+        return text.Contains('$', StringComparison.Ordinal) ? [.. flags, .. ArgumentInputs(declared, text)] : flags;
+    }
 
+    /// <summary>The declarations so far, and the request's arguments that they or the step's text name.</summary>
+    private IEnumerable<string> ArgumentInputs(List<string> declared, string text)
+    {
         // Proxy variables need no ARG.
         List<string> texts = declared.Count == 0 ? [] : [.. _globalArguments, .. declared, $"{_request.Platform}"];
         var given = _request.Arguments.Where(pair => texts.Append(text).Any(one => one.Contains(pair.Key, StringComparison.Ordinal)));
-        return [.. flags, .. texts, .. given.Select(pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal)];
+        return [.. texts, .. given.Select(pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal)];
     }
 
     /// <summary>buildah runs the shell form of <c>CMD</c> and <c>ENTRYPOINT</c> with <c>/bin/sh</c>, whatever <c>SHELL</c> says.</summary>
