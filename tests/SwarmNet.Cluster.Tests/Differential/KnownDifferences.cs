@@ -14,8 +14,10 @@ internal static class KnownDifferences
     /// <summary>The reasons of the differences from every version of Docker.</summary>
     public static IEnumerable<string> Reasons => s_lines.Select(line => line.Reason).Where(reason => !IsOfOldDocker(reason));
 
-    public static bool Has(string text, bool isDockerOld = true) =>
-        s_lines.Any(line => (isDockerOld || !IsOfOldDocker(line.Reason)) && line.Pattern.IsMatch(text));
+    public static bool Has(string text, bool isDockerOld = true) => ReasonOf(text, isDockerOld) is not null;
+
+    public static string? ReasonOf(string text, bool isDockerOld) =>
+        s_lines.FirstOrDefault(line => (isDockerOld || !IsOfOldDocker(line.Reason)) && line.Pattern.IsMatch(text)).Reason;
 
     private static bool IsOfOldDocker(string reason) => reason.StartsWith("20.10:", StringComparison.Ordinal);
 }

@@ -12,6 +12,9 @@ internal sealed class SequenceRunner : IAsyncDisposable
     /// <summary>The steps of the last sequence that were compared, each with Docker's status.</summary>
     public List<(Step Step, string Status)> Played { get; } = [];
 
+    /// <summary>The known difference that ended the last sequence; null if none did.</summary>
+    public string? EndedBy { get; private set; }
+
     /// <summary>Starts both engines. The argument is the command that runs dockerd.</summary>
     public static async Task<SequenceRunner> StartAsync(string dockerd)
     {
@@ -77,7 +80,9 @@ internal sealed class SequenceRunner : IAsyncDisposable
                     seen = await Task.WhenAll(players.Select(player => player.ObserveAsync(step)));
                     var all = Difference.Between(step, seen[0], seen[1]);
                     fresh = all.FindAll(one => !found.Exists(old => old.Key == one.Key) && !IsListed(one));
-                    var isExplained = fresh.Exists(one => KnownDifferences.Has($"diverged {one}{history}", _isDockerOld));
+                    EndedBy = fresh.Select(one => KnownDifferences.ReasonOf($"diverged {one}{history}", _isDockerOld))
+                        .FirstOrDefault(reason => reason is not null);
+                    var isExplained = EndedBy is not null;
                     (fresh, hasDiverged) = (isExplained ? [] : fresh, isExplained || all.Exists(one => one.Diverges));
                     return fresh.TrueForAll(one => one.Key == "status" || (!one.Diverges && reported.Contains(one.Kind)));
                 },
