@@ -140,8 +140,23 @@ public sealed class HostPortsTests : IDisposable
     {
         _kernel.Taken.Add(61000);
         Claim(_task, 61001);
-        _ports.Claim(_container, free => [Port(free(ProtocolType.Tcp)), Port(free(ProtocolType.Tcp))]);
+        _ports.Claim(_container, free => [Port(free.Next(ProtocolType.Tcp)), Port(free.Next(ProtocolType.Tcp))]);
         Assert.That(_kernel.Writes[^1], Is.EqualTo("61001 61002 61003"));
+    }
+
+    [Test]
+    public void Ranges_that_overlap_give_each_free_port_once()
+    {
+        _kernel.Taken.Add(80);
+        Claim(_task, 81);
+        _ports.Claim(_container, free =>
+        {
+            free.Reserve(ProtocolType.Tcp, 82);
+            var (first, second) = (free.Next(ProtocolType.Tcp, 80, 84), free.Next(ProtocolType.Tcp, 83, 84));
+            Assert.That(() => free.Next(ProtocolType.Tcp, 80, 84), Throws.Exception.With.Message.Contain("allocated from 80 to 84"));
+            return [Port(first), Port(second)];
+        });
+        Assert.That(_kernel.Writes[^1], Is.EqualTo("81 83 84"));
     }
 
     [Test]

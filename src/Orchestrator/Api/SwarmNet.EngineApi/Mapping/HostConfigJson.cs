@@ -2,6 +2,7 @@ using System.Net;
 using Google.Protobuf;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 using AppArmorMode = SwarmNet.Protocol.Privileges.Types.AppArmorOpts.Types.AppArmorMode;
 using RestartPolicy = SwarmNet.Engine.Containers.RestartPolicy;
@@ -128,6 +129,8 @@ internal static class HostConfigJson
                 var text = binding.String("HostPort");
                 ports.Add(text.Length == 0 ? new PortBinding(number, protocol, binding.String("HostIp"), 0)
                     : ushort.TryParse(text, out var hostPort) ? new PortBinding(number, protocol, binding.String("HostIp"), hostPort)
+                    : PortRange.Parse(text) is { First: > 0 } range
+                        ? new(number, protocol, binding.String("HostIp"), (ushort)range.First) { LastHostPort = (ushort)range.Last }
                     : throw new ConversionException($"invalid port specification: \"{text}\""));
             }
         }

@@ -151,7 +151,8 @@ internal static class ContainerJson
             {
                 json.WriteStartObject();
                 json.WriteString("HostIp", port.HostIp.Length > 0 ? port.HostIp : hostAddress);
-                json.WriteString("HostPort", port.HostPort == 0 ? "" : port.HostPort.ToString(CultureInfo.InvariantCulture));
+                json.WriteString("HostPort", port.HostPort == 0 ? ""
+                    : port.LastHostPort > 0 ? $"{port.HostPort}-{port.LastHostPort}" : $"{port.HostPort}");
                 json.WriteEndObject();
             });
         }

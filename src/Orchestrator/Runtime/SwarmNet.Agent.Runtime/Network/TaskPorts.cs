@@ -89,7 +89,7 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
                 {
                     var bound = port.Clone();
                     bound.PublishedPort = port.PublishedPort != 0 ? port.PublishedPort
-                        : earlier?.Ports.ElementAtOrDefault(index)?.PublishedPort ?? free(ProtocolOf(port));
+                        : earlier?.Ports.ElementAtOrDefault(index)?.PublishedPort ?? free.Next(ProtocolOf(port));
                     status.Ports.Add(bound);
                 }
 

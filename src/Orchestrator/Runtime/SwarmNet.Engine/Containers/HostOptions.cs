@@ -204,7 +204,12 @@ public sealed record ContainerLink(string Container, string Alias)
 /// <param name="Protocol"><c>tcp</c>, <c>udp</c> or <c>sctp</c>.</param>
 /// <param name="HostIp">The host's address; empty for all.</param>
 /// <param name="HostPort">The host's port; 0 for a free one.</param>
-public sealed record PortBinding(ushort ContainerPort, string Protocol, string HostIp, ushort HostPort);
+public sealed record PortBinding(ushort ContainerPort, string Protocol, string HostIp, ushort HostPort)
+{
+    /// <summary>The end of a range from <see cref="HostPort"/>, of which each start takes one free port; 0 without a range.</summary>
+    [System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault)]
+    public ushort LastHostPort { get; init; }
+}
 
 /// <summary>When a container is started again.</summary>
 /// <param name="Name"><c>no</c> (or empty), <c>on-failure</c>, <c>always</c> or <c>unless-stopped</c>.</param>

@@ -26,10 +26,15 @@ internal static class ContainerPorts
         {
             ports.Claim(new PortOwner(ownerId, $"container {container.Name}", ClaimKind.Exclusive), free =>
             {
+                foreach (var port in container.Config.Host.Ports.Where(IsFixed))
+                {
+                    free.Reserve(ProtocolOf(port), port.HostPort);
+                }
+
                 foreach (var port in container.Config.Host.Ports
                     .Select(port => port.HostIp.Length > 0 ? port : port with { HostIp = defaultIp }))
                 {
-                    bound.Add(port.HostPort != 0 ? port : port with { HostPort = Earlier(port) ?? free(ProtocolOf(port)) });
+                    bound.Add(IsFixed(port) ? port : port with { HostPort = Earlier(port) ?? Choose(port, free), LastHostPort = 0 });
                     taken.Add(bound[^1]);
                 }
 
@@ -77,6 +82,11 @@ internal static class ContainerPorts
     /// <summary>Why no port can be published on the address of the daemon's setting; null if one can.</summary>
     public static string? ProblemOf(IPAddress setting) => IPAddress.IsLoopback(setting) || IPv6Bindings.IsOfHost(setting) ? null
         : $"a port cannot be published on {setting}: it is no address of this host. Correct the daemon's setting \"ip\"";
+
+    private static bool IsFixed(PortBinding port) => port is { HostPort: > 0, LastHostPort: 0 };
+
+    private static ushort Choose(PortBinding port, FreePorts free) =>
+        port.HostPort == 0 ? free.Next(ProtocolOf(port)) : free.Next(ProtocolOf(port), port.HostPort, port.LastHostPort);
 
     private static ProtocolType ProtocolOf(PortBinding port) => port.Protocol switch
     {

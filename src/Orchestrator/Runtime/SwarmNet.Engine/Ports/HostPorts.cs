@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Linux;
@@ -78,17 +77,17 @@ internal sealed partial class HostPorts : IDisposable
 
     /// <summary>Replaces the claims of a container or task.</summary>
     /// <param name="owner">The container or task.</param>
-    /// <param name="choose">Lists its ports. Each call of its argument gives another port that is free.</param>
+    /// <param name="choose">Lists its ports. Its argument gives ports that are free.</param>
     /// <param name="mayWait">
     /// An owner that already has claims, also from before a restart, is running and is not refused. What it cannot have is reported.
     /// </param>
     /// <exception cref="OverlayException">A port is taken, or cannot be published. Nothing has changed.</exception>
-    public void Claim(PortOwner owner, Func<Func<ProtocolType, ushort>, IEnumerable<PublishedPort>> choose, bool mayWait = true)
+    public void Claim(PortOwner owner, Func<FreePorts, IEnumerable<PublishedPort>> choose, bool mayWait = true)
     {
         lock (_lock)
         {
             // "-p 0.0.0.0:80:80 -p [::]:80:80" asks for the same twice.
-            List<PortClaim> wanted = [.. choose(new FreePorts(_claims, _kernel).Next).SelectMany(port => Split(owner, port))
+            List<PortClaim> wanted = [.. choose(new FreePorts(_claims, _kernel)).SelectMany(port => Split(owner, port))
                 .DistinctBy(claim => (claim.Key, claim.Port.Backends is [var only] ? only : null))];
             ForgetGone();
             var before = _claims.FindAll(claim => HolderOf(claim) == owner.Id);
