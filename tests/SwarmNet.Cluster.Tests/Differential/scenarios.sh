@@ -358,3 +358,80 @@ long_requests_are_taken() {
   show many '{{len .HostConfig.PortBindings}}'
   quiet docker rm many
 }
+
+users_come_from_the_containers_own_files() {
+  quiet docker create --name account --user late box sh -c 'echo "$(id -u):$(id -g) $HOME"; exec sleep 99'
+  docker start account 2>&1 | grep -o 'unable to find user late'
+  mkdir -p /run/accounts && printf 'root:x:0:0::/root:/bin/sh\nlate:x:77:78::/home/late:/bin/sh\n' >/run/accounts/passwd
+  docker cp /run/accounts/passwd account:/etc/ &>/dev/null
+  quiet docker start account
+  await sh -c 'docker logs account | grep .'
+  docker logs account
+  docker exec -u 0 account sh -c 'echo team:x:90:late >>/etc/group'
+  docker exec account id -G
+  quiet docker restart -t 0 account
+  docker exec account grep Groups /proc/1/status | xargs
+  quiet docker rm -f account
+  docker run --rm --user web: box id -g
+}
+
+a_link_leads_to_the_default_bridge_and_to_no_other_container() {
+  local name
+  name=$(show donor '{{slice .Id 0 4}}')
+  quiet docker run -d --name "$name" --network own --expose 80 box sleep 99
+  docker network connect bridge "$name"
+  [ "$(docker run --name linked --link "$name:store" box sh -c 'echo $STORE_PORT_80_TCP_ADDR')" = \
+    "$(show "$name" '{{.NetworkSettings.Networks.bridge.IPAddress}}')" ] && echo bridge
+  quiet docker rm -f "$name"
+  succeeds docker start linked
+  quiet docker rm -f linked
+}
+
+a_start_looks_up_devices_again() {
+  ln -sfn /dev/zero /run/by-id
+  docker run --name plugged --device /run/by-id:/dev/given box stat -c %t:%T /dev/given
+  ln -sfn /dev/full /run/by-id
+  docker start -a plugged
+  rm /run/by-id
+  succeeds docker start plugged
+  quiet docker rm plugged
+}
+
+a_start_creates_a_missing_folder_again() {
+  docker run --name short -v /run/gone/below:/in box true
+  docker run --name long --mount type=bind,src=/run/gone/below,dst=/in box true
+  rm -r /run/gone
+  succeeds docker start -a long
+  succeeds docker start -a short
+  stat -c %a /run/gone/below
+  quiet docker rm short long
+}
+
+an_emptied_volume_stays_empty() {
+  quiet docker run -d --name emptied --device /dev/zero:/dev/given -v /data box sleep 99
+  docker exec emptied rm -r /data/part
+  quiet docker update --pids-limit 50 emptied
+  quiet docker restart -t 0 emptied
+  docker exec emptied find /data
+  quiet docker rm -fv emptied
+}
+
+a_number_is_never_the_name_of_an_account() {
+  docker run --name numbered box sh -c 'echo 1000:x:0:0::/:/bin/sh >>/etc/passwd; echo 2000:x:0: >>/etc/group'
+  quiet docker commit numbered numbered
+  docker run --rm --user 1000:2000 numbered sh -c 'echo "$(id -u):$(id -g)"'
+  quiet docker rm numbered; quiet docker rmi numbered
+}
+
+a_range_of_host_ports_gives_a_free_one() {
+  for name in first second; do quiet docker run -d --name $name -p 127.0.0.1:9090-9091:80 box httpd -f -p 80 -h /data/part; done
+  succeeds docker run -d --name third -p 127.0.0.1:9090-9091:80 box sleep 99
+  quiet docker rm -f first
+  docker network connect own second
+  docker port second
+  await curl -sf http://127.0.0.1:9091/file
+  quiet docker start third
+  docker port third
+  show third '{{json .HostConfig.PortBindings}}'
+  quiet docker rm -f second third
+}

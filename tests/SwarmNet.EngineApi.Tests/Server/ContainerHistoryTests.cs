@@ -21,7 +21,7 @@ internal sealed class ContainerHistoryTests : EmbeddedRuntime
         await DockerCommand.FailAsync(Engine, "run", "--name", "missing", "--network", "none", "box:1", "/missing");
         await DockerCommand.FailAsync(Engine, "start", "missing");
         await DockerCommand.FailAsync(Engine, "run", "--name", "guest", "--network", "container:missing", "box:1", Busybox, "true");
-        await DockerCommand.FailAsync(Engine, "create", "--user", "unknown", "box:1", Busybox);
+        await DockerCommand.FailAsync(Engine, "create", "--device", "/dev/unknown", "box:1", Busybox);
 
         Assert.That(await DockerAsync("inspect", "-f", State, "missing", "guest"), Is.EqualTo("created 127 true 0\ncreated 128 true 0\n"));
         Assert.That(actions, Is.EqualTo(["create", "create"]));

@@ -28,16 +28,7 @@ internal abstract class EmbeddedRuntime
             await images.ImportAsync(archive, "box", "1", ["LABEL from=image"], null, CancellationToken.None);
         }
 
-        Containers = new ContainerEngine(
-            new ContainerEngineOptions
-            {
-                StateFolder = folder["state"],
-                RunFolder = folder["run"],
-                CgroupParent = $"swarmnet-api-{Environment.ProcessId}",
-                Shim = [TestShim.Program],
-            },
-            images);
-        Engine = await TestEngine.StartAsync(null, options => options with { Images = images, Containers = Containers, Volumes = Containers.Volumes });
+        await OpenAsync(options => options);
     }
 
     [TearDown]
@@ -59,6 +50,29 @@ internal abstract class EmbeddedRuntime
     }
 
     protected Task<string> DockerAsync(params string[] arguments) => DockerCommand.RunAsync(Engine, null, arguments);
+
+    protected async Task RestartEngineAsync(Func<ContainerEngineOptions, ContainerEngineOptions> change)
+    {
+        await Engine.DisposeAsync();
+        await Containers.DisposeAsync();
+        await OpenAsync(change);
+        await Containers.ResumeAsync(CancellationToken.None);
+    }
+
+    private async Task OpenAsync(Func<ContainerEngineOptions, ContainerEngineOptions> change)
+    {
+        Containers = new ContainerEngine(
+            change(new ContainerEngineOptions
+            {
+                StateFolder = folder["state"],
+                RunFolder = folder["run"],
+                CgroupParent = $"swarmnet-api-{Environment.ProcessId}",
+                Shim = [TestShim.Program],
+            }),
+            images);
+        Engine = await TestEngine.StartAsync(
+            null, options => options with { Images = images, Containers = Containers, Volumes = Containers.Volumes });
+    }
 
     private static MemoryStream RootArchive()
     {

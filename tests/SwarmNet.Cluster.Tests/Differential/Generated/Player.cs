@@ -10,6 +10,9 @@ namespace SwarmNet.Cluster.Tests.Differential.Generated;
 internal sealed class Player(EngineSocket engine, Pseudonyms names, TimeSpan timeout)
 {
     private static readonly byte[] s_copied = Fixtures.Archive(("copied", "in", "644", 1000));
+    private static readonly byte[] s_accounts = Fixtures.Archive(
+        ("passwd", "root:x:0:0::/admin:/witness\nweb:x:35:36::/srv:/witness\nnobody:x:99:99::/:/witness\n", "644", 0),
+        ("group", "root:x:0:\nweb:x:36:\nstaff:x:51:nobody,root\n", "644", 0));
 
     private readonly Observer _observer = new(engine, names);
     private long _eventsFrom = UnixNanoseconds();
@@ -48,7 +51,7 @@ internal sealed class Player(EngineSocket engine, Pseudonyms names, TimeSpan tim
                 break;
             case var _ when !IsQuery(step):
                 var hasBody = step.Verb is "update" or "connect" or "disconnect" or "network-create" or "volume-create";
-                object? content = step.Verb == "cp-in" ? s_copied : hasBody ? body : null;
+                object? content = step.Verb == "cp-in" ? s_copied : step.Verb == "cp-accounts" ? s_accounts : hasBody ? body : null;
                 if (Note(await engine.SendAsync(method, path, content)) is { IsOk: true } answer)
                 {
                     await NoteResultAsync(step, answer);

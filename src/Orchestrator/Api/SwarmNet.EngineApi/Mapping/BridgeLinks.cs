@@ -23,6 +23,13 @@ internal static class BridgeLinks
         return config with { Host = config.Host with { Networks = networks } };
     }
 
+    /// <summary>Warnings about bound links that do not resolve yet. Docker refuses to start such a container.</summary>
+    public static IEnumerable<string> Warnings(ContainerConfig config, Func<string, ContainerRecord> find) =>
+        from link in config.Host.NetworkMode is "default" or "bridge" ? config.Host.RequestOf("bridge").Links : []
+        where !Runtime.ContainerJson.EndpointsOf(find(link.Container)).Any(end => end.Network == "bridge")
+        select $"The link to {link.Container} does not resolve, because that container is not on the default bridge. "
+            + "Connect it to the network bridge, or use its network.";
+
     /// <summary>A link to a container that shares another's network leads to the owner of that network.</summary>
     private static ContainerLink Bind(ContainerLink link, Func<string, ContainerRecord> find)
     {

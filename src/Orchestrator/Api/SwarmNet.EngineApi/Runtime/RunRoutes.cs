@@ -79,6 +79,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
             warnings = [.. warnings, "Memory swappiness discarded: it needs cgroup v1, and this host has cgroup v2."];
         }
 
+        warnings = [.. warnings, .. BridgeLinks.Warnings(config, name => Referenced(name, ""))];
         var container = await (engine ?? throw new ApiException(501, "this engine runs no containers")).CreateAsync(config, request.Aborted);
         await request.WriteJsonAsync(201, json =>
         {

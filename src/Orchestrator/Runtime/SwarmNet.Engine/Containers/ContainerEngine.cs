@@ -59,7 +59,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         _plugins = new(PluginVolumes, _containers, _stopping.Token);
         var volumes = new ContainerVolumes(Volumes, _plugins, _containers, log);
         _maker = new(options, images, Volumes, PluginVolumes, _containers, runtime, clock);
-        _execs = new(options, runtime);
+        _execs = new(options, runtime, _maker);
         _supervisor = new(options, _containers, images, volumes, runtime, _execs, clock, log);
         _networking = new(_containers, _maker, networks ?? new PlainNetworks(options.RunFolder));
         _removal = new(_containers, volumes, _networking, _supervisor, clock, log);

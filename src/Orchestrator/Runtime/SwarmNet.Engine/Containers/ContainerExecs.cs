@@ -6,7 +6,7 @@ using SwarmNet.Linux;
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>Runs further processes in containers, health checks among them, and lists a container's processes.</summary>
-internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes runtimes)
+internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes runtimes, ContainerMaker maker)
 {
     private const int ProbeOutputBytes = 4096;
 
@@ -109,13 +109,25 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
         }
     }
 
-    private static void Apply(ExecRequest request, JsonObject process, Container container)
+    /// <summary>The user of an exec; null if the bundle's process has it.</summary>
+    private ContainerUser? OtherUser(ExecRequest request, JsonObject process, Container container)
     {
-        var (file, defaults) = (container.File, new List<string>());
+        var file = container.File;
         if (request.User.Length > 0)
         {
             using var root = container.Process?.OpenRoot() ?? throw NotRunning(container);
-            var user = ContainerUser.Resolve(root, request.User, file.Config.Spec.Groups);
+            return ContainerUser.Resolve(root, request.User, file.Config.Spec.Groups);
+        }
+
+        return ContainerAccounts.ChangedUserOf(container, maker.ViewOf(container), file.Config.Spec.Groups) is { } own
+            && !ContainerAccounts.RunsAs(process, file, own) ? own : null;
+    }
+
+    private void Apply(ExecRequest request, JsonObject process, Container container)
+    {
+        var (file, defaults) = (container.File, new List<string>());
+        if (OtherUser(request, process, container) is { } user)
+        {
             process["user"] = user.ToJson();
             defaults.Add("HOME=" + user.Home);
         }

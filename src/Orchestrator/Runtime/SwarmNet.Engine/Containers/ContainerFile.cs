@@ -95,8 +95,12 @@ internal sealed record ContainerFile
     /// <summary>The kernel ended one of its processes for want of memory.</summary>
     public bool IsOutOfMemory { get; init; }
 
-    /// <summary>How often its policy has started it again since somebody did.</summary>
+    /// <summary>How often its policy has started it again after an exit, since a request or the engine's start did.</summary>
     public int Restarts { get; init; }
+
+    /// <summary>How long its policy waited before the latest start; null if that start was requested.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimeSpan? RestartDelay { get; init; }
 
     /// <summary>Somebody has stopped it: no policy starts it again before somebody else does.</summary>
     public bool IsStopped { get; init; }

@@ -55,7 +55,7 @@ internal sealed class ContainerFileAccess(
 
         void Tell(string action) => containers.Publish(action, container);
 
-        ContainerUser User() => ContainerUser.Resolve(maker.ViewOf(container), container.File.User, []);
+        ContainerUser User() => ContainerAccounts.UserOf(container, maker.ViewOf(container), groups: []);
     }
 
     public Task<IReadOnlyList<ContainerChange>> ListChangesAsync(string id, CancellationToken cancellationToken)

@@ -24,7 +24,7 @@ internal sealed partial class ContainerLifecycle(
     {
         container.Restarting?.Cancellation.Cancel();
         using var held = await container.HoldAsync(cancellationToken);
-        await LaunchAsync(container, isByPolicy: false, cancellationToken);
+        await LaunchAsync(container, byPolicy: null, cancellationToken);
     });
 
     public async Task StopAsync(Container container, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
@@ -55,7 +55,7 @@ internal sealed partial class ContainerLifecycle(
         {
             await TerminateAsync(container, signal, grace, stopping);
             await networking.LeaveAsync(container);
-            await LaunchAsync(container, isByPolicy: false, cancellationToken);
+            await LaunchAsync(container, byPolicy: null, cancellationToken);
             containers.Publish("restart", container);
         });
     });
@@ -152,7 +152,7 @@ internal sealed partial class ContainerLifecycle(
 
         if (RestartDecision.After(container.File) is { } delay)
         {
-            _ = RestartByPolicyAsync(container, delay);
+            _ = RestartByPolicyAsync(container, new PolicyStart(delay, container.File.Restarts + 1));
         }
 
         container.IsFollowed = false;
@@ -202,7 +202,7 @@ internal sealed partial class ContainerLifecycle(
     }
 
     /// <summary>Starts the container unless it runs. The caller holds it.</summary>
-    private async Task LaunchAsync(Container container, bool isByPolicy, CancellationToken cancellationToken)
+    private async Task LaunchAsync(Container container, PolicyStart? byPolicy, CancellationToken cancellationToken)
     {
         if (container.Removal.Task.IsCompleted)
         {
@@ -217,6 +217,11 @@ internal sealed partial class ContainerLifecycle(
         await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
         try
         {
+            if (container.Owner.Length == 0)
+            {
+                MountSources.Restore(container, maker.ViewOf(container), isByPolicy: byPolicy is not null);
+            }
+
             await volumes.Plugins.MountAsync(container, () => maker.ViewOf(container), cancellationToken);
             await networking.JoinAsync(container, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
@@ -226,13 +231,13 @@ internal sealed partial class ContainerLifecycle(
             }
 
             maker.PrepareStart(container);
-            supervisor.Launch(container, isByPolicy);
+            supervisor.Launch(container, byPolicy);
         }
         catch (Exception e)
         {
-            if (e is not OperationCanceledException && container.Owner.Length == 0 && !isByPolicy)
+            if (e is not OperationCanceledException && container.Owner.Length == 0)
             {
-                var exitCode = container.File.ExitCode is not 0 and var last ? last : RuntimeFailure.OtherExitCode;
+                var exitCode = container.File.ExitCode == 0 && byPolicy is null ? RuntimeFailure.OtherExitCode : container.File.ExitCode;
                 container.Note(file => file with { Error = e.Message, ExitCode = exitCode });
             }
 
@@ -255,19 +260,19 @@ internal sealed partial class ContainerLifecycle(
         }
     }
 
-    private Task RestartByPolicyAsync(Container container, TimeSpan delay) => RunRestartAsync(container, async cancellationToken =>
+    private Task RestartByPolicyAsync(Container container, PolicyStart start) => RunRestartAsync(container, async cancellationToken =>
     {
         // At the engine's start "always" also applies to a container that was stopped.
         var wasStopped = container.File.IsStopped;
         while (!container.Removal.Task.IsCompleted)
         {
-            await Task.Delay(delay, time, cancellationToken);
+            await Task.Delay(start.Delay, time, cancellationToken);
             try
             {
                 using var held = await container.HoldAsync(cancellationToken);
                 if (wasStopped || !container.File.IsStopped)
                 {
-                    await LaunchAsync(container, isByPolicy: true, cancellationToken);
+                    await LaunchAsync(container, start, cancellationToken);
                 }
 
                 return;
@@ -281,8 +286,14 @@ internal sealed partial class ContainerLifecycle(
                     return;
                 }
 
+                if (container.File.Config.Host.RestartPolicy.Name == "no")
+                {
+                    // An update has removed the policy.
+                    return;
+                }
+
                 // Its network may be a swarm's, which is not there yet when the machine has just started.
-                delay = RestartDecision.Longer(delay);
+                start = start with { Delay = RestartDecision.Longer(start.Delay) };
             }
         }
     });
@@ -324,7 +335,7 @@ internal sealed partial class ContainerLifecycle(
         }
         else if (RestartDecision.AtStart(container.File))
         {
-            _ = RestartByPolicyAsync(container, TimeSpan.Zero);
+            _ = RestartByPolicyAsync(container, new PolicyStart(TimeSpan.Zero, Restarts: 0));
         }
     }
 

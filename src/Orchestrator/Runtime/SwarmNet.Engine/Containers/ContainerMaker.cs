@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
 using SwarmNet.Engine.Containers.Cdi;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.Engine.Images;
@@ -22,6 +23,12 @@ internal sealed class ContainerMaker(
     OciRuntimes runtimes,
     TimeProvider time)
 {
+    private const string DefaultsAnnotation = "swarmnet.defaults";
+
+    /// <summary>Identifies the engine's default init and seccomp profile in a bundle; null for the built-in ones.</summary>
+    private readonly string? _defaults = options is { Init: false, Seccomp: null } ? null
+        : $"{options.Init} {Convert.ToHexStringLower(SHA256.HashData(options.Seccomp?.ToByteArray() ?? []))}";
+
     public string Folder { get; } = Path.Combine(options.StateFolder, "containers");
 
     /// <summary>Makes a container whose network is not known yet.</summary>
@@ -82,7 +89,7 @@ internal sealed class ContainerMaker(
         }
     }
 
-    /// <summary>Writes the runtime's document anew, after a change of limits.</summary>
+    /// <summary>Writes the runtime's document anew, after a change of what it follows from.</summary>
     public void Remake(Container container)
     {
         var image = images.Inspect(container.File.ImageId);
@@ -183,6 +190,16 @@ internal sealed class ContainerMaker(
     public void PrepareStart(Container container)
     {
         var bundle = CurrentBundle(container);
+        var user = ContainerAccounts.UserOf(container, ViewOf(container));
+
+        // After a reboot, a device's old numbers can be those of another disk.
+        var hasDevices = container.File.Config.Host is { Privileged: true } or { Devices.Count: > 0 };
+        if (hasDevices || !ContainerAccounts.RunsAs(bundle["process"]!, container.File, user))
+        {
+            Remake(container);
+            bundle = CurrentBundle(container);
+        }
+
         BundleCompletion.Apply(bundle, container, containers);
         Container.Write(Path.Combine(container.Folder, "config.json"), Encoding.UTF8.GetBytes(bundle.ToJsonString()));
     }
@@ -205,7 +222,8 @@ internal sealed class ContainerMaker(
         var bundle = ReadOrSetAside(path, static document => document["process"] is JsonObject);
         var process = ReadProcess(container);
         var limits = OciBundle.Rlimits(container.File.Config.Spec, options.Ulimits).ToJsonString();
-        if (bundle is not null && process is not null && (bundle["process"]!["rlimits"]?.ToJsonString() ?? "[]") == limits)
+        if (bundle is not null && process is not null && (bundle["process"]!["rlimits"]?.ToJsonString() ?? "[]") == limits
+            && (string?)bundle["annotations"]?[DefaultsAnnotation] == _defaults)
         {
             return bundle;
         }
@@ -281,6 +299,20 @@ internal sealed class ContainerMaker(
         return command.Length > 0 ? command : throw new ContainerException("no command specified");
     }
 
+    /// <summary>A standalone container may get its user by <c>cp</c>. Until then the bundle has a placeholder, and a start fails.</summary>
+    private static ContainerUser UserForBundle(Container container, LayerView view)
+    {
+        const uint Nobody = 65534;
+        try
+        {
+            return ContainerAccounts.UserOf(container, view);
+        }
+        catch (ContainerException) when (container.Owner.Length == 0)
+        {
+            return new ContainerUser(Nobody, Nobody, [], "/");
+        }
+    }
+
     private string CgroupOf(string parent, string id)
     {
         if (parent.Length == 0)
@@ -332,7 +364,7 @@ internal sealed class ContainerMaker(
         }
 
         var mounts = plan.Mounts;
-        var user = ContainerUser.Resolve(view, file.User, config.Spec.Groups);
+        var user = UserForBundle(container, view);
         var command = file.Command;
         if ((config.Spec.Init ?? options.Init) && config.Host.PidMode.Length == 0)
         {
@@ -367,6 +399,11 @@ internal sealed class ContainerMaker(
             DefaultUlimits = options.Ulimits,
         };
         var document = bundle.ToJson();
+        if (_defaults is not null)
+        {
+            document["annotations"]![DefaultsAnnotation] = _defaults;
+        }
+
         cdi.AddHooks(document);
         features.Check(document);
         Container.Write(Path.Combine(container.Folder, "process.json"), Encoding.UTF8.GetBytes(bundle.Process([]).ToJsonString()));

@@ -113,8 +113,11 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
         var (name, host) = (container.File.Config.Name, container.File.Config.Host);
         return host is not { NetworkMode: "default" or "bridge" } ? [] : host.RequestOf("bridge").Links.SelectMany(link =>
         {
-            var other = containers.Resolve(link.Container);
-            var endpoints = (containers.SharedBy(other.File.Config.Host.NetworkMode) ?? other).File.Endpoints;
+            // A link that has a host name was bound to its container's name at creation. A name such as "db" can also begin an ID.
+            var other = link.Hostname.Length == 0 ? containers.Resolve(link.Container)
+                : containers.Named(link.Container) ?? throw ContainerException.NoSuch(link.Container);
+            var endpoints = (containers.SharedBy(other.File.Config.Host.NetworkMode) ?? other).File.Endpoints
+                .OrderByDescending(end => end.Network == "bridge").ToList();
             return other.IsRunning && endpoints is [{ Addresses.Count: > 0 }, ..]
                 ? LinkVariables.Of(name, link.Alias, other.Record() with { Endpoints = endpoints })
                 : throw new ContainerException($"Cannot link to a non running container: /{link.Container} AS /{name}/{link.Alias}", ContainerError.Conflict);

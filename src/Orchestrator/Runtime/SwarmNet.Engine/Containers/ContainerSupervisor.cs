@@ -27,7 +27,7 @@ internal sealed partial class ContainerSupervisor(
 
     public static string BootId { get; } = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
 
-    public void Launch(Container container, bool isByPolicy)
+    public void Launch(Container container, PolicyStart? byPolicy)
     {
         LoadAppArmor(container);
         volumes.Hold(container, container);
@@ -51,7 +51,8 @@ internal sealed partial class ContainerSupervisor(
             Error = "",
             IsOutOfMemory = false,
             IsStopped = false,
-            Restarts = isByPolicy ? file.Restarts + 1 : 0,
+            Restarts = byPolicy?.Restarts ?? 0,
+            RestartDelay = byPolicy?.Delay,
         });
         container.IsPaused = false;
         var file = container.File;

@@ -58,6 +58,9 @@ internal sealed class MountPlan
 
     private bool Has(string target) => _mounts.Exists(m => m.Destination.TrimEnd('/') == target.TrimEnd('/'));
 
+    /// <summary>Whether no earlier bundle of the container has prepared this mount's source.</summary>
+    private bool IsNew(string target) => _container.File.IsFromFormat1 || !_container.File.MountPoints.Any(p => p.Destination == target);
+
     private OciMount[] System(HostOptions host) =>
     [
         new("/proc", "proc", "proc", "nosuid", "noexec", "nodev"),
@@ -160,7 +163,9 @@ internal sealed class MountPlan
         }
 
         source = _options.BindSource(mount);
-        if (!Path.Exists(source))
+
+        // A source that disappears later is a matter for the next start.
+        if (IsNew(target) && !Path.Exists(source))
         {
             if (mount.BindOptions?.CreateMountpoint != true)
             {
@@ -173,7 +178,7 @@ internal sealed class MountPlan
         var propagation = (mount.BindOptions?.Propagation ?? default).ToString().ToLowerInvariant();
         var (asked, state) = (source.TrimEnd('/') + "/", _options.StateFolder.TrimEnd('/') + "/");
         var isAroundState = asked.StartsWith(state, StringComparison.Ordinal) || state.StartsWith(asked, StringComparison.Ordinal);
-        if (propagation == "rprivate" && isAroundState && MountPropagation.CanReceive(source))
+        if (propagation == "rprivate" && isAroundState && Path.Exists(source) && MountPropagation.CanReceive(source))
         {
             // Docker's default for a bind of "/" and its like, which would otherwise keep the host's mounts busy.
             propagation = "rslave";
@@ -242,12 +247,14 @@ internal sealed class MountPlan
             throw PluginVolumes.Taken(name, known);
         }
 
-        var folder = options.Nocopy ? null : _image.FindFolder(target);
+        // A container fills a volume once, or files that were deleted would come back with its next bundle.
+        var fills = !options.Nocopy && IsNew(target);
+        var folder = fills ? _image.FindFolder(target) : null;
         var work = _image.Resolve(_container.File.WorkingFolder);
         var mounted = _image.Resolve(target);
 
         // A working directory that the image lacks is copied like the image's files.
-        var needsWork = options is { Nocopy: false, Subpath: "" } && work.StartsWith(mounted + "/", StringComparison.Ordinal)
+        var needsWork = fills && options.Subpath.Length == 0 && work.StartsWith(mounted + "/", StringComparison.Ordinal)
             && _image.Locate(work) is null;
         var volume = _volumes.Ensure(
             name, options.Labels.ToDictionary(), isAnonymous ? _container.Id : "", folder is null && !needsWork ? null : FillNew,

@@ -15,7 +15,7 @@ internal static class RestartDecision
         var policy = file.Config.Host.RestartPolicy;
 
         // One that could not be started would not be the next time.
-        if (file.IsStopped || (file.Error.Length > 0 && file.Restarts == 0) || !(policy.Name switch
+        if (file.IsStopped || file is { Error.Length: > 0, Restarts: 0, RestartDelay: null } || !(policy.Name switch
         {
             "always" or "unless-stopped" => true,
             "on-failure" => IsRetried(file),
@@ -25,13 +25,7 @@ internal static class RestartDecision
             return null;
         }
 
-        if (file.FinishedAt - file.StartedAt >= s_sound)
-        {
-            return s_first;
-        }
-
-        var delay = s_first * Math.Pow(2, Math.Min(file.Restarts, 20));
-        return delay < s_longest ? delay : s_longest;
+        return file.FinishedAt - file.StartedAt >= s_sound ? s_first : Longer(file.RestartDelay ?? TimeSpan.Zero);
     }
 
     /// <summary>The pause after one that was not long enough.</summary>

@@ -33,6 +33,9 @@ internal sealed class LayerView(IReadOnlyList<string> layers)
         return text.ReadToEnd();
     }
 
+    /// <summary>This tree with one more layer on top, which nothing writes to meanwhile.</summary>
+    public LayerView With(string layer) => new([.. layers, layer]);
+
     /// <summary>The path free of links when the image has a folder there; null otherwise.</summary>
     public string? FindFolder(string path) =>
         Find(path) is var (canonical, file) && file is not null && FileNodes.IsDirectory(file) ? canonical : null;
