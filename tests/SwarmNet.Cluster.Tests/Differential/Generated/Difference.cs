@@ -26,7 +26,7 @@ internal sealed record Difference(Step Step, string Subject, string Key, string 
         var all = docker.Keys.Union(ours.Keys)
             .Select(key => new Difference(step, key.Subject, key.Key, docker.GetValueOrDefault(key, ""), ours.GetValueOrDefault(key, "")))
             .Where(one => one.Docker != one.Ours && !(IsRefusal(one.Docker) && IsRefusal(one.Ours)))
-            .Select(one => one with { IsRefused = isRefused })
+            .Select(one => (one.Key == "result" ? one.WithoutCommonItems() : one) with { IsRefused = isRefused })
             .OrderBy(one => one.Subject, StringComparer.Ordinal).ThenBy(one => one.Key, StringComparer.Ordinal).ToList();
 
         // The rest follows from these.
@@ -38,4 +38,12 @@ internal sealed record Difference(Step Step, string Subject, string Key, string 
     public override string ToString() => $"{Key}: {Docker} => {Ours} after {Step}{(IsRefused ? " (refused)" : "")}";
 
     private static bool IsRefusal(string value) => value.StartsWith(Refused, StringComparison.Ordinal);
+
+    /// <summary>A known difference in a list looks the same whatever else the list has.</summary>
+    private Difference WithoutCommonItems()
+    {
+        var (docker, ours) = (Docker.Split(", ").ToList(), Ours.Split(", ").ToList());
+        docker.RemoveAll(ours.Remove);
+        return this with { Docker = string.Join(", ", docker), Ours = string.Join(", ", ours) };
+    }
 }

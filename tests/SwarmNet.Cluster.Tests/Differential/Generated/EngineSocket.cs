@@ -39,10 +39,12 @@ internal sealed class EngineSocket(StockEngine host, string product) : IAsyncDis
     /// <summary>Polls until the condition holds; false if it does not within the time.</summary>
     public static async Task<bool> UntilAsync(Func<Task<bool>> condition, TimeSpan timeout)
     {
+        const int FirstPauseMs = 15;
         var start = TimeProvider.System.GetTimestamp();
-        for (var pauseMs = 15; !await condition(); pauseMs = Math.Min(2 * pauseMs, 400))
+        for (var pauseMs = FirstPauseMs; !await condition(); pauseMs = Math.Min(2 * pauseMs, 400))
         {
-            if (TimeProvider.System.GetElapsedTime(start) > timeout)
+            // On a busy machine the first attempt alone can take that long.
+            if (pauseMs > FirstPauseMs && TimeProvider.System.GetElapsedTime(start) > timeout)
             {
                 return false;
             }

@@ -61,6 +61,13 @@ internal sealed class GeneratorTests
         Assert.That(found.Select(one => (one.Key, one.Diverges)), Is.EqualTo([("status", true)]));
     }
 
+    [Test]
+    public void A_difference_of_two_lists_has_only_the_items_that_differ()
+    {
+        var found = Difference.Between(s_step, Seen("""{"result":["a","b","b"]}"""), Seen("""{"result":["a","b","c"]}"""));
+        Assert.That(found.Select(one => (one.Docker, one.Ours)), Is.EqualTo([("b", "c")]));
+    }
+
     private static string TextOf(IEnumerable<Step> steps) => string.Join("; ", steps);
 
     private static Observation Seen(string json)
