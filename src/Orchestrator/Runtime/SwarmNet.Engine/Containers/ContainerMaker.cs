@@ -23,7 +23,8 @@ internal sealed class ContainerMaker(
     OciRuntimes runtimes,
     TimeProvider time)
 {
-    private const string DefaultsAnnotation = "swarmnet.defaults";
+    // Names of the form "swarmnet.*" are those of labels.
+    private const string DefaultsAnnotation = "swarmnet/defaults";
 
     /// <summary>Identifies the engine's default init and seccomp profile in a bundle; null for the built-in ones.</summary>
     private readonly string? _defaults = options is { Init: false, Seccomp: null } ? null
