@@ -40,6 +40,27 @@ public sealed class PortConflictTests
     }
 
     [Test]
+    public async Task A_container_that_its_restart_policy_cannot_start_is_reported_until_it_runs()
+    {
+        await using var lab = await LabHarness.SwarmAsync(1, "retried");
+        (await lab.SwarmAsync("node1", ["run", "-d", "--name", "db", "--restart", "always", "-p", "8080:80", .. Server("db")])).Ok();
+        (await lab.SwarmAsync("node1", "kill", "db")).Ok();
+        (await lab.SwarmAsync("node1", ["run", "-d", "--name", "other", "-p", "8080:80", .. Server("other")])).Ok();
+        await lab.KillAsync("node1");
+        await lab.StartAsync("node1");
+        await SaysAsync(lab, "node1: container db: its restart policy cannot start it", "doctor");
+        await SaysAsync(lab, "port is already allocated", "why", "node1");
+
+        (await lab.SwarmAsync("node1", "rm", "-f", "other")).Ok();
+
+        // The delay between attempts grows to a minute.
+        await LabHarness.UntilAsync(
+            async () => !(await lab.SwarmAsync("node1", "why", "node1")).Output.Contains("container db"), "the problem has ended",
+            seconds: 60 + LabHarness.PatienceSeconds);
+        await lab.PageAsync("http://10.77.0.11:8080/", "db");
+    }
+
+    [Test]
     public async Task Open_connections_and_chosen_ports_survive_a_restart_of_the_daemon()
     {
         string[] echo = ["busybox", "nc", "-ll", "-p", "7", "-e", "cat"];

@@ -369,6 +369,7 @@ users_come_from_the_containers_own_files() {
   docker logs account
   docker exec -u 0 account sh -c 'echo team:x:90:late >>/etc/group'
   docker exec account id -G
+  docker exec -u absent account true 2>&1 | grep -o 'unable to find user absent'
   quiet docker restart -t 0 account
   docker exec account grep Groups /proc/1/status | xargs
   quiet docker rm -f account
@@ -404,6 +405,8 @@ a_start_creates_a_missing_folder_again() {
   succeeds docker start -a long
   succeeds docker start -a short
   stat -c %a /run/gone/below
+  rm -r /run/gone
+  succeeds docker cp short:/etc/passwd -
   quiet docker rm short long
 }
 

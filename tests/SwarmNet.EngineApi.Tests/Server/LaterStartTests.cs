@@ -33,6 +33,7 @@ internal sealed class LaterStartTests : EmbeddedRuntime
         var data = await LoseFolderAsync("/var/tmp");
         var waiting = await UntilAsync(box => box.Error.Length > 0);
         Assert.That(waiting.Error, Does.StartWith($"bind source path does not exist: {data}:"));
+        Assert.That(await DockerCommand.FailAsync(Engine, "cp", "box:/data", "-"), Does.Contain($"does not exist: {data}"));
         Assert.That((waiting.State, Directory.Exists(data)), Is.EqualTo((ContainerState.Restarting, false)));
 
         Directory.CreateDirectory(data);

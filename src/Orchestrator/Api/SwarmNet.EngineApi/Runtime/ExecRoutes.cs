@@ -62,6 +62,8 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
             throw new ApiException(400, "No exec command specified");
         }
 
+        // Docker's client shows only the status of a refused start, and not its message.
+        engine!.CheckExec(container.Id, wanted);
         var keys = body.String("DetachKeys");
         _ = AttachRoutes.Keys(keys, hasTerminal: true);
         var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));

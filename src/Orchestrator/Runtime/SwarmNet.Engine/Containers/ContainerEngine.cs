@@ -280,6 +280,9 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         await ContainerExecs.ListProcessesAsync(_containers.Get(id), arguments, cancellationToken);
 
     /// <inheritdoc />
+    public void CheckExec(string id, ExecRequest request) => _ = ContainerExecs.RequestedUser(request, _containers.Get(id));
+
+    /// <inheritdoc />
     public async Task<IAttachedProcess> StartExecAsync(string id, ExecRequest request, CancellationToken cancellationToken) =>
         await _execs.StartAsync(_containers.Get(id), request, cancellationToken);
 

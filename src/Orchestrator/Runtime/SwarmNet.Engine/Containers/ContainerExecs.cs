@@ -30,6 +30,19 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
         return [titles, .. lines.Skip(1).Select(line => line.Split(' ', titles.Length, StringSplitOptions.RemoveEmptyEntries)).Where(cells => processes.Contains(cells[column]))];
     }
 
+    /// <summary>The user that an exec names; null if it names none.</summary>
+    /// <exception cref="ContainerException">The container does not have that user, or does not run.</exception>
+    public static ContainerUser? RequestedUser(ExecRequest request, Container container)
+    {
+        if (request.User.Length == 0)
+        {
+            return null;
+        }
+
+        using var root = container.Process?.OpenRoot() ?? throw NotRunning(container);
+        return ContainerUser.Resolve(root, request.User, container.File.Config.Spec.Groups);
+    }
+
     public async Task<IAttachedProcess> StartAsync(Container container, ExecRequest request, CancellationToken cancellationToken)
     {
         if (!container.IsRunning)
@@ -109,16 +122,10 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
         }
     }
 
-    /// <summary>The user of an exec; null if the bundle's process has it.</summary>
-    private ContainerUser? OtherUser(ExecRequest request, JsonObject process, Container container)
+    /// <summary>The container's own user; null if the bundle's process still has its IDs.</summary>
+    private ContainerUser? ChangedUser(JsonObject process, Container container)
     {
         var file = container.File;
-        if (request.User.Length > 0)
-        {
-            using var root = container.Process?.OpenRoot() ?? throw NotRunning(container);
-            return ContainerUser.Resolve(root, request.User, file.Config.Spec.Groups);
-        }
-
         return ContainerAccounts.ChangedUserOf(container, maker.ViewOf(container), file.Config.Spec.Groups) is { } own
             && !ContainerAccounts.RunsAs(process, file, own) ? own : null;
     }
@@ -126,7 +133,7 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
     private void Apply(ExecRequest request, JsonObject process, Container container)
     {
         var (file, defaults) = (container.File, new List<string>());
-        if (OtherUser(request, process, container) is { } user)
+        if ((RequestedUser(request, container) ?? ChangedUser(process, container)) is { } user)
         {
             process["user"] = user.ToJson();
             defaults.Add("HOME=" + user.Home);

@@ -22,6 +22,13 @@ internal sealed class ContainerFileAccess(
             }
 
             await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
+            if (container.Owner.Length == 0)
+            {
+                // A restart policy would take a folder that was created here for the real one.
+                var isAwaited = container.Restarting is not null || RestartDecision.AtStart(container.File);
+                MountSources.Restore(container, maker.ViewOf(container), isForPolicy: isAwaited);
+            }
+
             volumes.Hold(user, container);
             hasPlugins = PluginMounts.Of(container).Any();
             await volumes.Plugins.MountAsync(container, () => maker.ViewOf(container), cancellationToken);

@@ -219,7 +219,7 @@ internal sealed partial class ContainerLifecycle(
         {
             if (container.Owner.Length == 0)
             {
-                MountSources.Restore(container, maker.ViewOf(container), isByPolicy: byPolicy is not null);
+                MountSources.Restore(container, maker.ViewOf(container), isForPolicy: byPolicy is not null);
             }
 
             await volumes.Plugins.MountAsync(container, () => maker.ViewOf(container), cancellationToken);

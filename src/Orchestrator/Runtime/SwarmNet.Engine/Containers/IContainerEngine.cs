@@ -73,6 +73,11 @@ public interface IContainerEngine
     /// <summary>Waits for an end; the exit code.</summary>
     Task<int> WaitAsync(string id, WaitCondition condition, CancellationToken cancellationToken);
 
+    /// <summary>Refuses an exec that could not start now, such as one of an unknown user. An engine may leave that to the start.</summary>
+    void CheckExec(string id, ExecRequest request)
+    {
+    }
+
     /// <summary>Runs a further process in it.</summary>
     Task<IAttachedProcess> StartExecAsync(string id, ExecRequest request, CancellationToken cancellationToken);
 

@@ -3,12 +3,12 @@ using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Containers;
 
-/// <summary>Checks before a start that the sources of a container's mounts are still there.</summary>
+/// <summary>Checks before a start or a copy that the sources of a container's mounts are still there.</summary>
 internal static class MountSources
 {
     /// <summary>Creates the missing folders of <c>-v</c> again, as Docker does at each start. The container does not run.</summary>
     /// <exception cref="ContainerException">Another source is missing. Nothing was created.</exception>
-    public static void Restore(Container container, LayerView image, bool isByPolicy)
+    public static void Restore(Container container, LayerView image, bool isForPolicy)
     {
         var missing = container.File.MountPoints
             .Where(point => point is { Driver: null, Source.Length: > 0 } && !Path.Exists(point.Source)).ToList();
@@ -21,7 +21,7 @@ internal static class MountSources
             }
 
             // Its disk may not be mounted yet, and a database must not start on an empty folder unasked.
-            if (isByPolicy && !IsEmptiedAtBoot(point.Source))
+            if (isForPolicy && !IsEmptiedAtBoot(point.Source))
             {
                 throw Missing(point, "restore it, or start the container yourself to get an empty folder");
             }
