@@ -9,7 +9,7 @@ internal sealed partial class Observer(EngineSocket engine, Pseudonyms names)
     // Most objects do not change in a step, and flattening them again would cost more than the step itself.
     private readonly Dictionary<(string Prefix, string Json), Observation> _flattened = [];
     private string _since = Now();
-    private string _until = "";
+    private string? _until;
 
     public static string Now() => $"{(DateTime.UtcNow - DateTime.UnixEpoch).Ticks * 100:D19}".Insert(10, ".");
 
@@ -17,7 +17,7 @@ internal sealed partial class Observer(EngineSocket engine, Pseudonyms names)
         answer.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line));
 
     /// <summary>Later observations leave out the events that the last one had.</summary>
-    public void EndStep() => _since = _until;
+    public void EndStep() => _since = _until ?? _since;
 
     /// <summary>Waits until no container is starting, ending, restarting or being removed, and reads everything.</summary>
     public async Task<Observation> ObserveAsync(TimeSpan timeout)
