@@ -37,6 +37,11 @@ internal sealed class BuildCacheTests
     public async Task A_changed_link_is_copied() =>
         Assert.That(await RunAsync(_engines.Ours, "twice link_target"), Is.EqualTo("1\n2\n2\ncached"));
 
+    [TestCase("HTTP_PROXY")]
+    [TestCase("https_proxy")]
+    public async Task A_proxy_reaches_the_steps_and_stays_out_of_the_image(string name) =>
+        Assert.That(await RunAsync(_engines.Ours, $"undeclared_proxy {name}"), Is.EqualTo("in the step: 1\nin the image: 0"));
+
     [TestCaseSource(nameof(Mounts))]
     public async Task A_step_that_mounts_files_is_never_cached(string mount) =>
         Assert.That(await RunAsync(_engines.Ours, $"twice {mount}"), Is.EqualTo("1\n2\n2\nrebuilt"));

@@ -90,3 +90,11 @@ mount_stage() {
   build $'FROM box AS one\nCOPY file /in\nFROM box\nRUN --mount=from=one,type=bind,target=/one cp /one/in /out' --network none
   inside 'cat /out'
 }
+
+# undeclared_proxy NAME: counts where the value of this build argument appears.
+undeclared_proxy() {
+  cd "$(mktemp -d -p /run)" && mkdir context && cd context || return
+  build $'FROM box\nARG V\nRUN env | grep -c ^'"$1"'=http >/out' --build-arg "$1=http://user:proxy-password@127.0.0.1:1" --network none
+  echo "in the step: $(inside 'cat /out')"
+  echo "in the image: $(docker save built | grep -ac proxy-password)"
+}
