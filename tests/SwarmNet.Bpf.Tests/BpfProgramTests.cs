@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using SwarmNet.Linux;
 using static SwarmNet.Bpf.BpfRegister;
 using static Tmds.Linux.LibC;
@@ -93,6 +95,30 @@ public sealed class BpfProgramTests
         Assert.That(read, Is.EqualTo(Enumerable.Range(0, 1000)));
         using var cancel = new CancellationTokenSource(10);
         Assert.That(ring.Wait(cancel.Token), Is.False);
+    }
+
+    [Test]
+    public async Task A_signal_does_not_end_the_wait_for_a_record()
+    {
+        using var ring = BpfRingBuffer.Create(1);
+        using var handler = PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => { });
+        using var cancel = new CancellationTokenSource();
+        var thread = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<bool> woken = Task.Run(() =>
+        {
+            thread.SetResult(int.Parse(Path.GetFileName(new FileInfo("/proc/thread-self").LinkTarget!), CultureInfo.InvariantCulture));
+            return ring.Wait(cancel.Token);
+        });
+
+        // The kernel prefers the thread that kill names. The first signals may arrive before the wait begins.
+        for (int i = 0; i < 50; i++)
+        {
+            Assert.That(kill(await thread.Task, SIGWINCH), Is.Zero);
+            await Task.Delay(1);
+        }
+
+        await cancel.CancelAsync();
+        Assert.That(await woken, Is.False);
     }
 
     [Test]

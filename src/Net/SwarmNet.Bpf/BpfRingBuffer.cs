@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.InteropServices;
 using SwarmNet.Linux;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
@@ -9,7 +10,7 @@ namespace SwarmNet.Bpf;
 /// Records that programs write by <see cref="BpfHelper.RingbufOutput"/> and one thread reads, in their order; when it is full the program's call fails.
 /// The layout is that of the kernel's <c>Documentation/bpf/ringbuf.rst</c>. Dispose it after the reader has returned.
 /// </summary>
-public sealed unsafe class BpfRingBuffer : BpfObject
+public sealed unsafe partial class BpfRingBuffer : BpfObject
 {
     internal const uint BPF_RINGBUF_BUSY_BIT = 1u << 31, BPF_RINGBUF_DISCARD_BIT = 1u << 30, BPF_RINGBUF_HDR_SZ = 8;
 
@@ -76,7 +77,7 @@ public sealed unsafe class BpfRingBuffer : BpfObject
         });
         using BorrowedFd ring = new(Descriptor);
         pollfd* both = stackalloc pollfd[] { new() { fd = ring, events = POLLIN }, new() { fd = cancelled.Number, events = POLLIN } };
-        while (poll(both, 2, -1) < 0)
+        while (Poll(both, 2, -1) < 0)
         {
             if (LinuxException.LastErrno != Errno.EINTR)
             {
@@ -103,6 +104,11 @@ public sealed unsafe class BpfRingBuffer : BpfObject
         _consumer = _producer = null;
         base.Dispose();
     }
+
+    // The poll of Tmds.LibC does not record errno, so an interruption by a signal could not be recognized.
+    [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Poll(pollfd* descriptors, nuint count, int milliseconds);
 
     private ulong* Map(int length, int protection, int offset)
     {
