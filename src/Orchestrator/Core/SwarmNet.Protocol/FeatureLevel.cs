@@ -33,11 +33,20 @@ public static class FeatureLevel
     /// <summary>Enforces the network policy, and as a leader sends it to the nodes.</summary>
     public const uint Policy = 8;
 
+    /// <summary>As a leader, keeps the tasks of a node that migrates from a Docker Engine, instead of declaring it down.</summary>
+    public const uint Migration = 9;
+
+    /// <summary>Keeps the identity and generation of each copy of a volume, and as a leader issues them.</summary>
+    public const uint VolumeGenerations = 10;
+
+    /// <summary>Enforces exceptions in egress rules, the clients that a network names, and the swarm's limit on egress.</summary>
+    public const uint PolicyLimits = 11;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => Policy;
+    public static uint Current => PolicyLimits;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch
