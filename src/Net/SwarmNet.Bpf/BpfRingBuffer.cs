@@ -1,5 +1,4 @@
 using System.Numerics;
-using System.Runtime.InteropServices;
 using SwarmNet.Linux;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
@@ -10,7 +9,7 @@ namespace SwarmNet.Bpf;
 /// Records that programs write by <see cref="BpfHelper.RingbufOutput"/> and one thread reads, in their order; when it is full the program's call fails.
 /// The layout is that of the kernel's <c>Documentation/bpf/ringbuf.rst</c>. Dispose it after the reader has returned.
 /// </summary>
-public sealed unsafe partial class BpfRingBuffer : BpfObject
+public sealed unsafe class BpfRingBuffer : BpfObject
 {
     internal const uint BPF_RINGBUF_BUSY_BIT = 1u << 31, BPF_RINGBUF_DISCARD_BIT = 1u << 30, BPF_RINGBUF_HDR_SZ = 8;
 
@@ -77,7 +76,7 @@ public sealed unsafe partial class BpfRingBuffer : BpfObject
         });
         using BorrowedFd ring = new(Descriptor);
         pollfd* both = stackalloc pollfd[] { new() { fd = ring, events = POLLIN }, new() { fd = cancelled.Number, events = POLLIN } };
-        while (Poll(both, 2, -1) < 0)
+        while (LibCExtras.poll_with_errno(both, 2, -1) < 0)
         {
             if (LinuxException.LastErrno != Errno.EINTR)
             {
@@ -104,11 +103,6 @@ public sealed unsafe partial class BpfRingBuffer : BpfObject
         _consumer = _producer = null;
         base.Dispose();
     }
-
-    // The poll of Tmds.LibC does not record errno, so an interruption by a signal could not be recognized.
-    [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Poll(pollfd* descriptors, nuint count, int milliseconds);
 
     private ulong* Map(int length, int protection, int offset)
     {

@@ -20,6 +20,10 @@ public static unsafe partial class LibCExtras
     [LibraryImport(libc, SetLastError = true)]
     public static partial nint getdents64(int fd, void* dirp, nuint count);
 
+    // poll.h. The poll of Tmds.LibC does not record errno, so it cannot tell an interruption by a signal from a failure.
+    [LibraryImport(libc, EntryPoint = "poll", SetLastError = true)]
+    public static partial int poll_with_errno(pollfd* fds, nuint nfds, int timeout);
+
     // linux/netlink.h
     public const int NETLINK_ROUTE = 0;
     public const int NETLINK_SOCK_DIAG = 4;

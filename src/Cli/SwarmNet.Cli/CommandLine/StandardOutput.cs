@@ -38,7 +38,7 @@ internal sealed unsafe class StandardOutput(int descriptor) : Stream
                 {
                     // Whoever has the other end, or had this one, may have asked for writes that do not wait.
                     var ready = new pollfd { fd = descriptor, events = POLLOUT };
-                    _ = poll(&ready, 1, -1);
+                    _ = LibCExtras.poll_with_errno(&ready, 1, -1);
                 }
                 else if (LinuxException.LastErrno != Errno.EINTR)
                 {

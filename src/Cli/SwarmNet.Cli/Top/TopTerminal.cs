@@ -30,7 +30,8 @@ internal sealed class TopTerminal : IDisposable
         const int Milliseconds = 100, Length = 256;
         var input = new pollfd { fd = 0, events = POLLIN };
         var bytes = stackalloc byte[Length];
-        return poll(&input, 1, Milliseconds) <= 0 ? "" : (int)read(0, bytes, Length) is > 0 and var count ? Encoding.UTF8.GetString(bytes, count) : "\u0003";
+        return Linux.LibCExtras.poll_with_errno(&input, 1, Milliseconds) <= 0 ? ""
+            : (int)read(0, bytes, Length) is > 0 and var count ? Encoding.UTF8.GetString(bytes, count) : "\u0003";
     }
 
     /// <summary>Writes the lines that differ from those shown.</summary>

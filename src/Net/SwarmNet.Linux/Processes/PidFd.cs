@@ -31,7 +31,7 @@ public sealed class PidFd : IDisposable
         get
         {
             Tmds.Linux.pollfd asked = new() { fd = _fd.Number, events = POLLIN };
-            return poll(&asked, 1, 0) == 1;
+            return poll_with_errno(&asked, 1, 0) == 1;
         }
     }
 

@@ -143,16 +143,11 @@ public static partial class SocketKeeper
         int ready;
         do
         {
-            ready = Poll(asked, 2, deadline is { } end ? (int)Math.Max(0, end - Environment.TickCount64) : -1);
+            ready = LibCExtras.poll_with_errno(asked, 2, deadline is { } end ? (int)Math.Max(0, end - Environment.TickCount64) : -1);
         }
         while (ready < 0 && errno == EINTR);
         return asked[0].revents != 0;
     }
-
-    // The poll of Tmds.LibC does not record errno, so an interruption by a signal could not be recognized.
-    [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static unsafe partial int Poll(pollfd* descriptors, nuint count, int milliseconds);
 
     [LoggerMessage(5070, LogLevel.Warning, "The socket keeper stays in the daemon's unit: {Reason}")]
     private static partial void LogWithoutScope(ILogger logger, string reason);

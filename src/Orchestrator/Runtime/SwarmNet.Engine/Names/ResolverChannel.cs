@@ -29,7 +29,8 @@ internal sealed unsafe class ResolverChannel(FileDescriptor socket) : IDisposabl
     public static ResolverChannel? Accept(int listener)
     {
         pollfd asked = new() { fd = listener, events = POLLIN };
-        var accepted = new FileDescriptor(poll(&asked, 1, 1000) == 1 ? accept4(listener, null, null, SOCK_CLOEXEC) : -1);
+        var isWaiting = LibCExtras.poll_with_errno(&asked, 1, 1000) == 1;
+        var accepted = new FileDescriptor(isWaiting ? accept4(listener, null, null, SOCK_CLOEXEC) : -1);
         ucred peer;
         socklen_t length = sizeof(ucred);
         if (getsockopt(accepted.Number, SOL_SOCKET, SO_PEERCRED, &peer, &length) == 0 && peer.uid == 0)

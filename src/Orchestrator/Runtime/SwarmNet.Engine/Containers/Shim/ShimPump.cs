@@ -52,7 +52,7 @@ internal sealed unsafe class ShimPump(int process, int output, int error, int in
 
             // Only while something waits for it.
             _polls[4] = new pollfd { fd = _unreadBytes > 0 ? _input : -1, events = POLLOUT };
-            if (poll(_polls, (uint)(FirstClient + _clients), collectAt is null ? -1 : CollectAfterMilliseconds) < 0)
+            if (poll_with_errno(_polls, (uint)(FirstClient + _clients), collectAt is null ? -1 : CollectAfterMilliseconds) < 0)
             {
                 continue;
             }
