@@ -140,10 +140,17 @@ internal sealed class MeshAcceleration : IDisposable
 
         BpfRingBuffer reports = Path.Maps.Flows.Reports;
         Action<ReadOnlySpan<byte>> take = Take;
-        while (reports.Wait(_stop.Token))
+        try
         {
-            reports.Read(take);
-            _stop.Token.WaitHandle.WaitOne(_pause);
+            while (reports.Wait(_stop.Token))
+            {
+                reports.Read(take);
+                _stop.Token.WaitHandle.WaitOne(_pause);
+            }
+        }
+        catch (Exception e)
+        {
+            _failure = $"had failed: {e.Message}";
         }
     }
 
@@ -240,7 +247,7 @@ internal sealed class MeshAcceleration : IDisposable
                     step();
                 }
             }
-            catch (Exception e) when (e is NetlinkException or BpfException or IOException or Linux.LinuxException)
+            catch (Exception e)
             {
                 _failure = $"had failed: {e.Message}";
             }

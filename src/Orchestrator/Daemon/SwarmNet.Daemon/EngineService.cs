@@ -22,6 +22,9 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
     /// <summary>Whether the sockets outlive this object, which takes a program that can run as a <see cref="SocketKeeper"/>.</summary>
     public bool KeepsSockets { get; init; }
 
+    /// <summary>Null before the start.</summary>
+    public NodeProblems? Problems { get; private set; }
+
     private DaemonOptions Options => current.AtStart;
 
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -46,6 +49,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         var hosts = Options.Hosts.UnionBy(activated, host => host.Text).ToList();
 
         var engine = Own(await HostEngine.OpenAsync(current, loggers, cancellationToken));
+        Problems = engine.Problems;
         MountedSockets.Refresh(sockets.Handles.Keys, engine.Containers.List(), logger);
         var events = new EventLog();
         await engine.ResumeAsync(events, cancellationToken);
@@ -102,7 +106,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         {
             if (part is IAsyncDisposable slow)
             {
-                await slow.DisposeAsync();
+                await BackgroundFailures.AwaitStopAsync(slow.DisposeAsync().AsTask(), Problems, TimeProvider.System);
             }
             else
             {

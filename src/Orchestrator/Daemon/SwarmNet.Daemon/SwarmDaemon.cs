@@ -66,6 +66,8 @@ public static class SwarmDaemon
         await host.StartAsync();
         deadline.Dispose();
         hasStarted = true;
+        using var failures = new BackgroundFailures(
+            host.Services.GetRequiredService<EngineService>().Problems!, host.Services.GetRequiredService<ILogger<BackgroundFailures>>());
         await host.WaitForShutdownAsync();
     }
 
