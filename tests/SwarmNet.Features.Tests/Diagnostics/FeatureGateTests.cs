@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using SwarmNet.Features.Access;
 using SwarmNet.Features.Diagnostics;
+using SwarmNet.Features.Migration;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Files;
@@ -59,6 +60,38 @@ internal sealed class FeatureGateTests : WhyFixture
         var bridge = new NetworkSpec { Annotations = new() { Name = "br" }, DriverConfig = new() { Name = "bridge" } };
 
         Assert.That(await RefusalOf(() => Control.CreateNetworkAsync(bridge, default)), Does.Contain("waits for old (level 3): upgrade"));
+    }
+
+    [TestCase(NodeMigration.Types.Target.None)]
+    [TestCase(NodeMigration.Types.Target.Swarmnet)]
+    public void A_migration_waits_for_managers_that_would_declare_the_node_down(NodeMigration.Types.Target target)
+    {
+        var docker = Releases.Node("docker", FeatureLevel.DockerEngine);
+        Add(docker, Releases.Node("old", FeatureLevel.Policy, isManager: true), Releases.Node("worker", FeatureLevel.Policy));
+        Assert.That(NodeSwitchService.ObstacleTo(Swarm.View, docker, target), Does.Contain("every manager, and waits for old (level 8):"));
+
+        var held = NodeSwitchService.Announced(docker, NodeMigration.Types.Target.Swarmnet);
+        Assert.That(NodeSwitchService.ObstacleTo(Swarm.View, held, target), Is.Null, "an earlier leader let it begin");
+
+        Swarm.UpdateNode("old", node => Releases.Run(node, FeatureLevel.Migration));
+        Assert.That(NodeSwitchService.ObstacleTo(Swarm.View, docker, target), Is.Null);
+    }
+
+    [Test]
+    public void No_older_manager_comes_in_while_a_node_migrates()
+    {
+        var manager = Releases.Node("manager", FeatureLevel.Migration, isManager: true);
+        var before = Releases.Node("manager", FeatureLevel.Policy).Description;
+        Add(manager, Releases.Node("docker", FeatureLevel.DockerEngine));
+        Assert.That(FeatureGate.RefusalOfSession(Swarm.View, manager, before), Is.Null);
+
+        Swarm.UpdateNode("docker", node => node.Migration = new() { Target = NodeMigration.Types.Target.Swarmnet });
+        Assert.Multiple(() =>
+        {
+            Assert.That(FeatureGate.RefusalOfSession(Swarm.View, manager, before), Does.Contain("uses a migration of a node"));
+            Assert.That(FeatureGate.RefusalOfJoin(Swarm.View, FeatureLevel.Policy, NodeRole.Manager), Does.Contain("too old"));
+            Assert.That(FeatureGate.RefusalOfJoin(Swarm.View, FeatureLevel.Policy, NodeRole.Worker), Is.Null);
+        });
     }
 
     [Test]

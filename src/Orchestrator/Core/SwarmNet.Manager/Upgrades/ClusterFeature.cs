@@ -32,11 +32,15 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
 
     public static ClusterFeature WireGuard { get; } = new("WireGuard", FeatureLevel.WireGuard, FeatureScope.AllNodes);
 
+    /// <summary>An earlier leader would declare the node down while it changes its daemon, and start its tasks without their data.</summary>
+    public static ClusterFeature Migration { get; } = new("a migration of a node", FeatureLevel.Migration, FeatureScope.Managers);
+
     /// <summary>The features that a stored object uses.</summary>
     public static IEnumerable<ClusterFeature> UsedBy(IMessage? value) => value switch
     {
         Cluster cluster => Of(cluster),
         Service service => OfLabels(service.Spec?.Annotations?.Labels).Concat(OfLabels(service.Spec?.Task?.Container?.Labels)),
+        Node { Migration: not null } node => [Migration, .. OfLabels(node.Spec?.Annotations?.Labels)],
         Node node => OfLabels(node.Spec?.Annotations?.Labels),
         Network network when IngressGrowth.HasGrown(network) => [LargerIngress, .. OfIsolation(network)],
         Network { Spec.DriverConfig.Name: "bridge" } network when !Control.NetworkRules.IsPredefined(network) => [Bridges],

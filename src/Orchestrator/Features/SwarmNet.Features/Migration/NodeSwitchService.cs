@@ -2,6 +2,7 @@ using Grpc.Core;
 using SwarmNet.Features.WireGuard;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
+using SwarmNet.Manager.Upgrades;
 using Target = SwarmNet.Protocol.NodeMigration.Types.Target;
 
 namespace SwarmNet.Features.Migration;
@@ -24,6 +25,11 @@ internal sealed class NodeSwitchService(ClusterStore store) : NodeSwitch.NodeSwi
                     throw RpcError.Precondition("a Docker Engine cannot use WireGuard: first run `swarm update --wireguard=false`");
                 }
 
+                if (ObstacleTo(transaction.View, stored, request.Target) is { } obstacle)
+                {
+                    throw RpcError.Precondition(obstacle);
+                }
+
                 var node = Announced(stored, request.Target);
                 if (!node.Equals(stored))
                 {
@@ -33,6 +39,14 @@ internal sealed class NodeSwitchService(ClusterStore store) : NodeSwitch.NodeSwi
                 return node.Migration ?? new NodeMigration();
             },
             context.CancellationToken);
+    }
+
+    /// <summary>Why a node cannot begin to change its daemon; null if it can. A change that has begun can always be continued.</summary>
+    public static string? ObstacleTo(StoreView view, Node node, Target target)
+    {
+        var begun = node.Migration?.Target ?? Target.None;
+        var isContinued = begun != Target.None && (target == begun || target == Target.None);
+        return isContinued ? null : FeatureGate.Obstacle(view, ClusterFeature.Migration);
     }
 
     public static Node Announced(Node node, Target target) => target switch
