@@ -56,11 +56,38 @@ public sealed class SwarmTlsTests
         Assert.That(failure!.Reason(), Is.EqualTo("x509: certificate is valid for swarm-worker, worker1, not swarm-manager"));
     }
 
-    [Test]
-    public void A_connection_that_ends_under_a_request_is_not_reported_as_a_disposed_object()
+    [TestCase("System.Net.Security.SslStream")]
+    [TestCase("SslStream")]
+    [TestCase("System.Net.Sockets.NetworkStream")]
+    [TestCase("System.Net.Sockets.Socket")]
+    public void A_connection_that_ends_under_a_request_is_not_reported_as_a_disposed_object(string layer)
     {
-        var cause = new HttpRequestException("", new ObjectDisposedException(typeof(System.Net.Security.SslStream).FullName));
+        var cause = new HttpRequestException("", new IOException("", new ObjectDisposedException(layer)));
         Assert.That(new RpcException(new Status(StatusCode.Unavailable, "", cause)).Reason(), Is.EqualTo("the connection was closed"));
+    }
+
+    /// <summary>Some rounds close the connection under the client's first write.</summary>
+    [Test]
+    [CancelAfter(120_000)]
+    public async Task A_manager_that_closes_the_connection_after_the_handshake_is_unavailable(CancellationToken cancellationToken)
+    {
+        await using var swarm = await StartAsync();
+        var options = new SslServerAuthenticationOptions { ServerCertificateContext = swarm.Manager.Context };
+        using var listener = new TcpListener(System.Net.IPAddress.Loopback, 0);
+        listener.Start();
+        for (var round = 0; round < 100; round++)
+        {
+            using var channel = SwarmTls.Channel($"{listener.LocalEndpoint}", SwarmRoles.Manager, swarm.Root, own: null);
+            var call = WhoAsync(channel, cancellationToken);
+            await using (var tls = new SslStream(new NetworkStream(await listener.AcceptSocketAsync(cancellationToken), ownsSocket: true)))
+            {
+                await tls.AuthenticateAsServerAsync(options, cancellationToken);
+            }
+
+            var failure = await Assert.ThrowsAsync<RpcException>(() => call);
+            Assert.That(failure!.StatusCode, Is.EqualTo(StatusCode.Unavailable));
+            Assert.That(failure.Reason(), Does.Not.Contain("disposed"));
+        }
     }
 
     [Test]

@@ -13,8 +13,8 @@ public static class RpcExceptionExtensions
     {
         while (failure.InnerException is { } inner && failure is RpcException or HttpRequestException or IOException)
         {
-            // HttpClient disposes the stream of a connection that has ended, under a request that is still being written.
-            if (inner is ObjectDisposedException { ObjectName: "System.Net.Security.SslStream" })
+            // HttpClient disposes a connection that has ended, under a request that is still being written. Any of its layers can notice.
+            if (inner is ObjectDisposedException && failure is not RpcException)
             {
                 return "the connection was closed";
             }
