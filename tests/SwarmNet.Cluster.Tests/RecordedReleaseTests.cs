@@ -20,7 +20,7 @@ public sealed class RecordedReleaseTests
     private static readonly string[] _volatile =
     [
         "Version", "UpdatedAt", "State", "Status", "ManagerStatus", "Description", "NetworkSettings", "Containers", "Source",
-        "FeatureLevel",
+        "FeatureLevel", "WireGuard",
     ];
 
     private static string Folder => Path.Combine(TestContext.CurrentContext.TestDirectory, "State");
@@ -30,7 +30,7 @@ public sealed class RecordedReleaseTests
 
     [Test]
     public void Every_release_has_a_recording() =>
-        Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a", "0-2-0", "4a0be1aa" }));
+        Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a", "0-2-0", "4a0be1aa", "423edcf8" }));
 
     [TestCaseSource(nameof(Releases))]
     public async Task The_state_folder_and_the_backup_open_with_all_their_content(string release)
@@ -49,7 +49,8 @@ public sealed class RecordedReleaseTests
             await AssertSameAsync(lab, host, [.. _clusterObjects, "volumes", "images", "containers"]);
             foreach (var (id, name) in recorded)
             {
-                var expected = name == "/standalone" ? "in a volume" : Dependencies;
+                var expected = name == "/standalone" ? "in a volume"
+                    : name.StartsWith("/reads-", StringComparison.Ordinal) ? "after the move" : Dependencies;
                 Assert.That((await lab.SwarmAsync("node1", ["logs", id])).Ok().Text, Does.StartWith(expected), $"the log of {name}");
             }
 
@@ -60,11 +61,14 @@ public sealed class RecordedReleaseTests
                     "the standalone container is restarted by its policy");
             }
 
+            var hasMoves = recorded.Values.Any(name => name.StartsWith("/reads-", StringComparison.Ordinal));
+            await (hasMoves ? AssertProtectionsHoldAsync(lab, recorded.Keys) : Task.CompletedTask);
             Assert.That(Directory.GetFiles(Path.Combine(host, "state"), "*.damaged*", SearchOption.AllDirectories), Is.Empty);
 
             (await lab.SwarmAsync("node1", ["leave", "--force"])).Ok();
             (await lab.SwarmAsync("node1", ["restore", "--advertise-addr", "10.77.0.11", Path.Combine(host, "swarm.backup")])).Ok();
             await AssertTasksSeeTheirDataAsync(lab, recorded.Keys);
+            await (hasMoves ? AssertProtectionsHoldAsync(lab, recorded.Keys) : Task.CompletedTask);
             await AssertSameAsync(lab, host, _clusterObjects);
         }
         catch
@@ -96,7 +100,7 @@ public sealed class RecordedReleaseTests
         List<string> running = [];
         await LabHarness.UntilAsync(
             async () => (running =
-                [.. (await lab.SwarmAsync("node1", ["ps", "-q", "--no-trunc", "--filter", "name=web"])).Lines.Except(recorded)]).Count == 2,
+                [.. (await lab.SwarmAsync("node1", ["ps", "-q", "--no-trunc", "--filter", "name=^web"])).Lines.Except(recorded)]).Count == 2,
             "two new tasks run");
         foreach (var id in running)
         {
@@ -106,6 +110,20 @@ public sealed class RecordedReleaseTests
                 "the task has printed the volume's file");
             Assert.That(log, Is.EqualTo(Dependencies + "\nin a volume"));
         }
+    }
+
+    /// <summary>The volume that was moved here is used, the one that was moved away is not, and the policy and WireGuard are in force.</summary>
+    private static async Task AssertProtectionsHoldAsync(LabHarness lab, IReadOnlyCollection<string> recorded)
+    {
+        await LabHarness.UntilAsync(
+            async () => (await lab.SwarmAsync("node1", "ps", "-q", "--no-trunc", "-f", "name=^reads-arrived")).Lines.Except(recorded).ToList()
+                is [var id] && (await lab.SwarmAsync("node1", "logs", id)).Text == "after the move",
+            "a new task reads the moved volume");
+        await LabHarness.UntilAsync(
+            async () => (await lab.SwarmAsync("node1", "info")).Text.Contains("WireGuard: on", StringComparison.Ordinal), "WireGuard is on");
+        Assert.That((await lab.SwarmAsync("node1", "ps", "-aq", "-f", "name=^reads-left")).Ok().Text, Is.Empty);
+        Assert.That((await lab.SwarmAsync("node1", "why", "reads-left")).Output, Does.Contain("node2"));
+        Assert.That((await lab.SwarmAsync("node1", "why", "reads-arrived", "--from", "web")).Output, Does.Contain("policy denies web"));
     }
 
     private static async Task AssertSameAsync(LabHarness lab, string host, IEnumerable<string> kinds)

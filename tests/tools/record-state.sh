@@ -1,7 +1,8 @@
 #!/bin/bash
 # Records what a release writes to disk, for the tests that later releases open it: record-state.sh SWARM NAME.
 # Run it once for each release, with that release's program. The archive State/release-NAME.tar.xz holds:
-#   state/        the state folder of a single manager whose containers were running
+#   state/        the state folder of a single manager whose containers were running. If the release can, it uses WireGuard, and has a
+#                 network policy, the current copy of a moved volume and the old copy of another.
 #   swarm.backup  a backup of the same moment
 #   api/          what the release itself answered about every object
 set -euo pipefail
@@ -11,7 +12,7 @@ states=$(cd "$(dirname "$0")/../SwarmNet.Cluster.Tests/State" && pwd)
 # Paths of the lab end up in the recording, so it lives in the default folder.
 unset SWARMNET_LABS
 node=/var/lib/swarmnet-labs/$lab/node1
-"$swarm" lab up --name $lab --nodes 1
+"$swarm" lab up --name $lab --nodes 2
 trap '"$swarm" lab down --name $lab >/dev/null 2>&1; rm -rf "$work"' EXIT
 on() { "$swarm" -H "unix://$node/run/swarm.sock" "$@"; }
 api() { curl -sSf --unix-socket "$node/run/swarm.sock" "http://engine/v1.41$1" "${@:2}"; }
@@ -21,7 +22,9 @@ wait_for() {
     exit 1
 }
 has_logged() { [ "$(on service logs --raw web | grep -c 'a later secret')" = 2 ]; }
-is_running() { [ "$(on service ls --format '{{.Replicas}}')" = 2/2 ]; }
+is_running() { [ "$(on service ls -f name=web --format '{{.Replicas}}')" = 2/2 ]; }
+is_down() { [ "$(on node inspect --format '{{.Status.State}}' node2)" = down ]; }
+has_read() { [ "$(on service logs --raw reads-arrived)" = "after the move" ]; }
 has_snapshot() { find "$node/state/swarm/raft/snapshots" -name '*.snap' ! -name '0000000000000000.snap' | grep -q .; }
 
 # The certificates are valid for as long as the root is.
@@ -74,6 +77,28 @@ on service update --detach --label-add recorded=yes web
 if on --help | grep '^  run ' >/dev/null; then
     on network create --subnet 10.98.0.0/24 local
     on run --detach --name standalone --network local --restart always --stop-timeout 0 --volume data:/data show /show /data/file
+fi
+
+if on volume --help | grep '^  move ' >/dev/null; then
+    second=/var/lib/swarmnet-labs/$lab/node2
+    "$swarm" -H "unix://$second/run/swarm.sock" join --token "$(on join-token -q worker)" 10.77.0.11:2377
+    on update --wireguard
+
+    # Each volume is written after its move, so the copy that was left behind is out of date.
+    for move in "arrived node2 node1" "left node1 node2"; do
+        read -r volume from to <<<"$move"
+        echo "before the move" >"$work/file"
+        tar cC "$work" file | on volume import --node "$from" "$volume"
+        on volume move "$volume" "$to"
+        echo "after the move" >"/var/lib/swarmnet-labs/$lab/$to/state/volumes/$volume/_data/file"
+    done
+    "$swarm" lab stop --name $lab --power-off node2
+    wait_for is_down
+    for volume in arrived left; do
+        on service create --detach --no-resolve-image --name "reads-$volume" --network demo --accept-from none --volume-policy follow \
+            --mount "source=$volume,target=/data" --stop-grace-period 0s show /show /data/file
+    done
+    wait_for has_read
 fi
 
 mkdir "$work/api"

@@ -6,16 +6,21 @@ using SwarmNet.Cluster.Tests.Robustness;
 namespace SwarmNet.Cluster.Tests.Upgrades;
 
 /// <summary>Three managers and two workers of an earlier release are upgraded host by host, under request load.</summary>
-/// <remarks>The resolver of a74896d is part of its daemon, so its clients ask the VIP by address.</remarks>
+/// <remarks>
+/// The resolver of a74896d is part of its daemon, so its clients ask the VIP by address. The latest release also runs over WireGuard, with
+/// a network policy and a moved volume, and its hosts go back and forward again.
+/// </remarks>
 [Category("Kernel")]
 [Category("Long")]
 [NonParallelizable]
+[TestFixture(Latest, "0.2.0", true, Category = "LatestRelease")]
 [TestFixture("4a0be1aa", "0.2.0", true)]
 [TestFixture("3f2d159", "0.2.0", true)]
 [TestFixture("6700f8a", "0.1.0+6700f8a", true)]
 [TestFixture("a74896d", "0.1.0+a74896d", false)]
 public sealed class RollingUpgradeTests(string release, string version, bool resolvesWithoutDaemon)
 {
+    private const string Latest = "423edcf8";
     private const string Echo = "nc -ll -p 81 -e sh -c 'echo $(hostname) $NODE; exec cat'";
     private const string NodeVariable = "NODE={{.Node.Hostname}}";
 
@@ -23,7 +28,10 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     private static readonly string[] s_hosts = [.. s_managers, "node4", "node5"];
 
     private LabHarness _lab = null!;
+    private ProtectedLedger? _ledger;
     private int _steps;
+
+    private string OldBinary => Path.Combine(LabHarness.Repository, "artifacts", "releases", release, "swarm");
 
     /// <summary>
     /// The mesh of the two oldest releases goes through the host's address on the ingress network, which the upgrade removes. The first
@@ -39,9 +47,8 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     [Test]
     public async Task No_request_or_connection_fails_no_task_restarts_and_no_secret_changes()
     {
-        var binary = Path.Combine(LabHarness.Repository, "artifacts", "releases", release, "swarm");
-        Assert.That(binary, Does.Exist, $"build it: tests/tools/build-release.sh {release}");
-        await using var lab = _lab = await LabHarness.UpOfReleaseAsync(binary, s_hosts.Length, $"from-{release}");
+        Assert.That(OldBinary, Does.Exist, $"build it: tests/tools/build-release.sh {release}");
+        await using var lab = _lab = await LabHarness.UpOfReleaseAsync(OldBinary, s_hosts.Length, $"from-{release}");
         try
         {
             await DeployAsync();
@@ -54,7 +61,10 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             await ChangeEverythingAsync("old-leader", await ElectAsync("node1", "node2"));
             await ChangeEverythingAsync("new-leader", await ElectAsync("node3"));
             await AssertSkewIsShownAsync();
-            Assert.That((await lab.SwarmAsync("node3", "update", "--wireguard")).Error, Does.Contain("needs feature level"));
+            if (release != Latest)
+            {
+                Assert.That((await lab.SwarmAsync("node3", "update", "--wireguard")).Error, Does.Contain("needs feature level"));
+            }
 
             // An old manager now serves what it has replicated from the new leader, and from a snapshot of that.
             await ChangeEverythingAsync("old-again", await ElectAsync("node1", "node2"));
@@ -66,6 +76,12 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             foreach (var manager in s_managers)
             {
                 await AssertNewTaskGetsTheDataAsync($"all-new-{manager}", await ElectAsync(manager));
+            }
+
+            if (_ledger is not null)
+            {
+                await GoBackAndForwardAsync("node1", "node4", "node5");
+                await _ledger.MoveAsync();
             }
 
             await WireGuardTests.SwitchAsync(lab, s_hosts, isOn: true);
@@ -116,6 +132,12 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             await RunAsync(host, "run", "-d", "-p", HeldConnections.StandalonePort, "-e", $"NODE={host}", "busybox", "sh", "-c", Echo);
         }
 
+        if (release == Latest)
+        {
+            await WireGuardTests.SwitchAsync(_lab, s_hosts, isOn: true);
+            await (_ledger = new ProtectedLedger(_lab)).CreateAsync();
+        }
+
         foreach (var host in s_hosts)
         {
             await _lab.AnswerersAsync($"http://10.77.0.1{host[^1]}:8080/", 5);
@@ -134,6 +156,28 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             $"{host} is back with the new version");
         await SettleAsync(manager);
         await UseDockerThroughEachManagerAsync();
+        await (_ledger?.AssertKeptAsync() ?? Task.CompletedTask);
+    }
+
+    private async Task GoBackAndForwardAsync(params string[] hosts)
+    {
+        foreach (var host in hosts)
+        {
+            Note($"{host} goes back");
+            (await _lab.LabAsync(60, "stop", host)).Ok();
+            (await CommandResult.RunAsync(OldBinary, ["lab", "start", "--name", _lab.Name, host])).Ok();
+            await LabHarness.UntilAsync(
+                async () => (await _lab.SwarmAsync("node3", "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.SwarmNetVersion}}")).Lines
+                    .Contains($"{host} Ready {version}"),
+                $"{host} is back with the old version");
+            await SettleAsync("node3");
+        }
+
+        await _ledger!.AssertKeptAsync();
+        foreach (var host in hosts)
+        {
+            await UpgradeAsync(host);
+        }
     }
 
     /// <summary>The Docker CLI agrees on an API version with the manager that it talks to, which passes changes on to the leader.</summary>
