@@ -104,7 +104,7 @@ on node1 -- swarm service create --name client --network demo --no-resolve-image
 inside() { # run a command in the client task, wherever it runs
     local node container
     node=$(quiet node1 -- swarm service ps client --filter desired-state=running --format '{{.Node}}')
-    container=$(quiet "$node" -- swarm ps -q --filter name=client)
+    container=$(quiet "$node" -- swarm ps -q --filter name=^client)
     run swarm lab exec --name $lab "$node" -- swarm exec "$container" "$@"
 }
 inside nslookup web

@@ -44,7 +44,7 @@ measure() { # measure SOCKET SHUTDOWN: a line for each of the four
             --health-cmd 'wget -q -O - 127.0.0.1/cgi-bin/0' --health-interval 1s --health-start-period 1m --update-parallelism 2 busybox sh -c "$serve"
         until_ok settled 6
     } >&2
-    client=$(docker ps -q --filter name=client)
+    client=$(docker ps -q --filter name=^client)
     for step in update scale_down drain shut_down; do under_load $step; done
 }
 

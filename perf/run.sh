@@ -126,8 +126,8 @@ prepare_lab() { # prepare_lab SUFFIX: the native file, and functions for a lab t
     hosts() { "$swarm" lab "$1" --name "$lab" "${@:2}" || exit 1; }
     host() { hosts status --format json | jq -r ".[$1 - 1].$2"; } # host NUMBER FIELD
     on() { "$swarm" -H "unix://$folder/node$1/run/swarm.sock" "${@:2}" || exit 1; }
-    task() { echo "/proc/$(host "$1" Pid)/root/proc/$(on "$1" inspect -f '{{.State.Pid}}' "$(on "$1" ps -qf "name=${2:-.}")")/ns/net"; } # task HOST [NAME]
-    address() { on "$1" inspect -f "{{.NetworkSettings.Networks.$3.IPAddress}}" "$(on "$1" ps -qf "name=$2")"; } # address HOST TASK NETWORK
+    task() { echo "/proc/$(host "$1" Pid)/root/proc/$(on "$1" inspect -f '{{.State.Pid}}' "$(on "$1" ps -qf "name=^${2:-.}")")/ns/net"; } # task HOST [NAME]
+    address() { on "$1" inspect -f "{{.NetworkSettings.Networks.$3.IPAddress}}" "$(on "$1" ps -qf "name=^$2")"; } # address HOST TASK NETWORK
     clean
     trap clean EXIT
 }

@@ -44,19 +44,19 @@ public sealed class DaemonRestartTests
         var inside = new List<string>();
         foreach (var node in _nodes)
         {
-            var container = (await lab.OnAsync(node, "swarm", "ps", "-q", "--filter", "name=client")).Ok().Text;
+            var container = (await lab.OnAsync(node, "swarm", "ps", "-q", "--filter", "name=^client")).Ok().Text;
             // The first ones came before the service was known there.
             inside.AddRange((await lab.OnAsync(node, "swarm", "logs", container)).Ok().Lines.SkipWhile(l => l != "ok"));
         }
 
-        foreach (var task in (await lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=client")).Ok().Lines)
+        foreach (var task in (await lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=^client")).Ok().Lines)
         {
             var process = (await lab.OnAsync("node1", "swarm", "inspect", "--format", "{{.State.Pid}}", task)).Ok().Text;
             Assert.That((await lab.OnAsync("node1", "nsenter", "-n", "-t", process, "conntrack", "-C")).Ok().Text, Is.EqualTo("0"), "a task without published ports tracks nothing");
         }
 
         // Last, since a daemon that stays away is soon dead to the others.
-        var client = (await lab.OnAsync("node2", "swarm", "ps", "-q", "--filter", "name=client")).Ok().Text;
+        var client = (await lab.OnAsync("node2", "swarm", "ps", "-q", "--filter", "name=^client")).Ok().Text;
         var pid = (await lab.OnAsync("node2", "swarm", "inspect", "--format", "{{.State.Pid}}", client)).Ok().Text;
         (await lab.LabAsync(30, "stop", "--kill", "node2")).Ok();
         var answers = await lab.OnAsync("node2", "nsenter", "-n", "-t", pid, "dig", "+short", "+tries=1", "@127.0.0.11", "_8080._tcp.web", "SRV", "tasks.web", "A", "+tcp");

@@ -141,7 +141,7 @@ public sealed class DiskFaultTests
         var ids = new List<string>();
         foreach (var manager in _managers)
         {
-            ids.Add((await lab.SwarmAsync(manager, "ps", "--filter", "name=stays", "--format", "{{.ID}} {{.CreatedAt}}")).Ok().Text);
+            ids.Add((await lab.SwarmAsync(manager, "ps", "--filter", "name=^stays", "--format", "{{.ID}} {{.CreatedAt}}")).Ok().Text);
         }
 
         return string.Join('\n', ids);

@@ -108,7 +108,7 @@ public sealed class DockerEngineTests(string setup)
     {
         string[] ids = [];
         var expected = setup == "pause" ? running : 0;
-        await LabHarness.UntilAsync(async () => (ids = (await _lab.DockerAsync("node1", "ps", "-aq", "--filter", "name=swarmnet-pause")).Ok().Lines).Length == expected, $"{expected} pause containers");
+        await LabHarness.UntilAsync(async () => (ids = (await _lab.DockerAsync("node1", "ps", "-aq", "--filter", "name=^swarmnet-pause")).Ok().Lines).Length == expected, $"{expected} pause containers");
         return ids;
     }
 

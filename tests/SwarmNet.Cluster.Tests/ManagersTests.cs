@@ -226,7 +226,7 @@ public sealed class ManagersTests
     private static async Task QuorumIsLostAndFoundAsync(LabHarness lab)
     {
         await lab.ServeAsync("node2", "stays", "4/4", "--mode", "global", "busybox", "sleep", "1d");
-        var running = (await lab.SwarmAsync("node2", "ps", "-q", "--filter", "name=stays")).Ok().Lines;
+        var running = (await lab.SwarmAsync("node2", "ps", "-q", "--filter", "name=^stays")).Ok().Lines;
         await lab.KillAsync("node1");
         await lab.KillAsync("node3");
         await LabHarness.UntilAsync(async () => (await lab.SwarmAsync("node2", "service", "ls")).Error.Contains(NoLeader, StringComparison.Ordinal), "node2 says what is wrong");
@@ -244,7 +244,7 @@ public sealed class ManagersTests
         Assert.That((await lab.SwarmAsync("node2", "info")).Ok().Text, Does.Contain($"  Error: {NoLeader} {WhatToDo}"));
         var leaving = await lab.SwarmAsync("node2", "leave");
         Assert.That((leaving.ExitCode, leaving.Error), Is.EqualTo((1, "Error response from daemon: You are attempting to leave the swarm on a node that is participating as a manager. The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. Use `--force` to suppress this message.\n")));
-        Assert.That((await lab.SwarmAsync("node2", "ps", "-q", "--filter", "name=stays")).Ok().Lines, Is.EqualTo(running).And.Length.EqualTo(1), "what runs goes on");
+        Assert.That((await lab.SwarmAsync("node2", "ps", "-q", "--filter", "name=^stays")).Ok().Lines, Is.EqualTo(running).And.Length.EqualTo(1), "what runs goes on");
 
         await lab.StartAsync("node1");
         await LabHarness.UntilAsync(async () => (await lab.NodesAsync("node2")).Contains("node3 Down Unreachable"), "two of three are a quorum, and know who is missing");

@@ -226,7 +226,7 @@ public sealed class MigrationTests(bool isRecentDocker)
         Assert.That(await _database.RunAsync("swarm info"), Does.Contain("r.test:5000"));
 
         // From the leader, so that its data path address is used.
-        const string Web = "swarm exec $(swarm ps -qf name=shop_web)";
+        const string Web = "swarm exec $(swarm ps -qf name=^shop_web)";
         Assert.That(await _leader.RunAsync($"{Web} cat /folder/file; {Web} busybox nc -w 5 db 5432 </dev/null"), Is.EqualTo("kept"));
         await _leader.RunAsync($"""
             docker stack deploy --resolve-image never -c {_site.Folder}/stack.yaml shop
@@ -246,7 +246,7 @@ public sealed class MigrationTests(bool isRecentDocker)
         await LabHarness.UntilAsync(() => Task.FromResult(Committed().Length > count + 1), "the writer commits", seconds: 240);
         var committed = Committed();
         var rows = await _database.RunAsync(
-            $"docker exec $(docker ps -qf name=shop_db) {Bin}/psql -Ath /scratch -U nobody postgres -c 'select id from rows'");
+            $"docker exec $(docker ps -qf name=^shop_db) {Bin}/psql -Ath /scratch -U nobody postgres -c 'select id from rows'");
         Assert.That(committed.Except(rows.Split('\n')), Is.Empty);
         TestContext.Progress.WriteLine($"All {committed.Length} committed rows are there.");
     }

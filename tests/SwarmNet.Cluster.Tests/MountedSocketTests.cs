@@ -83,7 +83,7 @@ public sealed class MountedSocketTests
         await RouteAsync("after");
         Assert.That(await ContainerAsync(), Is.EqualTo(container), "Traefik was not restarted");
 
-        async Task<string> ContainerAsync() => (await lab.SwarmAsync("node1", "ps", "-q", "--filter", "name=traefik")).Ok().Text;
+        async Task<string> ContainerAsync() => (await lab.SwarmAsync("node1", "ps", "-q", "--filter", "name=^traefik")).Ok().Text;
 
         async Task RouteAsync(string name)
         {

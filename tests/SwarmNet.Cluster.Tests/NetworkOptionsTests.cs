@@ -86,7 +86,7 @@ public sealed class NetworkOptionsTests
         Assert.That(refused.Error, Does.Contain("not manually attachable"));
         Assert.That((await _lab.DockerAsync("node2", "ps", "-aq", "--filter", "status=created")).Ok().Text, Is.Empty, "nothing is left of it");
 
-        var container = (await _lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=open1")).Ok().Text;
+        var container = (await _lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=^open1")).Ok().Text;
         var connect = await _lab.OnAsync("node1", "swarm", "network", "connect", "open", container);
         Assert.That((connect.ExitCode, connect.Error), Is.EqualTo(
             (1, "Error response from daemon: tasks of a swarm get their networks from their service: \"swarm service update --network-add\" changes them\n")));

@@ -146,7 +146,7 @@ public sealed class RegistryTests
 
         // Only what the engine was told: Docker 20.10 starts no privileged container where it lacks a capability itself, as inside of another container.
         await DockerAsync("node1", "service update --detach --device-rm /dev/nope --privileged probe");
-        await ShowsAsync($"container inspect --format '{{{{.HostConfig.Privileged}}}}' $({docker} ps -aq --filter name=probe)", "true");
+        await ShowsAsync($"container inspect --format '{{{{.HostConfig.Privileged}}}}' $({docker} ps -aq --filter name=^probe)", "true");
 
         Task ShowsAsync(string line, string text) => LabHarness.UntilAsync(
             async () => (await lab.OnAsync("node1", "sh", "-c", $"{docker} {line}")).Output.Contains(text, StringComparison.Ordinal), $"{line} shows {text}");

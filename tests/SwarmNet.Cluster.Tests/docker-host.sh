@@ -102,7 +102,7 @@ if [ "$tool" = ssh ]; then
     docker stop box
     docker network create unused
     docker system prune --force --volumes
-    same "$(docker ps -aq -f name=box)$(docker volume ls -q)$(docker network ls -q -f name=unused)" ""
+    same "$(docker ps -aq -f name=^box)$(docker volume ls -q)$(docker network ls -q -f name=^unused)" ""
 
     echo "# without the optional package, swarm still works over SSH"
     dpkg --purge swarmnet-docker

@@ -7,7 +7,7 @@ trap 'echo "FAILED at: $BASH_COMMAND"; ip -br link; journalctl -u swarm --no-pag
 until_ok() { local end=$((SECONDS + 60)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 0.2; done; }
 serves() { [ "$(swarm service ls --format '{{.Name}} {{.Replicas}}' 2>/dev/null)" = "web 2/2" ]; }
 run_blocks() { sed -n '/^```sh run$/,/^```$/p' "$1" | grep -v '^```'; }
-containers() { swarm ps -q --no-trunc -f name=web | sort | while read -r id; do swarm inspect --format '{{.Id}} {{.State.Pid}}' "$id"; done; }
+containers() { swarm ps -q --no-trunc -f name=^web | sort | while read -r id; do swarm inspect --format '{{.Id}} {{.State.Pid}}' "$id"; done; }
 ip link add eth0 type veth peer name other
 ip addr add 192.0.2.11/24 dev eth0
 ip link set eth0 up; ip link set other up; ip link set lo up

@@ -130,7 +130,7 @@ paths_are_cleaned() {
   quiet docker create --name dots --network none --mount dst=/a/../kept/ box true
   show slashes '{{range .Mounts}}{{.Destination}} {{.Source}}{{end}}'
   show dots '{{range .Mounts}}{{.Destination}}{{end}}'
-  docker ps -a -f volume=/data -f name=slashes --format '{{.Names}}'
+  docker ps -a -f volume=/data -f name=^slashes --format '{{.Names}}'
   for path in . /./ /data/part/./ /data/part/; do api "/containers/dots/archive?path=$path" | tar t | sed -n 1p; done
   quiet docker rm -v slashes dots
 }
@@ -218,8 +218,8 @@ a_task_takes_a_sidecar_and_a_restart() {
   docker swarm init --advertise-addr 127.0.0.1 >/dev/null 2>&1
   quiet docker network create -d overlay --attachable mesh
   quiet docker service create -d --name site --no-resolve-image --network mesh --stop-grace-period 1s box httpd -f -p 80 -h /data/part
-  await eval 'docker exec $(docker ps -q -f name=site) wget -qO- http://site/file'
-  local task vip; task=$(docker ps -q -f name=site)
+  await eval 'docker exec $(docker ps -q -f name=^site) wget -qO- http://site/file'
+  local task vip; task=$(docker ps -q -f name=^site)
   vip=$(docker service inspect -f '{{(index .Endpoint.VirtualIPs 0).Addr}}' site)
   quiet docker run -d --name proxy --network "container:$task" --cap-add NET_ADMIN box sh -c 'echo sidecar >/tmp/file; httpd -f -p 99 -h /tmp'
   await docker exec "$task" wget -qO- http://127.0.0.1:99/file

@@ -32,7 +32,7 @@ public sealed class NoRequestLostTests
                 "node1", "web", "4/4", "--replicas", "4", "--network", "demo", "-p", "8080:80", "--stop-signal", "KILL", "--drain-time", "1m", "--pre-stop", "echo last words; exit 3",
                 "--health-cmd", "wget -q -O - 127.0.0.1/quick", "--health-start-period", "2m", "--health-start-interval", "200ms", "--health-interval", "2s",
                 "--update-parallelism", "2", "--update-monitor", "1ms", "busybox", "sh", "-c", Serve));
-        var client = (await SwarmAsync("ps", "-q", "--filter", "name=client")).Text;
+        var client = (await SwarmAsync("ps", "-q", "--filter", "name=^client")).Text;
         await LabHarness.UntilAsync(async () => (await lab.OnAsync("outside", "curl", "-fsm5", "10.77.0.12:8080/quick")).ExitCode == 0, "the mesh answers");
 
         // The node that is drained stays a way into the mesh.
