@@ -1,10 +1,14 @@
 #!/usr/bin/env bash
-# Installs what the tests need, builds, runs every test, and ends with "N passed, N failed" alone on a line.
-#   ./test.sh                     everything that continuous integration runs (root)
-#   ./test.sh --long              what is too slow for that, such as rolling upgrades from earlier releases (root)
-#   ./test.sh --quick             what needs no root, no Docker, no virtual machine and no patience: about two minutes
+# Installs what the tests need, builds, runs the tests, and ends with "N passed, N failed" alone on a line.
+#   ./test.sh                     all tests but the long ones (root)
+#   ./test.sh --changed           what the difference from the main branch can affect, without a native compilation (root)
+#   ./test.sh --quick             what needs no root, no Docker and no virtual machine, and is not slow
+#   ./test.sh --long              what is too slow for continuous integration, such as upgrades from every release (root)
 #   ./test.sh [OPTION] NAME...    only test projects whose name contains one of the words
+#   --analyzers                   also run the analyzers in the build, as .ci/run does
+#   --upgrade                     also run the rolling upgrade from the latest release, as .ci/run does
 #   SWARMNET_TEST_FILTER=...      a filter for `dotnet test --filter` (for example TestCategory!=Slow)
+#   SWARMNET_RESULTS=FOLDER       keep each project's log and results there
 set -u
 cd "$(dirname "$0")" || exit 1
 give_up() { echo "$*" >&2; echo "0 passed, 1 failed"; exit 1; }
@@ -13,7 +17,7 @@ install_tools() {
     scripts/install-packages.sh crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io \
         docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools wireguard-go tcpdump apparmor zstd jq tzdata \
         musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl ethtool rclone fuse3 \
-        bind9-utils podman rsync || lacks "Packages are missing."
+        bind9-utils podman rsync haproxy strace openssh-client openssl || lacks "Packages are missing."
     scripts/unpack-packages.sh resolved systemd-resolved || lacks "systemd-resolved is missing."
     # Part of Debian 12's qemu, a package of its own elsewhere.
     [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || lacks "virtiofsd is missing."
@@ -21,32 +25,57 @@ install_tools() {
     [ "$benchmarks" != smoke ] || scripts/install-packages.sh iperf3 wrk nginx-light || lacks "The benchmarks' tools are missing."
     tests/tools/vm-run.sh --prepare || lacks "There is no kernel for the virtual machine."
 }
-quick=0 long=0 installing= benchmarks=
-case "${1:-}" in --quick) quick=1; shift ;; --long) long=1; shift ;; esac
-case "${1:-}" in -*) sed -n '2,7p' "$0" | sed 's/^# \{0,1\}//'; exit 2 ;; esac
+usage() { sed -n '2,/^set -u/s/^# \{0,1\}//p' "$0"; exit 2; }
+releases=(a74896d 6700f8a 3f2d159 4a0be1aa 423edcf8)
+mode=whole analyzers=false upgrade=0 installing= benchmarks=
+while [[ ${1:-} == -* ]]; do
+    case $1 in
+        --quick | --long | --changed) [ $mode = whole ] || usage; mode=${1#--} ;;
+        --analyzers) analyzers=true ;;
+        --upgrade) upgrade=1 ;;
+        *) usage ;;
+    esac
+    shift
+done
+[ $upgrade = 0 ] || [ $mode = whole ] || give_up "--upgrade is a part of a whole run, and cannot be combined with --$mode."
 
 dotnet --version >/dev/null 2>&1 || give_up "The .NET 10 SDK is missing (https://dotnet.microsoft.com/download)."
-filter=${SWARMNET_TEST_FILTER:-}
-build=()
-# Benchmarks are part of a whole run: the allocation check of each, and a start of every benchmark of a long one.
-if [ $quick = 0 ] && [ $# = 0 ] && [ -z "$filter" ]; then
-    [ $long = 1 ] && benchmarks=smoke || benchmarks=allocations
-fi
-if [ $long = 1 ]; then
-    filter="TestCategory=Long${filter:+&($filter)}"
-    export SWARMNET_LONG=1 SWARMNET_SEED=${SWARMNET_SEED:-random}
-    mapfile -t slow < <(grep -rl --include='*.cs' 'Category("Long")' tests/*.Tests | cut -d/ -f2 | sort -u)
-    [ $# != 0 ] || set -- "${slow[@]}"
-fi
 # A run that has no filter shares one virtual machine among all guest tests.
-asked=$filter
-[ $long = 1 ] || filter="TestCategory!=Long${filter:+&($filter)}"
-if [ $quick = 1 ]; then
-    filter="TestCategory!=Kernel&TestCategory!=Peers&TestCategory!=Guest&TestCategory!=Slow${filter:+&($filter)}"
-    asked=$filter
-    export SWARMNET_SIM_SECONDS="${SWARMNET_SIM_SECONDS:-5}"
-    build=(-p:RunAnalyzers=false)
-else
+asked=${SWARMNET_TEST_FILTER:-}
+# Benchmarks are part of a whole run: the allocation check of each, and a start of every benchmark of a long one.
+if [ $# = 0 ] && [ -z "$asked" ]; then
+    case $mode in whole) benchmarks=allocations ;; long) benchmarks=smoke ;; esac
+fi
+fast='TestCategory!=Kernel&TestCategory!=Peers&TestCategory!=Guest&TestCategory!=Slow'
+filter='TestCategory!=Long'
+[ $upgrade = 0 ] || filter="($filter|TestCategory=LatestRelease)"
+declare -A selected=() # for --changed: "all", or "some" and the words of the slow tests
+solution=SwarmNet.sln
+case $mode in
+    long)
+        filter='TestCategory=Long'
+        export SWARMNET_LONG=1 SWARMNET_SEED=${SWARMNET_SEED:-random}
+        mapfile -t slow < <(grep -rlE --include='*.cs' 'Category(\(| = )"Long' tests/*.Tests | cut -d/ -f2 | sort -u)
+        [ $# != 0 ] || set -- "${slow[@]}"
+        ;;
+    quick)
+        filter+="&$fast"
+        export SWARMNET_SIM_SECONDS="${SWARMNET_SIM_SECONDS:-5}"
+        ;;
+    changed)
+        filter+='&TestCategory!=Native'
+        plan=$(tests/tools/changed.sh) || give_up "The changed files could not be listed."
+        [ -n "$plan" ] || { echo "No test can be affected."; echo "0 passed, 0 failed"; exit 0; }
+        while read -r name selection; do selected[$name]=$selection; done <<<"$plan"
+        solution=artifacts/changed.slnf
+        mkdir -p artifacts
+        printf '{"solution": {"path": "../SwarmNet.sln", "projects": [%s]}}\n' \
+            "$(for name in "${!selected[@]}"; do echo "\"tests/$name/$name.csproj\""; done | paste -sd,)" >$solution
+        ;;
+esac
+filter+=${asked:+&($asked)}
+[ $mode = whole ] || [ $mode = long ] || asked=$filter
+if [ $mode != quick ]; then
     [ "$(id -u)" = 0 ] || give_up "The tests make network namespaces and containers: run them as root, or those that need no root: ./test.sh --quick"
     [ "$(uname -m)" = x86_64 ] || give_up "Some tests run in a virtual machine for x86_64, and this machine is $(uname -m). Those that need none: ./test.sh --quick"
     command -v apt-get >/dev/null || give_up "The tests take their tools from Debian's or Ubuntu's packages. Those that need none: ./test.sh --quick"
@@ -54,12 +83,12 @@ else
     installing=$!
 fi
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-dotnet restore SwarmNet.sln -v q && dotnet build SwarmNet.sln -c Release --no-restore -v q -nologo "${build[@]}"
+dotnet restore $solution -v q && dotnet build $solution -c Release --no-restore -v q -nologo -p:RunAnalyzers=$analyzers
 built=$?
 [ -z "$installing" ] || wait "$installing" || give_up "The tests' tools could not be installed."
 [ $built = 0 ] || give_up "The build failed."
-if [ $long = 1 ]; then
-    for release in a74896d 6700f8a 3f2d159 4a0be1aa; do tests/tools/build-release.sh $release || give_up "The release $release could not be built."; done
+if [ $mode = long ]; then
+    for release in "${releases[@]}"; do tests/tools/build-release.sh "$release" || give_up "The release $release could not be built."; done
 fi
 
 results=$(mktemp -d)
@@ -67,14 +96,16 @@ stage() { printf '%6d s  %s (ended at %d s)\n' $((SECONDS - $2)) "$1" $SECONDS >
 stage "build and tools" 0
 # The labs of this run, and of no other, are in a folder of their own: whatever ends the run ends them.
 export SWARMNET_LABS=/var/lib/swarmnet-labs-$$
-# Whole swarms run the native file, which is what people install.
+# Whole swarms run the native file, which is what people install. With --changed they run the managed build.
 export SWARMNET_BINARY=$PWD/artifacts/swarm/swarm
+[ $mode != changed ] || SWARMNET_BINARY=$PWD/tests/SwarmNet.Cluster.Tests/bin/Release/net10.0/swarm
 finish() {
     trap '' INT TERM
     local job
     for job in $(jobs -p); do kill -- "-$job" 2>/dev/null; done
     wait
     [ ! -d "$SWARMNET_LABS" ] || { "$SWARMNET_BINARY" lab down --all; rm -f "$SWARMNET_LABS/.lock"; rmdir "$SWARMNET_LABS"; }
+    [ -z "${SWARMNET_RESULTS:-}" ] || cp -rT "$results" "$SWARMNET_RESULTS"
     rm -rf "$results"
 } 2>/dev/null
 trap finish EXIT
@@ -90,12 +121,16 @@ failures() {
 }
 count() { sed -n "s/.*<Counters .*\b$2=\"\([0-9]*\)\".*/\1/p" "$1" | head -1; }
 run() { # run PROJECT...: one after the other; each one's output comes when it has ended
-    local name start
+    local name start only words
     for name in "$@"; do
-        start=$SECONDS
+        start=$SECONDS only=$filter words=()
+        if [[ ${selected[$name]:-} == some* ]]; then
+            read -ra words <<<"${selected[$name]#some}"
+            only+="&(($fast)$(for word in "${words[@]}"; do printf '|FullyQualifiedName~%s' "$word"; done))"
+        fi
         # Tests send SIGHUP to programs, which would inherit from nohup that it is ignored.
-        env --default-signal=HUP dotnet test "tests/$name/bin/Release/net10.0/$name.dll" --nologo --logger "console;verbosity=minimal" --logger "trx;LogFileName=$results/$name.trx" \
-            ${filter:+--filter "$filter"} >"$results/$name.log" 2>&1
+        SWARMNET_GUEST_WORDS=${words[*]} env --default-signal=HUP dotnet test "tests/$name/bin/Release/net10.0/$name.dll" --nologo --logger "console;verbosity=minimal" --logger "trx;LogFileName=$results/$name.trx" \
+            --filter "$only" >"$results/$name.log" 2>&1
         echo $? >"$results/$name.code"
         stage "$name" $start
         { echo "== $name ($((SECONDS - start)) s, ended at $SECONDS s)"; cat "$results/$name.log"; } | flock "$results" cat
@@ -143,6 +178,7 @@ guests() { # guests PROJECT...: the guest tests of all in one virtual machine; G
 kernel=() others=() swarms=() guests=()
 for project in tests/*.Tests; do
     name=$(basename "$project")
+    [ $mode != changed ] || [ -n "${selected[$name]:-}" ] || continue
     if [ $# -gt 0 ]; then
         wanted=0
         for word in "$@"; do [[ $name == *$word* ]] && wanted=1; done
@@ -151,16 +187,21 @@ for project in tests/*.Tests; do
     case $name in
         *.Netlink.Tests | *.Overlay.Tests) guests=("$name" "${guests[@]}") ;;
         *.Agent.Tests) guests+=("$name") ;; # last: its containers wait for the native file
-        *.Cluster.Tests) [ $quick = 1 ] || swarms+=("$name") ;;
+        *.Cluster.Tests) [ $mode = quick ] || swarms+=("$name") ;;
         *.Bpf.Tests | *.Compatibility.Tests | *.Dns.Tests | *.Docs.Tests | *.EngineApi.Tests | *.Linux.Tests) kernel+=("$name") ;;
         *) others+=("$name") ;;
     esac
 done
+native_files() {
+    scripts/publish.sh --no-build && stage "native file" "$lanes_start" || return
+    local start=$SECONDS
+    [ $upgrade = 0 ] || { tests/tools/build-release.sh "${releases[-1]}" && stage "latest release" $start; }
+}
 publishing= lanes_start=$SECONDS
-if [ ${#swarms[@]} != 0 ]; then
+if [ ${#swarms[@]} != 0 ] && [ $mode != changed ]; then
     rm -f "$SWARMNET_BINARY"
     export SWARMNET_SHIM=$SWARMNET_BINARY
-    { scripts/publish.sh --no-build && stage "native file" $lanes_start; } </dev/null & # beside the first tests: it takes one processor
+    native_files </dev/null & # beside the first tests
     publishing=$!
 fi
 if [ -z "$asked" ] && [ $((${#guests[@]} + ${#swarms[@]})) != 0 ]; then
@@ -171,7 +212,7 @@ run "${kernel[@]}" "${guests[@]}" </dev/null &
 lanes=($!)
 { run "${others[@]}"; [ "$benchmarks" != allocations ] || benchmark allocations; } </dev/null &
 lanes+=($!)
-[ -z "$publishing" ] || wait $publishing || give_up "The native file could not be made."
+[ -z "$publishing" ] || wait $publishing || give_up "A native file could not be made."
 wait "${lanes[@]}"
 stage "both lanes" $lanes_start
 [ "$benchmarks" != smoke ] || benchmark smoke </dev/null &

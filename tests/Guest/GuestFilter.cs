@@ -7,9 +7,14 @@ namespace SwarmNet.Testing;
 /// <summary>Tests whose full name matches a pattern; without one, the guest tests of this run: the long ones, or all others.</summary>
 internal sealed class GuestFilter(Regex? pattern) : TestFilter
 {
+    /// <summary><c>test.sh --changed</c> asks only for the tests whose full name has one of these.</summary>
+    private static readonly string[] s_words =
+        (Environment.GetEnvironmentVariable("SWARMNET_GUEST_WORDS") ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
     /// <inheritdoc/>
     public override bool Match(ITest test) =>
-        !test.IsSuite && (pattern?.IsMatch(test.FullName) ?? (Has(test, GuestFixtureAttribute.Category) && Has(test, "Long") == IsLongRun));
+        !test.IsSuite && (pattern?.IsMatch(test.FullName) ?? (Has(test, GuestFixtureAttribute.Category) && Has(test, "Long") == IsLongRun
+            && (s_words.Length == 0 || s_words.Any(word => test.FullName.Contains(word, StringComparison.Ordinal)))));
 
     /// <inheritdoc/>
     public override TNode AddToXml(TNode parentNode, bool recursive) => parentNode.AddElement("filter");

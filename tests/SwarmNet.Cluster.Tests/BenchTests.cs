@@ -6,7 +6,6 @@ namespace SwarmNet.Cluster.Tests;
 /// <summary><c>swarm bench</c> between two real nodes.</summary>
 [Category("Kernel")]
 [Category("Slow")]
-[Category("Long")]
 [Parallelizable]
 public sealed class BenchTests
 {

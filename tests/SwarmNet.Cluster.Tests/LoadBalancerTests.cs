@@ -9,7 +9,7 @@ namespace SwarmNet.Cluster.Tests;
 
 /// <summary>Debian's haproxy and nginx, with default settings, in front of three nodes and one task.</summary>
 [Category("Kernel")]
-[Category("Long")]
+[Category("Slow")]
 [NonParallelizable]
 public sealed class LoadBalancerTests
 {
@@ -42,8 +42,9 @@ public sealed class LoadBalancerTests
         }
         """;
 
-    [Test]
-    public async Task No_request_fails_and_no_SYN_is_repeated([Values("haproxy", "nginx")] string proxy)
+    [TestCase("haproxy")]
+    [TestCase("nginx", Category = "Long")]
+    public async Task No_request_fails_and_no_SYN_is_repeated(string proxy)
     {
         (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "scripts", "install-packages.sh"), [proxy], 600)).Ok();
         await using var lab = await LabHarness.SwarmAsync(3, proxy);

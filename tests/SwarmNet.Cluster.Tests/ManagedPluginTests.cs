@@ -6,13 +6,13 @@ namespace SwarmNet.Cluster.Tests;
 /// <summary>Debian's rclone as a managed plugin, from its folder through a registry to a container and a service.</summary>
 [Category("Kernel")]
 [Category("Peers")]
-[Category("Long")]
+[Category("Slow")]
 [Parallelizable]
 public sealed class ManagedPluginTests
 {
     private const string Remote = "127.0.0.1:5000/team/rclone:1";
 
-    [TestCase("docker")]
+    [TestCase("docker", Category = "Long")]
     [TestCase("swarm")]
     public async Task A_plugin_from_a_registry_serves_a_container_and_a_service_across_a_restart_and_a_reboot(string client)
     {

@@ -5,7 +5,6 @@ namespace SwarmNet.Cluster.Tests;
 /// <summary>Runs the manual's blocks that are marked <c>run</c>. <see cref="PackageTests"/> runs the install and upgrade pages.</summary>
 [Category("Kernel")]
 [Category("Slow")]
-[Category("Long")]
 [Parallelizable]
 public sealed partial class ManualPageTests
 {
@@ -33,6 +32,7 @@ public sealed partial class ManualPageTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task The_high_availability_page_builds_a_swarm_that_survives_its_leader()
     {
         await using var lab = await LabHarness.UpAsync(5, "manual");

@@ -6,6 +6,7 @@ namespace SwarmNet.Cluster.Tests;
 /// <summary>Input past a limit, to a daemon and a command line whose heaps are capped: each refusal names the limit.</summary>
 [Category("Kernel")]
 [Category("Slow")]
+[Category("Native")]
 public sealed class MemoryCapTests
 {
     // 384 MiB and 96 MiB.

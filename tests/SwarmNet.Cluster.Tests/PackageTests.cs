@@ -7,6 +7,7 @@ namespace SwarmNet.Cluster.Tests;
 /// <summary>The native file as people get it, on hosts of their own that systemd runs (<c>tests/tools/systemd-bed.sh</c>).</summary>
 [Category("Kernel")]
 [Category("Slow")]
+[Category("Native")]
 [Parallelizable(ParallelScope.All)]
 public sealed class PackageTests
 {

@@ -4,7 +4,7 @@ namespace SwarmNet.Cluster.Tests;
 
 /// <summary>WireGuard in a swarm that already runs. The layouts check swarms that span NATs.</summary>
 [Category("Kernel")]
-[Category("Long")]
+[Category("Slow")]
 [Parallelizable]
 public sealed class WireGuardTests
 {
@@ -55,6 +55,7 @@ public sealed class WireGuardTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task An_encrypted_network_needs_no_ESP_a_removed_node_is_locked_out_and_leaving_removes_everything()
     {
         await using var lab = _lab = await LabHarness.UpAsync(3, "wg-strict");

@@ -7,8 +7,8 @@ namespace SwarmNet.Cluster.Tests.Releases;
 /// <summary>The release folder as users get it, on two fresh hosts with systemd and sshd.</summary>
 [Category("Kernel")]
 [Category("Slow")]
-[Category("Long")]
-[NonParallelizable]
+[Category("Native")]
+[Parallelizable]
 public sealed class ReleaseTests
 {
     // What the sample relies on in Docker's official images, on top of Debian's programs.
@@ -44,6 +44,7 @@ public sealed class ReleaseTests
     public void RemoveRelease() => Directory.Delete(_folder, recursive: true);
 
     [Test]
+    [Category("Long")]
     public async Task Lintian_finds_no_error()
     {
         await RunAsync("scripts/install-packages.sh", "lintian");
@@ -53,6 +54,7 @@ public sealed class ReleaseTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task A_host_is_added_over_SSH_and_each_obstacle_is_named()
     {
         await RunAsync("scripts/unpack-packages.sh", "sudo", "sudo");

@@ -6,7 +6,6 @@ namespace SwarmNet.Cluster.Tests.Extensions.Policy;
 /// <summary>Follows the manual's page on network policy, with real requests after each step.</summary>
 [Category("Kernel")]
 [Category("Slow")]
-[Category("Long")]
 [Parallelizable]
 public sealed partial class PolicyPageTests
 {

@@ -1,7 +1,8 @@
 namespace SwarmNet.Cluster.Tests.Extensions.Volumes;
 
 [Category("Kernel")]
-[Category("Long")]
+[Category("Slow")]
+[Parallelizable]
 public sealed class VolumeMoveTests
 {
     // Prints each record's number once it is on disk.
@@ -46,6 +47,7 @@ public sealed class VolumeMoveTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task A_follower_moves_exports_and_imports_and_a_firewall_only_makes_the_leader_relay()
     {
         await using var lab = await LabHarness.UpAsync(3, "relay");
