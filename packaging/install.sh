@@ -60,6 +60,7 @@ install_tarball() {
     mkdir -p /etc/swarmnet /usr/local/lib /usr/local/share
     [ -e /etc/swarmnet/daemon.json ] || echo '{}' >/etc/swarmnet/daemon.json
     install -D -m 644 "$work/tree/lib/NetworkManager/conf.d/00-swarmnet.conf" /etc/NetworkManager/conf.d/00-swarmnet.conf
+    rm -rf /usr/local/share/doc/swarmnet/manual # an earlier version may have had other pages
     (cd "$work/tree" && find lib/systemd share -type f -exec install -D -m 644 {} /usr/local/{} ';')
     getent group swarmnet >/dev/null || groupadd --system swarmnet
     systemctl daemon-reload
@@ -95,7 +96,15 @@ main() {
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     chmod 755 "$work" # apt reads as another user
-    if [ $method = package ]; then install_package; else install_tarball; fi
+    if rpm -q swarmnet >/dev/null 2>&1; then
+        # A second copy in /usr/local would hide the RPM's program from then on.
+        [ "$(rpm -q --queryformat '%{VERSION}' swarmnet)" = "$version" ] ||
+            fail "another version is installed as an RPM: run 'dnf install' on swarmnet-$version-1.$(uname -m).rpm"
+    elif [ $method = package ]; then
+        install_package
+    else
+        install_tarball
+    fi
     systemctl start swarm.service || fail "the daemon did not start: see 'journalctl -u swarm'"
     echo "SwarmNet $version is installed and running."
 }

@@ -65,6 +65,7 @@ changelog() { # changelog PACKAGE: in Debian's format
     printf 'and those of BSD-3-Clause are in /usr/share/common-licenses/BSD.\n\n'
     libraries
 } >"$tree/usr/share/doc/swarmnet/copyright"
+scripts/package-manual.sh "$tree/usr/share/doc/swarmnet"
 gzip -9nc CHANGELOG.md >"$tree/usr/share/doc/swarmnet/NEWS.gz"
 changelog swarmnet
 install -D -m 644 packaging/lintian-overrides "$tree/usr/share/lintian/overrides/swarmnet"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes a release folder: Debian packages and tarballs, NuGet packages, install.sh, the README, the HTTPS sample and SHA256SUMS.
+# Makes a release folder: Debian packages, RPMs, tarballs, NuGet packages, install.sh, the manual, the HTTPS sample and SHA256SUMS.
 #   scripts/release.sh [--no-build] [--parts amd64,arm64,nuget] [FOLDER]    the default is artifacts/release; it must be empty
 # --no-build takes the native files that scripts/publish.sh has made and the assemblies of the last Release build.
 # It runs on x86-64, and compiles for about ten minutes per architecture.
@@ -21,6 +21,7 @@ for part in "${parts[@]}"; do [[ $part =~ ^(amd64|arm64|nuget)$ ]] || fail "ther
 [ -z "$(ls -A "$out" 2>/dev/null)" ] || fail "$out is not empty: remove it, or name another folder"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 umask 022
+[ "${parts[*]}" = nuget ] || command -v rpmbuild >/dev/null || scripts/install-packages.sh rpm
 
 # The folder appears only when it is complete.
 mkdir -p "$(dirname "$out")"
@@ -34,7 +35,15 @@ native() { # native FOLDER [ARGUMENT]: makes or finds a native file
     if [ ! -x "$1/swarm" ] || [ ! -s "$1/version" ]; then fail "$1 has no native file: leave out --no-build"; fi
 }
 
-package() { # package ARCHITECTURE [ARGUMENT]: the Debian packages, and the same files as a tarball for /usr/local
+make_rpm() { # make_rpm ARCHITECTURE TREE
+    local machine=x86_64
+    [ "$1" = amd64 ] || machine=aarch64
+    rpmbuild -bb --quiet --target "$machine-linux" --define "_topdir $work/rpm" --define "_dbpath $work/rpm/db" \
+        --define "swarm_version $version" --define "tree $2" packaging/swarmnet.spec >&2
+    mv "$work/rpm/RPMS/$machine"/*.rpm "$release/"
+}
+
+package() { # package ARCHITECTURE [ARGUMENT]: the Debian packages, and the same files as an RPM and as a tarball for /usr/local
     local deb tree=$work/$1
     deb=$(SWARMNET_PACKAGES=$release scripts/package.sh "${@:2}")
     dpkg-deb -x "$deb" "$tree"
@@ -42,6 +51,7 @@ package() { # package ARCHITECTURE [ARGUMENT]: the Debian packages, and the same
     rm -r "$tree/usr/share/lintian"
     mv "$tree/usr/share/zsh/vendor-completions" "$tree/usr/share/zsh/site-functions"
     cp LICENSE "$tree/usr/share/doc/swarmnet/"
+    make_rpm "$1" "$tree"
     sed -i 's,=/usr/bin/swarm,=/usr/local/bin/swarm,' "$tree"/usr/lib/systemd/system/*.service
     tar -C "$tree/usr" --owner=0 --group=0 --sort=name -czf "${deb%.deb}.tar.gz" bin lib share
 }
@@ -66,12 +76,13 @@ for part in "${parts[@]}"; do
     esac
 done
 for file in "$release"/*; do
-    [[ $file == *[._]"$version"[._]* ]] || fail "${file##*/} is not of version $version: leave out --no-build"
+    [[ $file == *[._-]"$version"[._-]* ]] || fail "${file##*/} is not of version $version: leave out --no-build"
 done
 
 sed "s/@VERSION@/$version/" packaging/install.sh >"$release/install.sh"
 chmod +x "$release/install.sh"
-cp README.md packaging/sample/* "$release/"
-(cd "$release" && sha256sum -- * >../SHA256SUMS && mv ../SHA256SUMS .)
+cp packaging/sample/* "$release/"
+scripts/package-manual.sh "$release"
+(cd "$release" && find . -type f -printf '%P\n' | sort | xargs -d '\n' sha256sum >../SHA256SUMS && mv ../SHA256SUMS .)
 mv -T "$release" "$out"
 echo "$out"

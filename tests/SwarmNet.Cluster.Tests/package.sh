@@ -27,6 +27,7 @@ until_ok serves
 [ -s /lib/systemd/network/00-swarmnet.network ]
 [ -s /usr/lib/NetworkManager/conf.d/00-swarmnet.conf ]
 man -w swarm-service-create >/dev/null
+[ -s /usr/share/doc/swarmnet/manual/docs/install.md ]
 # What a container with the socket mounted gets from it.
 watcher=$(swarm run -d --name watcher --network none --stop-signal KILL -v /var/run/docker.sock:/docker.sock:ro nginx)
 mounted=/proc/$(swarm inspect --format '{{.State.Pid}}' "$watcher")/root/docker.sock socket=$(stat -c %i /run/swarmnet/swarm.sock)
