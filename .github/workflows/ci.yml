@@ -44,8 +44,10 @@ jobs:
           global-json-file: global.json
       - name: Make the release folder
         run: |
-          sudo scripts/install-packages.sh gcc libc6-dev zlib1g-dev clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross
+          sudo scripts/install-packages.sh gcc libc6-dev zlib1g-dev clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross rpm
           scripts/release.sh
+          # A release on GitHub has no folders.
+          tar -C artifacts/release --remove-files -czf "$PWD/artifacts/release/manual.tar.gz" manual
       - name: Publish it
         env:
           GH_TOKEN: ${{ github.token }}
