@@ -13,13 +13,31 @@ public sealed partial class LinkTests
         var files = MarkdownFiles(Package.Repository).ToList();
 
         Assert.That(files, Does.Contain(Path.Combine(_docs, "README.md")));
-        Assert.That(files.SelectMany(file => BrokenLinks(file, File.ReadAllText(file)).Select(link => $"{file}: {link}")), Is.Empty);
+        Assert.That(BrokenLinks(files), Is.Empty);
     }
 
     [Test]
-    public void Every_page_is_linked_from_the_index_or_the_library_page()
+    public void The_links_of_the_shipped_manual_stay_inside_it()
     {
-        var linked = Links(File.ReadAllText(Path.Combine(_docs, "README.md")) + File.ReadAllText(Path.Combine(_docs, "libraries.md")));
+        var folder = Directory.CreateTempSubdirectory("manual-").FullName;
+        try
+        {
+            Command.Run("The script", TimeSpan.FromMinutes(2), Path.Combine(Package.Repository, "scripts", "package-manual.sh"), folder);
+            var files = MarkdownFiles(folder).ToList();
+
+            Assert.That(files, Does.Contain(Path.Combine(folder, "README.md")).And.Contain(Path.Combine(folder, "manual/docs/install.md")));
+            Assert.That(BrokenLinks(files), Is.Empty, "scripts/package-manual.sh lists the files that are shipped");
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    [Test]
+    public void The_index_lists_every_page()
+    {
+        var linked = Links(File.ReadAllText(Path.Combine(_docs, "README.md")));
 
         Assert.That(Directory.GetFiles(_docs, "*.md").Select(Path.GetFileName).Except(linked.Append("README.md")), Is.Empty);
     }
@@ -37,6 +55,9 @@ public sealed partial class LinkTests
     private static IEnumerable<string> MarkdownFiles(string folder) => Directory.GetDirectories(folder)
         .Where(child => Path.GetFileName(child) is not ("bin" or "obj" or "artifacts" or "BenchmarkDotNet.Artifacts" or ['.', ..]))
         .SelectMany(MarkdownFiles).Concat(Directory.GetFiles(folder, "*.md"));
+
+    private static IEnumerable<string> BrokenLinks(IEnumerable<string> files) =>
+        files.SelectMany(file => BrokenLinks(file, File.ReadAllText(file)).Select(link => $"{file}: {link}"));
 
     private static IEnumerable<string> BrokenLinks(string file, string markdown) => Links(markdown).Where(link =>
     {
