@@ -27,6 +27,8 @@ public sealed class ReleaseTests
 
     private string _folder = null!;
 
+    private TemporaryFolder? _hub;
+
     private string Release => Path.Combine(_folder, "release");
 
     [OneTimeSetUp]
@@ -41,7 +43,11 @@ public sealed class ReleaseTests
     }
 
     [OneTimeTearDown]
-    public void RemoveRelease() => Directory.Delete(_folder, recursive: true);
+    public void RemoveRelease()
+    {
+        _hub?.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
 
     [Test]
     [Category("Long")]
@@ -62,10 +68,21 @@ public sealed class ReleaseTests
     }
 
     [Test]
-    public async Task The_README_and_the_tutorial_lead_to_HTTPS_and_through_the_loss_of_a_node()
+    public Task The_RPM_is_installed_upgraded_and_removed() => OnTwoHostsAsync("rpm.sh", Release);
+
+    [Test]
+    public async Task The_README_and_the_tutorial_lead_to_HTTPS_and_through_the_loss_of_a_node() =>
+        await OnTwoHostsAsync("tutorial.sh", Release, (_hub ??= await MakeHubAsync()).Path);
+
+    [Test]
+    public async Task The_recipes_add_a_site_back_up_to_another_machine_and_patch_the_hosts() =>
+        await OnTwoHostsAsync("recipes.sh", Release, (_hub ??= await MakeHubAsync()).Path);
+
+    /// <summary>A registry's folder with the sample's images, which stands for Docker Hub.</summary>
+    private async Task<TemporaryFolder> MakeHubAsync()
     {
         await RunAsync("scripts/unpack-packages.sh", "pebble", "pebble");
-        using var hub = new TemporaryFolder(Path.Combine(_folder, "hub"));
+        var hub = new TemporaryFolder(Path.Combine(_folder, "hub"));
         var tools = new TarBuilder().File("entrypoint", PostgresEntrypoint);
         foreach (var tool in (string[])["psql", "pg_dump", "pg_isready"])
         {
@@ -87,7 +104,7 @@ public sealed class ReleaseTests
             await caddy.PushAsync(registry, "library/caddy", "2");
         }
 
-        await OnTwoHostsAsync("tutorial.sh", Release, hub.Path);
+        return hub;
     }
 
     private static async Task<CommandResult> RunAsync(params string[] command) =>

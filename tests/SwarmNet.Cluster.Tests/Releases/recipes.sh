@@ -1,0 +1,71 @@
+#!/bin/bash
+# Runs the manual's recipes as they stand there, on top of the README's shop: recipes.sh RELEASE-FOLDER HUB
+# shellcheck source=shop.sh
+. "$(dirname "$0")/shop.sh"
+manual=$release/manual/docs
+blog() { curl -sSf -m 20 --cacert "$work/root.pem" --resolve blog.example.com:443:192.0.2.12 https://blog.example.com/; }
+follow "$release/README.md" "Get started"
+
+add_name blog.example.com 192.0.2.11
+follow "$manual/https.md" "Add a second site"
+[ "$(blog)" = "This is the blog." ]
+visit 192.0.2.11 | grep '^Hello, 192.0.2.1\. '
+
+# node2 also stands for the machine that takes the backups.
+add_name backup.example.com 192.0.2.12
+on node2 "useradd --create-home --password '*' shop"
+before=$(visits)
+follow "$manual/backup.md" "Back up every night to another machine"
+on node1 'systemctl show -P NextElapseUSecRealtime backup-shop.timer' | grep ' 03:00:00 '
+[ "$(on node2 'stat -c %a ~shop/shop-*.tar.gz')" = 600 ]
+[ "$(on node2 'tar -xzOf ~shop/shop-*.tar.gz shop.sql' | grep -c '^2[0-9]*-')" = "$before" ]
+
+echo "# a run without the database fails, and replaces no backup"
+saved=$(on node2 'sha256sum ~shop/*')
+on node1 'swarm service stop shop_db >/dev/null'
+says 1 'backup-shop.service failed' node1 'systemctl start backup-shop'
+[ "$(on node2 'sha256sum ~shop/*')" = "$saved" ]
+on node1 'swarm service start shop_db >/dev/null'
+until_ok visit
+
+# These hosts cannot boot again. In place of that, their daemon goes through a shutdown, and starts without containers or networks.
+cat >"$work/reboot" <<'END'
+#!/bin/sh -e
+[ "${1:-}" = now ] || exec systemd-run -q /usr/local/sbin/reboot now
+swarm ps -q >/root/running-at-reboot
+swarm daemon --shutdown
+systemctl stop swarm
+swarm daemon --withdraw
+rm /run/old-boot
+systemctl start swarm
+END
+for host in node1 node2; do
+    on $host "rm -f /sbin/reboot; cat >/usr/local/sbin/reboot <<<$(printf %q "$(cat "$work/reboot")"); chmod +x /usr/local/sbin/reboot"
+done
+
+# This namespace is the operator's own machine.
+cat >"$work/ssh-config" <<END
+Host node1
+    HostName 192.0.2.11
+Host node2
+    HostName 192.0.2.12
+Host *
+    IdentityFile $work/user-key
+    UserKnownHostsFile $work/known-hosts
+    BatchMode yes
+END
+echo "* $(cat "$work/host-key.pub")" >"$work/known-hosts"
+before=$(visits)
+echo "# Patch hosts in turn"
+timeout 600 bash -xc "ssh() { command ssh -F $work/ssh-config \"\$@\"; }; $(commands "$manual/nodes.md" "Patch hosts in turn")" </dev/null
+for host in node1 node2; do on $host '[ -e /root/running-at-reboot ]; [ ! -s /root/running-at-reboot ]'; done
+[ "$(on node1 "swarm node ls --format '{{.Status}} {{.Availability}}'" | sort -u)" = "Ready Active" ]
+until_ok visit
+[ "$(visits)" -gt "$before" ]
+[ "$(blog)" = "This is the blog." ]
+
+echo "# the other machine's copy restores the swarm"
+kill_host node1
+on node2 'swarm leave --force; tar -xzf ~shop/shop-*.tar.gz; swarm restore --advertise-addr 192.0.2.12 swarm.backup'
+[ "$(on node2 "swarm service ls --format '{{.Name}}'" | sort | xargs)" = "blog_site shop_db shop_proxy shop_web" ]
+echo "all held"
