@@ -30,6 +30,11 @@ internal static class GatewayRules
         batch.AddRule(Table, "forward").InInterface(Open).OutInterface(Open).Accept();
         batch.AddRule(Table, "forward").InInterface(Attached).OutInterface(Attached).Not.ConntrackStatus(ConntrackStatus.DestinationNat).Drop();
 
+        // A neighbour may route the subnet to this host, and still only published ports are open. An untracked packet matches no status.
+        batch.AddRule(Table, "forward").OutInterface(Attached).ConntrackState(NfCtState.Established | NfCtState.Related).Accept();
+        batch.AddRule(Table, "forward").OutInterface(Attached).ConntrackStatus(ConntrackStatus.DestinationNat).Accept();
+        batch.AddRule(Table, "forward").OutInterface(Attached).Drop();
+
         batch.AddRule(Table, "postrouting").Not.OutInterface(Attached).SourceIn(addresses).Masquerade();
         // By a published port back to one that is attached: it must not see an address that it has itself.
         batch.AddRule(Table, "postrouting").OutInterface(Attached).ConntrackStatus(ConntrackStatus.DestinationNat).SourceIn(addresses).Masquerade();
