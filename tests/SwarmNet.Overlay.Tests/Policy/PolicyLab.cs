@@ -131,10 +131,11 @@ internal sealed class PolicyLab : IDisposable
 
     /// <summary>Tells hosts the workloads and who has which address.</summary>
     /// <returns>The number of entries that changed on each.</returns>
-    public int[] Apply(Workload[] workloads, PolicyMode isolation = PolicyMode.Allow, int? onlyHost = null)
+    public int[] Apply(Workload[] workloads, PolicyMode isolation = PolicyMode.Allow, int? onlyHost = null, AcceptRule[]? appClients = null)
     {
+        var clients = new Dictionary<string, IReadOnlyList<AcceptRule>> { ["app"] = appClients ?? [] };
         var named = _tasks.Where(static task => task.Value.Workload is not null).ToList();
-        return [.. Policies.Where((_, host) => host == (onlyHost ?? host)).Select(policy => policy.SetWorkloads(workloads)
+        return [.. Policies.Where((_, host) => host == (onlyHost ?? host)).Select(policy => policy.SetWorkloads(workloads, clients)
             + policy.SetNetwork("app", isolation, Names(App).Concat(Names(App6)).ToDictionary())
             + policy.SetNetwork("ingress", PolicyMode.Allow, Names(Ingress)))];
 

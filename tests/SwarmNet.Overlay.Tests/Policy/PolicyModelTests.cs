@@ -30,7 +30,8 @@ public sealed class PolicyModelTests
             lab.Guard(renamed, identities[renamed] = Pick(_names));
             Workload[] workloads = [.. _names.OfType<string>().Select(RandomWorkload)];
             PolicyMode isolation = Pick(Enum.GetValues<PolicyMode>());
-            lab.Apply(workloads, isolation);
+            AcceptRule[] common = random.Next(2) == 0 ? [] : [new(Pick(_clients), Pick(_ports))];
+            lab.Apply(workloads, isolation, appClients: common);
 
             List<(NetworkNamespace From, IPEndPoint To, bool IsUdp, bool Expected)> probes = [];
             foreach ((int from, int port, bool isUdp) in from task in tasks
@@ -41,8 +42,9 @@ public sealed class PolicyModelTests
                 Workload? client = Of(from);
                 foreach (int to in tasks.Where(to => to != from))
                 {
-                    Add(App(to), Accepts(client, Of(to), isolation, port, isUdp));
-                    Add(App6(to), Accepts(client, Of(to), isolation, port, isUdp));
+                    bool isCommon = Accepts(client, new("") { Accept = common }, isolation, port, isUdp);
+                    Add(App(to), isCommon || Accepts(client, Of(to), isolation, port, isUdp));
+                    Add(App6(to), isCommon || Accepts(client, Of(to), isolation, port, isUdp));
 
                     // On the ingress network, an address of no workload counts as a host's.
                     Add(Ingress(to), Of(to) is { } server ? Accepts(client, server, server.IngressIsolation, port, isUdp) : Leaves(Ingress(to)));
@@ -53,10 +55,14 @@ public sealed class PolicyModelTests
                 foreach (IPAddress outside in ((string[])["10.99.0.50", "10.99.0.51"]).Select(IPAddress.Parse))
                 {
                     Add(outside, Leaves(outside));
+                    PolicyMode? decided = client?.DecideEgress(outside, isUdp ? (byte)17 : (byte)6, (ushort)port);
+                    Assert.That(decided != PolicyMode.Deny, Is.EqualTo(Leaves(outside)), $"seed {seed}");
                 }
 
-                bool Leaves(IPAddress to) => client is not { Egress: { } rules, IsAudit: false }
-                    || rules.Any(rule => rule.To.Contains(to) && Covers(rule.Ports, port, isUdp));
+                bool Leaves(IPAddress to) => Passes(client?.EgressLimit, to) && (client?.IsAudit == true || Passes(client?.Egress, to));
+
+                bool Passes(IReadOnlyList<EgressRule>? rules, IPAddress to) => rules is null || rules.Any(rule =>
+                    rule.To.Contains(to) && !(rule.Except ?? []).Any(except => except.Contains(to)) && Covers(rule.Ports, port, isUdp));
 
                 void Add(IPAddress to, bool expected) => probes.Add((lab[from], new IPEndPoint(to, port), isUdp, expected));
             }
@@ -75,11 +81,15 @@ public sealed class PolicyModelTests
 
         T[]? Some<T>(Func<T> make) => random.Next(3) == 0 ? null : [.. Enumerable.Range(0, random.Next(4)).Select(_ => make())];
 
+        EgressRule RandomEgress() =>
+            new(IPNetwork.Parse(Pick(_prefixes)), Pick(_ports)) { Except = Some(() => IPNetwork.Parse(Pick(_prefixes)))?.Take(1).ToList() };
+
         Workload RandomWorkload(string name) => new(name)
         {
             Group = Pick<string?>(["group0", "group1", null]),
             Accept = Some(() => new AcceptRule(Pick(_clients), Pick(_ports))),
-            Egress = Some(() => new EgressRule(IPNetwork.Parse(Pick(_prefixes)), Pick(_ports))),
+            Egress = Some(RandomEgress),
+            EgressLimit = random.Next(2) == 0 ? null : Some(RandomEgress),
             IsAudit = random.Next(6) == 0,
             IngressIsolation = Pick(Enum.GetValues<PolicyMode>()),
         };

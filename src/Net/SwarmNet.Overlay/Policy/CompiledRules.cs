@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using System.Numerics;
 using static SwarmNet.Overlay.Policy.PolicyMaps;
 
 namespace SwarmNet.Overlay.Policy;
@@ -9,8 +8,11 @@ namespace SwarmNet.Overlay.Policy;
 /// <summary>The entries of the kernel's tables for a set of workloads. Pure.</summary>
 internal sealed class CompiledRules
 {
+    // The tables of prefixes and workloads are smaller by this factor. With their entries weighted so, one sum bounds all three.
+    private const int Weight = MaxRules / MaxEntries;
+
     /// <exception cref="ArgumentException">Two workloads have one name, a range of ports is impossible, or the tables are too small.</exception>
-    public CompiledRules(IEnumerable<Workload> workloads)
+    public CompiledRules(IEnumerable<Workload> workloads, IReadOnlyDictionary<string, IReadOnlyList<AcceptRule>> networks)
     {
         foreach (Workload workload in workloads)
         {
@@ -21,6 +23,12 @@ internal sealed class CompiledRules
             }
 
             Add(id, workload);
+        }
+
+        foreach ((string network, IReadOnlyList<AcceptRule> rules) in networks)
+        {
+            Networks[IdOf(network)] = new Workload(network) { Accept = rules };
+            Allow(CompanionOf(IdOf(network)), ClientsOf(Networks[IdOf(network)]));
         }
 
         if (Rules.Count > MaxRules / 2 || Math.Max(Prefixes.Count, Subjects.Count) > MaxEntries / 2)
@@ -34,64 +42,75 @@ internal sealed class CompiledRules
 
     public Dictionary<long, Workload> Workloads { get; } = [];
 
+    /// <summary>The clients that all members of a network accept, by the network's identity.</summary>
+    public Dictionary<long, Workload> Networks { get; } = [];
+
     public Dictionary<long, Subject> Subjects { get; } = [];
 
     public Dictionary<RuleKey, long> Rules { get; } = [];
 
     public Dictionary<PrefixKey, long> Prefixes { get; } = [];
 
+    /// <summary>See <see cref="Workload.CountEntries"/>. It makes none of the entries.</summary>
+    public static int Count(Workload workload) => Weight + ClientsOf(workload).Sum(static client => client.Ports.Blocks().Count())
+        + Count(workload.Egress) + (workload.EgressLimit is null ? 0 : Weight + Count(workload.EgressLimit));
+
+    private static int Count(IReadOnlyList<EgressRule>? rules)
+    {
+        List<PortSet> sets = [.. DestinationsOf(rules).Select(static destination => destination.Ports)];
+        return (Weight * sets.Count) + sets.DistinctBy(static set => set.Id).Sum(static set => set.Blocks().Count());
+    }
+
     private static ushort Flag(bool value) => value ? (ushort)1 : (ushort)0;
+
+    private static IEnumerable<(long Peer, PortSet Ports)> ClientsOf(Workload workload) => (workload.Accept ?? [])
+        .GroupBy(static rule => rule.From, static rule => rule.Ports)
+        .Select(static client => (client.Key is null ? Anyone : IdOf(client.Key), new PortSet(client)))
+        .Append((Outside, new PortSet(workload.Published)));
+
+    /// <summary>A lookup finds only the longest prefix, so each prefix gets the ports of all rules that cover it.</summary>
+    private static IEnumerable<(IPNetwork Prefix, PortSet Ports)> DestinationsOf(IReadOnlyList<EgressRule>? rules) =>
+        from prefix in (rules ?? []).SelectMany(static rule => (rule.Except ?? []).Prepend(rule.To)).Distinct()
+        select (prefix, new PortSet(rules!.Where(rule => rule.Covers(prefix)).Select(static rule => rule.Ports)));
 
     private void Add(long id, Workload workload)
     {
         Subjects[id] = new(
             IdOf(workload.Group), Flag(workload.Accept is not null), Flag(workload.Egress is not null), Flag(workload.IsAudit),
             (ushort)workload.IngressIsolation);
-        foreach (AcceptRule rule in workload.Accept ?? [])
+        Allow(id, ClientsOf(workload));
+        AllowEgress(id, workload.Egress);
+        if (workload.EgressLimit is not null)
         {
-            Allow(id, rule.From is null ? Anyone : IdOf(rule.From), rule.Ports);
-        }
-
-        foreach (PolicyPorts ports in workload.Published)
-        {
-            Allow(id, Outside, ports);
-        }
-
-        // A lookup finds only the longest prefix, so that one also gets the ports of those around it.
-        foreach (IPNetwork prefix in workload.Egress?.Select(static rule => rule.To).Distinct() ?? [])
-        {
-            bool isIPv6 = prefix.BaseAddress.AddressFamily == AddressFamily.InterNetworkV6;
-            int bits = PrefixKey.AllAddresses + (isIPv6 ? 0 : 96) + prefix.PrefixLength;
-            long peer = Prefixes[new(bits, Flag(isIPv6), id, Address.Of(prefix.BaseAddress))] = IdOf($"\0{prefix}");
-            foreach (EgressRule rule in workload.Egress!)
-            {
-                if (rule.To.PrefixLength <= prefix.PrefixLength && rule.To.BaseAddress.AddressFamily == prefix.BaseAddress.AddressFamily
-                    && rule.To.Contains(prefix.BaseAddress))
-                {
-                    Allow(id, peer, rule.Ports);
-                }
-            }
+            Subjects[CompanionOf(id)] = new(Unknown, HasAccept: 0, HasEgress: 1, IsAudit: 0, IngressIsolation: 0);
+            AllowEgress(CompanionOf(id), workload.EgressLimit);
         }
     }
 
-    /// <summary>Splits a range into aligned blocks, each of which is a prefix of the port's bits.</summary>
-    private void Allow(long workload, long peer, PolicyPorts ports)
+    /// <summary>A prefix leads to the identity of its set of ports. So prefixes share entries, and each changes in one step.</summary>
+    private void AllowEgress(long id, IReadOnlyList<EgressRule>? rules)
     {
-        if (ports == default)
+        Dictionary<long, PortSet> sets = [];
+        foreach ((IPNetwork prefix, PortSet ports) in DestinationsOf(rules))
         {
-            Rules[new(RuleKey.AllTraffic, workload, peer, 0, 0)] = 0;
-            return;
+            bool isIPv6 = prefix.BaseAddress.AddressFamily == AddressFamily.InterNetworkV6;
+            int bits = PrefixKey.AllAddresses + (isIPv6 ? 0 : 96) + prefix.PrefixLength;
+            Prefixes[new(bits, Flag(isIPv6), id, Address.Of(prefix.BaseAddress))] = ports.Id;
+            sets[ports.Id] = ports;
         }
 
-        if (ports.Protocol is not (6 or 17 or 132) || ports.First > ports.Last)
-        {
-            throw new ArgumentException($"{ports} is no range of TCP, UDP or SCTP ports.", nameof(ports));
-        }
+        Allow(id, sets.Select(static set => (set.Key, set.Value)));
+    }
 
-        for (int port = ports.First, bits; port <= ports.Last; port += 1 << bits)
+    private void Allow(long id, IEnumerable<(long Peer, PortSet Ports)> peers)
+    {
+        foreach ((long peer, PortSet ports) in peers)
         {
-            bits = Math.Min(BitOperations.TrailingZeroCount(port), BitOperations.Log2((uint)(ports.Last - port + 1)));
-            Rules[new(RuleKey.OnePort - bits, workload, peer, ports.Protocol, BinaryPrimitives.ReverseEndianness((ushort)port))] = 0;
+            foreach ((byte protocol, ushort first, int bits) in ports.Blocks())
+            {
+                int length = protocol == 0 ? RuleKey.AllTraffic : RuleKey.OnePort - bits;
+                Rules[new(length, id, peer, protocol, BinaryPrimitives.ReverseEndianness(first))] = 0;
+            }
         }
     }
 }

@@ -14,4 +14,7 @@ public sealed record GuardedEndpoint(NetworkNamespace Namespace, IPAddress Addre
 
     /// <summary>Forged sources are only counted, and frames that no rule can judge pass. Use it while no rule on its network denies.</summary>
     public bool IsAudit { get; init; }
+
+    /// <summary>Its workload may be missing from the rules on purpose, so its name is never taken for a misspelt one.</summary>
+    public bool MayBeUnlisted { get; init; }
 }

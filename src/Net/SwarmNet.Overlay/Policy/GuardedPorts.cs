@@ -51,6 +51,8 @@ internal sealed class GuardedPorts : IDisposable
 
     public bool IsEmpty => _endpoints.Count == 0;
 
+    public IEnumerable<GuardedEndpoint> Endpoints => _endpoints.Values.Select(static port => port.Endpoint);
+
     public IEnumerable<OpenConnections> Connections =>
         _endpoints.Values.Where(static port => port.Link != 0).Select(port => ConnectionsOf(port.Endpoint, port.Link));
 

@@ -28,12 +28,15 @@ internal sealed class MirroredMap<TKey, TValue>(BpfMap<TKey, TValue> map)
     }
 
     /// <returns>The number of entries that changed.</returns>
-    public int Set(IReadOnlyDictionary<TKey, TValue> entries) => entries.Sum(entry => Set(entry.Key, entry.Value));
+    public int Set(IEnumerable<KeyValuePair<TKey, TValue>> entries) => entries.Sum(entry => Set(entry.Key, entry.Value));
 
     /// <returns>The number of entries that changed.</returns>
-    public int Remove(Func<TKey, bool> which)
+    public int Remove(Func<TKey, bool> which) => Remove([.. _entries.Keys.Where(which)]);
+
+    /// <summary>Removes these keys, in their order.</summary>
+    /// <returns>The number of entries that changed.</returns>
+    public int Remove(List<TKey> keys)
     {
-        List<TKey> keys = [.. _entries.Keys.Where(which)];
         foreach (TKey key in keys)
         {
             map.Remove(key);

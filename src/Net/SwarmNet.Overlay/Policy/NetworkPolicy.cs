@@ -32,6 +32,9 @@ public sealed class NetworkPolicy : IDisposable
 
     private NetworkPolicy(string folder) => (_folder, _maps) = (folder, new PolicyMaps(folder));
 
+    /// <summary>Workloads fit if their <see cref="Workload.CountEntries"/> add up to no more than this.</summary>
+    public static int Capacity => MaxRules / 2;
+
     /// <summary>Whether any endpoint is guarded, also by an earlier process.</summary>
     public bool HasGuards => Locked(() => _maps.Ports.Entries.Count > 0);
 
@@ -44,18 +47,38 @@ public sealed class NetworkPolicy : IDisposable
     /// connection that is no longer allowed stop within 250 ms; see also <see cref="CloseDenied"/>.
     /// </summary>
     /// <returns>The number of kernel entries that changed.</returns>
-    /// <exception cref="ArgumentException">Two have one name, a range of ports is impossible, or there are too many rules.</exception>
-    public int SetWorkloads(IEnumerable<Workload> workloads)
+    /// <exception cref="ArgumentException">
+    /// Two have one name, a range of ports is impossible, or there are too many rules, and nothing has changed. Or the workloads are in
+    /// force, but an endpoint that was guarded before has a misspelt one.
+    /// </exception>
+    public int SetWorkloads(IEnumerable<Workload> workloads) => SetWorkloads(workloads, new Dictionary<string, IReadOnlyList<AcceptRule>>());
+
+    /// <inheritdoc cref="SetWorkloads(IEnumerable{Workload})"/>
+    /// <param name="workloads">The workloads.</param>
+    /// <param name="networkClients">
+    /// By a network's id, the clients that every endpoint accepts on it, beside those of its own rules. A list takes as many entries as
+    /// it would in a workload. An ingress network has none.
+    /// </param>
+    public int SetWorkloads(IEnumerable<Workload> workloads, IReadOnlyDictionary<string, IReadOnlyList<AcceptRule>> networkClients)
     {
-        var rules = new CompiledRules(workloads);
+        var rules = new CompiledRules(workloads, networkClients);
         return Locked(() =>
         {
-            // In this order, whatever both the old and the new rules allow or deny stays so at every step.
-            int changes = _maps.Rules.Set(rules.Rules) + _maps.Prefixes.Set(rules.Prefixes) + _maps.Subjects.Set(rules.Subjects)
-                + _maps.Subjects.Remove(key => !rules.Subjects.ContainsKey(key))
-                + _maps.Prefixes.Remove(key => !rules.Prefixes.ContainsKey(key))
+            // In this order, whatever both the old and the new rules allow or deny stays so at every step. An exception is longer than
+            // the prefix around it, so it comes before that and goes after it.
+            int changes = _maps.Rules.Set(rules.Rules) + _maps.Prefixes.Set(rules.Prefixes.OrderByDescending(static entry => entry.Key.Bits))
+                + _maps.Subjects.Set(rules.Subjects) + _maps.Subjects.Remove(key => !rules.Subjects.ContainsKey(key))
+                + _maps.Prefixes.Remove([.. _maps.Prefixes.Entries.Keys.Except(rules.Prefixes.Keys).OrderBy(static key => key.Bits)])
                 + _maps.Rules.Remove(key => !rules.Rules.ContainsKey(key));
-            _rules = rules;
+            (CompiledRules? before, _rules) = (_rules, rules);
+
+            // The endpoints of a workload that is dropped may be released later.
+            foreach (GuardedEndpoint endpoint in _scopes.Values.SelectMany(static ports => ports.Endpoints)
+                .Where(endpoint => !endpoint.MayBeUnlisted && before?.Workloads.ContainsKey(IdOf(endpoint.Workload)) != true))
+            {
+                WorkloadSpelling.Check(endpoint, rules);
+            }
+
             return changes;
         });
     }
@@ -85,6 +108,7 @@ public sealed class NetworkPolicy : IDisposable
     /// Guards an endpoint of a network. Called before the endpoint is attached, it holds from the first packet. Otherwise the allowed
     /// connections go on. An interface that is made anew through the same network object is guarded too. Idempotent.
     /// </summary>
+    /// <exception cref="ArgumentException">Its workload is not set, and has nearly the name of one with rules.</exception>
     public void Guard(OverlayNetwork network, GuardedEndpoint endpoint)
     {
         if (network.Options.IsIngress && !network.HasSenderGuard)
@@ -96,6 +120,7 @@ public sealed class NetworkPolicy : IDisposable
     }
 
     /// <summary>Limits what an attached namespace sends through a gateway to its workload's <see cref="Workload.Egress"/>.</summary>
+    /// <exception cref="ArgumentException">Its workload is not set, and has nearly the name of one with rules.</exception>
     public void Guard(HostGateway gateway, GuardedEndpoint endpoint) => Guard(Owner.Of(gateway), endpoint);
 
     /// <summary>How an endpoint is guarded, also by an earlier process. <see cref="PolicyMode.Allow"/> means that it is not.</summary>
@@ -126,6 +151,16 @@ public sealed class NetworkPolicy : IDisposable
         _rules?.Workloads.GetValueOrDefault(entry.Key.Client)?.Name, _rules?.Workloads.GetValueOrDefault(entry.Key.Server)?.Name,
         entry.Key.Server == Outside ? entry.Key.Address.ToIPAddress() : null, (byte)entry.Key.Protocol, entry.Key.Port,
         entry.Key.Verdict == (uint)PolicyMode.Audit, entry.Value)));
+
+    /// <summary>Counts the ends of TCP connections and the other flows that are tracked. It reads both tables whole.</summary>
+    public (FlowTableUsage Tcp, FlowTableUsage Other) GetFlowUsage() => Locked(() =>
+    {
+        long oldest = (Environment.TickCount64 * 1_000_000) - IdleTimeout;
+        int connections = _maps.Connections.ToList().Count(flow => _maps.Ports.Entries.ContainsKey(flow.Key.Port));
+        int others = _maps.OtherFlows.ToList().Count(flow =>
+            flow.Value.Closed == 0 && flow.Value.LeaseEnd > oldest && _maps.Ports.Entries.ContainsKey(flow.Key.Port));
+        return (new FlowTableUsage(connections, MaxConnections), new FlowTableUsage(others, MaxOtherFlows));
+    });
 
     /// <summary>Compares the tables and the filters with what is wanted, and puts differences right.</summary>
     /// <param name="inspectOnly">Change nothing.</param>
@@ -180,6 +215,7 @@ public sealed class NetworkPolicy : IDisposable
 
     private void Guard(Owner owner, GuardedEndpoint endpoint)
     {
+        WorkloadSpelling.Check(endpoint, Locked(() => _rules));
         GuardedPorts ports = PortsOf(owner);
         Locked(() =>
         {

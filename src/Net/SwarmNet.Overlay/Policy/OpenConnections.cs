@@ -90,6 +90,9 @@ internal sealed class OpenConnections(PolicyMaps maps, PolicyScope scope, Guarde
         PolicyMode isolation = scope.IsIngress
             ? server?.IngressIsolation ?? PolicyMode.Allow
             : (PolicyMode)maps.Networks.Entries.GetValueOrDefault(scope.Network);
-        return server?.Decide(client, isolation, (byte)key.Protocol, isOutbound ? key.RemotePort : key.LocalPort) ?? PolicyMode.Allow;
+        (byte protocol, ushort port) = ((byte)key.Protocol, isOutbound ? key.RemotePort : key.LocalPort);
+        return !scope.IsIngress && rules.Networks.GetValueOrDefault(scope.Network)?.FindRule(client, protocol, port) is not null
+            ? PolicyMode.Allow
+            : server?.Decide(client, isolation, protocol, port) ?? PolicyMode.Allow;
     }
 }

@@ -15,6 +15,9 @@ internal sealed class PolicyMaps : IDisposable
     public const int MaxConnections = 131_072, MaxOtherFlows = 32_768, MaxDenials = 4096;
     public const int RecentFlowBits = 10;
 
+    /// <summary>After how many nanoseconds of silence an entry of <see cref="OtherFlows"/> no longer counts.</summary>
+    public const long IdleTimeout = 180_000_000_000;
+
     private readonly List<BpfObject> _owned = [];
     private readonly string _folder;
 
@@ -56,7 +59,7 @@ internal sealed class PolicyMaps : IDisposable
     /// <summary>What is allowed. The values mean nothing.</summary>
     public MirroredMap<RuleKey, long> Rules { get; }
 
-    /// <summary>Gives each egress prefix of a workload an identity, by which <see cref="Rules"/> has its ports.</summary>
+    /// <summary>Leads from each egress prefix of a workload to the identity by which <see cref="Rules"/> has its ports.</summary>
     public MirroredMap<PrefixKey, long> Prefixes { get; }
 
     /// <summary>Open TCP connections. They never expire, and closed ones do not evict them.</summary>
@@ -73,6 +76,9 @@ internal sealed class PolicyMaps : IDisposable
     /// <summary>A name's identity is its hash, so it is the same after a restart and nothing has to allocate it.</summary>
     public static long IdOf(string? name) =>
         name is null ? Unknown : BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(name))) | 4;
+
+    /// <summary>The identity under which a workload's egress limit, or a network's list of clients, is kept. No name has it.</summary>
+    public static long CompanionOf(long id) => ~id;
 
     /// <summary>The guarded ports of an address: one, and perhaps those that it has replaced.</summary>
     public IEnumerable<PortKey> PortsOf(PolicyScope scope, IPAddress address)

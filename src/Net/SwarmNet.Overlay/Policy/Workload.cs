@@ -15,6 +15,9 @@ public sealed record Workload(string Name)
     /// <summary>Where it may connect through a gateway, including the host itself. Null allows everything, an empty list nothing.</summary>
     public IReadOnlyList<EgressRule>? Egress { get; init; }
 
+    /// <summary>A second list that egress must pass. <see cref="IsAudit"/> does not apply to it. Null allows everything.</summary>
+    public IReadOnlyList<EgressRule>? EgressLimit { get; init; }
+
     /// <summary>Its ports that hosts forward clients to. They stay open whatever <see cref="Accept"/> says.</summary>
     public IReadOnlyList<PolicyPorts> Published { get; init; } = [];
 
@@ -34,10 +37,18 @@ public sealed record Workload(string Name)
         : Audited(Accept is null ? isolation : PolicyMode.Deny);
 
     /// <summary>What happens to a connection of this workload through a gateway.</summary>
-    public PolicyMode DecideEgress(IPAddress destination, byte protocol, ushort port) =>
-        Egress?.Any(rule => rule.To.Contains(destination) && rule.Ports.Contains(protocol, port)) == false
-            ? Audited(PolicyMode.Deny)
-            : PolicyMode.Allow;
+    public PolicyMode DecideEgress(IPAddress destination, byte protocol, ushort port)
+    {
+        IPAddress address = PolicyMaps.Address.Unmapped(destination);
+        var host = new IPNetwork(address, address.GetAddressBytes().Length * 8);
+        return Denies(EgressLimit) ? PolicyMode.Deny : Denies(Egress) ? Audited(PolicyMode.Deny) : PolicyMode.Allow;
+
+        bool Denies(IReadOnlyList<EgressRule>? rules) => rules?.Any(rule => rule.Covers(host) && rule.Ports.Contains(protocol, port)) == false;
+    }
+
+    /// <summary>How much of <see cref="NetworkPolicy.Capacity"/> it takes.</summary>
+    /// <exception cref="ArgumentException">A range of ports is impossible.</exception>
+    public int CountEntries() => CompiledRules.Count(this);
 
     /// <summary>The first rule that allows a connection to this workload, or null.</summary>
     public AcceptRule? FindRule(Workload? client, byte protocol, ushort port) => Accept?

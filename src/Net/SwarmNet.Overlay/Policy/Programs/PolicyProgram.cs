@@ -10,7 +10,7 @@ namespace SwarmNet.Overlay.Policy;
 /// </summary>
 internal sealed class PolicyProgram : FlowParser
 {
-    private const long Second = 1_000_000_000, Lease = Second / 4, IdleTimeout = 180 * Second;
+    private const long Second = 1_000_000_000, Lease = Second / 4;
     private const int Allow = (int)PolicyMode.Allow, Audit = (int)PolicyMode.Audit, Deny = (int)PolicyMode.Deny;
 
     // The bits of Flow.Closed.
@@ -222,6 +222,17 @@ internal sealed class PolicyProgram : FlowParser
         });
         If(client == server && server != Unknown, () => Set(_verdict, Allow));
         Set(_rule.Workload, server);
+        AllowClient(client);
+        if (!Scope.IsIngress)
+        {
+            Set(_rule.Workload, CompanionOf(Scope.Network));
+            AllowClient(client);
+        }
+    }
+
+    private void AllowClient(Field client)
+    {
+        var subject = new PolicyLayouts.Subject(Found);
         AllowBy(client);
         If(_verdict != Allow, () =>
         {
@@ -231,10 +242,22 @@ internal sealed class PolicyProgram : FlowParser
         AllowBy(Anyone);
     }
 
+    /// <summary>The limit comes first, under <see cref="CompanionOf"/> the workload.</summary>
     private void DecideEgress()
     {
+        Set(_rule.Workload, _own ^ -1);
+        ApplyEgressRules();
+        If(_verdict == Allow, () =>
+        {
+            Set(_rule.Workload, _own);
+            ApplyEgressRules();
+        });
+    }
+
+    private void ApplyEgressRules()
+    {
         var subject = new PolicyLayouts.Subject(Found);
-        Find(Maps.Subjects.Map, _own.Address);
+        Find(Maps.Subjects.Map, _rule.Workload.Address);
         If(subject.Exists && subject.HasEgress != 0, () =>
         {
             Set(_verdict, Deny);
@@ -243,10 +266,9 @@ internal sealed class PolicyProgram : FlowParser
             Set(prefix.Bits, PrefixKey.AllAddresses + 128);
             Set(prefix.IsIPv6, 0);
             If(IsIPv6, () => Set(prefix.IsIPv6, 1));
-            Set(prefix.Workload, _own);
+            Set(prefix.Workload, _rule.Workload);
             Copy(prefix.Destination.Address, Key.Remote.Address, PolicyLayouts.Address.Length);
             Find(Maps.Prefixes.Map, _scratch);
-            Set(_rule.Workload, _own);
             If(Found != 0, () => AllowBy(new Field(Found, sizeof(long))));
         });
     }
