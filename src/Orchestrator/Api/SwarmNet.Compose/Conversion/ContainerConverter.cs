@@ -90,7 +90,7 @@ internal static class ContainerConverter
 
     private static SortedDictionary<string, string> Labels(Option service, StackConverter stack)
     {
-        var labels = stack.Labels(service);
+        var labels = stack.Labels(service, Grammar.Labels.LabelTargets.Container);
         if (service["privileged"].IsTrue)
         {
             labels[StackLabels.Privileged] = "true";

@@ -63,6 +63,7 @@ internal static class MountConverter
 
     private static void Volume(Mount mount, Option option, StackConverter stack)
     {
+        stack.OwnKeys.CheckForeign(option["volume"]["labels"]);
         var options = new VolumeOptions { NoCopy = option["volume"]["nocopy"].TrueOrNull, Subpath = option["volume"]["subpath"].Text, Labels = option["volume"]["labels"].Pairs };
         if (option["source"].Text is { } key)
         {
@@ -76,6 +77,7 @@ internal static class MountConverter
             if (!volume["external"].IsTrue)
             {
                 var labels = stack.Labels(volume);
+                stack.OwnKeys.CheckForeign(volume["driver_opts"]);
                 foreach (var (label, value) in options.Labels ?? new Dictionary<string, string>())
                 {
                     labels.TryAdd(label, value);

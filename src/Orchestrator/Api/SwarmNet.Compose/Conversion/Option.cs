@@ -57,8 +57,10 @@ internal sealed class Option(Node? node, Option? parent = null, string key = "")
 
     public ComposeException Error(string reason) => Shape.Error(At, Path, reason);
 
-    /// <summary>The options below this one that nobody asked for, extensions excepted.</summary>
+    public bool IsExtension => ObjectShape.IsExtension(key);
+
+    /// <summary>The options and extensions below this one that nobody asked for.</summary>
     public IEnumerable<Option> Unasked() => Keys
-        .SelectMany(name => _asked.TryGetValue(name, out var child) ? child.Unasked() : ObjectShape.IsExtension(name) ? [] : [new Option(node![name], this, name)])
+        .SelectMany(name => _asked.TryGetValue(name, out var child) ? child.Unasked() : [new Option(node![name], this, name)])
         .Concat(Items.SelectMany(item => item.Unasked()));
 }

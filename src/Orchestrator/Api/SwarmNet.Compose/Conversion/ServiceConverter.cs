@@ -2,6 +2,7 @@ using System.Globalization;
 using Docker.DotNet.Models;
 using SwarmNet.Compose.Schema;
 using SwarmNet.Grammar;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Compose.Conversion;
 
@@ -26,16 +27,10 @@ internal static class ServiceConverter
             ContainerConverter.StandIn(container, ends: isJob || order.IsAwaitedToEnd(service));
         }
 
-        var labels = stack.Labels(deploy);
+        var labels = stack.Labels(deploy, LabelTargets.Service);
         labels[StackLabels.Image] = container.Image!;
-        foreach (var label in DeployWords.All)
-        {
-            if (deploy[label.ComposeKey!] is { Text: { } value } option && !labels.TryAdd(label.Name, label.Portable(value)))
-            {
-                throw option.Error($"the label {label.Name} says the same: keep one of the two");
-            }
-        }
-
+        OwnKeys.Apply(DeployWords.All, deploy, labels);
+        stack.OwnKeys.ApplyChecked(deploy, labels, container.Labels!);
         if (order.Gates(service) is { Count: > 0 } gates)
         {
             labels[StackLabels.DependsOn] = string.Join(',', gates.Union(labels.GetValueOrDefault(StackLabels.DependsOn)?.Split(',') ?? []));

@@ -18,6 +18,8 @@ internal sealed class StackConverter(Option project, string name, Sources source
 
     public Sources Sources => sources;
 
+    public OwnKeys OwnKeys { get; } = new(sources);
+
     public static StackSpec Convert(Node model, Sources sources, string? standInImage)
     {
         var project = new Option(model.With(("version", null)));
@@ -35,7 +37,14 @@ internal sealed class StackConverter(Option project, string name, Sources source
         _ = (project["networks"], project["volumes"]); // so that each unused one is named by itself
         foreach (var option in project.Unasked())
         {
-            stack.Ignore(option, IgnoredOptions.Reason(option));
+            if (option.IsExtension)
+            {
+                stack.OwnKeys.Report(option);
+            }
+            else
+            {
+                stack.Ignore(option, IgnoredOptions.Reason(option));
+            }
         }
 
         return new StackSpec
@@ -59,8 +68,18 @@ internal sealed class StackConverter(Option project, string name, Sources source
         _ => Scoped(definition.Key),
     };
 
-    public SortedDictionary<string, string> Labels(Option owner)
+    /// <summary><paramref name="target"/> is none for an object on which no label of ours has an effect.</summary>
+    public SortedDictionary<string, string> Labels(Option owner, LabelTargets target = LabelTargets.None)
     {
+        if (target == LabelTargets.None)
+        {
+            OwnKeys.CheckForeign(owner["labels"]);
+        }
+        else
+        {
+            OwnKeys.CheckLabels(owner["labels"], target);
+        }
+
         var labels = owner["labels"].Pairs ?? new(StringComparer.Ordinal);
         labels[StackLabels.Namespace] = name;
         return labels;
@@ -82,9 +101,10 @@ internal sealed class StackConverter(Option project, string name, Sources source
     {
         var network = Definition("network", key, user);
         var target = NameOf(network);
-        if (network["external"].IsTrue && network[KnownLabels.Isolate.ComposeKey!] is { Exists: true } isolate)
+        if (network["external"].IsTrue && DeployWords.OfNetworks.FirstOrDefault(word => network[word.ComposeKey!].Exists) is { } rule)
         {
-            throw isolate.Error($"a stack does not change an external network: use \"swarm network update --isolate\" for {target}");
+            throw network[rule.ComposeKey!].Error(
+                $"a stack does not change an external network: use \"swarm network update --{rule.Flag}\" for {target}");
         }
 
         if (!network["external"].IsTrue && !_networks.ContainsKey(target))
@@ -116,12 +136,9 @@ internal sealed class StackConverter(Option project, string name, Sources source
                 AuxAddress = pool["aux_addresses"].Pairs,
             }).OrNull(),
         };
-        var labels = Labels(network);
-        if (network[KnownLabels.Isolate.ComposeKey!] is { Text: { } isolation } option && !labels.TryAdd(KnownLabels.Isolate.Name, isolation))
-        {
-            throw option.Error($"the label {KnownLabels.Isolate} says the same: keep one of the two");
-        }
-
+        var labels = Labels(network, LabelTargets.Network);
+        OwnKeys.Apply(DeployWords.OfNetworks, network, labels);
+        OwnKeys.CheckForeign(network["driver_opts"]);
         return new NetworksCreateParameters
         {
             Name = target,

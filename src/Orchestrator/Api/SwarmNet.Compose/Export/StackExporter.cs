@@ -3,7 +3,6 @@ using System.Text.Unicode;
 using Docker.DotNet.Models;
 using SwarmNet.Compose.Schema;
 using SwarmNet.Compose.Yaml;
-using SwarmNet.Grammar.Labels;
 using static SwarmNet.Compose.Export.Values;
 
 namespace SwarmNet.Compose.Export;
@@ -34,14 +33,14 @@ internal sealed class StackExporter(StackSpec stack)
     public bool Owns(VolumeOptions? volume) => volume?.DriverConfig is not null || volume?.Labels?.Contains(new(StackLabels.Namespace, stack.Name)) == true;
 
     public string Network(string name) => Define("networks", name, stack.Networks.FirstOrDefault(own => own.Name == name) is not { } network ? null : Empty.With(
+        DeployWords.OfNetworks.Select(word => (word.ComposeKey!, Text(word.TextIn(network.Labels))))).With(
         ("driver", Text(network.Driver, unless: "overlay")),
         ("driver_opts", Pairs(network.Options)),
         ("internal", IfTrue(network.Internal)),
         ("attachable", IfTrue(network.Attachable)),
         ("enable_ipv4", network.EnableIPv4 == false ? Switch(false) : null),
         ("enable_ipv6", IfTrue(network.EnableIPv6)),
-        (KnownLabels.Isolate.ComposeKey!, Text(KnownLabels.Isolate.TextIn(network.Labels))),
-        ("labels", Pairs(network.Labels, StackLabels.Namespace, KnownLabels.Isolate.Name)),
+        ("labels", Pairs(network.Labels, [StackLabels.Namespace, .. DeployWords.OfNetworks.Select(word => word.Name)])),
         ("ipam", Map(
             ("driver", Text(network.IPAM?.Driver, unless: "default")),
             ("options", Pairs(network.IPAM?.Options)),

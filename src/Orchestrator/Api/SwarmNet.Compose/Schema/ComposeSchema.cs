@@ -52,7 +52,7 @@ internal static partial class ComposeSchema
         { "mode", OneOf("replicated", "global", "replicated-job", "global-job") },
         { "endpoint_mode", OneOf("vip", "dnsrr") },
         { "replicas x-max-concurrent", Count },
-        { string.Join(' ', DeployWords.All.Select(word => word.ComposeKey)), Text },
+        { DeployWords.Keys(DeployWords.All), Text },
         { "labels", s_pairs },
         { "update_config rollback_config", s_update },
         { "resources", new ObjectShape { { "limits", new ObjectShape { { "cpus", Cpus }, { "memory", Size }, { "pids", Integer } } }, { "reservations", s_reservations } } },
@@ -212,7 +212,12 @@ internal static partial class ComposeSchema
         { "name", Text },
         { "include", new ListShape(new ObjectShape(ShortForms.Just("path")) { { "path! env_file", OneOrMore(FilePath) }, { "project_directory", FilePath } }) },
         { "services", new MapShape(Service) { OfNames = true } },
-        { "networks", Resources(("driver x-isolate", Text), ("driver_opts", s_pairs), ("ipam", s_ipam), ("internal attachable enable_ipv4 enable_ipv6", Switch)) },
+        {
+            "networks",
+            Resources(
+                ($"driver {DeployWords.Keys(DeployWords.OfNetworks)}", Text), ("driver_opts", s_pairs), ("ipam", s_ipam),
+                ("internal attachable enable_ipv4 enable_ipv6", Switch))
+        },
         { "volumes", Resources(("driver", Text), ("driver_opts", s_pairs)) },
         { "secrets", Resources(("file", FilePath), ("environment", Variable), ("driver template_driver", Text), ("driver_opts", s_pairs)) },
         { "configs", Resources(("file", FilePath), ("environment", Variable), ("content x-base64 template_driver", Text)) },

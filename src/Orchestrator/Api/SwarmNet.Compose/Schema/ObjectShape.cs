@@ -2,6 +2,7 @@ using System.Collections;
 using SwarmNet.Compose.Loading;
 using SwarmNet.Compose.Yaml;
 using SwarmNet.Grammar;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Compose.Schema;
 
@@ -43,6 +44,14 @@ internal sealed class ObjectShape(Func<Node, Scope, Node>? expand = null, string
             throw Expected("a mapping", node);
         }
 
+        foreach (var (key, value) in node.Entries.Where(entry => entry.Value is { Tag: MergeTag.None } and ({ Kind: NodeKind.Null } or { Text: "" })))
+        {
+            if (_options.ContainsKey(key) && LabelRegistry.FindMeant(key) is { IsProtection: true } label)
+            {
+                scope.Sources.Warn(value.KeyAt, $"{Below(path, key)} is empty, so it protects nothing: expected {label.Expected}");
+            }
+        }
+
         var read = node.Select((key, value) => _options.GetValueOrDefault(key) switch
         {
             null => IsExtension(key) ? value : throw Error(value.KeyAt, path, $"unknown option \"{key}\"{Advice(key, value)}"),
@@ -54,10 +63,35 @@ internal sealed class ObjectShape(Func<Node, Scope, Node>? expand = null, string
         return _required.Find(name => read[name] is null or { Tag: MergeTag.Reset }) is { } missing ? throw new FormatException($"\"{missing}\" is missing") : read;
     }
 
-    protected override Node Combine(Node under, Node over) =>
-        replacedBy is not null && under[replacedBy]?.Text is { } before && over[replacedBy]?.Text is { } after && before != after
-            ? over
-            : under.With(over.Select((key, value) => _options.GetValueOrDefault(key)?.Merge(under[key], value) ?? value).Pairs());
+    protected override Node Combine(Node under, Node over)
+    {
+        if (replacedBy is not null && under[replacedBy]?.Text is { } before && over[replacedBy]?.Text is { } after && before != after)
+        {
+            return over;
+        }
+
+        under = WithoutTwins(under, over);
+        return under.With(over.Select((key, value) => _options.GetValueOrDefault(key)?.Merge(under[key], value) ?? value).Pairs());
+    }
+
+    /// <summary>A key of ours and its label are one option, so a later file's replaces an earlier file's in either form.</summary>
+    private Node WithoutTwins(Node under, Node over)
+    {
+        foreach (var word in KnownLabels.All.Where(word => word.ComposeKey is { } key && _options.ContainsKey(key)))
+        {
+            if (over["labels"]?[word.Name]?.Text is not null && under[word.ComposeKey!] is not null)
+            {
+                under = under.With((word.ComposeKey!, null));
+            }
+
+            if (over[word.ComposeKey!]?.Text is { Length: > 0 } && under["labels"]?[word.Name] is not null)
+            {
+                under = under.With(("labels", under["labels"]!.With((word.Name, null))));
+            }
+        }
+
+        return under;
+    }
 
     private string Advice(string key, Node value) =>
         Home(key) is { } home ? $": it belongs under \"{home}\""

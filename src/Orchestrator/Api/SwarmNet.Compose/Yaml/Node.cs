@@ -44,6 +44,9 @@ internal sealed record Node(NodeKind Kind, SourcePosition At)
 
     public MergeTag Tag { get; init; }
 
+    /// <summary>It defines an anchor, so it may stand here only to be used elsewhere.</summary>
+    public bool HasAnchor { get; init; }
+
     /// <summary>Of a variable's name: its value where the name stood. Never written.</summary>
     public string? Resolved { get; init; }
 
@@ -97,7 +100,7 @@ internal sealed record Node(NodeKind Kind, SourcePosition At)
         _ => this,
     };
 
-    public Node InPlaceOf(Node other) => this with { KeyAt = other.KeyAt, Tag = other.Tag };
+    public Node InPlaceOf(Node other) => this with { KeyAt = other.KeyAt, Tag = other.Tag, HasAnchor = other.HasAnchor };
 
     /// <summary>A part of this short form, as a value of the long one; null when it is empty.</summary>
     public Node? Part(string? text) => string.IsNullOrEmpty(text) ? null : Scalar(At, text);

@@ -100,6 +100,7 @@ internal sealed class YamlReader(string file, string text, Action<long, SourcePo
         if (start is NodeEvent { Anchor.IsEmpty: false } anchored)
         {
             _anchors[anchored.Anchor.Value] = node;
+            return node with { HasAnchor = true };
         }
 
         return node;

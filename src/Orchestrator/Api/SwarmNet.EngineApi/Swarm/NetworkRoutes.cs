@@ -201,9 +201,9 @@ internal sealed class NetworkRoutes(
         if (IsLocal(body))
         {
             request.Caller.NeedAdmin("create a network of one host");
-            if (body.Map("Labels").ContainsKey(KnownLabels.Isolate.Name))
+            if (body.Map("Labels").Keys.FirstOrDefault(name => LabelRegistry.FindMeant(name) is { IsProtection: true }) is { } label)
             {
-                throw new ApiException(400, $"the label {KnownLabels.Isolate} cannot be enforced on a network of one host: use an overlay network");
+                throw new ApiException(400, $"the label {label} cannot be enforced on a network of one host: use an overlay network");
             }
         }
 
@@ -215,7 +215,8 @@ internal sealed class NetworkRoutes(
         {
             var before = cluster().View;
             var created = await cluster().ControlFor(request).CreateNetworkAsync(spec, request.Aborted);
-            await AnswerAsync(request, created.Id, AddressSupply.Warning(before, spec));
+            var warnings = LabelRegistry.Warnings(LabelTargets.Network, spec.Annotations.Labels).Prepend(AddressSupply.Warning(before, spec));
+            await AnswerAsync(request, created.Id, string.Join("; ", warnings.Where(warning => warning.Length > 0)));
         }
         else
         {

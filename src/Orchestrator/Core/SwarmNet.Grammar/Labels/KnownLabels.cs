@@ -10,6 +10,7 @@ public static class KnownLabels
     {
         Targets = Service | Container,
         Help = "Whether connections from one client address always go to the same task",
+        HasComposeKey = true,
         Default = "none",
     };
 
@@ -19,6 +20,7 @@ public static class KnownLabels
         {
             Targets = Service | Container,
             Help = "How long a node remembers a client's task after its last new connection",
+            HasComposeKey = true,
             IsInSeconds = true,
         };
 
@@ -27,6 +29,7 @@ public static class KnownLabels
     {
         Targets = Service | Container,
         Help = "A task's share of new connections, 0 for none",
+        HasComposeKey = true,
         Default = "1",
     };
 
@@ -36,6 +39,7 @@ public static class KnownLabels
         {
             Targets = Service | Container,
             Help = "How long an idle TCP connection is tracked",
+            HasComposeKey = true,
             IsInSeconds = true,
         };
 
@@ -45,6 +49,7 @@ public static class KnownLabels
         {
             Targets = Service | Container,
             Help = "How long an idle UDP flow is tracked",
+            HasComposeKey = true,
             IsInSeconds = true,
         };
 
@@ -101,6 +106,9 @@ public static class KnownLabels
         Level = 4,
         IsReadByWorkers = true,
         Help = "Stop the task when its node has reached no manager for so long, and replace it only after that",
+        IsProtection = true,
+        MistakenAs = ["fence", "fencing"],
+        HasComposeKey = true,
         MustBeInPlace = true,
     };
 
@@ -111,6 +119,8 @@ public static class KnownLabels
             Targets = Service,
             Level = 8,
             Help = "Accept connections only from these services ([PORT=]SERVICE,... or \"none\")",
+            IsProtection = true,
+            MistakenAs = ["accept", "ingress-from"],
             HasFlag = true,
             HasComposeKey = true,
             MustBeInPlace = true,
@@ -123,6 +133,8 @@ public static class KnownLabels
             Targets = Service,
             Level = 8,
             Help = "Allow egress only to these addresses ([PORT=]CIDR,... or \"none\")",
+            IsProtection = true,
+            MistakenAs = ["egress", "egress-from", "allow-to"],
             HasFlag = true,
             HasComposeKey = true,
             MustBeInPlace = true,
@@ -134,6 +146,7 @@ public static class KnownLabels
         Targets = Service,
         Level = 8,
         Help = "Whether the network policy denies this service's traffic or only counts it",
+        IsProtection = true,
         Default = "enforce",
         HasFlag = true,
         HasComposeKey = true,
@@ -146,6 +159,8 @@ public static class KnownLabels
         Targets = Network,
         Level = 8,
         Help = "Deny or count the connections that no service accepts",
+        IsProtection = true,
+        MistakenAs = ["isolation"],
         HasFlag = true,
         HasComposeKey = true,
         MustBeInPlace = true,
@@ -210,6 +225,7 @@ public static class KnownLabels
         Targets = Service | Swarm,
         Level = 6,
         Help = "What a task does when the node with its volume cannot take it",
+        IsProtection = true,
         Default = "anywhere",
         HasFlag = true,
         HasComposeKey = true,
@@ -229,6 +245,7 @@ public static class KnownLabels
             Targets = Service,
             Level = 2,
             Help = "Publish ports only on the nodes' addresses in these ([PORT=]CIDR,...)",
+            IsProtection = true,
             HasFlag = true,
             HasComposeKey = true,
             MustBeInPlace = true,
@@ -239,6 +256,7 @@ public static class KnownLabels
             Targets = Service,
             Level = 2,
             Help = "Open published ports only to these clients ([PORT=]CIDR,...)",
+            IsProtection = true,
             HasFlag = true,
             HasComposeKey = true,
             MustBeInPlace = true,

@@ -22,6 +22,9 @@ public abstract class LabelDefinition(string name)
     /// <summary>Whether a task's node must have <see cref="Level"/> too, and not only the managers.</summary>
     public bool IsReadByWorkers { get; internal init; }
 
+    /// <summary>Whether traffic or data is at risk without it. A slip in its name is an error, and a deployment does not drop it.</summary>
+    public bool IsProtection { get; internal init; }
+
     /// <summary>The flag that takes its value, without dashes; null if it has none.</summary>
     public string? Flag => HasFlag ? ShortName : null;
 
@@ -46,6 +49,9 @@ public abstract class LabelDefinition(string name)
 
     /// <summary>Mixing up a service and its containers is an error, not a warning.</summary>
     internal bool MustBeInPlace { get; init; }
+
+    /// <summary>Other words that people write for it, which no count of wrong letters would find.</summary>
+    internal IReadOnlyList<string> MistakenAs { get; init; } = [];
 
     internal string ShortName => Name[LabelRegistry.Prefix.Length..];
 

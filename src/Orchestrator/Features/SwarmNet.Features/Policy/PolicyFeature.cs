@@ -27,7 +27,7 @@ internal sealed class PolicyFeature : ExplainingFeature
                     network.Spec.Annotations.Labels[KnownLabels.Isolate.Name] = isolation;
                 }
 
-                CheckIsolation(network.Spec);
+                CheckIsolation(network.Spec, transaction.View.Networks.Get(networkId)!.Spec);
                 transaction.Update(network);
                 return network;
             },
@@ -50,9 +50,9 @@ internal sealed class PolicyFeature : ExplainingFeature
     public override void Check(StoreView view, NetworkSpec spec)
     {
         CheckIsolation(spec);
-        if (s_lists.Append(KnownLabels.PolicyMode).FirstOrDefault(label => spec.Annotations.Labels.ContainsKey(label.Name)) is { } misplaced)
+        if (spec.DriverConfig?.Options.Keys.FirstOrDefault(key => LabelRegistry.FindMeant(key) is { IsProtection: true }) is { } option)
         {
-            throw Refuse.Invalid($"{misplaced} is a label of services: a network takes {KnownLabels.Isolate}=deny or audit");
+            throw Refuse.Invalid($"the driver option {option} would protect nothing: set the label {LabelRegistry.FindMeant(option)}");
         }
     }
 
@@ -65,9 +65,9 @@ internal sealed class PolicyFeature : ExplainingFeature
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => PolicyReasons.Of(view, service);
 
-    private static void CheckIsolation(NetworkSpec spec)
+    private static void CheckIsolation(NetworkSpec spec, NetworkSpec? stored = null)
     {
-        LabelRules.Check(LabelTargets.Network, spec.Annotations.Labels);
+        LabelRules.Check(LabelTargets.Network, spec.Annotations.Labels, stored?.Annotations.Labels);
         if (spec.Annotations.Labels.ContainsKey(KnownLabels.Isolate.Name) && NetworkRules.DriverName(spec) is not "overlay" and var driver)
         {
             throw Refuse.Invalid($"the label {KnownLabels.Isolate} cannot be enforced on a {driver} network: use an overlay network");
