@@ -4,6 +4,8 @@ using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Grammar;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.EngineApi.Runtime;
 
@@ -80,6 +82,9 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
         }
 
         warnings = [.. warnings, .. BridgeLinks.Warnings(config, name => Referenced(name, ""))];
+        warnings = [.. warnings, .. body.Map("Labels").Keys.Where(name => LabelRegistry.FindMeant(name) is { IsProtection: true }).Take(16)
+            .Select(name =>
+                $"The label {QuotedText.Quote(name)} does not protect a standalone container: use a service, or isolate its network.")];
         var container = await (engine ?? throw new ApiException(501, "this engine runs no containers")).CreateAsync(config, request.Aborted);
         await request.WriteJsonAsync(201, json =>
         {
