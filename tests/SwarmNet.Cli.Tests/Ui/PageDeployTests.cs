@@ -76,7 +76,8 @@ public sealed class PageDeployTests
     private static async Task<ServedPage> StartAsync(string role = "admin")
     {
         var page = await ServedPage.StartAsync(role: role);
-        page.Engine.On("GET /services", "[]").On("POST /swarm/plan", Creates).On("POST /services/create", """{"ID":"s1"}""");
+        page.Engine.On("GET /services", "[]").On("GET /networks", "[]").On("POST /swarm/plan", Creates)
+            .On("POST /services/create", """{"ID":"s1"}""");
         await page.SignInAsync();
         return page;
     }

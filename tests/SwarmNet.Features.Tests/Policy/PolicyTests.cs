@@ -1,36 +1,19 @@
 using System.Net;
-using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Features.Access;
 using SwarmNet.Features.Diagnostics.Traffic;
 using SwarmNet.Features.Planning;
 using SwarmNet.Features.Policy;
-using SwarmNet.Features.Tests.Diagnostics;
 using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Store;
-using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Upgrades;
 using SwarmNet.Overlay.Policy;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Tests.Policy;
 
-internal sealed class PolicyTests : WhyFixture
+internal sealed class PolicyTests : PolicyFixture
 {
-    private const string Accept = "swarmnet.accept-from", Egress = "swarmnet.egress-to", Mode = "swarmnet.policy-mode";
-
-    private string _network = "";
-
-    private ControlApi Control => new(Swarm.Store);
-
-    [SetUp]
-    public void Prepare()
-    {
-        Swarm.Nodes.ForEach(each => Swarm.UpdateNode(each.Id, node => Releases.Run(node, FeatureLevel.Current)));
-        _network = Swarm.AddNetwork("back");
-    }
-
     [TestCase(Accept, "")]
     [TestCase(Accept, "api,")]
     [TestCase(Accept, "api,none")]
@@ -44,6 +27,9 @@ internal sealed class PolicyTests : WhyFixture
     [TestCase(Egress, "example.com")]
     [TestCase(Egress, "10.0.0.1/8")]
     [TestCase(Egress, "*")]
+    [TestCase(Egress, "80=except:10.0.0.0/8")]
+    [TestCase(Egress, "except:internet")]
+    [TestCase(Limit, "lan")]
     [TestCase(Mode, "off")]
     public void A_malformed_label_is_refused(string label, string text) => Assert.That(
         () => ServeAsync("db", 1, (label, text)), Throws.TypeOf<ControlException>().With.Message.Contains($"the label {label} is"));
@@ -61,7 +47,7 @@ internal sealed class PolicyTests : WhyFixture
     public void What_cannot_be_enforced_is_refused()
     {
         var lan = new NetworkSpec { Annotations = new() { Name = "lan" }, DriverConfig = new() { Name = "macvlan" } };
-        Swarm.Commit(transaction => transaction.Create(new Network { Id = _network = "lan", Spec = lan }));
+        Swarm.Commit(transaction => transaction.Create(new Network { Id = NetworkId = "lan", Spec = lan }));
         Assert.That(() => ServeAsync("db", 1, (Egress, "none")), Throws.TypeOf<ControlException>().With.Message.Contains("macvlan network lan"));
         Assert.That(() => IsolateAsync("deny"), Throws.TypeOf<ControlException>().With.Message.Contains("on a macvlan network"));
         Assert.That(() => IsolateAsync("yes"), Throws.TypeOf<ControlException>().With.Message.Contains("deny or audit"));
@@ -114,7 +100,7 @@ internal sealed class PolicyTests : WhyFixture
 
         await UpdateAsync("db", spec => spec.Annotations.Labels[Accept] = "api");
         var message = stream.Next(Swarm.View)!;
-        Assert.That((message.Changes.Count, message.Policy[_network].Peers.Count), Is.EqualTo((0, (int)size + 2)));
+        Assert.That((message.Changes.Count, message.Policy[NetworkId].Peers.Count), Is.EqualTo((0, (int)size + 2)));
 
         await UpdateAsync("api", spec => spec.Replicated.Replicas++);
         Pass(10);
@@ -145,7 +131,7 @@ internal sealed class PolicyTests : WhyFixture
 
             var addresses = Swarm.View.PolicyHolders.Count == 0 ? [] : Swarm.View.Tasks.All.Where(SwarmPolicy.IsLive)
                 .ToDictionary(task => IPAddress.Parse(task.Networks[0].Addresses[0].Split('/')[0]), task => task.ServiceAnnotations.Name);
-            Assert.That(assigned.Parts.GetValueOrDefault(_network)?.Peers ?? [], Is.EquivalentTo(addresses), $"step {step}");
+            Assert.That(assigned.Parts.GetValueOrDefault(NetworkId)?.Peers ?? [], Is.EquivalentTo(addresses), $"step {step}");
             foreach (var service in Swarm.View.Services.All.Select(service => service.Spec.Annotations))
             {
                 Assert.That(assigned.Services.GetValueOrDefault(service.Name)?.AcceptFrom ?? "", Is.EqualTo(service.Labels.GetValueOrDefault(Accept) ?? ""));
@@ -162,7 +148,7 @@ internal sealed class PolicyTests : WhyFixture
         assigned.Apply(stream.Next(Swarm.View)!);
         Swarm.RemoveService(Named("db").Id);
         _ = stream.Next(Swarm.View) is { } message && assigned.Apply(message);
-        Assert.That((assigned.Protects("db", _network, isIngress: false), assigned.GuardOf("db", _network)), Is.EqualTo((true, PolicyMode.Deny)));
+        Assert.That((assigned.Protects("db", NetworkId, isIngress: false), assigned.GuardOf("db", NetworkId)), Is.EqualTo((true, PolicyMode.Deny)));
 
         Pass(30);
         assigned.Apply(stream.Next(Swarm.View)!);
@@ -183,7 +169,7 @@ internal sealed class PolicyTests : WhyFixture
             () => role.CreateServiceAsync(Spec("my_spy", 1, (StoreView.StackLabel, "blog")), default),
             () => role.CreateServiceAsync(Spec("blog_api", 1, (StoreView.StackLabel, "my")), default),
             () => role.UpdateServiceAsync(Named("blog_db").Id, Named("blog_db").Meta.Version.Index, opened, RollbackMode.None, default),
-            () => PolicyFeature.IsolateAsync(role, _network, null, "audit", default),
+            () => NetworkLabels.UpdateAsync(role, NetworkId, null, new Dictionary<string, string> { [Isolate] = "audit" }, default),
         ];
         foreach (var attempt in attempts)
         {
@@ -233,20 +219,4 @@ internal sealed class PolicyTests : WhyFixture
         ]));
         await PolicyCuts.WarnAsync(Swarm.View, Swarm.View, [step], () => throw new AssertionException("the nodes are asked without a change"));
     }
-
-    private List<SwarmTask> Running(string service) => [.. Swarm.Running(Named(service).Id)];
-
-    private (AssignmentSet Stream, AssignedPolicy Assigned) Open(string node) =>
-        (new AssignmentSet(node, new PolicyAssignments(Swarm.Store).Open(node)), new AssignedPolicy());
-
-    private Task IsolateAsync(string? isolation) => PolicyFeature.IsolateAsync(Control, _network, version: null, isolation, default);
-
-    private ServiceSpec Spec(string name, ulong replicas, params (string Name, string Text)[] labels)
-    {
-        var spec = Specs.Replicated(name, replicas, _network);
-        spec.Annotations.Labels.Add(labels.ToDictionary());
-        return spec;
-    }
-
-    private Task ServeAsync(string name, ulong replicas, params (string Name, string Text)[] labels) => CreateAsync(Spec(name, replicas, labels));
 }

@@ -8,6 +8,7 @@ using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Commands.Why;
+using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -62,7 +63,7 @@ internal static class ServiceCommands
                 Complete = ServiceNames,
                 Run = invocation => Each.Run(invocation, name =>
                 {
-                    invocation.Context.Client.Delete($"/services/{Query.Escape(name)}");
+                    PrintWarnings(invocation, invocation.Context.Client.Delete($"/services/{Query.Escape(name)}"));
                     return name;
                 }),
             },
@@ -243,7 +244,7 @@ internal static class ServiceCommands
 
         files.Store(service.Text("ID"));
         var auth = flags.IsSet("with-registry-auth") ? "" : "registryAuthFrom=spec&";
-        PrintWarnings(invocation, client.Post(UpdatePath(service, auth), changed, credentials), unpinned);
+        PrintWarnings(invocation, client.Post(UpdatePath(service, auth + LabelFlag.Intended(LabelFlag.OfService, flags)), changed, credentials), unpinned);
         invocation.Out.WriteLine(name);
         return flags.IsSet("detach") ? 0 : ServiceProgress.Wait(invocation.Context, name, flags.IsSet("quiet"));
     }

@@ -5,12 +5,16 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
 /// <summary><c>stack export</c>.</summary>
 internal static class StackExport
 {
+    // What a deployment notes of its files.
+    private static readonly string[] s_records = [StackRequest.ReplicasLabel, KnownLabels.StackProtections.Name];
+
     public static int Run(Invocation invocation)
     {
         var yaml = Running(invocation.Context.Client, invocation.Args[0]).ToYaml();
@@ -22,7 +26,8 @@ internal static class StackExport
         var plan = PlanCall.Send(invocation.Context.Client, new StackRequest(invocation, "never", Prune: true, ResetScale: true).Make(again));
         foreach (var step in plan.Items("Steps"))
         {
-            var fields = step.Items("Changes").Select(change => change.Text("Field")).Where(field => !field.Contains(StackRequest.ReplicasLabel, StringComparison.Ordinal)).ToList();
+            var fields = step.Items("Changes").Select(change => change.Text("Field"))
+                .Where(field => !s_records.Any(label => field.Contains(label, StringComparison.Ordinal))).ToList();
             if (step.Text("Action") is "create" or "remove" || fields.Count > 0)
             {
                 invocation.Error.WriteLine(
@@ -46,7 +51,11 @@ internal static class StackExport
                 ?? (networks[id] = client.Get($"/networks/{id}?scope=swarm&requested=true").Element.Deserialize(EngineJson.Default.NetworksCreateParameters)!)).Name;
         }
 
-        services.ForEach(service => service.Labels!.Remove(StackRequest.ReplicasLabel));
+        foreach (var labels in services.Select(service => service.Labels).Concat(networks.Values.Select(network => network.Labels)))
+        {
+            Array.ForEach(s_records, label => labels?.Remove(label));
+        }
+
         var used = services.SelectMany(service => service.TaskTemplate?.ContainerSpec?.Configs ?? []).Select(config => config.ConfigName).ToHashSet();
         return services.Count == 0 ? throw new CliException($"nothing found in stack: {stack}") : new StackSpec
         {

@@ -5,6 +5,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Features;
+using SwarmNet.Cli.Features.Policy;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
@@ -26,6 +27,14 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
     {
         var all = Invocation.Context.Client.Get("/services").Items().Select(service => service.At("Spec")).ToDictionary(spec => spec.Text("Name"));
         bool IsOwn(Json spec) => spec.Text("Labels", StackLabels.Namespace) == stack.Name;
+        var protections = new KeptProtections(Invocation.Error.WriteLine);
+        var networks = stack.Networks.Count == 0 ? [] : Invocation.Context.Client.Get("/networks").Items();
+        foreach (var network in stack.Networks)
+        {
+            protections.Apply(network, networks.Where(one => one.Text("Name") == network.Name && one.Text("Scope") == "swarm")
+                .Select(NetworkUpdate.LabelsOf).FirstOrDefault());
+        }
+
         foreach (var service in stack.Services)
         {
             var running = !all.Remove(service.Name!, out var spec) ? null
@@ -33,6 +42,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
                 : throw new CliException($"service {service.Name} exists and is not of the stack {stack.Name}: remove it, or choose another name");
             service.TaskTemplate!.ForceUpdate = running?.TaskTemplate?.ForceUpdate ?? 0;
             KeepScale(service, running);
+            protections.Apply(service, running);
             foreach (var feature in running is null || ResetScale ? [] : CliFeature.All)
             {
                 feature.KeepInDeploy(Invocation, service, running!);

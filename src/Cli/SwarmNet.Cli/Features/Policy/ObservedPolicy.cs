@@ -1,19 +1,32 @@
 using System.Net;
+using System.Text;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Compose;
+using SwarmNet.Features.Protections;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Features.Policy;
 
-/// <summary>The smallest policy that allows what the traffic map shows for one stack. Pure.</summary>
-internal sealed class ObservedPolicy(string stack, List<Json> services, Json traffic)
+/// <summary>
+/// The smallest policy that allows what an audit has seen of one stack. A list that was not audited is printed as it is, or not at all. Pure.
+/// </summary>
+/// <param name="stack">Its name.</param>
+/// <param name="services">All of the swarm, with their status.</param>
+/// <param name="auditedTasks">The tasks that were made while their service was in audit mode.</param>
+/// <param name="traffic">The traffic map.</param>
+internal sealed class ObservedPolicy(string stack, List<StackService> services, List<Json> auditedTasks, Json traffic)
 {
-    private readonly Dictionary<string, Json> _services = services.ToDictionary(service => service.Text("ID"));
+    // A node keeps 4,096 kinds of counts, and evicts the first ones a little earlier. A label takes 256 entries.
+    private const int ManyCounts = 3600, MaxEntries = 256;
+
+    private static readonly string[] s_yamlWords = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
+
+    private readonly Dictionary<string, StackService> _services = services.ToDictionary(service => service.Id);
+    private readonly List<Json> _edges = [.. traffic.Items("Edges"), .. traffic.Items("Egress"), .. traffic.Items("Audited")];
 
     /// <summary>What the policy does not cover; filled by <see cref="ToCompose"/>.</summary>
     public List<string> Warnings { get; } = [];
 
-    /// <summary>Null if the stack has no service.</summary>
+    /// <summary>Labels, which the Docker CLI accepts too. Null if there is no list to print.</summary>
     public string? ToCompose()
     {
         if (traffic.Items("Missing").Count is > 0 and var missing)
@@ -21,52 +34,100 @@ internal sealed class ObservedPolicy(string stack, List<Json> services, Json tra
             Warnings.Add($"the traffic of {missing} of the nodes is missing");
         }
 
-        List<Json> edges = [.. traffic.Items("Edges"), .. traffic.Items("Egress"), .. traffic.Items("Audited")];
-        var own = services.Where(IsOwn).OrderBy(NameOf, StringComparer.Ordinal).ToList();
-        return own.Count == 0 ? null : "services:\n" + string.Concat(own.Select(service =>
+        if (traffic.Items("Audited").Count >= ManyCounts)
         {
-            var id = service.Text("ID");
-            var accepted = edges.Where(edge => edge.Text("To") == id).Select(edge => (edge, ClientOf(edge, service)));
-            var egress = edges.Where(edge => edge.Text("From") == id && IPAddress.TryParse(edge.Text("To"), out _))
-                .Select(edge => (edge, (string?)edge.Text("To")));
-            return $"  {NameOf(service)}:\n    deploy:\n{Line(KnownLabels.AcceptFrom, accepted.ToList())}{Line(KnownLabels.EgressTo, egress)}";
-        }));
+            Warnings.Add("the audit has counted more kinds of connections than the nodes keep, so rare ones may be missing");
+        }
+
+        var own = services.Where(service => service.IsOf(stack)).OrderBy(NameOf, StringComparer.Ordinal).ToList();
+        foreach (var idle in services.Where(service => (own.Contains(service) || (service.IsJob && own.Exists(service.SharesNetworkWith)))
+            && !HasRun(service)).OrderBy(service => service.Name, StringComparer.Ordinal))
+        {
+            var remedy = idle.IsScheduled ? $"run it with \"swarm service run {idle.Name}\"" : "let it run";
+            Warnings.Add($"{(idle.IsJob ? "the job" : "the service")} {idle.Name} has not run during the audit, so no rule allows its "
+                + $"connections: {remedy}, and print the policy again half a minute later");
+        }
+
+        var text = string.Concat(own.Select(Section));
+        return text.Length == 0 ? null : "services:\n" + text;
     }
 
-    private static string Line(LabelDefinition label, IEnumerable<(Json Edge, string? Peer)> flows)
-    {
+    private static IEnumerable<string> Entries(IEnumerable<(Json Edge, string? Peer)> flows) =>
         // Only an entry without ports allows ICMP, or a client that used more ports than the map lists.
-        var entries = flows.Where(flow => flow.Peer is not null).GroupBy(flow => flow.Peer!, flow => flow.Edge)
+        flows.Where(flow => flow.Peer is not null).GroupBy(flow => flow.Peer!, flow => flow.Edge)
             .OrderBy(peer => peer.Key, StringComparer.Ordinal)
             .SelectMany(peer => peer.Any(edge => edge.Number("Port") == 0)
                 ? [peer.Key]
                 : peer.OrderBy(edge => edge.Number("Port")).Select(edge => $"{edge.Number("Port")}/{edge.Text("Protocol")}={peer.Key}").Distinct());
-        return $"      {label.ComposeKey}: \"{(string.Join(',', entries) is { Length: > 0 } text ? text : "none")}\"\n";
+
+    /// <summary>A list holds on all networks of its service, so each of them must have been watched.</summary>
+    private static bool IsWatched(StackService service, LabelDefinition list) => service[list] is not null
+        ? service.IsAudit
+        : list == KnownLabels.AcceptFrom && service.Networks.TrueForAll(network => StackService.IsolationOf(network).Length > 0)
+            && service.Networks.Exists(network => service.IsAudit || StackService.IsolationOf(network) == "audit");
+
+    /// <summary>A job's run counts once it is complete, and the traffic map is newer than that.</summary>
+    private bool HasRun(StackService service) => service is { IsJob: true, IsAudit: true }
+        ? auditedTasks.Exists(task => task.Text("ServiceID") == service.Id && task.Text("Status", "State") == "complete"
+            && task.Time("Status", "Timestamp") <= traffic.Time("At"))
+        : (!service.IsJob && service.Json.Number("ServiceStatus", "RunningTasks") > 0) || _edges.Exists(edge => edge.Text("From") == service.Id);
+
+    private string Section(StackService service)
+    {
+        var (labels, hasRun) = (new StringBuilder(), HasRun(service));
+        foreach (var list in StackService.Lists)
+        {
+            var isWatched = hasRun && IsWatched(service, list);
+            Add(list, isWatched ? Suggest(service, list) : service.Record.IsFromAudit(list, service[list]) ? null : service[list]);
+            if (hasRun && !isWatched && service[list] is null)
+            {
+                Warnings.Add($"{service.Name} gets no {list}, because not all of that traffic was audited: see \"swarm stack audit {stack}\"");
+            }
+        }
+
+        Add(KnownLabels.PolicyMode, hasRun && service.IsAudit ? "enforce" : null);
+        var name = NameOf(service);
+        var key = name is [var first, ..] && char.IsAsciiLetter(first) && !s_yamlWords.Contains(name.ToLowerInvariant()) ? name : $"\"{name}\"";
+        return labels.Length == 0 ? "" : $"  {key}:\n    deploy:\n      labels:\n{labels}";
+
+        // A stored list has no character that YAML or Compose would read otherwise, unless an early release stored it unchecked.
+        void Add(LabelDefinition label, string? value) => labels.Append(value is null ? ""
+            : $"        {label}: \"{string.Concat(value.Where(c => c is > ' ' and not ('"' or '\\' or '$')))}\"\n");
     }
 
-    private static IEnumerable<string> NetworksOf(Json service) =>
-        service.Items("Spec", "TaskTemplate", "Networks").Concat(service.Items("Spec", "Networks")).Select(network => network.Text("Target"));
+    /// <summary>The entries that the list has, and one for each kind of connection that they do not allow.</summary>
+    private string Suggest(StackService service, LabelDefinition list)
+    {
+        // Only a node knows what "internet" leaves out, so beside it only what the node has counted is new.
+        var stored = service[list] ?? "none";
+        var egress = stored.Contains("internet", StringComparison.Ordinal) ? traffic.Items("Audited") : _edges;
+        var flows = list == KnownLabels.AcceptFrom
+            ? _edges.Where(edge => edge.Text("To") == service.Id).Select(edge => (edge, ClientOf(edge, service)))
+            : egress.Where(edge => edge.Text("From") == service.Id && IPAddress.TryParse(edge.Text("To"), out _))
+                .Select(edge => (edge, (string?)edge.Text("To")));
+        List<string> entries =
+            [.. stored.Trim() == "none" ? [] : stored.Split(','), .. Entries([.. flows]).Where(entry => Lifts.Weakens(list, stored, entry))];
+        if (entries.Count > MaxEntries)
+        {
+            Warnings.Add($"{list} of {service.Name} has {entries.Count} entries, and may have {MaxEntries}: name subnets, or \"internet\"");
+        }
+
+        return entries.Count > 0 ? string.Join(',', entries) : "none";
+    }
 
     /// <summary>Null for a client that needs no rule, or that no rule can name.</summary>
-    private string? ClientOf(Json edge, Json server)
+    private string? ClientOf(Json edge, StackService server)
     {
-        var isPublished = server.Items("Endpoint", "Ports").Exists(port => port.Number("PublishedPort") == edge.Number("Port"));
+        var isPublished = server.Json.Items("Endpoint", "Ports").Exists(port => port.Number("PublishedPort") == edge.Number("Port"));
         if (_services.TryGetValue(edge.Text("From"), out var client))
         {
-            var usesPublishedPort = isPublished && !NetworksOf(client).Intersect(NetworksOf(server)).Any();
-            return usesPublishedPort || edge.Text("From") == edge.Text("To") ? null : NameOf(client);
+            return (isPublished && !client.SharesNetworkWith(server)) || client == server ? null : NameOf(client);
         }
 
-        if (!isPublished)
-        {
-            Warnings.Add($"a client that is no service uses port {edge.Number("Port")} of {NameOf(server)}; only \"*\" would allow it");
-        }
-
+        var warning = $"a client that is no service uses port {edge.Number("Port")} of {NameOf(server)}; only \"*\" would allow it";
+        Warnings.AddRange(isPublished || Warnings.Contains(warning) ? [] : [warning]);
         return null;
     }
 
-    private bool IsOwn(Json service) => service.Text("Spec", "Labels", StackLabels.Namespace) == stack
-        && service.Text("Spec", "Name").StartsWith(stack + "_", StringComparison.Ordinal);
-
-    private string NameOf(Json service) => service.Text("Spec", "Name")[(IsOwn(service) ? stack.Length + 1 : 0)..];
+    private string NameOf(StackService service) => service.Name[(service.IsOf(stack) ? stack.Length + 1 : 0)..];
 }

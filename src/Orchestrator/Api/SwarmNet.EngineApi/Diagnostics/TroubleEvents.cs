@@ -22,6 +22,7 @@ internal sealed class TroubleEvents
     /// <summary>The event to tell for a change, given Docker's own for it; null for none.</summary>
     public EngineEvent? Explain(EngineEvent? stock, in StoreEvent change, StoreView view, DateTimeOffset now)
     {
+        stock = Swarm.ProtectionWarnings.AddTo(stock, change, view);
         switch (change.Before, change.After)
         {
             case (Node { Status.State: not NodeState.Down }, Node { Status.State: NodeState.Down } node):

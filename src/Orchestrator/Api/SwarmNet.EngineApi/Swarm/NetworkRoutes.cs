@@ -377,19 +377,21 @@ internal sealed class NetworkRoutes(
         json.WriteEndObject();
     });
 
-    /// <summary>Not Docker's. Of a body like that of a creation, only the label <c>swarmnet.isolate</c> or its absence is applied.</summary>
+    /// <summary>Not Docker's. Of a body like that of a creation, only <see cref="NetworkLabels.Changeable"/> are applied.</summary>
     private async Task UpdateAsync(ApiRequest request)
     {
         var labels = (await request.ReadObjectAsync("NetworkCreateRequest")).Map("Labels");
         var version = request.Query("version") is not { Length: > 0 } text ? (ulong?)null
             : ulong.TryParse(text, out var index) ? index : throw new ApiException(400, $"invalid network version '{text}'");
-        var (access, isolation) = (cluster(), labels.TryGetValue(KnownLabels.Isolate.Name, out var value) ? value : null);
-        var id = ObjectLookup.Network(access.View, request["id"]).Id;
-        await PolicyFeature.IsolateAsync(access.ControlFor(request), id, version, isolation, request.Aborted);
+        var access = cluster();
+        var earlier = access.View;
+        var network = ObjectLookup.Network(earlier, request["id"]);
+        var updated = await NetworkLabels.UpdateAsync(access.ControlFor(request), network.Id, version, labels.ToDictionary(), request.Aborted);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            json.WriteString("ID", id);
+            json.WriteString("ID", network.Id);
+            json.StringListIfAny("Warnings", ProtectionWarnings.Of(request, earlier, access.View, network, updated));
             json.WriteEndObject();
         });
     }

@@ -3,6 +3,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Features.Policy;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
@@ -90,11 +91,14 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
             "previous" => RollbackMode.Previous,
             var word => throw new ApiException(500, $"unrecognized rollback option {word}"),
         };
-        await access.ControlFor(request).UpdateServiceAsync(service.Id, version, spec, rollback, request.Aborted);
+        var earlier = access.View;
+        var updated = await access.ControlFor(request).UpdateServiceAsync(service.Id, version, spec, rollback, request.Aborted);
+        var warnings = Warnings(access.View, spec);
+        warnings.AddRange(ProtectionWarnings.Of(request, earlier, access.View, service, updated));
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            if (Warnings(access.View, spec) is { Count: > 0 } warnings)
+            if (warnings.Count > 0)
             {
                 json.StringList("Warnings", warnings);
             }
@@ -110,8 +114,17 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
     private async Task RemoveAsync(ApiRequest request)
     {
         var access = cluster();
-        await access.ControlFor(request).RemoveServiceAsync(ObjectLookup.Service(access.View, request["id"]).Id, request.Aborted);
-        await request.WriteEmptyAsync(200);
+        var earlier = access.View;
+        var removed = await access.ControlFor(request).RemoveServiceAsync(ObjectLookup.Service(earlier, request["id"]).Id, request.Aborted);
+
+        // Docker's answer has no body, and its clients read none.
+        var warnings = ProtectionWarnings.Of(request, earlier, access.View, removed, null);
+        await (warnings.Count == 0 ? request.WriteEmptyAsync(200) : request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.StringList("Warnings", warnings);
+            json.WriteEndObject();
+        }));
     }
 
     public static ServiceSpec ReadSpec(ApiRequest request, GoObject body)
@@ -142,7 +155,10 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
     }
 
     private static List<string> Warnings(StoreView view, ServiceSpec spec) =>
-        [.. ServiceWarnings.Of(spec, view.Nodes.All), .. VolumeWarnings.Of(view, spec)];
+    [
+        .. ServiceWarnings.Of(spec, view.Nodes.All), .. VolumeWarnings.Of(view, spec),
+        .. new[] { PolicyReasons.Unlimited(view, spec) }.OfType<string>(),
+    ];
 
     // Names become ids: the store and the allocator know networks by id only.
     private void ResolveNetworks(StoreView view, ServiceSpec spec)

@@ -5,6 +5,8 @@ namespace SwarmNet.Grammar.Labels;
 /// <summary>The definitions of all <c>swarmnet.*</c> labels. Those that code reads through their definition have a property.</summary>
 public static class KnownLabels
 {
+    private const string EgressList = "none, or a list of [PORT=]ADDRESS[/LENGTH], [PORT=]internet and except:ADDRESS[/LENGTH]";
+
     /// <summary><c>swarmnet.affinity</c>.</summary>
     public static WordLabel Affinity { get; } = new("swarmnet.affinity", "client-ip", "none")
     {
@@ -114,9 +116,9 @@ public static class KnownLabels
 
     /// <summary><c>swarmnet.accept-from</c>.</summary>
     public static LabelDefinition AcceptFrom { get; } =
-        new TextLabel("swarmnet.accept-from", "none, or a list of [PORT=]SERVICE, [PORT=]stack:NAME or [PORT=]*", "services")
+        new TextLabel("swarmnet.accept-from", "none, or a list of [PORT=]SERVICE, [PORT=]stack:NAME or [PORT=]*", "names")
         {
-            Targets = Service,
+            Targets = Service | Network,
             Level = 8,
             Help = "Accept connections only from these services ([PORT=]SERVICE,... or \"none\")",
             IsProtection = true,
@@ -128,17 +130,33 @@ public static class KnownLabels
 
     /// <summary><c>swarmnet.egress-to</c>.</summary>
     public static LabelDefinition EgressTo { get; } =
-        new TextLabel("swarmnet.egress-to", "none, or a list of [PORT=]ADDRESS[/LENGTH]", "cidrs")
+        new TextLabel("swarmnet.egress-to", EgressList, "cidrs")
         {
             Targets = Service,
             Level = 8,
-            Help = "Allow egress only to these addresses ([PORT=]CIDR,... or \"none\")",
+            Help = "Allow egress only to these addresses ([PORT=]CIDR,... with \"internet\" and except:CIDR, or \"none\")",
             IsProtection = true,
             MistakenAs = ["egress", "egress-from", "allow-to"],
             HasFlag = true,
             HasComposeKey = true,
             MustBeInPlace = true,
         };
+
+    /// <summary><c>swarmnet.egress-limit</c>.</summary>
+    public static LabelDefinition EgressLimit { get; } = new TextLabel("swarmnet.egress-limit", EgressList, "cidrs")
+    {
+        Targets = Service | Swarm,
+        Level = 11,
+        Help = "Limit on the egress of tasks that only an admin can change (a list as for --egress-to)",
+        IsProtection = true,
+        HasFlag = true,
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
+    /// <summary><c>swarmnet.stack.protections</c>.</summary>
+    public static LabelDefinition StackProtections { get; } =
+        Internal("swarmnet.stack.protections", Service | Network, "Which protections the Compose files set at the last deployment");
 
     /// <summary><c>swarmnet.policy-mode</c>.</summary>
     public static WordLabel PolicyMode { get; } = new("swarmnet.policy-mode", "enforce", "audit")
@@ -263,6 +281,7 @@ public static class KnownLabels
         },
         AcceptFrom,
         EgressTo,
+        EgressLimit,
         PolicyMode,
         Isolate,
         new WordLabel("swarmnet.strategy", "spread", "binpack", "random")
@@ -398,6 +417,7 @@ public static class KnownLabels
             HasFlag = true,
         },
         Internal("swarmnet.stack.replicas", Service, "The number of replicas in the Compose file at the last deployment"),
+        StackProtections,
         Internal("swarmnet.version-of", Secret | Config, "The name that a superseded version had"),
         Internal("swarmnet.version", Secret | Config, "The number of a superseded version"),
         Internal("swarmnet.owner", Container, "The owner of a container in a Docker Engine"),

@@ -6,7 +6,7 @@ namespace SwarmNet.Manager.Dispatcher;
 /// <summary>What a feature tells nodes together with their tasks, for one term of leadership. Thread-safe.</summary>
 public interface IAssignmentExtension
 {
-    /// <summary>Whether every stream must look again after this change of a service or a network.</summary>
+    /// <summary>Whether every stream must look again after this change of a service, a network or the cluster.</summary>
     bool ConcernsAllNodes(in StoreEvent change);
 
     /// <summary>Starts one node's stream.</summary>

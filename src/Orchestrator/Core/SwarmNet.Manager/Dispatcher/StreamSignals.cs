@@ -14,7 +14,7 @@ internal sealed partial class StreamSignals(SessionTable sessions, ILogger logge
     public IReadOnlyList<IAssignmentExtension> Extensions { get; init; } = [];
 
     public bool ConcernsAllNodes(StoreEvent change) =>
-        change.Subject is Service or Network && Extensions.Any(extension => extension.ConcernsAllNodes(change));
+        change.Subject is Service or Network or Cluster && Extensions.Any(extension => extension.ConcernsAllNodes(change));
 
     public static bool Wants(StoreEvent change) => change.Subject switch
     {

@@ -55,7 +55,7 @@ public sealed record StoreView
 
     internal ServiceNameIndex ServiceNames { get; private init; } = ServiceNameIndex.Empty;
 
-    /// <summary>The ids of the services and networks for which <see cref="HoldsPolicy"/> is true.</summary>
+    /// <summary>The ids of the objects for which <see cref="HoldsPolicy"/> is true.</summary>
     internal ImmutableHashSet<string> PolicyHolders { get; private init; } = [];
 
     private SortedIndex<Node> NonWorkersById { get; init; } = SortedIndex<Node>.Empty;
@@ -80,11 +80,13 @@ public sealed record StoreView
     /// <summary>All tasks whose <see cref="StackLabel"/> has this value, finished ones too, ordered by id.</summary>
     public IReadOnlyCollection<SwarmTask> TasksOfStack(string stack) => ByStack.In(Tasks, stack);
 
-    /// <summary>Whether a service or a network has a label that limits connections.</summary>
+    /// <summary>Whether a service, a network or the swarm has a label that limits connections.</summary>
     internal static bool HoldsPolicy(IMessage? value) => value switch
     {
-        Service { Spec.Annotations.Labels: var labels } => (KnownLabels.AcceptFrom.TextIn(labels) ?? KnownLabels.EgressTo.TextIn(labels)) is not null,
-        Network { Spec.Annotations.Labels: var labels } => KnownLabels.Isolate.TextIn(labels) is not null,
+        Service { Spec.Annotations.Labels: var labels } =>
+            (KnownLabels.AcceptFrom.TextIn(labels) ?? KnownLabels.EgressTo.TextIn(labels) ?? KnownLabels.EgressLimit.TextIn(labels)) is not null,
+        Network { Spec.Annotations.Labels: var labels } => (KnownLabels.Isolate.TextIn(labels) ?? KnownLabels.AcceptFrom.TextIn(labels)) is not null,
+        Cluster { Spec.Annotations.Labels: var labels } => KnownLabels.EgressLimit.TextIn(labels) is not null,
         _ => false,
     };
 
@@ -155,7 +157,7 @@ public sealed record StoreView
             PolicyHolders = PolicyHoldersWith(service.Id, service),
         },
         Network network => this with { Networks = Networks.Set(network), PolicyHolders = PolicyHoldersWith(network.Id, network) },
-        Cluster cluster => this with { Clusters = Clusters.Set(cluster) },
+        Cluster cluster => this with { Clusters = Clusters.Set(cluster), PolicyHolders = PolicyHoldersWith(cluster.Id, cluster) },
         Secret secret => this with { Secrets = Secrets.Set(secret) },
         Config config => this with { Configs = Configs.Set(config) },
         _ => this,
@@ -172,7 +174,7 @@ public sealed record StoreView
             PolicyHolders = PolicyHolders.Remove(service.Id),
         },
         Network network => this with { Networks = Networks.Remove(network.Id), PolicyHolders = PolicyHolders.Remove(network.Id) },
-        Cluster cluster => this with { Clusters = Clusters.Remove(cluster.Id) },
+        Cluster cluster => this with { Clusters = Clusters.Remove(cluster.Id), PolicyHolders = PolicyHolders.Remove(cluster.Id) },
         Secret secret => this with { Secrets = Secrets.Remove(secret.Id) },
         Config config => this with { Configs = Configs.Remove(config.Id) },
         _ => this,

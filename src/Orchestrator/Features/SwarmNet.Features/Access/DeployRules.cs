@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
 using Google.Protobuf;
+using SwarmNet.Features.Policy;
 using SwarmNet.Grammar;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Files;
 
 namespace SwarmNet.Features.Access;
@@ -64,6 +66,11 @@ public sealed partial class DeployRules(Grant grant)
             return null;
         }
 
+        if (ChangesLimit(view, before?.Spec.Annotations, spec.Annotations))
+        {
+            return $"it sets, changes or lifts the label {KnownLabels.EgressLimit}, which takes an admin";
+        }
+
         // What it had counts too: an update that fails would bring that back.
         if ((HostPowers.Of(view, spec) ?? (before is null ? null : HostPowers.Of(view, before.Spec)) ?? AskedOfNode(spec.Task)) is { } power)
         {
@@ -90,6 +97,11 @@ public sealed partial class DeployRules(Grant grant)
 
         return OfVolumes(view, before, after) ?? OfCredentials(before?.Spec, container) ?? OfCredentials(before?.PreviousSpec, container);
     }
+
+    /// <summary>Even a narrower limit of its own would keep a service from following the swarm's.</summary>
+    private static bool ChangesLimit(StoreView view, Annotations? before, Annotations after) => KnownLabels.EgressLimit.TextIn(after.Labels) is { } own
+        ? own != KnownLabels.EgressLimit.TextIn(before?.Labels)
+        : RuleCover.Widens(KnownLabels.EgressLimit, ServicePolicies.LimitOf(view, before), ServicePolicies.LimitOf(view, after));
 
     /// <summary>No manager knows the nodes' volumes, so a stack's are those that have its name.</summary>
     private string? OfVolumes(StoreView view, Service? before, Service after)

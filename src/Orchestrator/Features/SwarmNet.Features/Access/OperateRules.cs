@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using SwarmNet.Features.Protections;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.Access;
@@ -11,7 +12,11 @@ public static class OperateRules
     {
         var refusal = (before, after) switch
         {
-            (Service was, Service now) when RunsTheSame(was.Spec, now.Spec) => null,
+            (Service was, Service now) when RunsTheSame(was.Spec, now.Spec) => PreparesLift(view, was, now)
+                ? "may not stop or start a service in the update that restarts it, because a rollback would then lift a protection"
+                : null,
+            (Service was, Service now) when now.Spec.Equals(was.PreviousSpec) && Lifts.Of(view, was, now) is [var lift, ..] =>
+                $"may not roll back where that lifts a protection ({lift.Text})",
             (Service was, Service now) when now.Spec.Equals(was.PreviousSpec) => HostPowers.Of(view, was.Spec) is null && HostPowers.Of(view, now.Spec) is { } power
                 ? $"may not roll back to a specification that has {power}"
                 : null,
@@ -26,6 +31,12 @@ public static class OperateRules
 
     /// <summary>Whether the two differ in nothing but replicas, forced updates and the like.</summary>
     internal static bool RunsTheSame(ServiceSpec a, ServiceSpec b) => Fixed(a).Equals(Fixed(b));
+
+    /// <summary>Such an update keeps the previous specification, to which the swarm goes back by itself if the new tasks fail.</summary>
+    private static bool PreparesLift(StoreView view, Service was, Service now) => was.Spec.Task.ForceUpdate != now.Spec.Task.ForceUpdate
+        && KnownLabels.Stopped.TextIn(was.Spec.Annotations.Labels) != KnownLabels.Stopped.TextIn(now.Spec.Annotations.Labels)
+        && now is { Spec.Update.FailureAction: UpdateConfig.Types.FailureAction.Rollback, PreviousSpec: { } previous }
+        && Lifts.Of(view, now.Spec, previous).Count > 0;
 
     private static NodeSpec Fixed(NodeSpec spec) => new(spec) { Availability = default, Annotations = spec.Annotations ?? new Annotations() };
 

@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using SwarmNet.Features.Files;
+using SwarmNet.Features.Policy;
 using SwarmNet.Features.PortScopes;
+using SwarmNet.Features.Protections;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Files;
 
@@ -102,7 +104,11 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         (step.Id, step.Version) = (service.Id, service.Meta.Version.Index);
         await draft.Control.RemoveServiceAsync(service.Id, cancellationToken);
         changedServices[service.Id] = step;
+        WarnOfLifts(step, service, null);
     }
+
+    private void WarnOfLifts(PlanStep step, IMessage before, IMessage? after) =>
+        step.Warnings.AddRange(Lifts.Of(draft.View, before, after).Select(lift => lift.Text));
 
     private async Task NetworkAsync(PlanStep step, TBody body)
     {
@@ -110,14 +116,22 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         {
             (step.Id, step.Version, step.Action) = (existing.Id, existing.Meta?.Version?.Index ?? 0, "none");
             var wanted = format.ReadNetwork(body);
-            var (from, to) = (KnownLabels.Isolate.TextIn(existing.Spec.Annotations.Labels), KnownLabels.Isolate.TextIn(wanted.Annotations.Labels));
-            wanted.Annotations.Labels.Remove(KnownLabels.Isolate.Name);
+            var request = wanted.Annotations.Labels.Clone();
+            LabelRules.Check(LabelTargets.Network, request, existing.Spec.Annotations.Labels);
+            step.Warnings.AddRange(LabelRegistry.Warnings(LabelTargets.Network, request));
+            foreach (var label in NetworkLabels.Changeable)
+            {
+                var (from, to) = (label.TextIn(existing.Spec.Annotations.Labels), NetworkLabels.After(label, existing, request));
+                step.Changes.AddRange(from == to ? [] : [new FieldChange($"Labels.{label}", from, to)]);
+                wanted.Annotations.Labels.Remove(label.Name);
+            }
+
             step.Warnings.AddRange(SpecDifference.Of(existing, format.DriverOf(existing), wanted).Select(change =>
                 $"{change.Field} stays {Shown(change.From)}, not {Shown(change.To)}: a network changes only by being removed and made anew"));
-            if (from != to)
+            if (step.Changes.Count > 0)
             {
-                (step.Action, step.Changes) = ("update", [new($"Labels.{KnownLabels.Isolate}", from, to)]);
-                await Policy.PolicyFeature.IsolateAsync(draft.Control, existing.Id, version: null, to, cancellationToken);
+                step.Action = "update";
+                WarnOfLifts(step, existing, await NetworkLabels.UpdateAsync(draft.Control, existing.Id, version: null, request, cancellationToken));
             }
 
             return;
@@ -126,6 +140,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         var spec = format.ReadNewNetwork(body, draft.View)
             ?? throw new ApiException(403, $"network {step.Name} would be on one host only, where services cannot use it: give it the driver overlay, or the scope swarm");
         var network = await draft.Control.CreateNetworkAsync(spec, cancellationToken);
+        step.Warnings.AddRange(LabelRegistry.Warnings(LabelTargets.Network, spec.Annotations.Labels));
         await draft.SettleAsync(cancellationToken);
         if (draft.View.Networks.Get(network.Id)!.DriverState is null)
         {
@@ -171,6 +186,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
 
         if (draft.View.Services.FindByName(step.Name) is { } planned)
         {
+            step.Warnings.AddRange(PolicyReasons.Unlimited(draft.View, planned.Spec) is { } unlimited ? [unlimited] : []);
             step.Warnings.AddRange(PortScopesFeature.WithoutAddress(draft.View, planned).Select(note => $"{note.Subject} is {note.Text}"));
             step.Warnings.AddRange(Volumes.VolumeWarnings.Of(draft.View, planned.Spec));
         }
@@ -195,6 +211,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         spec.Task.Container.PullOptions = existing.Spec.Task?.Container?.PullOptions;
         var updated = await draft.Control.UpdateServiceAsync(existing.Id, step.Version, spec, RollbackMode.None, cancellationToken);
         changedServices[existing.Id] = step;
+        WarnOfLifts(step, existing, updated);
         if (updated.JobStatus is { } job && !job.Equals(existing.JobStatus) && updated.Runs is not { Running: null } && ServiceTaskCounts.Of(draft.View, updated).Standby != "stopped")
         {
             step.Warnings.Add("the job runs again");

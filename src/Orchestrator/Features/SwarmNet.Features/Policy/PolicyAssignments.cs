@@ -1,3 +1,5 @@
+using SwarmNet.Agent.Network.Policy;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Dispatcher;
 
 namespace SwarmNet.Features.Policy;
@@ -11,13 +13,16 @@ internal sealed class PolicyAssignments(ClusterStore store) : IAssignmentExtensi
     private readonly Lock _lock = new();
     private SwarmPolicy _latest = SwarmPolicy.Empty;
 
-    public bool ConcernsAllNodes(in StoreEvent change) =>
-        (store.View.PolicyHolders.Count > 0 || StoreView.HoldsPolicy(change.Before) || StoreView.HoldsPolicy(change.After))
+    public bool ConcernsAllNodes(in StoreEvent change) => change.Subject is Cluster
+        ? LimitIn(change.Before) != LimitIn(change.After)
+        : (store.View.PolicyHolders.Count > 0 || StoreView.HoldsPolicy(change.Before) || StoreView.HoldsPolicy(change.After))
         && (change is not { Before: Service before, After: Service after }
             || !before.Spec.Annotations.Equals(after.Spec.Annotations) || !Equals(before.Endpoint, after.Endpoint)
             || !NetworkRules.Attachments(before.Spec).SequenceEqual(NetworkRules.Attachments(after.Spec)));
 
     public IAssignmentExtension.IStream Open(string nodeId) => new NodeStream(this, nodeId);
+
+    private static string? LimitIn(object? cluster) => KnownLabels.EgressLimit.TextIn((cluster as Cluster)?.Spec?.Annotations?.Labels);
 
     /// <summary>The policy as of this view, or a later one.</summary>
     private SwarmPolicy Of(StoreView view)
@@ -76,7 +81,7 @@ internal sealed class PolicyAssignments(ClusterStore store) : IAssignmentExtensi
                 // The tasks of a removed service keep their rules until they have stopped.
                 var name = task.ServiceAnnotations?.Name ?? "";
                 var kept = view.Services.FindByName(name) is null ? _sent.GetValueOrDefault(Own)?.Services.GetValueOrDefault(name) : null;
-                if ((kept ?? policy.Services.GetValueOrDefault(name)) is { } service && service.AcceptFrom.Length + service.EgressTo.Length > 0)
+                if ((kept ?? policy.Services.GetValueOrDefault(name)) is { } service && AssignedPolicy.Limits(service))
                 {
                     own.Services[name] = service;
                     parts[Own] = own;

@@ -34,10 +34,9 @@ internal static class PolicyCuts
         changes[0].Warnings.AddRange(cuts.Count > MaxWarnings ? [$"the network policy cuts {cuts.Count - MaxWarnings} more kinds of connections"] : []);
         changes[0].Warnings.AddRange(traffic.Missing.Take(1).Select(_ =>
             $"{Wording.Count(traffic.Missing.Count, "node")} did not tell their connections, so the network policy may cut more"));
-        foreach (var moved in before.Tasks.All.Where(task => PolicyEnforcer.IsExposed(after, task)).CountBy(task => task.ServiceId))
+        foreach (var (serviceId, text) in PolicyEnforcer.Evictions(before, after))
         {
-            StepOf(moved.Key).Warnings.Add(
-                $"{Wording.Count(moved.Value, "task")} of {NameOf(moved.Key)} must leave nodes that cannot enforce the network policy");
+            StepOf(serviceId).Warnings.Add(text);
         }
 
         PlanStep StepOf(string serviceId) => changes.Find(step => step.Id == serviceId) ?? changes[0];
@@ -47,7 +46,8 @@ internal static class PolicyCuts
 
     private static bool Differs(StoreView before, StoreView after, Service old) => after.Services.Get(old.Id) is { } now
         && (!Rules(before, old).Equals(Rules(after, now))
-            || NetworksOf(after, now.Spec).Any(network => IsolationOf(network) != IsolationOf(before.Networks.Get(network.Id))));
+            || NetworksOf(after, now.Spec).Any(network => IsolationOf(network) != IsolationOf(before.Networks.Get(network.Id))
+                || (before.Networks.Get(network.Id) is { } earlier && !ClientsOf(before, earlier).SequenceEqual(ClientsOf(after, network)))));
 
     private static ServicePolicy Rules(StoreView view, Service service) =>
         Describe(view, service.Id, service.Spec.Annotations, NetworksOf(view, service.Spec), ports: []);
@@ -59,7 +59,10 @@ internal static class PolicyCuts
         var from = client is null ? null : PolicyText.ToWorkload(Rules(view, client));
         if (view.Services.Get(edge.To) is not { } server)
         {
-            return !IPAddress.TryParse(edge.To, out var address) || from?.DecideEgress(address, protocol, edge.Port) != PolicyMode.Deny;
+            // A task without a network may ask its name servers, which only its node knows.
+            var isDns = edge.Port == PolicyText.DnsPort && client is not null && !NetworksOf(view, client.Spec).Any();
+            return isDns || !IPAddress.TryParse(edge.To, out var address)
+                || from?.DecideEgress(address, protocol, edge.Port) != PolicyMode.Deny;
         }
 
         var shared = NetworksOf(view, server.Spec).Where(network => !NetworkRules.IsIngress(network)
@@ -67,6 +70,7 @@ internal static class PolicyCuts
         var isPublished = (server.Endpoint?.Ports ?? []).Any(port => port.PublishedPort == edge.Port);
         var to = PolicyText.ToWorkload(Rules(view, server));
         return (client is null && (isPublished || edge.From != TrafficEdge.Outside)) || shared.Count == 0
-            || shared.Exists(network => to.Decide(from, IsolationOf(network), protocol, edge.Port) != PolicyMode.Deny);
+            || shared.Exists(network => to.Decide(from, IsolationOf(network), protocol, edge.Port) != PolicyMode.Deny
+                || (to with { Accept = PolicyText.ToAcceptRules(ClientsOf(view, network)) }).FindRule(from, protocol, edge.Port) is not null);
     }
 }

@@ -29,9 +29,19 @@ internal sealed class PolicyEnforcer : QueueReconciler
 
     /// <summary>Whether a protected task runs where nothing protects it.</summary>
     public static bool IsExposed(StoreView view, SwarmTask task) => SwarmPolicy.IsLive(task) && task.DesiredState <= TaskState.Complete
-        && view.Nodes.Get(task.NodeId) is { } node && IsTooOld(node) && ServicePolicies.IsProtected(view, task);
+        && view.Nodes.Get(task.NodeId) is { } node && FeatureLevel.Of(node) < ServicePolicies.LevelFor(view, task);
 
-    private static bool IsTooOld(Node node) => FeatureLevel.Of(node) < FeatureLevel.Policy;
+    /// <summary>A warning for each service, by its id, whose tasks a change ends. The tasks are those from before the change.</summary>
+    public static IEnumerable<(string ServiceId, string Text)> Evictions(StoreView before, StoreView after) =>
+        from node in after.PolicyHolders.Count == 0 ? [] : before.Nodes.All.Where(IsTooOld)
+        from task in before.TasksOfNode(node.Id)
+        where IsExposed(after, task) && !IsExposed(before, task)
+        group task by task.ServiceId into tasks
+        let nodes = Wording.List(tasks.Select(task => Wording.NodeName(before, task.NodeId)).Distinct())
+        select (tasks.Key, $"{Wording.Count(tasks.Count(), "task")} of {Wording.ServiceOf(tasks.First())} must leave nodes that cannot "
+            + $"enforce the network policy ({nodes}), and will wait if no other node fits");
+
+    private static bool IsTooOld(Node node) => FeatureLevel.Of(node) < FeatureLevel.PolicyLimits;
 
     private static void Reject(SwarmTask task, StoreTransaction transaction)
     {

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;
@@ -8,30 +9,15 @@ namespace SwarmNet.Features.Policy;
 /// <summary>Network policy: who may connect to a service, and where its egress may go. Nodes enforce it; managers tell them who is who.</summary>
 internal sealed class PolicyFeature : ExplainingFeature
 {
-    private static readonly LabelDefinition[] s_lists = [KnownLabels.AcceptFrom, KnownLabels.EgressTo];
+    private static readonly LabelDefinition[] s_lists = [KnownLabels.AcceptFrom, KnownLabels.EgressTo, KnownLabels.EgressLimit];
 
-    /// <summary>Sets or with null removes a network's <c>swarmnet.isolate</c>, the only part of a network that can change.</summary>
-    public static Task IsolateAsync(ControlApi control, string networkId, ulong? version, string? isolation, CancellationToken cancellationToken) =>
-        control.WriteAsync(
-            transaction =>
-            {
-                var network = transaction.View.Networks.Get(networkId)?.Clone() ?? throw Refuse.NotFound($"network {networkId} not found");
-                if (version is not null && version != network.Meta.Version.Index)
-                {
-                    throw Refuse.Precondition($"network {network.Spec.Annotations.Name} has changed meanwhile: try again");
-                }
-
-                network.Spec.Annotations.Labels.Remove(KnownLabels.Isolate.Name);
-                if (isolation is not null)
-                {
-                    network.Spec.Annotations.Labels[KnownLabels.Isolate.Name] = isolation;
-                }
-
-                CheckIsolation(network.Spec, transaction.View.Networks.Get(networkId)!.Spec);
-                transaction.Update(network);
-                return network;
-            },
-            cancellationToken);
+    public override void Prepare(Cluster cluster)
+    {
+        if (KnownLabels.EgressLimit.TextIn(cluster.Spec?.Annotations?.Labels) is { } limit)
+        {
+            PolicyBudget.CheckLimit(limit);
+        }
+    }
 
     public override void Check(StoreView view, ServiceSpec spec)
     {
@@ -45,32 +31,40 @@ internal sealed class PolicyFeature : ExplainingFeature
                     + $"{local.Spec.Annotations.Name}: use only overlay networks");
             }
         }
+
+        if (KnownLabels.EgressLimit.TextIn(spec.Annotations.Labels) is { } limit)
+        {
+            PolicyBudget.CheckLimit(limit);
+        }
     }
 
     public override void Check(StoreView view, NetworkSpec spec)
     {
-        CheckIsolation(spec);
+        NetworkLabels.Check(spec);
         if (spec.DriverConfig?.Options.Keys.FirstOrDefault(key => LabelRegistry.FindMeant(key) is { IsProtection: true }) is { } option)
         {
             throw Refuse.Invalid($"the driver option {option} would protect nothing: set the label {LabelRegistry.FindMeant(option)}");
         }
     }
 
+    public override void CheckChange(StoreView view, IMessage? before, IMessage? after) => PolicyBudget.Check(view, before, after);
+
+    /// <summary>Both specifications get the same limit, because a role that may not change it can still cause a rollback.</summary>
+    public override void Revise(StoreTransaction transaction, Service service)
+    {
+        service.PreviousSpec?.Annotations.Labels.Remove(KnownLabels.EgressLimit.Name);
+        if (KnownLabels.EgressLimit.TextIn(service.Spec.Annotations.Labels) is { } limit)
+        {
+            service.PreviousSpec?.Annotations.Labels.Add(KnownLabels.EgressLimit.Name, limit);
+        }
+    }
+
     public override (uint Level, string Name)? Requires(StoreView view, SwarmTask task) =>
-        ServicePolicies.IsProtected(view, task) ? (FeatureLevel.Policy, "network policy") : null;
+        ServicePolicies.LevelFor(view, task) is { } level ? (level, "network policy") : null;
 
     public override IAssignmentExtension ExtendAssignments(ClusterStore store) => new PolicyAssignments(store);
 
     public override IEnumerable<IReconciler> Reconcilers() => [new PolicyEnforcer()];
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => PolicyReasons.Of(view, service);
-
-    private static void CheckIsolation(NetworkSpec spec, NetworkSpec? stored = null)
-    {
-        LabelRules.Check(LabelTargets.Network, spec.Annotations.Labels, stored?.Annotations.Labels);
-        if (spec.Annotations.Labels.ContainsKey(KnownLabels.Isolate.Name) && NetworkRules.DriverName(spec) is not "overlay" and var driver)
-        {
-            throw Refuse.Invalid($"the label {KnownLabels.Isolate} cannot be enforced on a {driver} network: use an overlay network");
-        }
-    }
 }

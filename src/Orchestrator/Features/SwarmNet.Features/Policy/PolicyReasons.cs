@@ -22,12 +22,19 @@ internal static class PolicyReasons
         var rules = EntriesOf(KnownLabels.AcceptFrom, labels);
         string[] names = [from, PolicyText.Anyone, PolicyText.StackPrefix + StackOf(client.Spec.Annotations)];
         var matches = rules?.Where(entry => names.Contains(Resolve(view, labels, entry.Peer))).ToList() ?? [];
+        var common = ClientsOf(view, network).FindAll(entry => names.Contains(entry.Peer));
+        string?[] sources =
+        [
+            matches.Count > 0 ? $"{KnownLabels.AcceptFrom} has {PolicyText.Format(matches)}" : null,
+            common.Count > 0 ? $"{KnownLabels.AcceptFrom} of network {network.Spec.Annotations.Name} has {PolicyText.Format(common)}" : null,
+        ];
+        matches.AddRange(common);
         if (matches.Count > 0 || client.Id == server.Id)
         {
             var ports = matches.TrueForAll(entry => entry.Ports.Length > 0) && client.Id != server.Id
                 ? $"only on port {string.Join(", ", matches.Select(entry => entry.Ports))}"
                 : "on all ports";
-            var rule = client.Id == server.Id ? "its tasks may always connect to each other" : $"{KnownLabels.AcceptFrom} has {PolicyText.Format(matches)}";
+            var rule = client.Id == server.Id ? "its tasks may always connect to each other" : string.Join(", and ", sources.OfType<string>());
             var allowed = new Reason(to, $"the network policy allows {from} {ports}: {rule}") { IsNote = true };
             return mode == PolicyMode.Deny && !matches.Exists(entry => entry.Peer == PolicyText.Anyone) && RunsOnDocker(view, client)
                 ? allowed with
@@ -38,9 +45,10 @@ internal static class PolicyReasons
                 : allowed;
         }
 
+        var isolator = KnownLabels.AcceptFrom.TextIn(network.Spec.Annotations.Labels) is null ? KnownLabels.Isolate : KnownLabels.AcceptFrom;
         var cause = rules is not null
             ? $"{KnownLabels.AcceptFrom}={PolicyText.Format(rules)} does not name it"
-            : $"network {network.Spec.Annotations.Name} has {KnownLabels.Isolate}={KnownLabels.Isolate.TextIn(network.Spec.Annotations.Labels)}, "
+            : $"network {network.Spec.Annotations.Name} has {isolator}={isolator.TextIn(network.Spec.Annotations.Labels)}, "
                 + $"and {to} has no {KnownLabels.AcceptFrom}";
         var remedy = Wording.Update(to, $"--accept-from {PolicyText.Format([.. rules ?? [], new("", from)])}");
         return mode == PolicyMode.Audit
@@ -52,12 +60,17 @@ internal static class PolicyReasons
     public static IEnumerable<Reason> Of(StoreView view, Service service)
     {
         var labels = service.Spec.Annotations;
-        foreach (var label in (LabelDefinition[])[KnownLabels.AcceptFrom, KnownLabels.EgressTo])
+        foreach (var label in (LabelDefinition[])[KnownLabels.AcceptFrom, KnownLabels.EgressTo, KnownLabels.EgressLimit])
         {
             if (EntriesOf(label, labels) is [] && label.TextIn(labels.Labels)!.Trim() != PolicyText.None)
             {
                 yield return new(label.Name, "cannot be read, so it allows nothing", Wording.Update(labels.Name, $"--{label.Flag} …"));
             }
+        }
+
+        if (Unlimited(view, service.Spec) is { } text)
+        {
+            yield return new(labels.Name, text) { IsNote = true };
         }
 
         foreach (var peer in EntriesOf(KnownLabels.AcceptFrom, labels)?.Select(entry => entry.Peer).Distinct() ?? [])
@@ -74,6 +87,12 @@ internal static class PolicyReasons
             }
         }
     }
+
+    /// <summary>Says so if a service has a way around the swarm's egress limit; else null.</summary>
+    public static string? Unlimited(StoreView view, ServiceSpec spec) => LimitOf(view, spec.Annotations) is null ? null : NetworkRules
+        .Attachments(spec).Select(attachment => view.Networks.Get(attachment.Target)).OfType<Network>()
+        .Where(network => NetworkRules.DriverName(network.Spec) is not ("overlay" or "bridge"))
+        .Select(network => $"the swarm's {KnownLabels.EgressLimit} does not hold on the network {network.Spec.Annotations.Name}").FirstOrDefault();
 
     private static bool RunsOnDocker(StoreView view, Service service) => view.TasksOfService(service.Id).Where(SwarmPolicy.IsLive)
         .Any(task => view.Nodes.Get(task.NodeId) is { } node && FeatureLevel.Of(node) == FeatureLevel.DockerEngine);

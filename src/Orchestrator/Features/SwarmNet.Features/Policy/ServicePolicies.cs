@@ -7,9 +7,10 @@ namespace SwarmNet.Features.Policy;
 /// <summary>Reads the policy from the labels of services and networks. A label that cannot be read denies everything. Pure.</summary>
 internal static class ServicePolicies
 {
+    /// <summary>A network that names clients denies the others, as a service does.</summary>
     public static PolicyMode IsolationOf(Network? network) => KnownLabels.Isolate.TextIn(network?.Spec?.Annotations?.Labels) switch
     {
-        null => PolicyMode.Allow,
+        null => KnownLabels.AcceptFrom.TextIn(network?.Spec?.Annotations?.Labels) is null ? PolicyMode.Allow : PolicyMode.Deny,
         "audit" => PolicyMode.Audit,
         _ => PolicyMode.Deny,
     };
@@ -36,10 +37,22 @@ internal static class ServicePolicies
         return mode == PolicyMode.Deny && IsAudit(service) ? PolicyMode.Audit : mode;
     }
 
-    /// <summary>Whether a rule that denies applies to the task, so that its node must enforce it.</summary>
-    public static bool IsProtected(StoreView view, SwarmTask task) => view.PolicyHolders.Count > 0
-        && view.Services.Get(task.ServiceId)?.Spec.Annotations is { } service && !IsAudit(service)
-        && (HasRules(service) || Strictest(NetworksOf(view, task)) == PolicyMode.Deny);
+    /// <summary>The feature level that a task's node needs; null if no rule that denies applies to the task.</summary>
+    public static uint? LevelFor(StoreView view, SwarmTask task)
+    {
+        if (view.PolicyHolders.Count == 0 || view.Services.Get(task.ServiceId)?.Spec.Annotations is not { } service)
+        {
+            return null;
+        }
+
+        return LimitOf(view, service) is not null ? FeatureLevel.PolicyLimits
+            : !IsAudit(service) && (HasRules(service) || Strictest(NetworksOf(view, task)) == PolicyMode.Deny) ? FeatureLevel.Policy
+            : null;
+    }
+
+    /// <summary>The text of a service's own egress limit, or else of the swarm's; null without either.</summary>
+    public static string? LimitOf(StoreView view, Annotations? service) =>
+        KnownLabels.EgressLimit.TextIn(service?.Labels) ?? KnownLabels.EgressLimit.TextIn(view.Cluster?.Spec?.Annotations?.Labels);
 
     public static bool HasRules(Annotations? service) =>
         service is not null && (service.Labels.ContainsKey(KnownLabels.AcceptFrom.Name) || service.Labels.ContainsKey(KnownLabels.EgressTo.Name));
@@ -48,9 +61,11 @@ internal static class ServicePolicies
         Describe(view, service.Id, service.Spec.Annotations, NetworksOf(view, service.Spec), service.Endpoint?.Ports ?? []);
 
     /// <summary>A service's rules as nodes get them, with whole names.</summary>
-    public static ServicePolicy Describe(StoreView view, string id, Annotations service, IEnumerable<Network> networks, IEnumerable<PortConfig> ports)
+    public static ServicePolicy Describe(
+        StoreView view, string id, Annotations service, IEnumerable<Network> networks, IEnumerable<PortConfig> ports,
+        IReadOnlyList<Annotations>? removed = null)
     {
-        var accepted = EntriesOf(KnownLabels.AcceptFrom, service)?.Select(entry => entry with { Peer = Resolve(view, service, entry.Peer) });
+        var accepted = ClientsOf(view, service, removed);
         return new ServicePolicy
         {
             Id = id,
@@ -58,6 +73,7 @@ internal static class ServicePolicies
             Stack = StackOf(service),
             AcceptFrom = accepted is null ? "" : PolicyText.Format(accepted),
             EgressTo = EntriesOf(KnownLabels.EgressTo, service) is { } egress ? PolicyText.Format(egress) : "",
+            EgressLimit = LimitOf(view, service) is { } limit ? PolicyText.Format(PolicyText.ParseOrNone(KnownLabels.EgressLimit, limit)) : "",
             IsAudit = IsAudit(service),
             IngressIsolation = (Isolation)Strictest(networks),
 
@@ -71,28 +87,35 @@ internal static class ServicePolicies
     }
 
     /// <summary>Null without the label.</summary>
-    public static IReadOnlyList<PolicyText.Entry>? EntriesOf(LabelDefinition label, Annotations service)
-    {
-        try
-        {
-            return label.TextIn(service.Labels) is { } text ? PolicyText.Parse(label, text) : null;
-        }
-        catch (FormatException)
-        {
-            // Stored by a release that did not know the label.
-            return [];
-        }
-    }
+    public static IReadOnlyList<PolicyText.Entry>? EntriesOf(LabelDefinition label, Annotations owner) =>
+        label.TextIn(owner.Labels) is { } text ? PolicyText.ParseOrNone(label, text) : null;
+
+    /// <summary>The clients that a service or a network names, with whole names; null without the label.</summary>
+    public static List<PolicyText.Entry>? ClientsOf(StoreView view, Annotations owner, IReadOnlyList<Annotations>? removed = null) =>
+        EntriesOf(KnownLabels.AcceptFrom, owner)?.Select(entry => entry with { Peer = Resolve(view, owner, entry.Peer, removed) }).ToList();
+
+    /// <summary>The clients that all members of a network accept. The ingress network names none.</summary>
+    public static List<PolicyText.Entry> ClientsOf(StoreView view, Network network, IReadOnlyList<Annotations>? removed = null) =>
+        NetworkRules.IsIngress(network) ? [] : ClientsOf(view, network.Spec.Annotations, removed) ?? [];
 
     /// <summary>In a stack, a name means that stack's service if there is one. Otherwise it is a whole name.</summary>
-    public static string Resolve(StoreView view, Annotations owner, string peer) =>
-        StackOf(owner) is { Length: > 0 } stack && view.Services.FindByName($"{stack}_{peer}")?.Spec.Annotations is { } sibling && StackOf(sibling) == stack
+    /// <param name="view">The store.</param>
+    /// <param name="owner">The service or network that has the rule.</param>
+    /// <param name="peer">The name in the rule.</param>
+    /// <param name="removed">The removed services whose tasks still run. They keep their rights through their grace period.</param>
+    public static string Resolve(StoreView view, Annotations owner, string peer, IReadOnlyList<Annotations>? removed = null)
+    {
+        return StackOf(owner) is { Length: > 0 } stack && Find($"{stack}_{peer}") is { } sibling && StackOf(sibling) == stack
             ? sibling.Name
-            : view.Services.FindByName(peer)?.Spec.Annotations.Name ?? peer;
+            : Find(peer)?.Name ?? peer;
+
+        Annotations? Find(string name) => view.Services.FindByName(name)?.Spec.Annotations
+            ?? removed?.FirstOrDefault(service => service.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+    }
 
     public static string StackOf(Annotations service) => service.Labels.GetValueOrDefault(StoreView.StackLabel) ?? "";
 
-    private static bool IsAudit(Annotations service) => KnownLabels.PolicyMode.TextIn(service.Labels) == "audit";
+    public static bool IsAudit(Annotations service) => KnownLabels.PolicyMode.TextIn(service.Labels) == "audit";
 
-    private static PolicyMode Strictest(IEnumerable<Network> networks) => networks.Select(IsolationOf).DefaultIfEmpty().Max();
+    public static PolicyMode Strictest(IEnumerable<Network> networks) => networks.Select(IsolationOf).DefaultIfEmpty().Max();
 }

@@ -1,3 +1,4 @@
+using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Overlay.Policy;
 using static SwarmNet.Features.Policy.ServicePolicies;
 
@@ -6,6 +7,12 @@ namespace SwarmNet.Features.Policy;
 /// <summary>The policy of a swarm at one moment. It is made in one pass over the tasks, and serves all nodes. Immutable.</summary>
 internal sealed class SwarmPolicy
 {
+    // As many as a resolver reads from resolv.conf.
+    private const int MaxNameServers = 3;
+
+    // By the service's id. A task's copy may be older than the last change of its service's rules.
+    private readonly Dictionary<string, Annotations> _labels = [];
+
     private SwarmPolicy()
     {
     }
@@ -15,16 +22,20 @@ internal sealed class SwarmPolicy
     public SwarmPolicy(StoreView view, SwarmPolicy previous)
     {
         Index = view.Index;
-        List<Member> members = [.. MembersOf(view)];
+        List<Member> members = [.. MembersOf(view, previous)];
+        List<Annotations> removed = [.. members.Where(member => view.Services.Get(member.Id) is null).Select(member => member.Labels)];
+        members.ForEach(member => _labels[member.Id] = member.Labels);
         foreach (var network in view.PolicyHolders.Select(view.Networks.Get).OfType<Network>())
         {
             Mark(network, IsolationOf(network));
+            Networks[network.Id].AcceptFrom = ClientsOf(view, network, removed) is { Count: > 0 } clients ? PolicyText.Format(clients) : "";
         }
 
         members.ForEach(member => member.Networks.ForEach(network => Mark(network, DefaultOn(member.Labels, network, member.Networks))));
-        foreach (var member in members.Where(member => HasRules(member.Labels) || member.Networks.Exists(n => Networks.ContainsKey(n.Id))))
+        foreach (var member in members.Where(member => HasRules(member.Labels) || LimitOf(view, member.Labels) is not null
+            || member.Networks.Exists(network => Networks.ContainsKey(network.Id))))
         {
-            Add(view, member);
+            Add(view, member, removed);
         }
 
         foreach (var (id, part) in Networks.ToList())
@@ -48,11 +59,11 @@ internal sealed class SwarmPolicy
     public static bool IsLive(SwarmTask task) => task is { ServiceId.Length: > 0, Status.State: >= TaskState.Assigned and <= TaskState.Running };
 
     /// <summary>Removed services come last. Their tasks keep their name while they stop.</summary>
-    private static IEnumerable<Member> MembersOf(StoreView view) =>
+    private static IEnumerable<Member> MembersOf(StoreView view, SwarmPolicy previous) =>
         from id in view.Services.All.Select(service => service.Id).Concat(view.RemovedServices())
         let service = view.Services.Get(id)
         let tasks = view.TasksOfService(id).Where(IsLive).ToList()
-        let labels = service?.Spec.Annotations ?? tasks.FirstOrDefault()?.ServiceAnnotations
+        let labels = service?.Spec.Annotations ?? (tasks is [var task, ..] ? previous._labels.GetValueOrDefault(id) ?? task.ServiceAnnotations : null)
         where labels is not null
         let networks = tasks.SelectMany(task => NetworksOf(view, task)).Concat(service is null ? [] : NetworksOf(view, service.Spec))
         select new Member(id, labels, service?.Endpoint, tasks, [.. networks.DistinctBy(network => network.Id)]);
@@ -66,15 +77,26 @@ internal sealed class SwarmPolicy
         }
     }
 
-    private void Add(StoreView view, Member member)
+    private void Add(StoreView view, Member member, List<Annotations> removed)
     {
         // During an update, old tasks serve the ports of their own specification.
         var ports = member.Tasks.Select(task => task.Endpoint).Append(member.Endpoint).SelectMany(endpoint => endpoint?.Ports ?? []).Distinct();
         var name = member.Labels.Name;
-        var policy = Services[name] = Services.GetValueOrDefault(name) ?? Describe(view, member.Id, member.Labels, member.Networks, ports);
+        if (!Services.TryGetValue(name, out var policy))
+        {
+            policy = Services[name] = Describe(view, member.Id, member.Labels, member.Networks, ports, removed);
+            var withoutResolver = member.Tasks.FindAll(task => task.Networks.Count == 0);
+            policy.AsksNameServers = withoutResolver.Count > 0;
+            policy.NameServers.Add(withoutResolver
+                .SelectMany(task => task.Spec?.Container?.DnsConfig?.Nameservers.Take(MaxNameServers) ?? []).Distinct().Order(StringComparer.Ordinal));
+        }
+
+        // Egress is decided only at its source, so it must not take room on other nodes.
+        var forNeighbours = new ServicePolicy(policy) { EgressTo = "", EgressLimit = "", AsksNameServers = false };
+        forNeighbours.NameServers.Clear();
         foreach (var part in member.Networks.Select(network => Networks.GetValueOrDefault(network.Id)).OfType<PolicyPart>())
         {
-            part.Services[name] = policy;
+            part.Services[name] = forNeighbours;
         }
 
         foreach (var attachment in member.Tasks.SelectMany(task => task.Networks))

@@ -64,7 +64,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _traffic = new TrafficSampler(CountFlowsAsync, Environment.ProcessorCount, time);
         _balancers = new TaskBalancers(options, logger);
         _ports = new TaskPorts(edge, logger);
-        _policy = new NodePolicy(options, _gate, edge.Problems, logger);
+        _policy = new NodePolicy(options, _gate, edge, logger);
         _denials = new DenialCounts(_policy);
         _sandboxes = new TaskSandboxes(options, _overlays, _lans, _ports, _balancers, _policy, edge, _metrics);
         _listeners = new ListenerWatch(_gate, _sandboxes, edge.Problems, time, logger);

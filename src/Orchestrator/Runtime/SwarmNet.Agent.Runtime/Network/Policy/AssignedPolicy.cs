@@ -10,7 +10,7 @@ internal sealed class AssignedPolicy
     /// <summary>By network. The empty id has the rules of this node's own services.</summary>
     public Dictionary<string, Part> Parts { get; } = [];
 
-    /// <summary>By name.</summary>
+    /// <summary>By name. It is another object whenever a rule may have changed, also a network's.</summary>
     public Dictionary<string, ServicePolicy> Services { get; private set; } = [];
 
     /// <summary>Takes a message, and tells whether it may have revoked connections.</summary>
@@ -32,7 +32,9 @@ internal sealed class AssignedPolicy
 
             var part = Parts[id] = Parts.GetValueOrDefault(id) ?? new Part();
             mayRevoke |= part.Isolation != (PolicyMode)change.Isolation;
+            mayRevoke |= part.AcceptFrom != change.AcceptFrom;
             (part.Isolation, part.Denies, part.IsWritten) = ((PolicyMode)change.Isolation, change.Denies, false);
+            part.AcceptFrom = change.AcceptFrom;
             change.RemovedPeers.ToList().ForEach(address => part.Peers.Remove(IPAddress.Parse(address)));
             change.Peers.ToList().ForEach(peer => part.Peers[IPAddress.Parse(peer.Key)] = peer.Value);
             change.RemovedServices.ToList().ForEach(name => part.Services.Remove(name));
@@ -56,7 +58,9 @@ internal sealed class AssignedPolicy
     {
         var own = Services.GetValueOrDefault(service ?? "") ?? new ServicePolicy();
         var isolation = isIngress ? (PolicyMode)own.IngressIsolation : Parts.GetValueOrDefault(networkId ?? "")?.Isolation;
-        return !own.IsAudit && (networkId is null ? own.EgressTo.Length > 0 : own.AcceptFrom.Length > 0 || isolation == PolicyMode.Deny);
+        return networkId is null
+            ? GuardOf(service, null) == PolicyMode.Deny
+            : !own.IsAudit && (own.AcceptFrom.Length > 0 || isolation == PolicyMode.Deny);
     }
 
     /// <summary>How a port of a service is guarded, on a network or with null on the gateway.</summary>
@@ -64,12 +68,14 @@ internal sealed class AssignedPolicy
         ? Parts.GetValueOrDefault(networkId) switch { null => PolicyMode.Allow, { Denies: true } => PolicyMode.Deny, _ => PolicyMode.Audit }
         : Services.GetValueOrDefault(service ?? "") switch
         {
+            { EgressLimit.Length: > 0 } => PolicyMode.Deny,
             null or { EgressTo.Length: 0 } => PolicyMode.Allow,
             { IsAudit: true } => PolicyMode.Audit,
             _ => PolicyMode.Deny,
         };
 
-    private static bool Limits(ServicePolicy service) => service.AcceptFrom.Length + service.EgressTo.Length > 0;
+    /// <summary>Whether a service has a list of its own, or a limit.</summary>
+    public static bool Limits(ServicePolicy service) => service.AcceptFrom.Length + service.EgressTo.Length + service.EgressLimit.Length > 0;
 
     internal sealed class Part
     {
@@ -77,6 +83,9 @@ internal sealed class AssignedPolicy
 
         /// <summary>Some rule on the network is not merely audited.</summary>
         public bool Denies { get; set; }
+
+        /// <summary>The clients that all members accept; empty if the network names none.</summary>
+        public string AcceptFrom { get; set; } = "";
 
         /// <summary>The kernel has it as it is now.</summary>
         public bool IsWritten { get; set; }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
+using SwarmNet.Netlink;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Networks;
@@ -22,6 +23,7 @@ namespace SwarmNet.Agent.Network.Policy;
 internal sealed class NodePolicy : IAsyncDisposable
 {
     private const string Problem = "the network policy", MarkerProblem = "the network policy's marker";
+    private const string ListProblems = NetworkProblems.Prefix + "policy lists", FlowProblems = NetworkProblems.Prefix + "policy flows";
 
     private readonly Lock _lock = new();
     private readonly AssignedPolicy _assigned = new();
@@ -31,14 +33,17 @@ internal sealed class NodePolicy : IAsyncDisposable
     private readonly string _marker;
     private readonly NodeProblems _problems;
     private readonly RefreshLoop _refresh;
+    private readonly Func<HostFacts> _readHost;
+    private HostFacts _host = HostFacts.None;
     private NetworkPolicy? _kernel;
     private Dictionary<string, ServicePolicy>? _written;
     private bool _hasMarker, _isStale, _mayRevoke;
     private string? _failure;
 
-    public NodePolicy(NodeNetworkOptions options, NetworkGate gate, NodeProblems problems, ILogger logger)
+    public NodePolicy(NodeNetworkOptions options, NetworkGate gate, HostEdge edge, ILogger logger)
     {
-        (_folder, _marker, _problems) = (Path.Combine(options.NamespaceDirectory, "policy"), options.PolicyMarkerPath, problems);
+        (_folder, _marker, _problems) = (Path.Combine(options.NamespaceDirectory, "policy"), options.PolicyMarkerPath, edge.Problems);
+        _readHost = () => _host.Refresh(options.ResolvConfPath, edge.Dns);
         _refresh = new RefreshLoop((_, token) => gate.RunAsync(Refresh, token), TimeSpan.Zero, logger);
         if (!(_hasMarker = File.Exists(_marker)))
         {
@@ -123,6 +128,7 @@ internal sealed class NodePolicy : IAsyncDisposable
     {
         _isStale |= !inspectOnly && _kernel is not null;
         Refresh();
+        ReportFlows();
         return _kernel?.Repair(inspectOnly) ?? [];
     });
 
@@ -161,7 +167,7 @@ internal sealed class NodePolicy : IAsyncDisposable
             step();
             return null;
         }
-        catch (Exception e) when (e is OverlayException or LinuxException or IOException or ArgumentException or FormatException)
+        catch (Exception e) when (e is OverlayException or LinuxException or NetlinkException or IOException or ArgumentException)
         {
             return e.Message;
         }
@@ -220,11 +226,15 @@ internal sealed class NodePolicy : IAsyncDisposable
     {
         _kernel ??= NetworkPolicy.Open(_folder);
         _sandboxes.Values.ToList().ForEach(ports => Follow(ports, releases: true));
-        if (_written != _assigned.Services)
+        var host = _assigned.Services.Values.Any(service => service.EgressTo.Length + service.EgressLimit.Length > 0) ? _readHost() : _host;
+        if (_written != _assigned.Services || !ReferenceEquals(host, _host))
         {
-            _kernel.SetWorkloads(_assigned.Services.Values.Select(PolicyText.ToWorkload));
+            var fitted = new FittedPolicy(_assigned, host, NetworkPolicy.Capacity);
+            _mayRevoke |= !ReferenceEquals(host, _host) || fitted.Problems.Any();
+            _kernel.SetWorkloads(fitted.Workloads, fitted.NetworkClients);
             _kernel.KeepNetworks(_assigned.Parts.Keys);
-            _written = _assigned.Services;
+            _problems.Set(ListProblems, fitted.Problems);
+            (_written, _host) = (_assigned.Services, host);
         }
 
         foreach (var (id, part) in _assigned.Parts.Where(part => part.Key.Length > 0 && !part.Value.IsWritten))
@@ -252,6 +262,21 @@ internal sealed class NodePolicy : IAsyncDisposable
     {
         var failure = Try(() => ports.Follow(_kernel!, Assigned, releases));
         ports.Failure = releases ? failure : failure ?? ports.Failure;
+    }
+
+    private void ReportFlows()
+    {
+        var usage = _kernel?.GetFlowUsage();
+        (FlowTableUsage? Usage, string Flows)[] tables = [(usage?.Tcp, "TCP connections"), (usage?.Other, "UDP and other flows")];
+        _problems.Set(FlowProblems, tables.Where(table => table.Usage?.IsFull == true).Select(table => new NodeProblem
+        {
+            Kind = NodeProblem.Types.Area.Network,
+            Subject = $"the network policy's table of {table.Flows}",
+            Text = $"is full ({table.Usage!.Value.Capacity} entries), so an idle flow loses its server's packets until its client sends again",
+            Remedy = "find the service that opens so many flows in the traffic map, or spread the tasks over more nodes",
+            AffectsAllTasks = true,
+            IsWarning = true,
+        }));
     }
 
     private void Report() => _problems.Report(

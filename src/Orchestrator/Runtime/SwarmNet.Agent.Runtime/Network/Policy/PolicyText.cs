@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Overlay.Policy;
@@ -19,19 +20,77 @@ internal static partial class PolicyText
     /// <summary>The start of a peer that stands for the services of a stack.</summary>
     public const string StackPrefix = "stack:";
 
+    /// <summary>The destination that stands for all public addresses, except those of the node's own subnets.</summary>
+    public const string Internet = "internet";
+
+    /// <summary>The start of an entry that takes a subnet out of all entries around it.</summary>
+    public const string ExceptPrefix = "except:";
+
     /// <summary>The most entries of one label.</summary>
     public const int MaxEntries = 256;
 
+    public const ushort DnsPort = 53;
+
     private static readonly Dictionary<string, byte> s_protocols = new() { ["tcp"] = 6, ["udp"] = 17, ["sctp"] = 132 };
 
-    /// <summary>Reads the value of <c>swarmnet.accept-from</c> or <c>swarmnet.egress-to</c>.</summary>
+    // What is not routed between sites: this network, private, shared, loopback, link-local, protocol assignments, benchmarking,
+    // multicast and reserved addresses (RFC 6890). Of IPv6, only global unicast addresses are.
+    private static readonly IPNetwork[] s_public = [IPNetwork.Parse("0.0.0.0/0"), IPNetwork.Parse("2000::/3")];
+    private static readonly IPNetwork[] s_private = Array.ConvertAll(
+        "0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.0.0.0/24 192.168.0.0/16 198.18.0.0/15 224.0.0.0/3"
+            .Split(' '),
+        IPNetwork.Parse);
+
+    /// <summary>Reads the value of <c>swarmnet.accept-from</c>, <c>swarmnet.egress-to</c> or <c>swarmnet.egress-limit</c>.</summary>
     /// <exception cref="FormatException">It is malformed.</exception>
     public static IReadOnlyList<Entry> Parse(LabelDefinition label, string text)
     {
         var items = text.Trim() == None ? [] : text.Split(',', MaxEntries + 1, StringSplitOptions.TrimEntries);
-        return items.Length > MaxEntries
-            ? throw new FormatException($"the label {label} has more than {MaxEntries} entries: name stacks, ranges or wider subnets")
-            : Array.ConvertAll(items, item => ParseEntry(item, label == KnownLabels.EgressTo) ?? throw LabelValue.Wrong(label.Name, item, label.Expected));
+        if (items.Length > MaxEntries)
+        {
+            throw new FormatException($"the label {label} has more than {MaxEntries} entries: name stacks, ranges or wider subnets");
+        }
+
+        var entries = Array.ConvertAll(
+            items, item => ParseEntry(item, label != KnownLabels.AcceptFrom) ?? throw LabelValue.Wrong(label.Name, item, label.Expected));
+        return Array.Find(entries, entry => ExceptionOf(entry) is { } except && !entries.SelectMany(PrefixesOf).Any(to => Includes(to, except)))
+            is { } idle
+            ? throw new FormatException($"the label {label} has {idle}, which lies in none of its other entries: add one, such as 0.0.0.0/0")
+            : entries;
+    }
+
+    /// <summary>A list that cannot be read allows nothing. It was stored by a release that did not know the label.</summary>
+    public static IReadOnlyList<Entry> ParseOrNone(LabelDefinition label, string text)
+    {
+        try
+        {
+            return Parse(label, text);
+        }
+        catch (FormatException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Whether a subnet is one that <see cref="Internet"/> would allow.</summary>
+    public static bool IsPublic(IPNetwork subnet) => s_public.Any(to => Includes(to, subnet)) && !s_private.Any(own => Includes(own, subnet));
+
+    public static List<AcceptRule> ToAcceptRules(IEnumerable<Entry> entries) =>
+        [.. entries.SelectMany(entry => entry.Ranges.Select(ports => new AcceptRule(entry.Peer == Anyone ? null : entry.Peer, ports)))];
+
+    /// <param name="entries">An egress list.</param>
+    /// <param name="ownSubnets">What <see cref="Internet"/> leaves out on this node, beside the private ranges.</param>
+    public static List<EgressRule> ToEgressRules(IReadOnlyList<Entry> entries, IEnumerable<IPNetwork>? ownSubnets = null)
+    {
+        List<IPNetwork> named = [.. entries.Select(ExceptionOf).OfType<IPNetwork>()];
+        return
+        [
+            .. from entry in entries
+               from to in PrefixesOf(entry)
+               let except = named.Concat(entry.Peer == Internet ? s_private.Concat(ownSubnets ?? []) : []).Where(part => Includes(to, part)).ToList()
+               from ports in entry.Ranges
+               select new EgressRule(to, ports) { Except = except },
+        ];
     }
 
     /// <summary>The text of a list.</summary>
@@ -41,26 +100,51 @@ internal static partial class PolicyText
     public static byte ProtocolOf(string name) => s_protocols.GetValueOrDefault(name);
 
     /// <summary>A service's rules, as the overlay enforces them.</summary>
+    /// <param name="service">Its policy.</param>
+    /// <param name="host">What its rules depend on at a node; null on a manager.</param>
     /// <exception cref="FormatException">A list is malformed.</exception>
-    public static Workload ToWorkload(ServicePolicy service) => new(service.Name)
+    public static Workload ToWorkload(ServicePolicy service, HostFacts? host = null)
     {
-        Group = service.Stack.Length > 0 ? StackPrefix + service.Stack : null,
-        Accept = Rules(KnownLabels.AcceptFrom, service.AcceptFrom, static (peer, ports) => new AcceptRule(peer == Anyone ? null : peer, ports)),
-        Egress = Rules(KnownLabels.EgressTo, service.EgressTo, static (peer, ports) => new EgressRule(PrefixOf(peer)!.Value, ports)),
-        Published = [.. service.PublishedPorts.SelectMany(static ports => PortsOf(ports) ?? [])],
-        IngressIsolation = (PolicyMode)service.IngressIsolation,
-        IsAudit = service.IsAudit,
-    };
+        // The limit is not the service's to widen, so the name servers that it has chosen must pass it.
+        var ofHost = service.AsksNameServers ? host?.NameServers ?? [] : [];
+        var chosen = service.NameServers.Select(text => IPAddress.TryParse(text, out var address) ? address : null).OfType<IPAddress>();
+        return new(service.Name)
+        {
+            Group = service.Stack.Length > 0 ? StackPrefix + service.Stack : null,
+            Accept = service.AcceptFrom.Length == 0 ? null : ToAcceptRules(Parse(KnownLabels.AcceptFrom, service.AcceptFrom)),
+            Egress = Egress(KnownLabels.EgressTo, service.EgressTo, ofHost.Concat(chosen)),
+            EgressLimit = Egress(KnownLabels.EgressLimit, service.EgressLimit, ofHost),
+            Published = [.. service.PublishedPorts.SelectMany(static ports => PortsOf(ports) ?? [])],
+            IngressIsolation = (PolicyMode)service.IngressIsolation,
+            IsAudit = service.IsAudit,
+        };
 
-    private static List<T>? Rules<T>(LabelDefinition label, string text, Func<string, PolicyPorts, T> rule) =>
-        text.Length == 0 ? null : [.. Parse(label, text).SelectMany(entry => entry.Ranges.Select(ports => rule(entry.Peer, ports)))];
+        // Tasks have only IPv4 on the gateway.
+        List<EgressRule>? Egress(LabelDefinition label, string text, IEnumerable<IPAddress> nameServers) => text.Length == 0 ? null :
+        [
+            .. ToEgressRules(Parse(label, text), host?.PublicSubnets),
+            .. from server in nameServers
+               where server.AddressFamily == AddressFamily.InterNetwork
+               from protocol in (string[])["udp", "tcp"]
+               select new EgressRule(new(server, 32), new(ProtocolOf(protocol), DnsPort, DnsPort)),
+        ];
+    }
 
     private static Entry? ParseEntry(string item, bool isEgress)
     {
         var entry = item.Split('=') is [{ Length: > 0 } ports, var peer] ? new Entry(ports, peer) : new Entry("", item);
-        var isPeer = isEgress ? PrefixOf(entry.Peer) is not null : entry.Peer != None && Client().IsMatch(entry.Peer);
+        var isPeer = isEgress
+            ? PrefixesOf(entry).Length > 0 || (entry.Ports.Length == 0 && ExceptionOf(entry) is not null)
+            : entry.Peer != None && Client().IsMatch(entry.Peer);
         return isPeer && PortsOf(entry.Ports) is not null ? entry : null;
     }
+
+    private static bool Includes(IPNetwork outer, IPNetwork inner) => new EgressRule(outer).Covers(inner);
+
+    private static IPNetwork[] PrefixesOf(Entry entry) => entry.Peer == Internet ? s_public : PrefixOf(entry.Peer) is { } prefix ? [prefix] : [];
+
+    private static IPNetwork? ExceptionOf(Entry entry) =>
+        entry.Peer.StartsWith(ExceptPrefix, StringComparison.Ordinal) ? PrefixOf(entry.Peer[ExceptPrefix.Length..]) : null;
 
     private static IPNetwork? PrefixOf(string text) => LabelValue.Prefix(
         text.Contains('/', StringComparison.Ordinal) ? text : text + (text.Contains(':', StringComparison.Ordinal) ? "/128" : "/32"));
@@ -87,7 +171,7 @@ internal static partial class PolicyText
 
     /// <summary>One entry of a list.</summary>
     /// <param name="Ports">As written; empty for all traffic.</param>
-    /// <param name="Peer">A service, a stack, <see cref="Anyone"/> or a subnet.</param>
+    /// <param name="Peer">A service, a stack, <see cref="Anyone"/>, a subnet, <see cref="Internet"/> or an exception.</param>
     public sealed record Entry(string Ports, string Peer)
     {
         /// <summary>One range for each protocol.</summary>

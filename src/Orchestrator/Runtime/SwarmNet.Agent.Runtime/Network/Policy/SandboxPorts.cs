@@ -66,6 +66,7 @@ internal sealed class SandboxPorts(string namespacePath, string? service) : IDis
         {
             Address6 = port.Address6,
             IsAudit = mode == PolicyMode.Audit,
+            MayBeUnlisted = true,
         };
         if (port.Network is null)
         {

@@ -1,0 +1,61 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Cli.Features.Policy;
+
+/// <summary><c>swarm network update</c>.</summary>
+internal static class NetworkUpdate
+{
+    public static int Run(Invocation invocation)
+    {
+        var (client, flags) = (invocation.Context.Client, invocation.Flags);
+        if (!LabelFlag.OfNetwork.Any(flag => flags.Changed(flag.Name)))
+        {
+            throw new CliException("nothing to update: give --isolate deny, --isolate audit, --accept-from, or --isolate \"\" to open the network");
+        }
+
+        var network = client.Get($"/networks/{Query.Escape(invocation.Args[0])}?scope=swarm&requested=true");
+        var (stored, clients) = (LabelsOf(network), KnownLabels.AcceptFrom);
+        var labels = LabelFlag.Apply(LabelFlag.OfNetwork, flags, new Dictionary<string, string>(stored))!;
+        var changesClients = clients.TextIn(labels) != clients.TextIn(stored);
+        if (changesClients)
+        {
+            // Only an empty value removes it.
+            labels.TryAdd(clients.Name, "");
+        }
+
+        var body = network.ToNode();
+        body["Labels"] = new JsonObject(labels.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value)));
+        var plan = flags.IsSet("dry-run") || changesClients ? PlanCall.Send(client, new() { ["Networks"] = new JsonArray(body.DeepClone()) }) : Json.Absent;
+
+        // An earlier release would apply the isolation, and ignore the clients.
+        if (changesClients && !PlanText.Errors(plan).Any()
+            && !plan.Items("Steps").SelectMany(step => step.Items("Changes")).Any(change => change.Text("Field") == $"Labels.{clients}"))
+        {
+            throw new CliException("the swarm's leader is too old for a network's --accept-from: upgrade all nodes first");
+        }
+
+        if (flags.IsSet("dry-run"))
+        {
+            return PlanText.Report(invocation.Context, plan, "");
+        }
+
+        var answer = client.Post($"/networks/{network.Text("Id")}/update?{LabelFlag.Intended(LabelFlag.OfNetwork, flags)}".TrimEnd('&'), body);
+        answer.Items("Warnings").ForEach(warning => invocation.Error.WriteLine($"warning: {warning.Text()}"));
+        if (KnownLabels.Isolate.TextIn(labels) is null && clients.TextIn(labels) is { Length: > 0 } && !changesClients)
+        {
+            invocation.Error.WriteLine("warning: the network stays isolated, because it names its clients: --accept-from \"\" opens it");
+        }
+
+        invocation.Out.WriteLine(invocation.Args[0]);
+        return 0;
+    }
+
+    public static Dictionary<string, string> LabelsOf(Json network) =>
+        network.Properties("Labels").ToDictionary(label => label.Name, label => label.Value.Text());
+}
