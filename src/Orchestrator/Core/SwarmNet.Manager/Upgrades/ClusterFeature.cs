@@ -35,6 +35,18 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
     /// <summary>An earlier leader would declare the node down while it changes its daemon, and start its tasks without their data.</summary>
     public static ClusterFeature Migration { get; } = new("a migration of a node", FeatureLevel.Migration, FeatureScope.Managers);
 
+    /// <summary>A node that cannot read one list applies no further change of its policy.</summary>
+    public static ClusterFeature EgressExceptions { get; } =
+        new("an egress list with internet or except:", FeatureLevel.PolicyLimits, FeatureScope.SwarmNetNodes);
+
+    /// <summary>The client's node decides too, and an earlier release would deny it.</summary>
+    public static ClusterFeature NetworkClients { get; } =
+        new($"a network's label {KnownLabels.AcceptFrom}", FeatureLevel.PolicyLimits, FeatureScope.SwarmNetNodes);
+
+    /// <summary>It holds for every task, so a node that cannot enforce it could run none.</summary>
+    public static ClusterFeature EgressLimit { get; } =
+        new("a limit on the swarm's egress", FeatureLevel.PolicyLimits, FeatureScope.AllNodes);
+
     /// <summary>The features that a stored object uses.</summary>
     public static IEnumerable<ClusterFeature> UsedBy(IMessage? value) => value switch
     {
@@ -67,12 +79,14 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
             (cluster.RootCa?.RootRotation is not null, RootRotation),
             (cluster.WireguardPhase != WireGuardPhase.Off
                 || KnownLabels.WireGuard.TextIn(cluster.Spec?.Annotations?.Labels) == "true", WireGuard),
+            (KnownLabels.EgressLimit.TextIn(cluster.Spec?.Annotations?.Labels) is not null, EgressLimit),
         ];
         return features.Where(entry => entry.IsUsed).Select(entry => entry.Feature).Concat(OfLabels(cluster.Spec?.Annotations?.Labels));
     }
 
     private static IEnumerable<ClusterFeature> OfIsolation(Network network) =>
-        StoreView.HoldsPolicy(network) ? [new($"the label {KnownLabels.Isolate}", KnownLabels.Isolate.Level, FeatureScope.Managers)] : [];
+        KnownLabels.AcceptFrom.TextIn(network.Spec?.Annotations?.Labels) is not null ? [NetworkClients]
+        : StoreView.HoldsPolicy(network) ? [new($"the label {KnownLabels.Isolate}", KnownLabels.Isolate.Level, FeatureScope.Managers)] : [];
 
     private static IEnumerable<ClusterFeature> OfLabels(MapField<string, string>? labels)
     {
@@ -82,6 +96,12 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
             if (LabelRegistry.Find(name)?.Level is > FeatureLevel.First and var level)
             {
                 yield return new($"the label {name}", level, FeatureScope.Managers);
+            }
+
+            if (name == KnownLabels.EgressTo.Name
+                && (text.Contains("internet", StringComparison.Ordinal) || text.Contains("except:", StringComparison.Ordinal)))
+            {
+                yield return EgressExceptions;
             }
 
             // A node fails a task with a duration that it cannot read.
