@@ -77,8 +77,10 @@ public sealed class OwnKeyTests
     [Test]
     public void A_label_is_applied_or_reported([ValueSource(nameof(Labels))] LabelDefinition label)
     {
-        string[] prefixes = ["swarmnet-", "swarmnet_", "swarmnet/", "swarmnet", "swarm.", "SwarmNet.", "swarmnt.", "swarm-net.", "io.swarmnet.", "x-"];
-        foreach (var name in Slips(ShortName(label)).Select(word => "swarmnet." + word).Concat(prefixes.Select(start => start + ShortName(label))))
+        string[] prefixes =
+            ["swarmnet-", "swarmnet_", "swarmnet/", "swarmnet", "swarm.", "SwarmNet.", "swarmnt.", "swarm-net.", "io.swarmnet.", "x-"];
+        foreach (var name in Slips(ShortName(label)).Select(word => "swarmnet." + word)
+            .Concat(prefixes.Select(start => start + ShortName(label))))
         {
             Assert.That(s_labels.Select(place => Try(place, name, label)), Is.All.AnyOf(Outcome.Applied, Outcome.Warned), name);
 
@@ -86,7 +88,8 @@ public sealed class OwnKeyTests
             foreach (var target in (LabelTargets[])[LabelTargets.Service, LabelTargets.Container, LabelTargets.Network])
             {
                 var isRight = name == label.Name && label.Targets.HasFlag(target);
-                Assert.That(LabelRegistry.Warnings(target, [new(name, ValueOf(label))]).Any(), Is.Not.EqualTo(isRight), $"{name} on {target}");
+                var isWarned = LabelRegistry.Warnings(target, [new(name, ValueOf(label))]).Any();
+                Assert.That(isWarned, Is.Not.EqualTo(isRight), $"{name} on {target}");
                 if (label.IsProtection || name != label.Name)
                 {
                     var isRefused = LabelRegistry.Refusal(target, name, ValueOf(label)) is not null;
@@ -111,11 +114,13 @@ public sealed class OwnKeyTests
     {
         string[] keys =
         [
-            "x-owner", "x-logging", "x-common", "x-env", "x-podman", "x-casaos", "x-bake", "x-aws-policies", "x-aws-role", "x-height", "x-host-id",
-            "x-hosts", "x-timeout", "x-policy", "x-volumes", "x-ingress", "x-allow-cors", "x-ingress-limit", "x-healthcheck", "x-deploy", "x-",
+            "x-owner", "x-logging", "x-common", "x-env", "x-podman", "x-casaos", "x-bake", "x-aws-policies", "x-aws-role", "x-height",
+            "x-host-id", "x-hosts", "x-timeout", "x-policy", "x-volumes", "x-ingress", "x-allow-cors", "x-ingress-limit", "x-healthcheck",
+            "x-deploy", "x-",
         ];
         string[] names = ["weight", "schedule", "timezone", "swarm.cronjob.schedule", "traefik.weight", "com.example.isolate", "x-owner"];
-        Assert.That(keys.Where(key => s_keysOfServices.Concat(s_otherKeys).Any(place => Try(place, key, KnownLabels.Weight) != Outcome.Silent)), Is.Empty);
+        Assert.That(keys.Where(key => s_keysOfServices.Concat(s_otherKeys)
+            .Any(place => Try(place, key, KnownLabels.Weight) != Outcome.Silent)), Is.Empty);
         Assert.That(names.Where(name => s_labels.Any(place => Try(place, name, KnownLabels.Weight) != Outcome.Silent)), Is.Empty);
     }
 

@@ -28,9 +28,10 @@ internal sealed class KeptProtectionTests
     public void A_deployment_removes_only_what_its_files_had_set([ValueSource(nameof(Protections))] LabelDefinition label)
     {
         var (strict, loose) = s_values[label.Name[LabelRegistry.Prefix.Length..]];
-        foreach (var isNetwork in ((bool[])[false, true]).Where(one => one ? label.Targets.HasFlag(LabelTargets.Network) : label != KnownLabels.Isolate))
+        foreach (var isNetwork in ((bool[])[false, true])
+            .Where(one => one ? label.Targets.HasFlag(LabelTargets.Network) : label != KnownLabels.Isolate))
         {
-            IDictionary<string, string> stored = new Dictionary<string, string> { ["com.docker.stack.namespace"] = "s", [label.Name] = strict };
+            var stored = new Dictionary<string, string> { ["com.docker.stack.namespace"] = "s", [label.Name] = strict };
             Assert.That((Deploy(null), _notes.Count), Is.EqualTo((strict, 1)), "set by a command");
             Assert.That(Deploy(null), Is.EqualTo(strict), "the second time too");
             Assert.That((Deploy(loose), _notes.Count), Is.EqualTo((loose, 0)), "the files say something new");
@@ -121,7 +122,7 @@ internal sealed class KeptProtectionTests
         Assert.That(wanted.Labels!["swarmnet.allow-from"], Is.EqualTo(kept));
 
         static EndpointSpec Ports(params uint[] numbers) =>
-            new() { Ports = [.. numbers.Select(number => new PortConfig { Protocol = "tcp", PublishedPort = number, TargetPort = number })] };
+            new() { Ports = [.. numbers.Select(n => new PortConfig { Protocol = "tcp", PublishedPort = n, TargetPort = n })] };
     }
 
     /// <summary>Its containers have the same labels, so that one dictionary serves every protection.</summary>

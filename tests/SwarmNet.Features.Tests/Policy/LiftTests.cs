@@ -34,14 +34,18 @@ internal sealed class LiftTests : PolicyFixture
             await (kind switch
             {
                 0 or 1 or 2 => SetAsync(name, Accept, List(clients)),
-                3 or 4 => SetAsync(name, Egress, List(prefixes) is var list && list.EndsWith("/0", StringComparison.Ordinal) ? list + ",except:10.1.2.0/24" : list),
+                3 or 4 => SetAsync(name, Egress, List(prefixes) is var list && list.EndsWith("/0", StringComparison.Ordinal)
+                    ? list + ",except:10.1.2.0/24"
+                    : list),
                 5 => SetAsync(name, Mode, Pick("audit", "enforce", "")),
                 6 when Named(name).PreviousSpec is not null => UpdateAsync(name, _ => { }, RollbackMode.Previous),
                 7 => Control.RemoveServiceAsync(Named(name).Id, default),
                 _ => IsolateAsync(Pick("deny", "audit", "") is { Length: > 0 } isolation ? isolation : null, List(clients)),
             });
             Pass(30);
-            subject = before.Networks.Get(NetworkId)!.Spec.Equals(Swarm.View.Networks.Get(NetworkId)!.Spec) ? subject : before.Networks.Get(NetworkId)!;
+            subject = before.Networks.Get(NetworkId)!.Spec.Equals(Swarm.View.Networks.Get(NetworkId)!.Spec)
+                ? subject
+                : before.Networks.Get(NetworkId)!;
             var lifts = Lifts.Of(Swarm.View, subject, Swarm.View.Get(subject));
             var allowed = denied.Except(Denied()).Where(flow => kind != 7 || (flow.From != name && flow.To != name)).ToList();
             Assert.That(allowed.Count == 0 || lifts.Count > 0, $"step {step}, kind {kind}, {name}: {string.Join(", ", allowed)}");
@@ -67,9 +71,11 @@ internal sealed class LiftTests : PolicyFixture
         {
             // A service's egress rules are on its own nodes.
             var nodes = ((string[])["n1", "n2"]).Select(AssignedTo).ToList();
-            var workloads = nodes.SelectMany(node => new FittedPolicy(node, HostFacts.None, NetworkPolicy.Capacity).Workloads).ToLookup(one => one.Name);
+            var workloads = nodes.SelectMany(node => new FittedPolicy(node, HostFacts.None, NetworkPolicy.Capacity).Workloads)
+                .ToLookup(one => one.Name);
             var network = nodes.Select(node => node.Parts.GetValueOrDefault(NetworkId)).OfType<AssignedPolicy.Part>().FirstOrDefault();
-            var common = new Workload("") { Accept = PolicyText.ToAcceptRules(PolicyText.ParseOrNone(Grammar.Labels.KnownLabels.AcceptFrom, network?.AcceptFrom ?? "")) };
+            var named = PolicyText.ParseOrNone(Grammar.Labels.KnownLabels.AcceptFrom, network?.AcceptFrom ?? "");
+            var common = new Workload("") { Accept = PolicyText.ToAcceptRules(named) };
             return
             [
                 .. from source in services
@@ -129,7 +135,8 @@ internal sealed class LiftTests : PolicyFixture
         var (db, role) = (Named("db").Clone(), new ControlApi(Swarm.Store) { Admission = OperateRules.Admit });
         db.Spec.Task.ForceUpdate++;
         db.Spec.Annotations.Labels["swarmnet.stopped"] = "false";
-        Assert.That(() => role.UpdateServiceAsync(db.Id, db.Meta.Version.Index, db.Spec, RollbackMode.None, default), IsRefused("would then lift"));
+        Assert.That(
+            () => role.UpdateServiceAsync(db.Id, db.Meta.Version.Index, db.Spec, RollbackMode.None, default), IsRefused("would then lift"));
     }
 
     [Test]

@@ -26,7 +26,8 @@ internal abstract class PolicyFixture : WhyFixture
         NetworkId = Swarm.AddNetwork("back");
     }
 
-    protected static NUnit.Framework.Constraints.Constraint IsRefused(string text) => Throws.TypeOf<ControlException>().With.Message.Contains(text);
+    protected static NUnit.Framework.Constraints.Constraint IsRefused(string text) =>
+        Throws.TypeOf<ControlException>().With.Message.Contains(text);
 
     protected List<SwarmTask> Running(string service) => [.. Swarm.Running(Named(service).Id)];
 
@@ -61,5 +62,6 @@ internal abstract class PolicyFixture : WhyFixture
         return spec;
     }
 
-    protected Task ServeAsync(string name, ulong replicas, params (string Name, string Text)[] labels) => CreateAsync(Spec(name, replicas, labels));
+    protected Task ServeAsync(string name, ulong replicas, params (string Name, string Text)[] labels) =>
+        CreateAsync(Spec(name, replicas, labels));
 }

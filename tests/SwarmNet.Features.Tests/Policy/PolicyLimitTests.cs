@@ -52,10 +52,12 @@ internal sealed class PolicyLimitTests : PolicyFixture
     public void A_list_that_a_node_cannot_read_closes_only_its_service()
     {
         var assigned = new AssignedPolicy();
-        ServicePolicy[] services = [new() { Id = "1", Name = "new", EgressTo = "mars" }, new() { Id = "2", Name = "db", AcceptFrom = "api" }];
+        ServicePolicy[] services =
+            [new() { Id = "1", Name = "new", EgressTo = "mars" }, new() { Id = "2", Name = "db", AcceptFrom = "api" }];
         assigned.Apply(new AssignmentsMessage { Policy = { [""] = new PolicyChange { Services = { services } } } });
         var fitted = new FittedPolicy(assigned, HostFacts.None, NetworkPolicy.Capacity);
-        Assert.That(fitted.Workloads.Select(one => (one.Egress?.Count, one.Accept?.Count)), Is.EqualTo(new (int?, int?)[] { (0, null), (null, 1) }));
+        Assert.That(fitted.Workloads.Select(one => (one.Egress?.Count, one.Accept?.Count)),
+            Is.EqualTo(new (int?, int?)[] { (0, null), (null, 1) }));
         Assert.That(fitted.Problems.Single().ServiceIds, Is.EqualTo(["1"]));
     }
 
@@ -69,7 +71,8 @@ internal sealed class PolicyLimitTests : PolicyFixture
     {
         var workload = PolicyText.ToWorkload(new() { Name = "a", EgressTo = list }, new([IPNetwork.Parse("203.0.113.0/24")], []));
         Assert.That(
-            $"{allowed} {denied}".Trim().Split(' ').Where(address => workload.DecideEgress(IPAddress.Parse(address), 6, 80) == PolicyMode.Deny),
+            $"{allowed} {denied}".Trim().Split(' ')
+                .Where(address => workload.DecideEgress(IPAddress.Parse(address), 6, 80) == PolicyMode.Deny),
             Is.EqualTo(denied.Split(' ')));
     }
 
@@ -196,11 +199,13 @@ internal sealed class PolicyLimitTests : PolicyFixture
         var before = Swarm.View;
         await IsolateAsync("deny");
         Pass(10);
-        Assert.That(PolicyEnforcer.Evictions(before, Swarm.View).Single().Text, Does.StartWith("2 tasks of db must leave nodes that cannot"));
+        Assert.That(
+            PolicyEnforcer.Evictions(before, Swarm.View).Single().Text, Does.StartWith("2 tasks of db must leave nodes that cannot"));
     }
 
     /// <summary>Ranges of ports on a subnet, and addresses in it with one more port each. Each address takes about 6,000 entries.</summary>
-    private static string Large(int addresses) => string.Join(',', Enumerable.Range(0, 128).Select(n => $"{(n * 512) + 1}-{(n * 512) + 510}=10.0.0.0/8")
+    private static string Large(int addresses) =>
+        string.Join(',', Enumerable.Range(0, 128).Select(n => $"{(n * 512) + 1}-{(n * 512) + 510}=10.0.0.0/8")
         .Concat(Enumerable.Range(0, addresses).Select(n => $"{(n * 512) + 511}=10.0.0.{n}")));
 
     private FittedPolicy Fit(string node) => new(AssignedTo(node), HostFacts.None, NetworkPolicy.Capacity);
@@ -209,7 +214,8 @@ internal sealed class PolicyLimitTests : PolicyFixture
     {
         if (Swarm.View.Cluster is null)
         {
-            Swarm.Commit(transaction => transaction.Create(new Cluster { Id = "cluster", Spec = new() { Annotations = new() { Name = "default" } } }));
+            Swarm.Commit(transaction =>
+                transaction.Create(new Cluster { Id = "cluster", Spec = new() { Annotations = new() { Name = "default" } } }));
         }
 
         await Control.WriteAsync(

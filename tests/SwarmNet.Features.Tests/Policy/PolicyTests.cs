@@ -148,7 +148,8 @@ internal sealed class PolicyTests : PolicyFixture
         assigned.Apply(stream.Next(Swarm.View)!);
         Swarm.RemoveService(Named("db").Id);
         _ = stream.Next(Swarm.View) is { } message && assigned.Apply(message);
-        Assert.That((assigned.Protects("db", NetworkId, isIngress: false), assigned.GuardOf("db", NetworkId)), Is.EqualTo((true, PolicyMode.Deny)));
+        Assert.That(
+            (assigned.Protects("db", NetworkId, isIngress: false), assigned.GuardOf("db", NetworkId)), Is.EqualTo((true, PolicyMode.Deny)));
 
         Pass(30);
         assigned.Apply(stream.Next(Swarm.View)!);

@@ -50,11 +50,14 @@ internal sealed record LabelFlag(LabelDefinition Label)
         return labels;
     }
 
-    /// <summary>The start of a query that names the protections whose flags were given, so that the manager does not warn of them.</summary>
-    public static string Intended(IEnumerable<LabelFlag> all, FlagSet flags) =>
-        string.Join(',', all.Where(flag => flag.Label.IsProtection && flags.Changed(flag.Name)).Select(flag => flag.Label)) is { Length: > 0 } names
-            ? $"intended={names}&"
-            : "";
+    /// <summary>
+    /// The start of a query that names the protections whose flags were given, so that the manager does not warn of them.
+    /// </summary>
+    public static string Intended(IEnumerable<LabelFlag> all, FlagSet flags)
+    {
+        var names = string.Join(',', all.Where(flag => flag.Label.IsProtection && flags.Changed(flag.Name)).Select(flag => flag.Label));
+        return names.Length > 0 ? $"intended={names}&" : "";
+    }
 
     /// <summary>Warns about node labels (<c>key=value</c>), because the API's answers for nodes have no <c>Warnings</c>.</summary>
     public static void WarnOfNodeLabels(Invocation invocation, IEnumerable<string> labels)

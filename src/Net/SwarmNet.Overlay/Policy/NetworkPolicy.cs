@@ -51,7 +51,8 @@ public sealed class NetworkPolicy : IDisposable
     /// Two have one name, a range of ports is impossible, or there are too many rules, and nothing has changed. Or the workloads are in
     /// force, but an endpoint that was guarded before has a misspelt one.
     /// </exception>
-    public int SetWorkloads(IEnumerable<Workload> workloads) => SetWorkloads(workloads, new Dictionary<string, IReadOnlyList<AcceptRule>>());
+    public int SetWorkloads(IEnumerable<Workload> workloads) =>
+        SetWorkloads(workloads, new Dictionary<string, IReadOnlyList<AcceptRule>>());
 
     /// <inheritdoc cref="SetWorkloads(IEnumerable{Workload})"/>
     /// <param name="workloads">The workloads.</param>
@@ -66,7 +67,8 @@ public sealed class NetworkPolicy : IDisposable
         {
             // In this order, whatever both the old and the new rules allow or deny stays so at every step. An exception is longer than
             // the prefix around it, so it comes before that and goes after it.
-            int changes = _maps.Rules.Set(rules.Rules) + _maps.Prefixes.Set(rules.Prefixes.OrderByDescending(static entry => entry.Key.Bits))
+            int changes =
+                _maps.Rules.Set(rules.Rules) + _maps.Prefixes.Set(rules.Prefixes.OrderByDescending(static entry => entry.Key.Bits))
                 + _maps.Subjects.Set(rules.Subjects) + _maps.Subjects.Remove(key => !rules.Subjects.ContainsKey(key))
                 + _maps.Prefixes.Remove([.. _maps.Prefixes.Entries.Keys.Except(rules.Prefixes.Keys).OrderBy(static key => key.Bits)])
                 + _maps.Rules.Remove(key => !rules.Rules.ContainsKey(key));

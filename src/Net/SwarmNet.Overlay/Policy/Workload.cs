@@ -43,7 +43,8 @@ public sealed record Workload(string Name)
         var host = new IPNetwork(address, address.GetAddressBytes().Length * 8);
         return Denies(EgressLimit) ? PolicyMode.Deny : Denies(Egress) ? Audited(PolicyMode.Deny) : PolicyMode.Allow;
 
-        bool Denies(IReadOnlyList<EgressRule>? rules) => rules?.Any(rule => rule.Covers(host) && rule.Ports.Contains(protocol, port)) == false;
+        bool Denies(IReadOnlyList<EgressRule>? rules) =>
+            rules?.Any(rule => rule.Covers(host) && rule.Ports.Contains(protocol, port)) == false;
     }
 
     /// <summary>How much of <see cref="NetworkPolicy.Capacity"/> it takes.</summary>

@@ -63,7 +63,8 @@ public sealed class PolicyDeploymentTests
             model = await ReadAsync(s_services);
 
             // A service that was removed comes back with its files' rules, and an oversized list is set by commands.
-            var opened = Allowed(model).Except(before).Where(flow => step is not (Step.Remove or Step.Oversize) || flow.Owner != service).ToList();
+            var opened = Allowed(model).Except(before).Where(flow => step is not (Step.Remove or Step.Oversize) || flow.Owner != service)
+                .ToList();
             if (opened.Count > 0 && step is not (Step.Command or Step.Network))
             {
                 Assert.That(output, Does.Contain("the protection swarmnet."), $"{step} opens {string.Join(", ", opened)}");
@@ -119,12 +120,15 @@ public sealed class PolicyDeploymentTests
                     """)));
 
             // Docker's client makes each network that lacks its stack's label.
-            await File.WriteAllTextAsync(path + ".external", (await File.ReadAllTextAsync(path)).Replace("driver: overlay", "external: true"));
-            string[] arguments = ["stack", "deploy", "--detach=true", "--resolve-image", "never", "-c", stack == "x" ? path : path + ".external", stack];
+            await File.WriteAllTextAsync(path + ".external", (await File.ReadAllTextAsync(path))
+                .Replace("driver: overlay", "external: true"));
+            string[] arguments =
+                ["stack", "deploy", "--detach=true", "--resolve-image", "never", "-c", stack == "x" ? path : path + ".external", stack];
             return byDocker ? Both((await lab.DockerAsync("node1", arguments)).Ok()) : await RunAsync(arguments);
 
             string LabelsOf(string service) =>
-                string.Join(", ", files.Where(rule => rule.Key.Service == service).Select(rule => $"swarmnet.{rule.Key.Label}: '{rule.Value}'"));
+                string.Join(", ", files.Where(rule => rule.Key.Service == service)
+                    .Select(rule => $"swarmnet.{rule.Key.Label}: '{rule.Value}'"));
         }
 
         async Task<string> RemoveAsync(string service)
@@ -144,7 +148,8 @@ public sealed class PolicyDeploymentTests
         {
             await RunAsync("service", "update", "-d", "--egress-to", "", service);
             Assert.That(
-                (await lab.SwarmAsync("node1", "service", "update", "-d", "--egress-to", s_oversized, service)).Error, Does.Contain("may have"));
+                (await lab.SwarmAsync("node1", "service", "update", "-d", "--egress-to", s_oversized, service)).Error,
+                Does.Contain("may have"));
             await RunAsync("service", "update", "-d", "--egress-to", "192.0.2.0/24", service);
             var output = await RunAsync("service", "update", "-d", "--egress-to", s_oversized, service);
             await LabHarness.UntilAsync(
@@ -156,7 +161,8 @@ public sealed class PolicyDeploymentTests
         async Task<PolicyScene> OpenAsync(string[] names)
         {
             await LabHarness.UntilAsync(
-                async () => (await lab.SwarmAsync("node1", ["service", "ps", "--filter", "desired-state=running", "--format", "{{.CurrentState}}", .. names]))
+                async () => (await lab.SwarmAsync("node1",
+                    ["service", "ps", "--filter", "desired-state=running", "--format", "{{.CurrentState}}", .. names]))
                     .Lines.Count(state => state.StartsWith("Running", StringComparison.Ordinal)) == names.Length,
                 "each service has its task");
             return await PolicyScene.OpenAsync(lab, names);
@@ -184,7 +190,8 @@ public sealed class PolicyDeploymentTests
         using var servers = new TestServers(outside);
         (await lab.SwarmAsync("node1", "network", "create", "-d", "overlay", "back")).Ok();
         string[] common = ["--network", "back", "--label", "com.docker.stack.namespace=s", "--stop-grace-period", "10m", "--constraint"];
-        await lab.ServeAsync("node1", "s_db", "1/1", [.. common, "node.hostname==node1", "--accept-from", "worker", "--stop-signal", "KILL", "busybox", "sleep", "1d"]);
+        await lab.ServeAsync("node1", "s_db", "1/1",
+            [.. common, "node.hostname==node1", "--accept-from", "worker", "--stop-signal", "KILL", "busybox", "sleep", "1d"]);
         await lab.ServeAsync("node1", "s_worker", "1/1", [.. common, "node.hostname==node2", "busybox", "sleep", "1d"]);
         await lab.ServeAsync("node1", "alone", "1/1", "--egress-to", "none", "--stop-signal", "KILL", "busybox", "sleep", "1d");
         Assert.That((await lab.InServiceAsync("alone", "nslookup", "-type=a", "example.test.")).Text, Does.Contain(TestServers.Answer));
@@ -201,7 +208,8 @@ public sealed class PolicyDeploymentTests
         (await lab.SwarmAsync("node1", "service", "rm", "s_worker")).Ok();
 
         // Once a later task runs on both nodes, both have applied the removal.
-        await lab.ServeAsync("node1", "later", "2/2", "--mode", "global", "--network", "back", "--stop-signal", "KILL", "busybox", "sleep", "1d");
+        await lab.ServeAsync(
+            "node1", "later", "2/2", "--mode", "global", "--network", "back", "--stop-signal", "KILL", "busybox", "sleep", "1d");
         await client.SendAsync("GET /\r\n\r\n"u8.ToArray(), timeout.Token);
         Assert.That(await client.ReceiveAsync(new byte[100], timeout.Token), Is.Positive);
     }

@@ -58,7 +58,8 @@ public sealed class PolicyModelTests
             await LabHarness.UntilAsync(() => Task.FromResult(revoked[true].All(HasEnded)), "the revoked connections have ended");
             await scene.ConnectAsync(model);
             Assert.That(revoked[false].Where(HasEnded).Select(socket => socket.RemoteEndPoint), Is.Empty, "allowed connections that have ended");
-            Assert.That(await PolicyScene.TaskIdsAsync(lab, s_services), Is.EquivalentTo(scene.TaskIds), "a policy change restarts no task");
+            Assert.That(
+                await PolicyScene.TaskIdsAsync(lab, s_services), Is.EquivalentTo(scene.TaskIds), "a policy change restarts no task");
         }
 
         Assert.That((await lab.SwarmAsync("node1", "info", "-f", "{{.Swarm.FastPath}}")).Ok().Text, fastPath ? Does.StartWith("on") : Does.StartWith("off"));

@@ -49,8 +49,10 @@ public sealed partial class PolicyPageTests
         Assert.That(await RunAsync("swarm stack policy shop 2>&1"), Does.Contain("the job shop_report has not run"));
         await RunAsync("swarm service run -q shop_report");
         await LabHarness.UntilAsync(
-            async () => await AllReachAsync(working) && await HasAsync("Audited") && await RunAsync("swarm stack policy shop 2>&1") is var policy
-                && policy.Contains(blocks["yaml"].Single(), StringComparison.Ordinal) && !policy.Contains("warning", StringComparison.Ordinal),
+            async () =>
+                await AllReachAsync(working) && await HasAsync("Audited") && await RunAsync("swarm stack policy shop 2>&1") is var policy
+                && policy.Contains(blocks["yaml"].Single(), StringComparison.Ordinal)
+                && !policy.Contains("warning", StringComparison.Ordinal),
             "the policy that the page shows is printed", everyMs: 2000, state: () => RunAsync("swarm stack policy shop 2>&1"));
         Assert.That(await ReachesAsync("shop_web", "blog_web") && await ReachesAsync("blog_web", "edge_proxy"));
         await LabHarness.UntilAsync(
@@ -67,7 +69,8 @@ public sealed partial class PolicyPageTests
             docker stack config -c old.yml -c old-policy.yml
             """);
         await RunAsync(steps.Dequeue());
-        await CheckAsync([.. working, ("blog_web", "10.77.0.11:8080")], [("blog_web", "shop_web"), ("shop_web", "blog_web"), ("shop_db", "web")]);
+        await CheckAsync(
+            [.. working, ("blog_web", "10.77.0.11:8080")], [("blog_web", "shop_web"), ("shop_web", "blog_web"), ("shop_db", "web")]);
         await RunAsync(steps.Dequeue());
         Assert.That(steps, Is.Empty);
         await CheckAsync(working, [("blog_web", "10.77.0.11:8080"), ("blog_web", "edge_proxy"), ("shop_db", PolicyScene.Outside)]);
@@ -78,7 +81,8 @@ public sealed partial class PolicyPageTests
         Assert.That(
             await RunAsync("swarm run --rm --network proxy busybox sh -c 'nslookup -type=a blog_web. && ! timeout 2 wget -qO- blog_web'"),
             Does.Not.Contain("hello"));
-        await RunAsync("swarm run -d --name solo --stop-signal KILL --network proxy busybox sh -c 'echo hello >/index.html; httpd -f -h /'");
+        await RunAsync(
+            "swarm run -d --name solo --stop-signal KILL --network proxy busybox sh -c 'echo hello >/index.html; httpd -f -h /'");
         await CheckAsync([("edge_proxy", "solo")], [("blog_web", "solo")]);
         await RunAsync("swarm rm -f solo");
 
@@ -95,7 +99,8 @@ public sealed partial class PolicyPageTests
         async Task CheckAsync((string From, string To)[] allowed, (string From, string To)[] denied)
         {
             await LabHarness.UntilAsync(
-                async () => !(await Task.WhenAll(denied.Select(flow => ReachesAsync(flow.From, flow.To)))).Contains(true), "the rules are in force");
+                async () => !(await Task.WhenAll(denied.Select(flow => ReachesAsync(flow.From, flow.To)))).Contains(true),
+                "the rules are in force");
             foreach (var (from, to) in allowed)
             {
                 Assert.That(await ReachesAsync(from, to), $"{from} to {to}");
@@ -110,7 +115,8 @@ public sealed partial class PolicyPageTests
 
         // The service "names" is asked over UDP.
         async Task<bool> ReachesAsync(string from, string to) => to == "names"
-            ? (await lab.InServiceAsync(from, "timeout", "4", "nslookup", "-type=a", "x.", to)).Text.Contains(TestServers.Answer, StringComparison.Ordinal)
+            ? (await lab.InServiceAsync(from, "timeout", "4", "nslookup", "-type=a", "x.", to))
+                .Text.Contains(TestServers.Answer, StringComparison.Ordinal)
             : (await lab.InServiceAsync(from, "timeout", "4", "wget", "-qO-", to)).Text == "hello";
 
         async Task DeployAsync(string stack, string services)

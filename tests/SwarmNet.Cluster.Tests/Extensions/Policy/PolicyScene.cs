@@ -38,12 +38,14 @@ internal sealed class PolicyScene : IDisposable
                 Service: $"{service["Spec"]!["Name"]}",
                 Namespace: scene.Listen(OpenTask(lab, $"{task["ID"]}")),
                 Back: attachments.Where(one => $"{one!["Network"]!["ID"]}" == $"{back}").SelectMany(one => one!["Addresses"]!.AsArray())
-                    .Concat(service["Endpoint"]!["VirtualIPs"]!.AsArray().Where(vip => $"{vip!["NetworkID"]}" == $"{back}").Select(vip => vip!["Addr"])),
+                    .Concat(service["Endpoint"]!["VirtualIPs"]!.AsArray().Where(vip => $"{vip!["NetworkID"]}" == $"{back}")
+                        .Select(vip => vip!["Addr"])),
                 Ingress: attachments.Where(one => $"{one!["Network"]!["ID"]}" != $"{back}").Select(one => one!["Addresses"]![0]));
         }).ToList();
         var outside = scene.Listen(OpenOutside(lab));
         (await lab.OnAsync("outside", "ip", "route", "replace", "172.16.0.0/12", "via", "10.77.0.11")).Ok();
-        scene._probes.AddRange(tasks.Select(task => new Probe(Lan, outside, task.Service, new(OwnAddress(task.Namespace, "172.").Address, 80))));
+        scene._probes.AddRange(
+            tasks.Select(task => new Probe(Lan, outside, task.Service, new(OwnAddress(task.Namespace, "172.").Address, 80))));
         foreach (var (client, port) in tasks.SelectMany(task => s_ports.Select(port => (task, port))))
         {
             scene._probes.Add(new(client.Service, client.Namespace, null, new(IPAddress.Parse(Outside), port)));

@@ -13,7 +13,8 @@ internal sealed class TestServers : IDisposable
 
     public TestServers(NetworkNamespace ns)
     {
-        (_http, _dns) = (ns.CreateSocket(AddressFamily.InterNetwork, SocketType.Stream), ns.CreateSocket(AddressFamily.InterNetwork, SocketType.Dgram));
+        (_http, _dns) =
+            (ns.CreateSocket(AddressFamily.InterNetwork, SocketType.Stream), ns.CreateSocket(AddressFamily.InterNetwork, SocketType.Dgram));
         _http.Bind(new IPEndPoint(IPAddress.Any, 80));
         _http.Listen();
         _dns.Bind(new IPEndPoint(IPAddress.Any, 53));

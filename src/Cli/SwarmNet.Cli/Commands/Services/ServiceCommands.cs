@@ -244,7 +244,8 @@ internal static class ServiceCommands
 
         files.Store(service.Text("ID"));
         var auth = flags.IsSet("with-registry-auth") ? "" : "registryAuthFrom=spec&";
-        PrintWarnings(invocation, client.Post(UpdatePath(service, auth + LabelFlag.Intended(LabelFlag.OfService, flags)), changed, credentials), unpinned);
+        var path = UpdatePath(service, auth + LabelFlag.Intended(LabelFlag.OfService, flags));
+        PrintWarnings(invocation, client.Post(path, changed, credentials), unpinned);
         invocation.Out.WriteLine(name);
         return flags.IsSet("detach") ? 0 : ServiceProgress.Wait(invocation.Context, name, flags.IsSet("quiet"));
     }

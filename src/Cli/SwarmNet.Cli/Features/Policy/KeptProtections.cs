@@ -41,7 +41,8 @@ internal sealed class KeptProtections(Action<string> note)
                 var flag = label.Flag is { } name ? $"--{name} \"\"" : $"--container-label-rm {label}";
                 if (label == KnownLabels.PolicyMode && current == "audit")
                 {
-                    note($"Keeping {wanted.Name} in audit mode, which denies nothing (deploying the output of \"swarm stack policy\" ends it)");
+                    note($"Keeping {wanted.Name} in audit mode, which denies nothing "
+                        + "(deploying the output of \"swarm stack policy\" ends it)");
                 }
                 else
                 {
@@ -120,7 +121,9 @@ internal sealed class KeptProtections(Action<string> note)
         return keeps;
     }
 
-    /// <summary>An entry goes with its port. If another port comes, that may be the same under a new number, and the manager refuses.</summary>
+    /// <summary>
+    /// An entry goes with its port. If another port comes, that may be the same under a new number, and the manager refuses.
+    /// </summary>
     private static string? WithoutGonePorts(LabelDefinition label, string? text, ServiceSpec wanted, ServiceSpec? running)
     {
         var (had, has) = (running?.EndpointSpec?.Ports ?? [], wanted.EndpointSpec?.Ports ?? []);
@@ -131,7 +134,8 @@ internal sealed class KeptProtections(Action<string> note)
             return text;
         }
 
-        var entries = text.Split(',').Where(entry => !entry.Contains('=', StringComparison.Ordinal) || has.Any(port => HostIpLabel.Names(entry.Trim(), port)));
+        var entries = text.Split(',')
+            .Where(entry => !entry.Contains('=', StringComparison.Ordinal) || has.Any(port => HostIpLabel.Names(entry.Trim(), port)));
         return string.Join(',', entries) is { Length: > 0 } alive ? alive : null;
 
         static string KeyOf(PortConfig port) => $"{port.PublishedPort ?? 0} {port.TargetPort} {port.Protocol}";

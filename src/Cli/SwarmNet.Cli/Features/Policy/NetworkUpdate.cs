@@ -16,7 +16,8 @@ internal static class NetworkUpdate
         var (client, flags) = (invocation.Context.Client, invocation.Flags);
         if (!LabelFlag.OfNetwork.Any(flag => flags.Changed(flag.Name)))
         {
-            throw new CliException("nothing to update: give --isolate deny, --isolate audit, --accept-from, or --isolate \"\" to open the network");
+            throw new CliException(
+                "nothing to update: give --isolate deny, --isolate audit, --accept-from, or --isolate \"\" to open the network");
         }
 
         var network = client.Get($"/networks/{Query.Escape(invocation.Args[0])}?scope=swarm&requested=true");
@@ -31,7 +32,9 @@ internal static class NetworkUpdate
 
         var body = network.ToNode();
         body["Labels"] = new JsonObject(labels.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value)));
-        var plan = flags.IsSet("dry-run") || changesClients ? PlanCall.Send(client, new() { ["Networks"] = new JsonArray(body.DeepClone()) }) : Json.Absent;
+        var plan = flags.IsSet("dry-run") || changesClients
+            ? PlanCall.Send(client, new() { ["Networks"] = new JsonArray(body.DeepClone()) })
+            : Json.Absent;
 
         // An earlier release would apply the isolation, and ignore the clients.
         if (changesClients && !PlanText.Errors(plan).Any()
@@ -45,7 +48,8 @@ internal static class NetworkUpdate
             return PlanText.Report(invocation.Context, plan, "");
         }
 
-        var answer = client.Post($"/networks/{network.Text("Id")}/update?{LabelFlag.Intended(LabelFlag.OfNetwork, flags)}".TrimEnd('&'), body);
+        var answer =
+            client.Post($"/networks/{network.Text("Id")}/update?{LabelFlag.Intended(LabelFlag.OfNetwork, flags)}".TrimEnd('&'), body);
         answer.Items("Warnings").ForEach(warning => invocation.Error.WriteLine($"warning: {warning.Text()}"));
         if (KnownLabels.Isolate.TextIn(labels) is null && clients.TextIn(labels) is { Length: > 0 } && !changesClients)
         {

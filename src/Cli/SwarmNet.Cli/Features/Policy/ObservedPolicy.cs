@@ -7,7 +7,8 @@ using SwarmNet.Grammar.Labels;
 namespace SwarmNet.Cli.Features.Policy;
 
 /// <summary>
-/// The smallest policy that allows what an audit has seen of one stack. A list that was not audited is printed as it is, or not at all. Pure.
+/// The smallest policy that allows what an audit has seen of one stack. A list that was not audited is printed as it is, or not at all.
+/// Pure.
 /// </summary>
 /// <param name="stack">Its name.</param>
 /// <param name="services">All of the swarm, with their status.</param>
@@ -70,7 +71,8 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
     private bool HasRun(StackService service) => service is { IsJob: true, IsAudit: true }
         ? auditedTasks.Exists(task => task.Text("ServiceID") == service.Id && task.Text("Status", "State") == "complete"
             && task.Time("Status", "Timestamp") <= traffic.Time("At"))
-        : (!service.IsJob && service.Json.Number("ServiceStatus", "RunningTasks") > 0) || _edges.Exists(edge => edge.Text("From") == service.Id);
+        : (!service.IsJob && service.Json.Number("ServiceStatus", "RunningTasks") > 0)
+            || _edges.Exists(edge => edge.Text("From") == service.Id);
 
     private string Section(StackService service)
     {
@@ -81,13 +83,16 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
             Add(list, isWatched ? Suggest(service, list) : service.Record.IsFromAudit(list, service[list]) ? null : service[list]);
             if (hasRun && !isWatched && service[list] is null)
             {
-                Warnings.Add($"{service.Name} gets no {list}, because not all of that traffic was audited: see \"swarm stack audit {stack}\"");
+                Warnings.Add(
+                    $"{service.Name} gets no {list}, because not all of that traffic was audited: see \"swarm stack audit {stack}\"");
             }
         }
 
         Add(KnownLabels.PolicyMode, hasRun && service.IsAudit ? "enforce" : null);
         var name = NameOf(service);
-        var key = name is [var first, ..] && char.IsAsciiLetter(first) && !s_yamlWords.Contains(name.ToLowerInvariant()) ? name : $"\"{name}\"";
+        var key = name is [var first, ..] && char.IsAsciiLetter(first) && !s_yamlWords.Contains(name.ToLowerInvariant())
+            ? name
+            : $"\"{name}\"";
         return labels.Length == 0 ? "" : $"  {key}:\n    deploy:\n      labels:\n{labels}";
 
         // A stored list has no character that YAML or Compose would read otherwise, unless an early release stored it unchecked.
@@ -105,8 +110,8 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
             ? _edges.Where(edge => edge.Text("To") == service.Id).Select(edge => (edge, ClientOf(edge, service)))
             : egress.Where(edge => edge.Text("From") == service.Id && IPAddress.TryParse(edge.Text("To"), out _))
                 .Select(edge => (edge, (string?)edge.Text("To")));
-        List<string> entries =
-            [.. stored.Trim() == "none" ? [] : stored.Split(','), .. Entries([.. flows]).Where(entry => Lifts.Weakens(list, stored, entry))];
+        List<string> entries = stored.Trim() == "none" ? [] : [.. stored.Split(',')];
+        entries.AddRange(Entries([.. flows]).Where(entry => Lifts.Weakens(list, stored, entry)));
         if (entries.Count > MaxEntries)
         {
             Warnings.Add($"{list} of {service.Name} has {entries.Count} entries, and may have {MaxEntries}: name subnets, or \"internet\"");

@@ -41,9 +41,11 @@ internal sealed class PolicyCommands : CliFeature
                 Use = "policy [OPTIONS] STACK",
                 Short = "Print the network policy that a stack's observed traffic needs",
                 Long = "Print the network policy that a stack's observed traffic needs.\n\nThe output is a Compose file to merge with the "
-                    + "stack's own. It covers what has been counted since \"stack audit\", and repeats the rules that are enforced already.",
+                    + "stack's own. It covers what has been counted since \"stack audit\", and repeats the rules "
+                    + "that are enforced already.",
                 Example = "{0} stack policy shop > policy.yml\n{0} stack deploy -c shop.yml -c policy.yml shop",
-                Flags = flags => flags.AddText("file-version", "The \"version\" of the stack's own file, which the Docker CLI wants in both"),
+                Flags = flags =>
+                    flags.AddText("file-version", "The \"version\" of the stack's own file, which the Docker CLI wants in both"),
                 Complete = StackCommands.StackNames,
                 Run = Print,
             }),
@@ -52,7 +54,8 @@ internal sealed class PolicyCommands : CliFeature
 
     private static int Print(Invocation invocation)
     {
-        var (client, stack, version) = (invocation.Context.Client, StackLabel.Checked(invocation.Args[0]), invocation.Flags.Text("file-version"));
+        var (client, stack, version) =
+            (invocation.Context.Client, StackLabel.Checked(invocation.Args[0]), invocation.Flags.Text("file-version"));
         if (version.Length > 0 && (version[0] is not ('2' or '3') || !version.All(c => char.IsAsciiDigit(c) || c == '.')))
         {
             throw new CliException("--file-version takes a version of the Compose format, such as 3.8");
@@ -70,7 +73,8 @@ internal sealed class PolicyCommands : CliFeature
         var policy = observed.ToCompose();
         observed.Warnings.ForEach(warning => invocation.Error.WriteLine($"warning: {warning}"));
         invocation.Out.Write((version.Length > 0 ? $"version: \"{version}\"\n" : "")
-            + (policy ?? throw new CliException($"no traffic of the stack has been audited: run \"swarm stack audit {stack}\", and let it work")));
+            + (policy ?? throw new CliException(
+                $"no traffic of the stack has been audited: run \"swarm stack audit {stack}\", and let it work")));
         return 0;
     }
 }

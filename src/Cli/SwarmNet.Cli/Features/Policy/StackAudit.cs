@@ -5,7 +5,9 @@ using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Features.Policy;
 
-/// <summary><c>swarm stack audit</c>: gives each service the empty lists that it lacks, in audit mode, so that all its traffic is counted.</summary>
+/// <summary>
+/// <c>swarm stack audit</c>: gives each service the empty lists that it lacks, in audit mode, so that all its traffic is counted.
+/// </summary>
 internal static class StackAudit
 {
     public static int Run(Invocation invocation)
@@ -38,13 +40,16 @@ internal static class StackAudit
             audited++;
         }
 
-        return audited > 0 ? 0 : throw new CliException(services.Count == 0 ? $"nothing found in stack: {stack}" : "no service can be audited");
+        return audited > 0
+            ? 0
+            : throw new CliException(services.Count == 0 ? $"nothing found in stack: {stack}" : "no service can be audited");
     }
 
     /// <summary>Null if audit mode would change nothing but the counts.</summary>
     private static string? Obstacle(StackService service) =>
         service.Networks.Exists(network => network.Text("Driver") != "overlay") ? "a policy holds only on overlay networks"
-        : service.IsJob && !service.IsScheduled && StackService.Lists.Any(list => service[list] is null) ? "an update would run this job again"
+        : service.IsJob && !service.IsScheduled && StackService.Lists.Any(list => service[list] is null)
+            ? "an update would run this job again"
         : !service.IsAudit && (StackService.Lists.Any(list => service[list] is not null)
             || service.Networks.Exists(network => StackService.IsolationOf(network) == "deny"))
             ? $"that would lift its policy; to accept this, run \"swarm service update --policy-mode audit {service.Name}\" first"

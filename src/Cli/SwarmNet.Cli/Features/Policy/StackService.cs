@@ -23,7 +23,8 @@ internal sealed class StackService(Json service, List<Json> allNetworks)
 
     public bool IsScheduled => Label("swarmnet.schedule") is not null || Label("swarm.cronjob.schedule") is not null;
 
-    public bool IsJob => IsScheduled || service.At("Spec", "Mode", "ReplicatedJob").Exists || service.At("Spec", "Mode", "GlobalJob").Exists;
+    public bool IsJob =>
+        IsScheduled || service.At("Spec", "Mode", "ReplicatedJob").Exists || service.At("Spec", "Mode", "GlobalJob").Exists;
 
     public List<Json> Networks { get; } =
     [
@@ -34,13 +35,15 @@ internal sealed class StackService(Json service, List<Json> allNetworks)
     public string? this[LabelDefinition label] => Label(label.Name);
 
     /// <summary><c>deny</c>, <c>audit</c>, or empty for an open network.</summary>
-    public static string IsolationOf(Json network) => network.Text("Labels", KnownLabels.Isolate.Name) is { Length: > 0 } isolation ? isolation
+    public static string IsolationOf(Json network) =>
+        network.Text("Labels", KnownLabels.Isolate.Name) is { Length: > 0 } isolation ? isolation
         : network.At("Labels", KnownLabels.AcceptFrom.Name).Exists ? "deny" : "";
 
     public bool IsOf(string stack) => Label(StackLabels.Namespace) == stack && Name.StartsWith(stack + "_", StringComparison.Ordinal);
 
     public bool SharesNetworkWith(StackService other) =>
-        Networks.Select(network => network.Text("Id")).Intersect(other.Networks.Select(network => network.Text("Id"))).Any(id => id.Length > 0);
+        Networks.Select(network => network.Text("Id")).Intersect(other.Networks.Select(network => network.Text("Id")))
+            .Any(id => id.Length > 0);
 
     private string? Label(string name) => service.At("Spec", "Labels", name) is { Exists: true } value ? value.Text() : null;
 }

@@ -4,7 +4,9 @@ using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Compose.Conversion;
 
-/// <summary>Applies the keys that stand for our labels, and reports the keys and labels that are nearly ours or in the wrong place.</summary>
+/// <summary>
+/// Applies the keys that stand for our labels, and reports the keys and labels that are nearly ours or in the wrong place.
+/// </summary>
 internal sealed class OwnKeys(Sources sources)
 {
     private const string MaxConcurrent = "x-max-concurrent";
@@ -24,7 +26,8 @@ internal sealed class OwnKeys(Sources sources)
     /// <summary>The same for <see cref="DeployWords.OfContainers"/>. A key with a wrong value stays unasked, and so is reported.</summary>
     public void ApplyChecked(Option deploy, IDictionary<string, string> ofService, IDictionary<string, string> ofContainers)
     {
-        foreach (var label in DeployWords.OfContainers.Where(label => deploy.Node?[label.ComposeKey!]?.Text is { } text && label.Accepts(text)))
+        foreach (var label in DeployWords.OfContainers.Where(label => deploy.Node?[label.ComposeKey!]?.Text is { } text
+            && label.Accepts(text)))
         {
             var (option, labels) = (deploy[label.ComposeKey!], label.Targets.HasFlag(LabelTargets.Service) ? ofService : ofContainers);
             if (!labels.TryAdd(label.Name, label.Portable(option.Text!)))
@@ -44,7 +47,8 @@ internal sealed class OwnKeys(Sources sources)
 
         if (Spelling.Distance(extension.Key[..Math.Min(extension.Key.Length, 32)], MaxConcurrent) <= 2)
         {
-            sources.Warn(extension.At, $"{extension.Path} is ignored: a replicated job takes \"{MaxConcurrent}\" directly under \"deploy\"");
+            sources.Warn(
+                extension.At, $"{extension.Path} is ignored: a replicated job takes \"{MaxConcurrent}\" directly under \"deploy\"");
         }
 
         // "x-swarmnet" may be meant to hold our keys.

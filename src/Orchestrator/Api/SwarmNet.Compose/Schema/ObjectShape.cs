@@ -44,7 +44,8 @@ internal sealed class ObjectShape(Func<Node, Scope, Node>? expand = null, string
             throw Expected("a mapping", node);
         }
 
-        foreach (var (key, value) in node.Entries.Where(entry => entry.Value is { Tag: MergeTag.None } and ({ Kind: NodeKind.Null } or { Text: "" })))
+        var empty = node.Entries.Where(entry => entry.Value is { Tag: MergeTag.None } and ({ Kind: NodeKind.Null } or { Text: "" }));
+        foreach (var (key, value) in empty)
         {
             if (_options.ContainsKey(key) && LabelRegistry.FindMeant(key) is { IsProtection: true } label)
             {

@@ -215,7 +215,8 @@ internal sealed class NetworkRoutes(
         {
             var before = cluster().View;
             var created = await cluster().ControlFor(request).CreateNetworkAsync(spec, request.Aborted);
-            var warnings = LabelRegistry.Warnings(LabelTargets.Network, spec.Annotations.Labels).Prepend(AddressSupply.Warning(before, spec));
+            var warnings = LabelRegistry.Warnings(LabelTargets.Network, spec.Annotations.Labels)
+                .Prepend(AddressSupply.Warning(before, spec));
             await AnswerAsync(request, created.Id, string.Join("; ", warnings.Where(warning => warning.Length > 0)));
         }
         else
@@ -386,7 +387,8 @@ internal sealed class NetworkRoutes(
         var access = cluster();
         var earlier = access.View;
         var network = ObjectLookup.Network(earlier, request["id"]);
-        var updated = await NetworkLabels.UpdateAsync(access.ControlFor(request), network.Id, version, labels.ToDictionary(), request.Aborted);
+        var updated =
+            await NetworkLabels.UpdateAsync(access.ControlFor(request), network.Id, version, labels.ToDictionary(), request.Aborted);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();

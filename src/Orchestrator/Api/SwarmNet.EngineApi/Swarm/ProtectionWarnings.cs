@@ -24,12 +24,17 @@ internal static class ProtectionWarnings
         ];
     }
 
-    /// <summary>The event with the attribute <c>lifted</c>, if its change lifts something. An automatic rollback has no other answer.</summary>
+    /// <summary>
+    /// The event with the attribute <c>lifted</c>, if its change lifts something. An automatic rollback has no other answer.
+    /// </summary>
     public static EngineEvent? AddTo(EngineEvent? happened, in StoreEvent change, StoreView view) =>
         happened is not null && Lifts.Of(view, change.Before, change.After) is { Count: > 0 } lifts
             ? happened with
             {
-                Attributes = new Dictionary<string, string>(happened.Attributes) { ["lifted"] = string.Join("; ", lifts.Select(lift => lift.Text)) },
+                Attributes = new Dictionary<string, string>(happened.Attributes)
+                {
+                    ["lifted"] = string.Join("; ", lifts.Select(lift => lift.Text)),
+                },
             }
             : happened;
 }

@@ -14,8 +14,8 @@ public static class LabelRegistry
     public static LabelDefinition? Find(string name) => s_byName.GetValueOrDefault(name);
 
     /// <summary>
-    /// The label that a name or a Compose key is, or nearly is: <c>swarmnet.isolated</c>, <c>x-accept_from</c>. Null for other tools' names,
-    /// and for the labels that SwarmNet writes.
+    /// The label that a name or a Compose key is, or nearly is: <c>swarmnet.isolated</c>, <c>x-accept_from</c>. Null for other tools'
+    /// names, and for the labels that SwarmNet writes.
     /// </summary>
     public static LabelDefinition? FindMeant(string name) =>
         Find(name) is { } label ? (label.IsInternal ? null : label) : LabelSpelling.OfPrefixed(name);
@@ -51,8 +51,8 @@ public static class LabelRegistry
     {
         var isOurs = name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase);
         var meant = (FindMeant(name) ?? LabelSpelling.OfBare(name))?.ShortName ?? (isOurs ? Suggestion(name[Prefix.Length..]) : null);
-        return meant is null && !isOurs ? null
-            : $"the label {QuotedText.Quote(name)} is unknown and has no effect{(meant is null ? "" : $": did you mean \"{Prefix}{meant}\"?")}";
+        var question = meant is null ? "" : $": did you mean \"{Prefix}{meant}\"?";
+        return meant is null && !isOurs ? null : $"the label {QuotedText.Quote(name)} is unknown and has no effect{question}";
     }
 
     private static string? Suggestion(string shortName)

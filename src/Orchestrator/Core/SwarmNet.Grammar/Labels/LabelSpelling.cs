@@ -1,6 +1,8 @@
 namespace SwarmNet.Grammar.Labels;
 
-/// <summary>Finds the label that a misspelt name stands for. It is narrow on purpose: other tools' keys and labels must not match.</summary>
+/// <summary>
+/// Finds the label that a misspelt name stands for. It is narrow on purpose: other tools' keys and labels must not match.
+/// </summary>
 internal static class LabelSpelling
 {
     private const string Product = "SWARMNET";
@@ -23,7 +25,8 @@ internal static class LabelSpelling
         }
 
         var isExtension = name is ['x' or 'X', '-' or '_' or '.', ..];
-        var rest = name[(isExtension ? 2 : Array.Find(s_domains, domain => name.StartsWith(domain, StringComparison.Ordinal))?.Length ?? 0)..];
+        var rest =
+            name[(isExtension ? 2 : Array.Find(s_domains, domain => name.StartsWith(domain, StringComparison.Ordinal))?.Length ?? 0)..];
         return AfterProduct(rest).Concat(isExtension ? [rest] : []).Select(Nearest).FirstOrDefault(label => label is not null);
     }
 

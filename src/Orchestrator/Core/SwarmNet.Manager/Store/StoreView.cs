@@ -84,8 +84,10 @@ public sealed record StoreView
     internal static bool HoldsPolicy(IMessage? value) => value switch
     {
         Service { Spec.Annotations.Labels: var labels } =>
-            (KnownLabels.AcceptFrom.TextIn(labels) ?? KnownLabels.EgressTo.TextIn(labels) ?? KnownLabels.EgressLimit.TextIn(labels)) is not null,
-        Network { Spec.Annotations.Labels: var labels } => (KnownLabels.Isolate.TextIn(labels) ?? KnownLabels.AcceptFrom.TextIn(labels)) is not null,
+            (KnownLabels.AcceptFrom.TextIn(labels) ?? KnownLabels.EgressTo.TextIn(labels)
+                ?? KnownLabels.EgressLimit.TextIn(labels)) is not null,
+        Network { Spec.Annotations.Labels: var labels } =>
+            (KnownLabels.Isolate.TextIn(labels) ?? KnownLabels.AcceptFrom.TextIn(labels)) is not null,
         Cluster { Spec.Annotations.Labels: var labels } => KnownLabels.EgressLimit.TextIn(labels) is not null,
         _ => false,
     };

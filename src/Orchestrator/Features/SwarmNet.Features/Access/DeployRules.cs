@@ -99,7 +99,8 @@ public sealed partial class DeployRules(Grant grant)
     }
 
     /// <summary>Even a narrower limit of its own would keep a service from following the swarm's.</summary>
-    private static bool ChangesLimit(StoreView view, Annotations? before, Annotations after) => KnownLabels.EgressLimit.TextIn(after.Labels) is { } own
+    private static bool ChangesLimit(StoreView view, Annotations? before, Annotations after) =>
+        KnownLabels.EgressLimit.TextIn(after.Labels) is { } own
         ? own != KnownLabels.EgressLimit.TextIn(before?.Labels)
         : RuleCover.Widens(KnownLabels.EgressLimit, ServicePolicies.LimitOf(view, before), ServicePolicies.LimitOf(view, after));
 

@@ -131,7 +131,8 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
             if (step.Changes.Count > 0)
             {
                 step.Action = "update";
-                WarnOfLifts(step, existing, await NetworkLabels.UpdateAsync(draft.Control, existing.Id, version: null, request, cancellationToken));
+                WarnOfLifts(
+                    step, existing, await NetworkLabels.UpdateAsync(draft.Control, existing.Id, version: null, request, cancellationToken));
             }
 
             return;

@@ -6,7 +6,8 @@ namespace SwarmNet.Features.Policy;
 /// <summary>The labels of a network's policy, which are the only part of a network that can change.</summary>
 internal static class NetworkLabels
 {
-    public static IReadOnlyList<LabelDefinition> Changeable { get; } = [KnownLabels.Isolate, KnownLabels.AcceptFrom, KnownLabels.StackProtections];
+    public static IReadOnlyList<LabelDefinition> Changeable { get; } =
+        [KnownLabels.Isolate, KnownLabels.AcceptFrom, KnownLabels.StackProtections];
 
     /// <summary>
     /// The value that a label has after an update; null for none. A request without <c>isolate</c> removes that. Earlier clients know no
@@ -63,7 +64,8 @@ internal static class NetworkLabels
         {
             _ = !NetworkRules.IsIngress(new Network { Spec = spec })
                 ? PolicyText.Parse(KnownLabels.AcceptFrom, clients)
-                : throw Refuse.Invalid($"the ingress network takes no {KnownLabels.AcceptFrom}: set it on services or on their own networks");
+                : throw Refuse.Invalid(
+                    $"the ingress network takes no {KnownLabels.AcceptFrom}: set it on services or on their own networks");
         }
     }
 }

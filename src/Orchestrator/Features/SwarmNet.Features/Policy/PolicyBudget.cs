@@ -34,7 +34,8 @@ internal static class PolicyBudget
             return;
         }
 
-        var all = view.PolicyHolders.Select(id => LabelsOf((IMessage?)view.Services.Get(id) ?? view.Networks.Get(id))).OfType<Annotations>().ToList();
+        var all = view.PolicyHolders.Select(id => LabelsOf((IMessage?)view.Services.Get(id) ?? view.Networks.Get(id))).OfType<Annotations>()
+            .ToList();
         var stack = StackOf(wanted);
         var ofStack = stack.Length == 0 ? SizeOf(wanted) : all.Where(other => StackOf(other) == stack).Sum(other => (long)SizeOf(other));
         var ofSwarm = all.Sum(other => (long)SizeOf(other));
@@ -55,8 +56,8 @@ internal static class PolicyBudget
         var size = new Workload("") { Egress = PolicyText.ToEgressRules(PolicyText.Parse(KnownLabels.EgressLimit, text)) }.CountEntries();
         if (size > Small)
         {
-            throw new FormatException(
-                $"the label {KnownLabels.EgressLimit} takes {size} entries of each node's table, and may take {Small}: name fewer ranges of ports");
+            throw new FormatException($"the label {KnownLabels.EgressLimit} takes {size} entries of each node's table, "
+                + $"and may take {Small}: name fewer ranges of ports");
         }
     }
 

@@ -47,7 +47,8 @@ internal static class PolicyCuts
     private static bool Differs(StoreView before, StoreView after, Service old) => after.Services.Get(old.Id) is { } now
         && (!Rules(before, old).Equals(Rules(after, now))
             || NetworksOf(after, now.Spec).Any(network => IsolationOf(network) != IsolationOf(before.Networks.Get(network.Id))
-                || (before.Networks.Get(network.Id) is { } earlier && !ClientsOf(before, earlier).SequenceEqual(ClientsOf(after, network)))));
+                || (before.Networks.Get(network.Id) is { } earlier
+                    && !ClientsOf(before, earlier).SequenceEqual(ClientsOf(after, network)))));
 
     private static ServicePolicy Rules(StoreView view, Service service) =>
         Describe(view, service.Id, service.Spec.Annotations, NetworksOf(view, service.Spec), ports: []);
@@ -71,6 +72,7 @@ internal static class PolicyCuts
         var to = PolicyText.ToWorkload(Rules(view, server));
         return (client is null && (isPublished || edge.From != TrafficEdge.Outside)) || shared.Count == 0
             || shared.Exists(network => to.Decide(from, IsolationOf(network), protocol, edge.Port) != PolicyMode.Deny
-                || (to with { Accept = PolicyText.ToAcceptRules(ClientsOf(view, network)) }).FindRule(from, protocol, edge.Port) is not null);
+                || (to with { Accept = PolicyText.ToAcceptRules(ClientsOf(view, network)) })
+                    .FindRule(from, protocol, edge.Port) is not null);
     }
 }

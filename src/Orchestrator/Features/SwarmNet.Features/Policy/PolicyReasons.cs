@@ -26,7 +26,9 @@ internal static class PolicyReasons
         string?[] sources =
         [
             matches.Count > 0 ? $"{KnownLabels.AcceptFrom} has {PolicyText.Format(matches)}" : null,
-            common.Count > 0 ? $"{KnownLabels.AcceptFrom} of network {network.Spec.Annotations.Name} has {PolicyText.Format(common)}" : null,
+            common.Count > 0
+                ? $"{KnownLabels.AcceptFrom} of network {network.Spec.Annotations.Name} has {PolicyText.Format(common)}"
+                : null,
         ];
         matches.AddRange(common);
         if (matches.Count > 0 || client.Id == server.Id)
@@ -34,7 +36,9 @@ internal static class PolicyReasons
             var ports = matches.TrueForAll(entry => entry.Ports.Length > 0) && client.Id != server.Id
                 ? $"only on port {string.Join(", ", matches.Select(entry => entry.Ports))}"
                 : "on all ports";
-            var rule = client.Id == server.Id ? "its tasks may always connect to each other" : string.Join(", and ", sources.OfType<string>());
+            var rule = client.Id == server.Id
+                ? "its tasks may always connect to each other"
+                : string.Join(", and ", sources.OfType<string>());
             var allowed = new Reason(to, $"the network policy allows {from} {ports}: {rule}") { IsNote = true };
             return mode == PolicyMode.Deny && !matches.Exists(entry => entry.Peer == PolicyText.Anyone) && RunsOnDocker(view, client)
                 ? allowed with
@@ -45,7 +49,9 @@ internal static class PolicyReasons
                 : allowed;
         }
 
-        var isolator = KnownLabels.AcceptFrom.TextIn(network.Spec.Annotations.Labels) is null ? KnownLabels.Isolate : KnownLabels.AcceptFrom;
+        var isolator = KnownLabels.AcceptFrom.TextIn(network.Spec.Annotations.Labels) is null
+            ? KnownLabels.Isolate
+            : KnownLabels.AcceptFrom;
         var cause = rules is not null
             ? $"{KnownLabels.AcceptFrom}={PolicyText.Format(rules)} does not name it"
             : $"network {network.Spec.Annotations.Name} has {isolator}={isolator.TextIn(network.Spec.Annotations.Labels)}, "
@@ -92,7 +98,8 @@ internal static class PolicyReasons
     public static string? Unlimited(StoreView view, ServiceSpec spec) => LimitOf(view, spec.Annotations) is null ? null : NetworkRules
         .Attachments(spec).Select(attachment => view.Networks.Get(attachment.Target)).OfType<Network>()
         .Where(network => NetworkRules.DriverName(network.Spec) is not ("overlay" or "bridge"))
-        .Select(network => $"the swarm's {KnownLabels.EgressLimit} does not hold on the network {network.Spec.Annotations.Name}").FirstOrDefault();
+        .Select(network => $"the swarm's {KnownLabels.EgressLimit} does not hold on the network {network.Spec.Annotations.Name}")
+        .FirstOrDefault();
 
     private static bool RunsOnDocker(StoreView view, Service service) => view.TasksOfService(service.Id).Where(SwarmPolicy.IsLive)
         .Any(task => view.Nodes.Get(task.NodeId) is { } node && FeatureLevel.Of(node) == FeatureLevel.DockerEngine);

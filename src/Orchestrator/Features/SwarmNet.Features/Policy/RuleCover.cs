@@ -35,14 +35,17 @@ internal static class RuleCover
     /// <param name="after">The second list.</param>
     /// <param name="stackOf">A service's stack; empty if it has none, or is unknown.</param>
     public static List<PolicyText.Entry> NewClients(
-        IReadOnlyList<PolicyText.Entry> before, IEnumerable<PolicyText.Entry> after, Func<string, string> stackOf) => [.. after.Where(entry =>
-    {
-        string[] names = [entry.Peer, PolicyText.Anyone, PolicyText.StackPrefix + stackOf(entry.Peer)];
-        var allowed = Sorted(before.Where(old => names.Contains(old.Peer)).SelectMany(old => old.Ranges));
-        return !entry.Ranges.All(ports => Covers(allowed, ports));
-    })];
+        IReadOnlyList<PolicyText.Entry> before, IEnumerable<PolicyText.Entry> after, Func<string, string> stackOf) =>
+        after.Where(entry =>
+        {
+            string[] names = [entry.Peer, PolicyText.Anyone, PolicyText.StackPrefix + stackOf(entry.Peer)];
+            var allowed = Sorted(before.Where(old => names.Contains(old.Peer)).SelectMany(old => old.Ranges));
+            return !entry.Ranges.All(ports => Covers(allowed, ports));
+        }).ToList();
 
-    /// <summary><c>internet</c> leaves out a node's public subnets, which no manager knows. So a public subnet may be new beside it.</summary>
+    /// <summary>
+    /// <c>internet</c> leaves out a node's public subnets, which no manager knows. So a public subnet may be new beside it.
+    /// </summary>
     private static bool MayOpenOwnSubnets(IReadOnlyList<PolicyText.Entry> before, IReadOnlyList<PolicyText.Entry> after) =>
         before.Any(entry => entry.Peer == PolicyText.Internet) && Widens(KnownLabels.EgressTo, Named(before), Named(after));
 

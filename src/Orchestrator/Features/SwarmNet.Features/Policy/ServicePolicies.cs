@@ -73,7 +73,9 @@ internal static class ServicePolicies
             Stack = StackOf(service),
             AcceptFrom = accepted is null ? "" : PolicyText.Format(accepted),
             EgressTo = EntriesOf(KnownLabels.EgressTo, service) is { } egress ? PolicyText.Format(egress) : "",
-            EgressLimit = LimitOf(view, service) is { } limit ? PolicyText.Format(PolicyText.ParseOrNone(KnownLabels.EgressLimit, limit)) : "",
+            EgressLimit = LimitOf(view, service) is { } limit
+                ? PolicyText.Format(PolicyText.ParseOrNone(KnownLabels.EgressLimit, limit))
+                : "",
             IsAudit = IsAudit(service),
             IngressIsolation = (Isolation)Strictest(networks),
 

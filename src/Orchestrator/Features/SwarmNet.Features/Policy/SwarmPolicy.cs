@@ -63,7 +63,8 @@ internal sealed class SwarmPolicy
         from id in view.Services.All.Select(service => service.Id).Concat(view.RemovedServices())
         let service = view.Services.Get(id)
         let tasks = view.TasksOfService(id).Where(IsLive).ToList()
-        let labels = service?.Spec.Annotations ?? (tasks is [var task, ..] ? previous._labels.GetValueOrDefault(id) ?? task.ServiceAnnotations : null)
+        let labels = service?.Spec.Annotations
+            ?? (tasks is [var task, ..] ? previous._labels.GetValueOrDefault(id) ?? task.ServiceAnnotations : null)
         where labels is not null
         let networks = tasks.SelectMany(task => NetworksOf(view, task)).Concat(service is null ? [] : NetworksOf(view, service.Spec))
         select new Member(id, labels, service?.Endpoint, tasks, [.. networks.DistinctBy(network => network.Id)]);
@@ -88,7 +89,8 @@ internal sealed class SwarmPolicy
             var withoutResolver = member.Tasks.FindAll(task => task.Networks.Count == 0);
             policy.AsksNameServers = withoutResolver.Count > 0;
             policy.NameServers.Add(withoutResolver
-                .SelectMany(task => task.Spec?.Container?.DnsConfig?.Nameservers.Take(MaxNameServers) ?? []).Distinct().Order(StringComparer.Ordinal));
+                .SelectMany(task => task.Spec?.Container?.DnsConfig?.Nameservers.Take(MaxNameServers) ?? []).Distinct()
+                .Order(StringComparer.Ordinal));
         }
 
         // Egress is decided only at its source, so it must not take room on other nodes.

@@ -29,9 +29,12 @@ internal static class Lifts
 
     public static List<Lift> Of(StoreView view, ServiceSpec was, ServiceSpec now) => ReferenceEquals(was, now)
         ? []
-        : [.. OfClients(view, was, now).Take(1), .. OfEgress(view, was.Annotations, now.Annotations), .. OfPorts(was, now), .. OfData(view, was, now)];
+        : [.. OfClients(view, was, now).Take(1), .. OfEgress(view, was.Annotations, now.Annotations), .. OfPorts(was, now),
+            .. OfData(view, was, now)];
 
-    /// <summary>Whether the second value of a label may protect less than the first, whatever else the swarm has. Null is no label.</summary>
+    /// <summary>
+    /// Whether the second value of a label may protect less than the first, whatever else the swarm has. Null is no label.
+    /// </summary>
     public static bool Weakens(LabelDefinition label, string? before, string? after) => label switch
     {
         _ when label == KnownLabels.AcceptFrom || label == KnownLabels.EgressTo || label == KnownLabels.EgressLimit =>
@@ -66,12 +69,13 @@ internal static class Lifts
         var cause = IsAudit(now.Annotations) ? KnownLabels.PolicyMode : KnownLabels.AcceptFrom;
         foreach (var network in has.DefaultIfEmpty(s_open).Where(network => DefaultOn(was.Annotations, network, had) == PolicyMode.Deny))
         {
+            List<PolicyText.Entry> accepted = [.. ClientsOf(view, was.Annotations) ?? [], .. ClientsOf(view, network)];
             if (DefaultOn(now.Annotations, network, has) != PolicyMode.Deny)
             {
                 var where = network.Id.Length == 0 ? "" : $" on network {network.Spec.Annotations.Name}";
                 yield return Make(cause, was.Annotations, now.Annotations, $"it accepts every client{where}");
             }
-            else if (NewClients(view, [.. ClientsOf(view, was.Annotations) ?? [], .. ClientsOf(view, network)], now.Annotations) is { } clients)
+            else if (NewClients(view, accepted, now.Annotations) is { } clients)
             {
                 yield return Make(cause, was.Annotations, now.Annotations, $"it now accepts {clients}");
             }
@@ -113,7 +117,8 @@ internal static class Lifts
             (PortScopes.PortScopesFeature.AllowFromLabel, port => port.Clients, "to more clients"),
             (PortScopes.PortScopesFeature.HostIpLabel, port => port.HostIps, "on more addresses"),
         ];
-        foreach (var (label, scope, wider) in scopes.Where(one => was.Annotations.Labels.ContainsKey(one.Label) && !Equals(was.Endpoint, now.Endpoint)))
+        var changed = scopes.Where(one => was.Annotations.Labels.ContainsKey(one.Label) && !Equals(was.Endpoint, now.Endpoint));
+        foreach (var (label, scope, wider) in changed)
         {
             var earlier = (was.Endpoint?.Ports ?? []).ToLookup(port => (port.Protocol, port.TargetPort));
             var opened = (now.Endpoint?.Ports ?? []).Where(port =>
@@ -121,18 +126,22 @@ internal static class Lifts
                 var alike = earlier[(port.Protocol, port.TargetPort)];
                 var same = was.Endpoint?.Ports.FirstOrDefault(old =>
                     old.PublishedPort == port.PublishedPort && old.Protocol == port.Protocol && old.PublishedPort > 0);
-                return same is not null ? !Includes(scope(same), scope(port)) : alike.Any() && !alike.Any(old => Includes(scope(old), scope(port)));
+                return same is not null
+                    ? !Includes(scope(same), scope(port))
+                    : alike.Any() && !alike.Any(old => Includes(scope(old), scope(port)));
             }).Select(port => $"{(port.PublishedPort > 0 ? port.PublishedPort : port.TargetPort)}").Distinct().ToList();
             if (opened.Count > 0)
             {
-                yield return Make(LabelRegistry.Find(label)!, was.Annotations, now.Annotations, $"port {Wording.List(opened)} is open {wider}");
+                yield return Make(
+                    LabelRegistry.Find(label)!, was.Annotations, now.Annotations, $"port {Wording.List(opened)} is open {wider}");
             }
         }
 
         // An empty scope is open to all.
         static bool Includes(IList<string> outer, IList<string> inner) => outer.Count == 0 || (inner.Count > 0
             && inner.All(part => outer.Any(whole => whole == part
-                || (IPNetwork.TryParse(whole, out var wide) && IPNetwork.TryParse(part, out var narrow) && new EgressRule(wide).Covers(narrow)))));
+                || (IPNetwork.TryParse(whole, out var wide) && IPNetwork.TryParse(part, out var narrow)
+                    && new EgressRule(wide).Covers(narrow)))));
     }
 
     private static IEnumerable<Lift> OfData(StoreView view, ServiceSpec was, ServiceSpec now)
@@ -155,12 +164,16 @@ internal static class Lifts
         var (old, labels, name) = (was.Spec.Annotations, now.Spec.Annotations, $"network {now.Spec.Annotations.Name}");
         if (IsolationOf(was) == PolicyMode.Deny && IsolationOf(now) != PolicyMode.Deny)
         {
-            var cause = KnownLabels.Isolate.TextIn(old.Labels) == KnownLabels.Isolate.TextIn(labels.Labels) ? KnownLabels.AcceptFrom : KnownLabels.Isolate;
-            yield return Make(cause, name, cause.TextIn(old.Labels), cause.TextIn(labels.Labels), "its members without rules accept every client");
+            var cause = KnownLabels.Isolate.TextIn(old.Labels) == KnownLabels.Isolate.TextIn(labels.Labels)
+                ? KnownLabels.AcceptFrom
+                : KnownLabels.Isolate;
+            yield return Make(
+                cause, name, cause.TextIn(old.Labels), cause.TextIn(labels.Labels), "its members without rules accept every client");
         }
 
         var isClosed = IsolationOf(was) == PolicyMode.Deny || view.PolicyHolders.Select(view.Services.Get).OfType<Service>().Any(service =>
-            DefaultOn(service.Spec.Annotations, was, []) == PolicyMode.Deny && NetworksOf(view, service.Spec).Any(network => network.Id == was.Id));
+            DefaultOn(service.Spec.Annotations, was, []) == PolicyMode.Deny
+                && NetworksOf(view, service.Spec).Any(network => network.Id == was.Id));
         if (isClosed && NewClients(view, ClientsOf(view, was), labels) is { } clients)
         {
             var label = KnownLabels.AcceptFrom;
@@ -181,9 +194,11 @@ internal static class Lifts
         return from id in view.PolicyHolders.Order(StringComparer.Ordinal)
                let owner = view.Services.Get(id)?.Spec.Annotations ?? view.Networks.Get(id)?.Spec.Annotations
                where owner is not null && owner.Name != removed.Name && StackOf(owner) == stack
-               where EntriesOf(KnownLabels.AcceptFrom, owner)?.Any(entry => entry.Peer.Equals(heir, StringComparison.OrdinalIgnoreCase)) == true
+               let entries = EntriesOf(KnownLabels.AcceptFrom, owner) ?? []
+               where entries.Any(entry => entry.Peer.Equals(heir, StringComparison.OrdinalIgnoreCase))
                select new Lift(
                    KnownLabels.AcceptFrom,
-                   $"without {removed.Name}, the protection {KnownLabels.AcceptFrom} of {owner.Name} accepts the service {heir}: remove that entry");
+                   $"without {removed.Name}, the protection {KnownLabels.AcceptFrom} of {owner.Name} accepts the service {heir}: "
+                       + "remove that entry");
     }
 }

@@ -75,7 +75,8 @@ internal sealed class AssignedPolicy
         };
 
     /// <summary>Whether a service has a list of its own, or a limit.</summary>
-    public static bool Limits(ServicePolicy service) => service.AcceptFrom.Length + service.EgressTo.Length + service.EgressLimit.Length > 0;
+    public static bool Limits(ServicePolicy service) =>
+        service.AcceptFrom.Length + service.EgressTo.Length + service.EgressLimit.Length > 0;
 
     internal sealed class Part
     {

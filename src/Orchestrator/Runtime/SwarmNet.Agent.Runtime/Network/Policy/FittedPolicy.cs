@@ -59,7 +59,8 @@ internal sealed class FittedPolicy
                 EgressTo = Closed(service.EgressTo),
                 EgressLimit = Closed(service.EgressLimit),
             };
-            return new(service, PolicyText.ToWorkload(closed, host)) { Failure = $"cannot be read, so its lists allow nothing here: {e.Message}" };
+            var failure = $"cannot be read, so its lists allow nothing here: {e.Message}";
+            return new(service, PolicyText.ToWorkload(closed, host)) { Failure = failure };
         }
 
         static string Closed(string list) => list.Length == 0 ? "" : PolicyText.None;
@@ -91,7 +92,9 @@ internal sealed class FittedPolicy
             IsLeast = size == Size;
             if (!IsLeast)
             {
-                Failure = Failure is null ? $"does not fit into the node's table, so {label} allows nothing here" : $"{Failure}, nor does {label}";
+                Failure = Failure is null
+                    ? $"does not fit into the node's table, so {label} allows nothing here"
+                    : $"{Failure}, nor does {label}";
                 (Workload, Size) = (without, size);
             }
         }

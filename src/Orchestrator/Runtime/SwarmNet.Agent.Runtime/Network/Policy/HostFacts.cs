@@ -25,7 +25,8 @@ internal sealed record HostFacts(IReadOnlyList<IPNetwork> PublicSubnets, IReadOn
         ];
 
         // A running task keeps the servers that the host had when it started.
-        List<IPAddress> servers = [.. ContainerResolver.ReadHost(resolvConfPath).With(ofDaemon).Nameservers.Union(NameServers).Take(MaxNameServers)];
+        List<IPAddress> servers =
+            [.. ContainerResolver.ReadHost(resolvConfPath).With(ofDaemon).Nameservers.Union(NameServers).Take(MaxNameServers)];
         return subnets.SequenceEqual(PublicSubnets) && servers.SequenceEqual(NameServers) ? this : new(subnets, servers);
     }
 }

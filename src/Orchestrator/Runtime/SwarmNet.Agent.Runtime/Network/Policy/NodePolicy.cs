@@ -272,7 +272,8 @@ internal sealed class NodePolicy : IAsyncDisposable
         {
             Kind = NodeProblem.Types.Area.Network,
             Subject = $"the network policy's table of {table.Flows}",
-            Text = $"is full ({table.Usage!.Value.Capacity} entries), so an idle flow loses its server's packets until its client sends again",
+            Text = $"is full ({table.Usage!.Value.Capacity} entries), "
+                + "so an idle flow loses its server's packets until its client sends again",
             Remedy = "find the service that opens so many flows in the traffic map, or spread the tasks over more nodes",
             AffectsAllTasks = true,
             IsWarning = true,

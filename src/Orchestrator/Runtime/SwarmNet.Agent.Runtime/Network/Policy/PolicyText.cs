@@ -53,9 +53,10 @@ internal static partial class PolicyText
 
         var entries = Array.ConvertAll(
             items, item => ParseEntry(item, label != KnownLabels.AcceptFrom) ?? throw LabelValue.Wrong(label.Name, item, label.Expected));
-        return Array.Find(entries, entry => ExceptionOf(entry) is { } except && !entries.SelectMany(PrefixesOf).Any(to => Includes(to, except)))
-            is { } idle
-            ? throw new FormatException($"the label {label} has {idle}, which lies in none of its other entries: add one, such as 0.0.0.0/0")
+        var allowed = entries.SelectMany(PrefixesOf).ToList();
+        return Array.Find(entries, entry => ExceptionOf(entry) is { } except && !allowed.Exists(to => Includes(to, except))) is { } idle
+            ? throw new FormatException(
+                $"the label {label} has {idle}, which lies in none of its other entries: add one, such as 0.0.0.0/0")
             : entries;
     }
 
@@ -73,7 +74,8 @@ internal static partial class PolicyText
     }
 
     /// <summary>Whether a subnet is one that <see cref="Internet"/> would allow.</summary>
-    public static bool IsPublic(IPNetwork subnet) => s_public.Any(to => Includes(to, subnet)) && !s_private.Any(own => Includes(own, subnet));
+    public static bool IsPublic(IPNetwork subnet) =>
+        s_public.Any(to => Includes(to, subnet)) && !s_private.Any(own => Includes(own, subnet));
 
     public static List<AcceptRule> ToAcceptRules(IEnumerable<Entry> entries) =>
         [.. entries.SelectMany(entry => entry.Ranges.Select(ports => new AcceptRule(entry.Peer == Anyone ? null : entry.Peer, ports)))];
@@ -87,7 +89,8 @@ internal static partial class PolicyText
         [
             .. from entry in entries
                from to in PrefixesOf(entry)
-               let except = named.Concat(entry.Peer == Internet ? s_private.Concat(ownSubnets ?? []) : []).Where(part => Includes(to, part)).ToList()
+               let except = named.Concat(entry.Peer == Internet ? s_private.Concat(ownSubnets ?? []) : []).Where(part => Includes(to, part))
+                   .ToList()
                from ports in entry.Ranges
                select new EgressRule(to, ports) { Except = except },
         ];
@@ -141,7 +144,8 @@ internal static partial class PolicyText
 
     private static bool Includes(IPNetwork outer, IPNetwork inner) => new EgressRule(outer).Covers(inner);
 
-    private static IPNetwork[] PrefixesOf(Entry entry) => entry.Peer == Internet ? s_public : PrefixOf(entry.Peer) is { } prefix ? [prefix] : [];
+    private static IPNetwork[] PrefixesOf(Entry entry) =>
+        entry.Peer == Internet ? s_public : PrefixOf(entry.Peer) is { } prefix ? [prefix] : [];
 
     private static IPNetwork? ExceptionOf(Entry entry) =>
         entry.Peer.StartsWith(ExceptPrefix, StringComparison.Ordinal) ? PrefixOf(entry.Peer[ExceptPrefix.Length..]) : null;
