@@ -70,6 +70,37 @@ public sealed class VolumeArchiveTests
         Shell("cmp source/a foreign/a");
     }
 
+    [Test]
+    [Category("Kernel")]
+    public void The_program_that_unpacks_can_write_only_to_its_folder()
+    {
+        var folder = _root.CreateSubdirectory("confined").FullName;
+        const string Script = "echo a >inside; echo b >../outside; mknod zero c 1 5; head -c 1 zero >read";
+        using var shell = WriteConfinement.Start(
+            folder, () => Process.Start(new ProcessStartInfo("sh", ["-c", $"cd {folder}; {Script}"]) { RedirectStandardError = true })!);
+        Assert.That(shell.StandardError.ReadToEnd(), Does.Contain("Read-only file system").And.Contain("Permission denied"));
+        Assert.That(Shell("cat confined/inside confined/read; [ ! -e outside ]; touch outside"), Is.EqualTo("a\n"));
+    }
+
+    [Test]
+    [Category("Kernel")]
+    public async Task An_archive_cannot_fill_the_disk()
+    {
+        Shell("mkdir large small; head -c 63M /dev/zero >large/file; tar -cf large.tar -C large file");
+        Shell("mount -t tmpfs -o size=64m tmpfs small");
+        try
+        {
+            var archive = await File.ReadAllBytesAsync(Path.Combine(_root.FullName, "large.tar"));
+            Assert.That(
+                () => UnpackAsync(archive, "small/volume/_data", needsChecksum: false),
+                Throws.TypeOf<ApiException>().With.Message.Contains("does not fit"));
+        }
+        finally
+        {
+            Shell("umount small");
+        }
+    }
+
     private async Task UnpackAsync(byte[] archive, string folder, bool needsChecksum)
     {
         using var source = new MemoryStream(archive);

@@ -157,9 +157,10 @@ public sealed class VolumePolicyTests
             Assert.That(VolumeMoves.Active(_cluster.View).Single().Move.TargetId, Is.Not.EqualTo(failed.TargetId));
         }
 
-        var (source, move) = VolumeMoves.Active(_cluster.View).Single();
+        var move = VolumeMoves.Active(_cluster.View).Single().Move;
         Assert.That(Nodes(id), Has.Count.EqualTo(isRebalanced ? 1 : 0));
-        _cluster.Commit(transaction => VolumeMoves.Complete(transaction, source.Id, move));
+        Assert.That((move.State, move.CopyId), Is.EqualTo((VolumeMove.Types.State.Copying, "")), "these nodes keep no stamps");
+        _cluster.Commit(t => VolumeMoves.Change(t, move.Id, (_, stored) => stored.State = VolumeMove.Types.State.Copied));
         Settle();
         Assert.That((Nodes(id)[^1], Why(id).IsHealthy), Is.EqualTo((move.TargetId, true)));
         Assert.That(_cluster.View.Services.Get(id)!.Rebalance?.Message, Is.EqualTo(isRebalanced ? "1 task moved" : null));

@@ -27,6 +27,9 @@ internal sealed class SimNode(SimCluster cluster, string id)
         set => _fails = value;
     }
 
+    /// <summary>Does what it takes for a task to enter a state. False makes the task try again in the next turn.</summary>
+    public Func<SwarmTask, TaskState, bool>? TryEnter { get; set; }
+
     /// <summary>Something became of a task here.</summary>
     public void Wake() => _isIdle = false;
 
@@ -77,7 +80,7 @@ internal sealed class SimNode(SimCluster cluster, string id)
             }
 
             _isIdle = false;
-            if (cluster.Random.NextDouble() < Speed)
+            if (cluster.Random.NextDouble() < Speed && TryEnter?.Invoke(task, next) != false)
             {
                 cluster.Tell(t => Report(t, task, next, next == TaskState.Failed ? "task: non-zero exit (1)" : string.Empty));
             }

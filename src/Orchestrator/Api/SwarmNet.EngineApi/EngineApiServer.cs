@@ -130,8 +130,9 @@ public sealed class EngineApiServer : IAsyncDisposable
 
         var stopping = new CancellationTokenSource();
         var pump = new StoreEventPump(() => Quietly(cluster)?.Store, () => options.Node.ManagerChanged, options.Events, options.Time);
-        var mover =
-            new VolumeMover(() => Quietly(cluster), () => options.Node.ManagerChanged, new NodeClient(options, cluster), options.Time);
+        var mover = new Features.Volumes.VolumeMover(
+            () => Quietly(cluster) is { } own ? (own.Store, own.NodeId) : null, () => options.Node.ManagerChanged,
+            (source, move) => new VolumeCopier(new NodeClient(options, cluster), source, move), options.Time);
         return new EngineApiServer(application, Task.WhenAll(pump.RunAsync(stopping.Token), mover.RunAsync(stopping.Token)), stopping,
             sockets, tunnel)
         {
@@ -170,7 +171,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         var doctor = new SwarmDoctor(askNode, options.Time);
         options.Node.Trial = doctor.TryAsync;
         var networks = new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel, options.LocalEvents);
-        var services = new ServiceRoutes(cluster, options.Networks);
+        var services = new ServiceRoutes(cluster, options.Networks, options.Images);
         var traffic = new TrafficMap(askNode, options.Time);
         return
         [

@@ -121,12 +121,16 @@ internal sealed class Membership : IAsyncDisposable
             var executor = Own(NewExecutor(current, engine, network, bench, loggers, images));
             executor.MissingAddress = file.MissingAddress() ?? "";
             var database = Own(OpenTasks(current.AtStart, loggers));
+            var reporter = engine is { Volumes: { } store, Containers: Engine.Containers.IContainerEngine containers }
+                ? new VolumeReporter(store, containers, TimeProvider.System)
+                : null;
             var worker = Own(new Worker(executor, database, logger: loggers.CreateLogger<Worker>())
             {
                 InheritsTasks = file.IsMigrated,
                 AssignmentsHandler = network.UseAssignments,
                 SessionMessageHandler = async (message, token) =>
                 {
+                    reporter?.UseOrders(message.Node);
                     await network.UseKeysAsync(message.NetworkBootstrapKeys, token);
                     if (message.Node is not null)
                     {
@@ -140,7 +144,7 @@ internal sealed class Membership : IAsyncDisposable
             engine.ContainerNetworks.Swarm = executor.Attachments;
             await worker.StartAsync(cancellationToken);
             var tunnels = new TunnelOpener(EngineApiServer.TunnelSocketBeside(current.AtStart.Socket), loggers.CreateLogger<TunnelOpener>());
-            ISessionFeature[] volumes = engine.Volumes is { } store ? [new VolumeReporter(store, TimeProvider.System)] : [];
+            ISessionFeature[] volumes = reporter is null ? [] : [reporter];
             var session = Own(AgentSession.Start(new AgentSessionOptions
             {
                 StateDirectory = current.AtStart.SwarmState,

@@ -231,7 +231,11 @@ internal static class NodeCommands
         });
         LabelFlag.WarnOfNodeLabels(invocation, flags.List("label-add"));
         invocation.Out.WriteLine(invocation.Args[0]);
-        drain?.Wait();
+        if (drain?.Wait() == true)
+        {
+            Features.Volumes.ClusterVolumeCommands.AwaitMoves(invocation.Context, invocation.Args[0]);
+        }
+
         return 0;
     }
 

@@ -21,13 +21,17 @@ internal sealed class DrainProgress
         Note(Tasks("node", node));
     }
 
-    public void Wait()
+    /// <summary>False if the user interrupts the wait.</summary>
+    public bool Wait()
     {
         _context.Flush();
-        if (!Convergence.Wait(_context, Step))
+        var isOver = Convergence.Wait(_context, Step);
+        if (!isOver)
         {
             _context.Error.WriteLine($"Operation continuing in background.\nUse `{_context.ProgramName} node ps {_node}` to check progress.");
         }
+
+        return isOver;
     }
 
     /// <summary>True when there is nothing more to wait for.</summary>

@@ -50,9 +50,9 @@ internal sealed class DrainedTask(Json first, long since)
             (_, [var moves, ..], _) when moves.Text("Status", "Message").StartsWith("moving volume ", StringComparison.Ordinal)
                 && moves.Text("Status", "Err").Length == 0 => (moves.Text("Status", "Message"), false),
 
-            // The task waits for a moment before its volume starts to move.
+            // The task waits for a moment before its volume starts to move. If it waits after a move, that has failed.
             (_, [var parked, ..], _) when parked.Text("Status", "Err").EndsWith(" to move", StringComparison.Ordinal) =>
-                (Reason(parked), false),
+                (Reason(parked), parked.Text("Status", "Message").StartsWith("moving volume ", StringComparison.Ordinal)),
             (_, [var waits, ..], _) when waits.Text("Status", "Err").Length > 0 => ($"the new task is {waits.Text("Status", "State")}: {Reason(waits)}", true),
 
             // With a short history of tasks a failure may never be seen.

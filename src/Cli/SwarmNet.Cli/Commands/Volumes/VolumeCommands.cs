@@ -43,7 +43,9 @@ internal static class VolumeCommands
                 Flags = VolumeFlags.Rm, Complete = VolumeNames,
                 Run = invocation => Each.Run(invocation, name =>
                 {
-                    invocation.Context.Client.Delete($"/volumes/{Query.Escape(name)}{(invocation.Flags.IsSet("force") ? "?force=1" : "")}");
+                    var at = invocation.Flags.Text("node") is { Length: > 0 } node ? $"/swarmnet/nodes/{Query.Escape(node)}" : "";
+                    invocation.Context.Client.Delete(
+                        $"{at}/volumes/{Query.Escape(name)}{(invocation.Flags.IsSet("force") ? "?force=1" : "")}");
                     return name;
                 }),
             },

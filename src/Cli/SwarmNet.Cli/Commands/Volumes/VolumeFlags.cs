@@ -14,5 +14,9 @@ internal static class VolumeFlags
         flags.Bool("force", "f", "Do not prompt for confirmation");
     }
 
-    public static void Rm(FlagSet flags) => flags.Bool("force", "f", "Force the removal of one or more volumes");
+    public static void Rm(FlagSet flags)
+    {
+        flags.Bool("force", "f", "Force the removal of one or more volumes");
+        flags.AddText("node", "Remove an old copy from this node, through a manager");
+    }
 }

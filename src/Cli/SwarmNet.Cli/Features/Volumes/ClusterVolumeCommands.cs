@@ -1,13 +1,15 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 
 namespace SwarmNet.Cli.Features.Volumes;
 
-/// <summary><c>volume release</c>, <c>volume ls --cluster</c>, and the warnings of a drain.</summary>
+/// <summary><c>volume release</c>, <c>volume ls --cluster</c>, and what a drain says of volumes.</summary>
 internal sealed class ClusterVolumeCommands : CliFeature
 {
     private static Command Release => new()
@@ -15,7 +17,7 @@ internal sealed class ClusterVolumeCommands : CliFeature
         Use = "release VOLUME NODE",
         Short = "Give up a node's copy of a volume",
         Long = "Give up a node's copy of a volume. Tasks that wait for it start on other nodes, without its data.\n"
-            + "The files stay on the node until the volume is removed there.",
+            + "The files stay on the node until you remove them with \"volume rm --node\".",
         Example = "{0} volume release data node2",
         Run = invocation =>
         {
@@ -38,7 +40,7 @@ internal sealed class ClusterVolumeCommands : CliFeature
             ClusterList.Ask(() => invocation.Context.Client.Get("/swarmnet/cluster/volumes")),
             ListFormat.Asked(invocation.Flags, "{{.Name}}"),
             "{{.Name}}\t{{.Size}}\t{{.Users}}\t{{.Status}}",
-            ListFormat.Titles("Name=VOLUME NAME,Size,Users=USED BY,Status"),
+            ListFormat.Titles("Name=VOLUME NAME,Size,Users=USED BY,Status,Generation"),
             volume =>
             [
                 new TemplateRow("*formatter.volumeContext")
@@ -47,6 +49,7 @@ internal sealed class ClusterVolumeCommands : CliFeature
                     ["Size"] = volume.At("Size").Exists && volume.Number("Size") >= 0 ? Humanize.Size(volume.Number("Size")) : "N/A",
                     ["Users"] = string.Join(", ", volume.Items("Users").Select(user => user.Text())),
                     ["Status"] = volume.Text("Status"),
+                    ["Generation"] = volume.Number("Generation") is > 0 and var generation ? $"{generation}" : "",
                 },
             ]);
     }
@@ -62,6 +65,32 @@ internal sealed class ClusterVolumeCommands : CliFeature
         catch (EngineException)
         {
             // Docker and earlier releases lack the route. The update itself reports any other refusal.
+        }
+    }
+
+    /// <summary>Waits for the volumes that follow their tasks off a drained node, and fails if one cannot.</summary>
+    public static void AwaitMoves(CliContext context, string node)
+    {
+        var state = Json.Absent;
+        try
+        {
+            var isOver = Convergence.Wait(context, () =>
+                (state = context.Client.Get($"/swarmnet/nodes/{Query.Escape(node)}/drain-moves")).Items("Failures").Count > 0
+                || !state.IsTrue("Moving"));
+            if (!isOver)
+            {
+                context.Error.WriteLine("Operation continuing in background.");
+            }
+        }
+        catch (EngineException error) when (error.Status == 404)
+        {
+            // Docker and earlier releases lack the route.
+        }
+
+        if (state.Items("Failures") is { Count: > 0 } failures)
+        {
+            throw new CliException($"{node} is drained, but still has data that should have followed its tasks:\n"
+                + string.Concat(failures.Select(failure => $"  {failure.Text()}\n")) + $"See `{context.ProgramName} why` for what to do.");
         }
     }
 

@@ -19,6 +19,8 @@ internal static class VolumeTransferCommands
         {
             Use = "move [OPTIONS] VOLUME NODE",
             Short = "Move a volume to another node, with the tasks that use it",
+            Long = "Move a volume to another node, with the tasks that use it and their other volumes.\n"
+                + "With --from, an old or released copy becomes the current one again, even if both nodes are the same.",
             Example = "{0} volume move data node2",
             Flags = flags =>
             {
@@ -88,7 +90,9 @@ internal static class VolumeTransferCommands
         try
         {
             using var output = invocation.Context.OpenOutput(false);
-            Copy(invocation, response.Content.ReadAsStream(), output);
+            var archive = new ArchiveOutput(output);
+            Copy(invocation, response.Content.ReadAsStream(), archive.Write);
+            archive.Complete();
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
@@ -106,7 +110,7 @@ internal static class VolumeTransferCommands
         // Without an ID the manager only checks, so that a refusal comes before the upload.
         client.Post(install);
         using var input = invocation.Context.OpenInput();
-        using var archive = new ArchiveContent(target => Copy(invocation, input, target));
+        using var archive = new ArchiveContent(target => Copy(invocation, input, target.Write));
         using var response = client.Send(HttpMethod.Put, ArchivePath(invocation, node), archive);
         using var answer = new StreamReader(response.Content.ReadAsStream());
         if (client.Post($"{install}&id={Query.Escape(Json.Parse(answer.ReadToEnd()).Text("ID"))}").Text("Replaced") is { Length: > 0 } old)
@@ -124,12 +128,12 @@ internal static class VolumeTransferCommands
     private static string ArchivePath(Invocation invocation, string node) =>
         $"/swarmnet/nodes/{Query.Escape(node)}/api/swarmnet/volumes/{Query.Escape(invocation.Args[0])}/archive";
 
-    private static void Copy(Invocation invocation, Stream source, Stream target)
+    private static void Copy(Invocation invocation, Stream source, Action<ReadOnlySpan<byte>> write)
     {
         var (buffer, total, time) = (new byte[256 << 10], 0L, invocation.Context.Time);
         for (var shownAt = time.GetTimestamp(); source.Read(buffer) is > 0 and var count;)
         {
-            target.Write(buffer, 0, count);
+            write(buffer.AsSpan(0, count));
             total += count;
             if (time.GetElapsedTime(shownAt) > TimeSpan.FromSeconds(2))
             {

@@ -14,7 +14,7 @@ internal static class RouteTable
             "HEAD /_ping", "GET /_ping", "GET /version", "GET /info", "GET /events", "GET /system/df",
             "GET /containers/json", "GET /containers/{id}/json", "GET /containers/{id}/stats",
             "GET /images/json", "GET /images/{name*}/json", "GET /images/{name*}/history",
-            "GET /volumes", "GET /volumes/{name}", "GET /networks", "GET /networks/{id}"),
+            "GET /volumes", "GET /volumes/{name}", "GET /volumes/{name*}", "GET /networks", "GET /networks/{id}"),
         .. For(
             Everybody | Quiet,
             "GET /swarm", "GET /nodes", "GET /nodes/{id}", "GET /services", "GET /services/{id}", "GET /tasks", "GET /tasks/{id}",
@@ -52,6 +52,7 @@ internal static class RouteTable
         .. For(Everybody | Quiet, "GET /swarmnet/services/{id}/runs", "GET /swarmnet/rebalance", "GET /swarmnet/services/{id}/rebalance"),
         .. For(Deploy | Operate, "POST /swarmnet/services/{id}/rebalance"),
         .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes", "GET /swarmnet/nodes/{id}/drain-warnings"),
+        .. For(Everybody | Quiet, "GET /swarmnet/nodes/{id}/drain-moves"),
         .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes/{name}", "GET /swarmnet/cluster/volumes/{name}/move"),
         .. For(Admin | Quiet, "GET /swarmnet/invitations"),
         .. For(Admin | Quiet, "GET /plugins/{name*}/json"),

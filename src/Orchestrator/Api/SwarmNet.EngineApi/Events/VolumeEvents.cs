@@ -55,17 +55,18 @@ internal static class VolumeEvents
     /// <summary>Whether a node has changed in nothing but its volumes. Docker has no <c>node update</c> event for that.</summary>
     public static bool IsOnlyChange(in StoreEvent change)
     {
-        if (change is not { Before: Node before, After: Node after }
-            || (before.Volumes.Equals(after.Volumes) && before.VolumeMoves.Count + after.VolumeMoves.Count == 0))
-        {
-            return false;
-        }
+        return change is { Before: Node before, After: Node after }
+            && (after.VolumeMoves.Count > 0 || !new Node(after) { Meta = before.Meta }.Equals(before))
+            && WithoutVolumes(before).Equals(WithoutVolumes(after));
+    }
 
-        var rest = new Node(after) { Meta = before.Meta };
+    private static Node WithoutVolumes(Node node)
+    {
+        var rest = new Node(node) { Meta = null, AreVolumesStale = false };
         rest.Volumes.Clear();
-        rest.Volumes.AddRange(before.Volumes);
         rest.VolumeMoves.Clear();
-        rest.VolumeMoves.AddRange(before.VolumeMoves);
-        return rest.Equals(before);
+        rest.VolumeOrders.Clear();
+        rest.AnonymousVolumes.Clear();
+        return rest;
     }
 }

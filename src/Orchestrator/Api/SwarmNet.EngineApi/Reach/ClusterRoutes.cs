@@ -43,6 +43,7 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
             ["Name"] = copy.Volume.Name,
             ["Users"] = new JsonArray([.. copy.Volume.Users.Concat(copy.Volume.LeftBy).Select(slot => JsonValue.Create(slot))]),
             ["Status"] = copy.Status,
+            ["Generation"] = copy.Volume.Stamp?.Generation,
         });
         items.AddRange(known.Values);
         foreach (var volume in NodeAnswer.Objects(

@@ -2,7 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Reach;
@@ -11,18 +13,24 @@ namespace SwarmNet.EngineApi.Reach;
 /// Stages copies of one node's volumes on another. The target fetches them from the source if it can connect to it. Otherwise this
 /// manager relays them between the two nodes' tunnels, which is slower but needs no open port.
 /// </summary>
-internal sealed class VolumeCopier(NodeClient nodes, Node source, string targetId, bool triesDirect)
+internal sealed class VolumeCopier(NodeClient nodes, Node source, VolumeMove move) : IVolumeCarrier
 {
     private const int MaxLineBytes = 8 << 10;
 
     private static readonly TimeSpan s_sourceErrorWait = TimeSpan.FromSeconds(2);
 
-    private bool _triesDirect = triesDirect;
+    // The cause of a failure may be a direct path that loses large packets, so the next attempt is relayed.
+    private bool _triesDirect = move.Failures % 2 == 0;
 
-    /// <summary>How much of all volumes has been copied.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Returns the ID of the staged copy.</summary>
+    public Task InstallAsync(string name, string id, VolumeStamp? stamp, CancellationToken cancellationToken) => nodes.AskAsync(
+        move.TargetId,
+        "POST",
+        $"/swarmnet/volumes/{name}/install?id={Uri.EscapeDataString(id)}&stamp={Convert.ToHexStringLower(stamp?.ToByteArray() ?? [])}",
+        null,
+        cancellationToken);
+
     public async Task<string> StageAsync(string name, CancellationToken cancellationToken)
     {
         var volume = await nodes.AskAsync(source.Id, "GET", $"/volumes/{name}", null, cancellationToken);
@@ -85,7 +93,7 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, string targetI
     private async Task<string?> TryDirectAsync(string name, string like, CancellationToken cancellationToken)
     {
         var (id, hasBegun, before) = ("", false, Bytes);
-        using var offer = NodeClient.Request("POST", $"/swarmnet/volumes/{name}/offer?node={targetId}");
+        using var offer = NodeClient.Request("POST", $"/swarmnet/volumes/{name}/offer?node={move.TargetId}");
         try
         {
             await nodes.SendAsync(source.Id, offer, (answer, _) => FetchAsync(answer), cancellationToken);
@@ -105,7 +113,7 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, string targetI
                 "POST", $"/swarmnet/volumes/{name}/fetch?node={source.Id}&address={address}&port={port}&like={like}");
             try
             {
-                await nodes.SendAsync(targetId, fetch, (answer, _) => FollowAsync(answer), cancellationToken);
+                await nodes.SendAsync(move.TargetId, fetch, (answer, _) => FollowAsync(answer), cancellationToken);
             }
             catch (ApiException) when (hasBegun)
             {
@@ -136,7 +144,7 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, string targetI
         {
             stage.Content = new RelayedContent(await archive.Content.ReadAsStreamAsync(cancellationToken), this, cancellationToken);
             await nodes.SendAsync(
-                targetId,
+                move.TargetId,
                 stage,
                 async (answer, _) => id = NodeAnswer.Text(NodeAnswer.At(await NodeClient.ReadAsync(answer, cancellationToken), "ID")),
                 cancellationToken);

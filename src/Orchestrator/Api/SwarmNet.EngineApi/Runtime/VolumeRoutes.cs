@@ -5,6 +5,7 @@ using SwarmNet.Engine.Volumes.Plugins;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.EngineApi.Runtime;
 
@@ -18,9 +19,16 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
         new("POST", "/volumes/create", CreateAsync),
         new("POST", "/volumes/prune", PruneAsync),
         new("DELETE", "/volumes/{name}", RemoveAsync),
+
+        // A plugin's volume may have slashes in its name.
+        new("GET", "/volumes/{name*}", InspectAsync),
+        new("DELETE", "/volumes/{name*}", RemoveAsync),
     ];
 
     private VolumeStore Store => store ?? throw new ApiException(501, "this engine keeps no volumes");
+
+    // The server decodes all of a path but its escaped slashes.
+    private static string NameOf(ApiRequest request) => request["name"].Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
 
     private async Task ListAsync(ApiRequest request)
     {
@@ -58,12 +66,12 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
             return;
         }
 
-        var volume = Find(request["name"]);
+        var volume = Find(NameOf(request));
         await request.WriteJsonAsync(200, json => Write(json, volume));
     }
 
     private async Task<PluginVolume?> InspectInPluginsAsync(ApiRequest request) =>
-        plugins is null || store?.Find(request["name"]) is not null ? null : await plugins.InspectAsync(request["name"], request.Aborted);
+        plugins is null || store?.Find(NameOf(request)) is not null ? null : await plugins.InspectAsync(NameOf(request), request.Aborted);
 
     private static Task DescribeAsync(ApiRequest request, int status, PluginVolume volume) =>
         request.WriteJsonAsync(status, json => Write(json, RecordOf(volume), told: volume));
@@ -98,7 +106,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
     private async Task RemoveAsync(ApiRequest request)
     {
         ContainerRecord? user = null;
-        var recorded = Store.Find(request["name"]) is null ? plugins?.Find(request["name"]) : null;
+        var recorded = Store.Find(NameOf(request)) is null ? plugins?.Find(NameOf(request)) : null;
         if ((recorded ?? await InspectInPluginsAsync(request)) is { } other)
         {
             var isRemoved = await plugins!.TryRemoveAsync(
@@ -108,13 +116,16 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
             return;
         }
 
-        if (Store.Find(request["name"]) is not { } volume)
+        if (Store.Find(NameOf(request)) is not { } volume)
         {
-            await request.WriteEmptyAsync(request.QueryFlag("force") ? 204 : throw new ApiException(404, $"get {request["name"]}: no such volume"));
+            await request.WriteEmptyAsync(
+                request.QueryFlag("force") ? 204 : throw new ApiException(404, $"get {NameOf(request)}: no such volume"));
             return;
         }
 
-        if (!Store.TryRemove(volume.Name, () => (user = User(volume.Name)) is not null))
+        // Tasks are never started again, so the containers that the swarm keeps for their logs do not hold an old copy.
+        var isOld = request.QueryBool("released") || VolumeTransfers.IsOld(Store, volume.Name);
+        if (!Store.TryRemove(volume.Name, () => (user = User(volume.Name, countsEndedTasks: !isOld)) is not null))
         {
             throw new ApiException(409, $"remove {volume.Name}: volume is in use - [{user!.Id}]");
         }
@@ -131,7 +142,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
             .Where(volume => (isWhole || IsAnonymous(volume.Name)) && isPrunable(volume.Labels, null) && User(volume.Name) is null)
             .Where(volume => !Store.IsProtected(volume.Name))
             .Select(volume => (volume.Name, Bytes: Math.Max(DiskUsageRoutes.SizeOf(volume.Path), 0)))
-            .Where(volume => Store.TryRemove(volume.Name, () => User(volume.Name) is not null)).ToList();
+            .Where(volume => Store.TryRemove(volume.Name, () => User(volume.Name) is not null || Store.IsProtected(volume.Name))).ToList();
         events.Pruned("volume", removed.Sum(volume => volume.Bytes));
         return request.WriteJsonAsync(200, json =>
         {
@@ -147,8 +158,9 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
     private VolumeRecord Find(string name) => (store?.List() ?? []).FirstOrDefault(volume => volume.Name == name)
         ?? throw new ApiException(404, $"get {name}: no such volume");
 
-    private ContainerRecord? User(string name) =>
-        (containers?.List() ?? []).FirstOrDefault(container => container.MountPoints.Any(mount => mount.Volume == name));
+    private ContainerRecord? User(string name, bool countsEndedTasks = true) => (containers?.List() ?? []).FirstOrDefault(container =>
+        container.MountPoints.Any(mount => mount.Volume == name)
+        && (countsEndedTasks || container.Config.Owner.Length == 0 || container.FinishedAt is null || container.IsRunning));
 
     /// <summary>A volume; with its bytes and its containers where somebody asked for them.</summary>
     internal static void Write(Utf8JsonWriter json, VolumeRecord volume, (long Bytes, int Users)? usage = null, PluginVolume? told = null)

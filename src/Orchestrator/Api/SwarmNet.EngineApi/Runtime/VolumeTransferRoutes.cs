@@ -7,6 +7,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Linux;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Runtime;
 
@@ -27,7 +28,7 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         new("POST", "/swarmnet/volumes/{name}/offer", OfferAsync),
         new("POST", "/swarmnet/volumes/{name}/fetch", FetchAsync),
         new("POST", "/swarmnet/volumes/{name}/install", request =>
-            AnswerAsync(request, "Replaced", Transfers.Install(request["name"], request.Query("id")))),
+            AnswerAsync(request, "Replaced", Transfers.Install(request["name"], request.Query("id"), StampOf(request)))),
     ];
 
     private VolumeTransfers Transfers => _transfers ?? throw new ApiException(501, "this engine keeps no volumes");
@@ -50,6 +51,21 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
 
         var source = GoObject.Parse(Encoding.UTF8.GetBytes(text), "Volume");
         return new VolumeRecord(request["name"], "", default, source.Map("Labels"), "") { Options = source.Map("Options") };
+    }
+
+    private static VolumeStamp? StampOf(ApiRequest request)
+    {
+        try
+        {
+            return request.Query("stamp") is not { Length: > 0 } text ? null
+                : VolumeStamp.Parser.ParseFrom(Convert.FromHexString(text)) is { State: VolumeStamp.Types.State.Arriving } stamp
+                    && stamp.Name == request["name"] && Stamps.IsValid(stamp) ? stamp
+                : throw new FormatException();
+        }
+        catch (Exception e) when (e is FormatException or IOException)
+        {
+            throw new ApiException(400, "the parameter stamp is not the stamp of an arriving copy of this volume");
+        }
     }
 
     private async Task StageAsync(ApiRequest request) => await AnswerAsync(

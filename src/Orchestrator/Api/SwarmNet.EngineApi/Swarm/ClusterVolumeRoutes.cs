@@ -7,13 +7,15 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Swarm;
 
-/// <summary>Not Docker's: moving, importing and releasing volumes, and what a drain would leave behind.</summary>
+/// <summary>Not Docker's: moving, importing, releasing and removing volumes, and what a drain would leave behind.</summary>
 internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode askNode)
 {
     public IEnumerable<ApiRoute> All =>
     [
         new("POST", "/swarmnet/nodes/{id}/volumes/{name}/release", ReleaseAsync),
+        new("DELETE", "/swarmnet/nodes/{id}/volumes/{name}", RemoveAsync),
         new("GET", "/swarmnet/nodes/{id}/drain-warnings", WarnAsync),
+        new("GET", "/swarmnet/nodes/{id}/drain-moves", ShowDrainAsync),
         new("GET", "/swarmnet/cluster/volumes/{name}", request =>
             AnswerAsync(request, new() { ["NodeID"] = VolumeMoves.Current(cluster().View, request["name"]).NodeId })),
         new("POST", "/swarmnet/cluster/volumes/{name}/move", MoveAsync),
@@ -35,22 +37,53 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         }
 
         var (source, target) = (NodeOf(request, access.View).Id, ObjectLookup.Node(access.View, request.Query("to")).Id);
+        await RefuseStandaloneUsersAsync(request, access.View, source, target);
         await VolumeMoves.RequestAsync(access.ControlFor(request), id, request["name"], source, target, request.Aborted);
         await AnswerAsync(request, new() { ["ID"] = id });
     }
 
+    /// <summary>A move stops only tasks, and only the nodes know their other containers.</summary>
+    private async Task RefuseStandaloneUsersAsync(ApiRequest request, StoreView view, string sourceId, string targetId)
+    {
+        if (sourceId == targetId || VolumeCopy.On(view.Nodes.Get(sourceId)!, request["name"]) is not { } copy)
+        {
+            return;
+        }
+
+        var group = VolumeGroup.Of(view, [copy]);
+        foreach (var node in group.Copies.Select(one => one.NodeId).Append(targetId).Distinct().Select(view.Nodes.Get).OfType<Node>()
+            .Where(VolumeMoves.CanCopy))
+        {
+            var names = group.Copies.Where(one => one.NodeId != targetId && (node.Id == targetId || one.NodeId == node.Id))
+                .Select(one => one.Name).ToList();
+            foreach (var container in NodeAnswer.Objects(await askNode(node.Id, "GET", "/containers/json", null, request.Aborted)))
+            {
+                if (NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null
+                    && NodeAnswer.Objects(container["Mounts"]).Any(mount => names.Contains(NodeAnswer.Text(mount["Name"]))))
+                {
+                    var user = NodeAnswer.Sentence(NodeAnswer.Texts(container["Names"]).FirstOrDefault("").TrimStart('/'));
+                    throw new ApiException(
+                        409, $"volume {copy.Name} is not moved: the container {user} on {NodeAnswer.NameOf(view, node.Id)} uses it, so "
+                            + "stop that first");
+                }
+            }
+        }
+    }
+
     private Task ShowMoveAsync(ApiRequest request)
     {
-        var view = cluster().View;
-        if (VolumeMoves.All(view).FirstOrDefault(one => one.Move.Id == request.Query("id")).Move is { } move)
+        var (view, id) = (cluster().View, request.Query("id"));
+        var moves = VolumeMoves.All(view).Select(one => one.Move);
+        if (moves.FirstOrDefault(one => one.Id == id || one.Id.StartsWith(id + ".", StringComparison.Ordinal)) is { } move)
         {
             return AnswerAsync(request, new() { ["Bytes"] = move.Bytes, ["Error"] = move.Failure });
         }
 
-        var hasArrived = ObjectLookup.Node(view, request.Query("to"))
-            .Volumes.Any(volume => volume.Name == request["name"] && !volume.IsReleased);
-        return AnswerAsync(request,
-            new() { ["Done"] = hasArrived, ["Error"] = hasArrived ? "" : "its node was removed, or another move replaced it" });
+        // An old copy that is made current on its own node has only an order.
+        var copy = VolumeCopy.On(ObjectLookup.Node(view, request.Query("to")), request["name"]);
+        var hasArrived = copy is { IsUsable: true, Volume.IsReleased: false };
+        var error = hasArrived ? "" : copy?.OpenOrder(view)?.Failure ?? "its node was removed, or another move replaced it";
+        return AnswerAsync(request, new() { ["Done"] = hasArrived, ["Error"] = error });
     }
 
     /// <summary>
@@ -76,6 +109,38 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
     {
         await VolumeRelease.ReleaseAsync(cluster().ControlFor(request), request["name"], request["id"], request.Aborted);
         await request.WriteEmptyAsync(204);
+    }
+
+    private async Task RemoveAsync(ApiRequest request)
+    {
+        var (view, name) = (cluster().View, request["name"]);
+        var node = ObjectLookup.Node(view, request["id"]);
+        if (request.QueryBool("force") && node.Description?.MovesVolumes == true && VolumeCopy.On(node, name) is null)
+        {
+            // As in Docker, force accepts a volume that does not exist. It is asked for, in case the node has not reported it yet.
+            try
+            {
+                await askNode(node.Id, "GET", $"/volumes/{Uri.EscapeDataString(name)}", null, request.Aborted);
+            }
+            catch (ApiException missing) when (missing.Status == 404)
+            {
+                await request.WriteEmptyAsync(204);
+                return;
+            }
+        }
+
+        VolumeRelease.CheckRemoval(view, node, name);
+        var target = $"/volumes/{Uri.EscapeDataString(name)}?released=1&force={(request.QueryBool("force") ? 1 : 0)}";
+        await askNode(node.Id, "DELETE", target, null, request.Aborted);
+        await request.WriteEmptyAsync(204);
+    }
+
+    private Task ShowDrainAsync(ApiRequest request)
+    {
+        var view = cluster().View;
+        var (isMoving, failures) = VolumeReasons.OfDrain(view, ObjectLookup.Node(view, request["id"]));
+        return AnswerAsync(
+            request, new() { ["Moving"] = isMoving, ["Failures"] = new JsonArray([.. failures.Select(text => JsonValue.Create(text))]) });
     }
 
     private Task WarnAsync(ApiRequest request)

@@ -12,7 +12,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.EngineApi.Swarm;
 
 /// <summary>The routes under <c>/services</c>, logs excepted.</summary>
-internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks? localNetworks)
+internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks? localNetworks, Engine.Images.IImageStore? images)
 {
     // From this version on the service-level list is ignored; older clients have no other.
     private static readonly ApiVersion TaskNetworksOnly = new(1, 44);
@@ -154,11 +154,25 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         }
     }
 
-    private static List<string> Warnings(StoreView view, ServiceSpec spec) =>
+    private List<string> Warnings(StoreView view, ServiceSpec spec) =>
     [
-        .. ServiceWarnings.Of(spec, view.Nodes.All), .. VolumeWarnings.Of(view, spec),
+        .. ServiceWarnings.Of(spec, view.Nodes.All), .. VolumeWarnings.Of(view, spec, DeclaredVolumes(spec)),
         .. new[] { PolicyReasons.Unlimited(view, spec) }.OfType<string>(),
     ];
+
+    /// <summary>Known only if this manager has the image. Otherwise the node that runs the first task reports them.</summary>
+    private IEnumerable<string>? DeclaredVolumes(ServiceSpec spec)
+    {
+        try
+        {
+            return images?.Find(spec.Task?.Container?.Image ?? "")?.Config.Config?.Volumes?.Keys;
+        }
+        catch (Engine.Images.ImageException)
+        {
+            // The reference is an ambiguous prefix of an ID.
+            return null;
+        }
+    }
 
     // Names become ids: the store and the allocator know networks by id only.
     private void ResolveNetworks(StoreView view, ServiceSpec spec)

@@ -85,10 +85,16 @@ public sealed class SwarmBackup
             node.Role = node.Spec.DesiredRole = isOwn ? NodeRole.Manager : NodeRole.Worker;
             node.ManagerStatus = isOwn ? status : null;
             node.Certificate = isOwn ? certificate : node.Certificate;
+            Volumes.VolumeRestore.Doubt(node);
             if (!node.Equals(before))
             {
                 StoreObject.EnsureMeta(node).Version = new Protocol.Version { Index = state.VersionIndex };
             }
+        }
+
+        foreach (var task in state.Tasks.Where(Volumes.VolumeRestore.TryCancel))
+        {
+            StoreObject.EnsureMeta(task).Version = new Protocol.Version { Index = state.VersionIndex };
         }
 
         return state;

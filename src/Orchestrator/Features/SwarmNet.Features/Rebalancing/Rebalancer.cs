@@ -124,12 +124,12 @@ internal sealed class Rebalancer : IReconciler
                 return false;
             }
 
-            if (RebalanceRules.Follows(transaction.View, service.Spec) && Volumes.VolumeUse.Of(current) is [var first, ..])
+            if (RebalanceRules.Follows(transaction.View, service.Spec) && Volumes.VolumeUse.Of(current).Count > 0)
             {
                 try
                 {
                     var (source, target) = (transaction.View.Nodes.Get(current.NodeId)!, transaction.View.Nodes.Get(move.NodeId)!);
-                    Volumes.VolumeMoves.Request(transaction, current.Id, first.Name, source, target);
+                    Volumes.VolumeMoves.Rebalance(transaction, current, source, target);
                 }
                 catch (ControlException refusal)
                 {

@@ -19,6 +19,8 @@ internal static class VolumeArchive
     private const int MaxErrorLength = 500;
     private const int PipeBytes = 1 << 20;
     private const int SyncEveryBytes = 32 << 20;
+    private const int CheckEveryBytes = 1 << 20;
+    private const long MaxReserveBytes = 1L << 30;
     private const string Comment = "comment=swarmnet-volume";
 
     // linux/fcntl.h
@@ -30,8 +32,12 @@ internal static class VolumeArchive
 
     private static ReadOnlySpan<byte> Magic => "swarmnet-volume xxh128 "u8;
 
-    /// <summary>Writes the archive. A file that changes meanwhile is an error unless <paramref name="isLive"/>.</summary>
-    public static async Task WriteAsync(string folder, Stream target, bool isLive, CancellationToken cancellationToken)
+    /// <summary>
+    /// Writes the archive. A file that changes meanwhile is an error unless <paramref name="isLive"/>.
+    /// The checksum is not written once <paramref name="touched"/> is cancelled, even if that has not reached the other token yet.
+    /// </summary>
+    public static async Task WriteAsync(
+        string folder, Stream target, bool isLive, CancellationToken cancellationToken, CancellationToken touched = default)
     {
         using var tar = Start(
             folder, "--create", "--format=posix", "--sparse", "--warning=no-file-ignored",
@@ -54,6 +60,7 @@ internal static class VolumeArchive
                 throw new ApiException(500, $"the volume cannot be read: {await errors}");
             }
 
+            touched.ThrowIfCancellationRequested();
             await target.WriteAsync(Trailer(hash), cancellationToken);
             await target.FlushAsync(cancellationToken);
         }
@@ -67,11 +74,11 @@ internal static class VolumeArchive
     public static async Task ReadAsync(
         Stream source, string folder, bool needsChecksum, Action<long>? progress, CancellationToken cancellationToken)
     {
-        using var tar = Start(
-            folder, "--extract", "--same-owner", "--same-permissions", "--warning=no-timestamp", "--warning=no-unknown-keyword");
+        using var tar = WriteConfinement.Start(folder, () => Start(
+            folder, "--extract", "--same-owner", "--same-permissions", "--warning=no-timestamp", "--warning=no-unknown-keyword"));
         Widen(tar.StandardInput.BaseStream);
         var errors = ReadErrorsAsync(tar);
-        var (syncing, syncedAt) = (Task.CompletedTask, 0L);
+        var (syncing, syncedAt, checkAt) = (Task.CompletedTask, 0L, 0L);
         try
         {
             // The last block is held back, because it may be the checksum.
@@ -85,6 +92,12 @@ internal static class VolumeArchive
                 (held, total) = (held + count - passed, total + count);
                 buffer.AsSpan(passed, held).CopyTo(buffer);
                 progress?.Invoke(total);
+
+                if (total >= checkAt)
+                {
+                    checkAt = total + CheckEveryBytes;
+                    CheckRoom(folder);
+                }
 
                 // The disk writes while the rest arrives. Linux reports a write error only once, so no result is dropped.
                 if (total - syncedAt >= SyncEveryBytes && syncing.IsCompleted)
@@ -117,6 +130,20 @@ internal static class VolumeArchive
         {
             await StopAsync(tar, errors);
             await syncing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>
+    /// The sender chooses the archive's size. It must leave 5 % of the file system, or 1 GiB, to the daemon and its tasks.
+    /// </summary>
+    private static void CheckRoom(string folder)
+    {
+        // Above the volume, because a folder with a quota reports that as its file system.
+        var disk = new DriveInfo(Path.GetFullPath(Path.Combine(folder, "..", "..")));
+        if (Math.Min(disk.TotalSize / 20, MaxReserveBytes) is var reserve && disk.AvailableFreeSpace < reserve)
+        {
+            throw new ApiException(
+                507, $"the volume does not fit: it would leave the node less than {Wording.Bytes(reserve)} of free space");
         }
     }
 

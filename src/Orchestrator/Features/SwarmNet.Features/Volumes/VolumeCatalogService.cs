@@ -1,22 +1,31 @@
 using Grpc.Core;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
+using static SwarmNet.Protocol.VolumeStamp.Types;
 
 namespace SwarmNet.Features.Volumes;
 
-/// <summary>Stores the volumes that nodes report.</summary>
+/// <summary>Stores the volumes that nodes report, and drops the orders that they have carried out.</summary>
 internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.VolumeCatalogBase
 {
     /// <summary>Most volumes in one report.</summary>
     public const int MaxVolumes = 1000;
 
+    /// <summary>Most anonymous volumes in one report.</summary>
+    public const int MaxAnonymous = 100;
+
+    public const int MaxReportBytes = 512 << 10;
+
     private readonly ReportLimiter _limiter = new(store.Time);
 
     public override async Task<ReportVolumesResponse> ReportVolumes(ReportVolumesRequest request, ServerCallContext context)
     {
-        if (request.Local.Count + request.Remote.Count > MaxVolumes || !request.Local.Concat(request.Remote).All(VolumeUse.IsName))
+        if (request.Local.Count + request.Remote.Count > MaxVolumes || !request.Local.Concat(request.Remote).All(VolumeUse.IsName)
+            || !request.Stamps.Values.All(Stamps.IsValid) || request.Anonymous.Count > MaxAnonymous
+            || request.CalculateSize() > MaxReportBytes)
         {
-            throw RpcError.Invalid($"a node reports at most {MaxVolumes} volumes, each with a valid name");
+            throw RpcError.Invalid(
+                $"a node reports at most {MaxVolumes} volumes in {MaxReportBytes >> 10} KiB, each with a valid name and stamp");
         }
 
         var nodeId = context.CallerNode();
@@ -26,25 +35,30 @@ internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.V
 
     public static ReportVolumesResponse Apply(StoreTransaction transaction, string nodeId, ReportVolumesRequest report)
     {
-        var response = new ReportVolumesResponse { Index = transaction.View.Index };
-        if (transaction.View.Nodes.Get(nodeId) is not { } stored)
+        var view = transaction.View;
+        var response = new ReportVolumesResponse { Index = view.Index };
+        if (view.Nodes.Get(nodeId) is not { } stored)
         {
             return response;
         }
 
-        var node = stored.Clone();
-        var remote = report.Remote.ToHashSet();
-        var unknown = report.Local.Concat(remote).ToHashSet();
-        var mounted = transaction.View.TasksOfNode(nodeId).Where(task => !task.IsFinished() && task.Slot > 0)
+        var node = new Node(stored) { AreVolumesStale = false };
+        var (remote, isFixed) = (report.Remote.ToHashSet(), report.Fixed.ToHashSet());
+        var listed = report.Local.Concat(remote).ToHashSet();
+        var mounted = view.TasksOfNode(nodeId).Where(task => !task.IsFinished() && task.Slot > 0)
             .SelectMany(VolumeUse.Of).Select(use => use.Name).ToHashSet();
         node.Volumes.Clear();
         foreach (var volume in stored.Volumes)
         {
-            if (unknown.Remove(volume.Name))
+            if (listed.Contains(volume.Name))
             {
-                node.Volumes.Add(remote.Contains(volume.Name)
-                    ? new NodeVolume { Name = volume.Name, IsRemote = true }
-                    : new NodeVolume(volume) { IsRemote = false });
+                node.Volumes.Add(Reported(new NodeVolume(volume), isNew: false));
+            }
+            else if (volume.Users.Count > 0 && !report.IsPartial && (!new VolumeCopy(nodeId, "", volume).IsUsable
+                || (stored.AreVolumesStale && (volume.Stamp is not null || VolumePolicy.Protects(view, volume)))))
+            {
+                // It may have moved to a node that the backup does not know.
+                node.Volumes.Add(new NodeVolume(volume) { IsMissing = true });
             }
             else if (volume.Users.Count + volume.LeftBy.Count > 0
                 && (report.IsPartial || mounted.Contains(volume.Name) || volume.Index >= report.SeenIndex))
@@ -55,13 +69,73 @@ internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.V
             }
         }
 
-        node.Volumes.AddRange(unknown.Order(StringComparer.Ordinal)
-            .Select(name => new NodeVolume { Name = name, IsRemote = remote.Contains(name), IsBlank = mounted.Contains(name) }));
-        if (!node.Volumes.Equals(stored.Volumes))
+        node.Volumes.AddRange(listed.Except(stored.Volumes.Select(volume => volume.Name)).Order(StringComparer.Ordinal)
+            .Select(name => Reported(new NodeVolume { Name = name, IsBlank = mounted.Contains(name) }, isNew: true)));
+        node.VolumeOrders.Clear();
+        node.VolumeOrders.AddRange(stored.VolumeOrders.Where(IsOpen).Select(order => new VolumeOrder(order) { Failure = Failure(order) }));
+        node.AnonymousVolumes.Clear();
+        node.AnonymousVolumes.AddRange(report.Anonymous.Where(one => view.TasksOfNode(nodeId).Any(task => task.ServiceId == one.ServiceId))
+            .Select(one => new AnonymousVolume { ServiceId = one.ServiceId, Path = Wording.Plain(one.Path) })
+            .OrderBy(one => one.ServiceId + one.Path, StringComparer.Ordinal));
+        if (!node.Equals(stored))
         {
             transaction.Update(node);
         }
 
         return response;
+
+        NodeVolume Reported(NodeVolume volume, bool isNew)
+        {
+            if (remote.Contains(volume.Name))
+            {
+                return new NodeVolume { Name = volume.Name, IsRemote = true };
+            }
+
+            // An old copy has been set aside or deleted, and a new volume has its name.
+            if (volume is { IsReleased: true, Stamp: not null } && !report.Stamps.ContainsKey(volume.Name) && Stamps.AreKeptBy(stored))
+            {
+                volume = new NodeVolume { Name = volume.Name, IsBlank = mounted.Contains(volume.Name) };
+            }
+
+            (volume.IsRemote, volume.IsFixed) = (false, isFixed.Contains(volume.Name));
+            TakeStamp(stored, volume, report.Stamps.GetValueOrDefault(volume.Name), isNew);
+            return volume;
+        }
+
+        // The list may be older than the order, and then lacks a volume that a task has just created.
+        bool IsOpen(VolumeOrder order) => Stamps.AreKeptBy(stored)
+            && node.Volumes.Any(volume => volume.Name == order.Volume && !volume.IsMissing && order.Expects(volume.Stamp));
+
+        string Failure(VolumeOrder order) => Wording.Plain(report.FailedOrders.FirstOrDefault(failed =>
+            (failed.Volume, failed.ExpectedId, failed.Action) == (order.Volume, order.ExpectedId, order.Action))?.Failure ?? "");
+    }
+
+    /// <summary>Compares a reported stamp with what the store has issued.</summary>
+    private static void TakeStamp(Node node, NodeVolume volume, VolumeStamp? stamp, bool isNew)
+    {
+        var (before, isRestored) = (volume.Stamp, node.AreVolumesStale);
+        var order =
+            node.VolumeOrders.FirstOrDefault(one => stamp is not null && one.Stamp?.Id == stamp.Id && one.Stamp.Name == volume.Name);
+        if (order is not null)
+        {
+            (volume.IsTrusted, volume.IsUnexpected, volume.IsMissing) = (true, false, false);
+            volume.IsReleased &= order.ExpectedState != State.Arriving;
+        }
+        else if (before?.Id != stamp?.Id && (isRestored || isNew || (before is not null && stamp is not null)))
+        {
+            // What the store knows is about another copy. A node that has gone back to an earlier release merely reports no stamps.
+            (volume.IsUnexpected, volume.IsMissing) = (true, false);
+            volume.IsReleased = isNew && !isRestored && stamp is { State: State.Released } && stamp.Name == volume.Name;
+            volume.IsTrusted |= isRestored;
+        }
+        else if (isRestored && stamp is { State: not State.Current })
+        {
+            volume.IsUnexpected = true;
+        }
+
+        // A volume that somebody has created in the place of a missing one is not that volume.
+        volume.IsMissing &= stamp is null;
+        volume.IsBlank &= stamp is null;
+        volume.Stamp = stamp;
     }
 }

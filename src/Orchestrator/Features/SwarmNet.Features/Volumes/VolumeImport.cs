@@ -11,6 +11,9 @@ internal static class VolumeImport
             : !VolumeMoves.CanCopy(node) ? $"{Wording.Name(node)} is not ready, or cannot copy volumes"
             : user is not null ? $"{Wording.Name(view, user)} uses it, so run `swarm service stop {Wording.ServiceOf(user)}` first"
             : VolumeMoves.Active(view).Any(one => one.Move.Names.Contains(name)) ? "it is being moved"
+            : VolumeRestore.IsStale(node) ? $"{Wording.Name(node)} has not reported its volumes since the restore"
+            : node.VolumeOrders.Any(order => order.Failure.Length == 0 && (order.Stamp?.Name ?? order.Volume) == name)
+                ? $"{Wording.Name(node)} is still changing its copy, so try again"
             : null;
         if (obstacle is not null)
         {
@@ -23,8 +26,10 @@ internal static class VolumeImport
         transaction =>
         {
             var node = transaction.View.Nodes.Get(nodeId) ?? throw Refuse.NotFound($"node {nodeId} not found");
-            var current = VolumeCopy.Where(transaction.View, volume => volume.Name == name && volume.Users.Count > 0).ToList();
-            VolumeMoves.HandOver(transaction, name, current is [var one] ? one.NodeId : nodeId, nodeId);
+            var copies = VolumeCopy.Named(transaction.View, name);
+            var current = copies.FindAll(copy => copy.Volume.Users.Count > 0) is { Count: > 0 } used ? used
+                : copies.FindAll(copy => copy is { Stamp: not null, IsOwned: false, Volume.IsReleased: false });
+            VolumeHandover.Complete(transaction, name, current is [var one] ? one.NodeId : nodeId, nodeId, isStamped: false);
             return node;
         },
         CancellationToken.None);

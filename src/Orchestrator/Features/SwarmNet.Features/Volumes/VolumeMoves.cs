@@ -1,14 +1,13 @@
+using System.Security.Cryptography;
+using System.Text;
 using SwarmNet.Manager.Orchestrators;
-using SwarmNet.Manager.Scheduler;
 using SwarmNet.Manager.Upgrades;
+using static SwarmNet.Protocol.VolumeMove.Types;
 using TaskFactory = SwarmNet.Manager.Orchestrators.TaskFactory;
 
 namespace SwarmNet.Features.Volumes;
 
-/// <summary>
-/// What moves write to the store. While a move is stored, no task with its volumes is placed. The source remains the volumes' home
-/// until one transaction hands them over, so a move that is interrupted can start again.
-/// </summary>
+/// <summary>What moves write to the store. While a move is under way, no task with its volumes is placed.</summary>
 internal static class VolumeMoves
 {
     private static readonly ClusterFeature s_feature = new("a volume move", FeatureLevel.Volumes, FeatureScope.Managers);
@@ -29,6 +28,10 @@ internal static class VolumeMoves
     public static VolumeCopy Current(StoreView view, string name) =>
         VolumeCopy.Homes(view, null, new VolumeUse(name, "", IsWritable: true, IsPerSlot: true)) switch
         {
+            [{ IsUsable: false, Stamp.State: not VolumeStamp.Types.State.Sealed } old] =>
+                throw Refuse.Precondition($"volume {name} on {old.NodeName} is not the current copy: name the node to use it all the same"),
+            [var one] when one.Rivals(view, isAlone: true) is [var other, ..] =>
+                throw Refuse.Invalid($"volume {name} has diverged on {one.NodeName} and {other.NodeName}: name the node"),
             [var one] => one,
             [] => throw Refuse.NotFound($"no node is known to have volume {name}: name the node"),
             var many => throw Refuse.Invalid($"volume {name} is on {Wording.List(many.Select(copy => copy.NodeName))}: name the node"),
@@ -45,51 +48,65 @@ internal static class VolumeMoves
         },
         cancellationToken);
 
-    /// <summary>
-    /// Checks and begins a move. The other volumes of the same slots go along, because a task needs all of them on one node.
-    /// </summary>
+    /// <summary>Checks and begins the move of a volume with its group. An old copy is made current first, even on its own node.</summary>
     public static void Request(StoreTransaction transaction, string id, string name, Node source, Node target)
     {
-        var view = transaction.View;
-        FeatureGate.Require(view, s_feature);
-        var volume = source.Volumes.FirstOrDefault(one => one.Name == name && !one.IsRemote)
-            ?? throw Refuse.NotFound($"node {Wording.Name(source)} has no local volume {name}");
-        var slots = volume.Users.Concat(volume.LeftBy).ToHashSet();
-        var names = source.Volumes.Where(one => one == volume || slots.Overlaps(one.Users.Concat(one.LeftBy))).Select(one => one.Name)
-            .ToList();
-        var users = Users(view, source.Id, names).Concat(Users(view, target.Id, names))
-            .Where(task => task.DesiredState <= TaskState.Complete);
-        var obstacle = source.Id == target.Id ? "it is there already"
-            : Array.Find([source, target], node => !CanCopy(node)) is { } node
-                ? $"{Wording.Name(node)} is not ready, or cannot copy volumes"
-            : Active(view).Any(one => one.Move.Names.Intersect(names).Any()) ? "it is being moved already"
-            : users.FirstOrDefault(task => task.JobIteration is not null) is { } job ? $"the job {Wording.Name(view, job)} uses it"
-            : users.FirstOrDefault(task => !new FilterRun(view, task).Passes(InfoOf(view, target, names))) is { } user
-                ? $"{Wording.Name(view, user)} cannot run there"
-            : null;
-        if (obstacle is not null)
+        var copy = VolumeCopy.On(source, name) is { Volume: { IsRemote: false, IsMissing: false } } found ? found
+            : throw Refuse.NotFound($"node {Wording.Name(source)} has no local volume {name}");
+        var isAdopted = source.Id == target.Id && !copy.IsOwned && VolumeCopy.Named(transaction.View, name).Exists(other =>
+            other.IsOwned && (!other.IsUsable || transaction.View.Nodes.Get(other.NodeId)?.Status?.State is null or NodeState.Down));
+        if ((copy.Volume.IsReleased || !copy.IsUsable || isAdopted) && CanCopy(source) && !VolumeRestore.IsStale(source))
         {
-            throw Refuse.Precondition($"volume {name} is not moved to {Wording.Name(target)}: {obstacle}");
+            // The volumes that left together come back together.
+            var old = VolumeCopy.In(source).Where(other => other == copy
+                || (copy.Stamp is { SuccessorId: { Length: > 0 } successor } && other.Stamp?.SuccessorId == successor)).ToList();
+            if (Active(transaction.View).Any(one => old.Exists(other => one.Move.Names.Contains(other.Name))))
+            {
+                throw Refuse.Precondition($"volume {name} is not moved to {Wording.Name(target)}: it is being moved already");
+            }
+
+            old.ForEach(other => VolumeHandover.Revive(transaction, other));
+            if (source.Id == target.Id)
+            {
+                return;
+            }
         }
 
-        Begin(transaction, id, source.Id, target.Id, names);
+        var view = transaction.View;
+        var group = VolumeGroup.Of(view, [VolumeCopy.On(view.Nodes.Get(source.Id)!, name)!]);
+        CheckAndBegin(transaction, id, name, group, target, isAsked: true);
     }
 
-    /// <summary>Stores a move, and replaces the tasks that use its volumes on either node.</summary>
-    public static void Begin(StoreTransaction transaction, string id, string sourceId, string targetId, IReadOnlyList<string> names)
+    /// <summary>Begins the move of a running task's volumes for a rebalancing, which has no more rights than <c>follow</c>.</summary>
+    public static void Rebalance(StoreTransaction transaction, SwarmTask task, Node source, Node target)
     {
-        var source = transaction.View.Nodes.Get(sourceId)!.Clone();
-        var failed = source.VolumeMoves.Where(move => move.Names.Intersect(names).Any()).ToList();
-        failed.ForEach(move => source.VolumeMoves.Remove(move));
-        var failures = failed.Select(move => move.Failures + 1).DefaultIfEmpty().Max();
-        source.VolumeMoves.Add(new VolumeMove { Id = id, Names = { names }, TargetId = targetId, Failures = failures });
-        transaction.Update(source);
-        foreach (var task in Users(transaction.View, sourceId, names).Concat(Users(transaction.View, targetId, names)))
+        var copies = VolumeUse.Of(task).Select(use => VolumeCopy.On(source, use.Name)).OfType<VolumeCopy>();
+        var group = VolumeGroup.Of(transaction.View, copies.Where(copy => !copy.Volume.IsRemote));
+        CheckAndBegin(transaction, task.Id, VolumeUse.Of(task)[0].Name, group, target, isAsked: false);
+    }
+
+    /// <summary>
+    /// Stores a move for each node that has a part of the group, and replaces the tasks that use the volumes. The IDs of further
+    /// moves start with the ID of the first.
+    /// </summary>
+    public static void Begin(StoreTransaction transaction, string id, VolumeGroup group, string targetId)
+    {
+        var parts = group.Copies.Where(copy => copy.NodeId != targetId).GroupBy(copy => copy.NodeId, copy => copy.Name);
+        foreach (var (index, names) in parts.Index())
         {
-            if (task.IsRunnable())
+            var source = transaction.View.Nodes.Get(names.Key)!.Clone();
+            var failed = source.VolumeMoves.Where(move => move.Names.Intersect(names).Any()).ToList();
+            failed.ForEach(move => source.VolumeMoves.Remove(move));
+            source.VolumeMoves.Add(new VolumeMove
             {
-                Replace(transaction, task);
-            }
+                Id = index == 0 ? id : $"{id}.{index}",
+                Names = { names },
+                TargetId = targetId,
+                Failures = failed.Select(move => move.Failures + 1).DefaultIfEmpty().Max(),
+            });
+            transaction.Update(source);
+            Users(transaction.View, source.Id, names).Concat(Users(transaction.View, targetId, names)).Where(task => task.IsRunnable())
+                .ToList().ForEach(task => Replace(transaction, task));
         }
     }
 
@@ -113,60 +130,46 @@ internal static class VolumeMoves
         {
             foreach (var name in move.Names)
             {
-                HandOver(transaction, name, sourceId, move.TargetId);
+                VolumeHandover.Complete(transaction, name, sourceId, move.TargetId, isStamped: move.CopyId.Length > 0);
             }
         }
     }
 
-    /// <summary>Makes the target's copy the current one for the slots of the source's copy, which is released.</summary>
-    public static void HandOver(StoreTransaction transaction, string name, string sourceId, string targetId)
+    /// <summary>Gives a move up, and withdraws the seals that its source has not applied yet.</summary>
+    public static void Fail(StoreTransaction transaction, string id, string reason) => Change(transaction, id, (source, move) =>
     {
-        var source = VolumeCopy.Where(transaction.View, volume => volume.Name == name).FirstOrDefault(copy => copy.NodeId == sourceId);
-        List<string> slots = source is null ? [] : [.. source.Volume.Users, .. source.Volume.LeftBy];
-        if (sourceId != targetId)
-        {
-            source?.Change(transaction, VolumeRelease.Release);
-        }
+        (move.Failure, move.FailedAt) = (reason, transaction.Now);
+        source.VolumeOrders.Where(order => move.State == State.Sealing && order.Stamp?.SuccessorId == move.CopyId).ToList()
+            .ForEach(order => source.VolumeOrders.Remove(order));
+    });
 
-        // A slot that gets its earlier data back leaves behind what it has written since.
-        foreach (var other in VolumeCopy.Where(transaction.View, volume => volume.Name == name && volume.Users.Intersect(slots).Any())
-            .ToList())
-        {
-            other.Change(transaction, volume =>
-            {
-                var left = volume.Users.Intersect(slots).ToList();
-                left.ForEach(slot => volume.Users.Remove(slot));
-                volume.LeftBy.AddRange(left);
-            });
-        }
-
-        var target = transaction.View.Nodes.Get(targetId)!.Clone();
-        var replaced = target.Volumes.FirstOrDefault(volume => volume.Name == name);
-        target.Volumes.Remove(replaced ?? new NodeVolume());
-        var users = slots.Union(replaced?.Users ?? []).Take(VolumeRecorder.MaxSlots);
-        target.Volumes.Add(new NodeVolume { Name = name, Users = { users }, Index = transaction.View.Index });
-        transaction.Update(target);
-    }
-
-    /// <summary>A node as the scheduler sees it once the tasks with these volumes have stopped.</summary>
-    public static NodeInfo InfoOf(StoreView view, Node node, IEnumerable<string> names)
-    {
-        var info = new NodeInfo(node);
-        view.TasksOfNode(node.Id).Except(Users(view, node.Id, names)).ToList().ForEach(info.Set);
-        return info;
-    }
-
-    private static void Replace(StoreTransaction transaction, SwarmTask old)
+    /// <summary>Shuts a task down, and gives its slot a new one that the scheduler places.</summary>
+    public static void Replace(StoreTransaction transaction, SwarmTask old)
     {
         var view = transaction.View;
         var slot = Slot.Of(SlotKey.Of(old), view.TasksOfSlot(SlotKey.Of(old)));
         transaction.Update(new SwarmTask(old) { DesiredState = TaskState.Shutdown });
         if (slot.Live.Count() == 1 && view.Services.Get(old.ServiceId) is { } service)
         {
+            // The ID follows from the store, so that a simulation can be repeated.
             var task = TaskFactory.Create(view, service, slot, TaskState.Ready, transaction.Now.ToDateTimeOffset());
-            (task.Id, task.Lineage.MovedFrom, task.Lineage.Turn) = (Identifiers.New(), old.Id, new UpdateTurns(service).HandOn(old));
+            task.Id =
+                Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{old.Id} {transaction.Now.Seconds} {view.Index}")))[..25];
+            (task.Lineage.MovedFrom, task.Lineage.Turn) = (old.Id, new UpdateTurns(service).HandOn(old));
             RestartRules.Inherit(old, task);
             transaction.Create(task);
         }
+    }
+
+    private static void CheckAndBegin(StoreTransaction transaction, string id, string name, VolumeGroup group, Node target, bool isAsked)
+    {
+        FeatureGate.Require(transaction.View, s_feature);
+        var obstacle = group.Copies.Count == 0 ? "no node has it" : new MovePlanner(transaction.View, group, isAsked).Obstacle(target);
+        if (obstacle is not null)
+        {
+            throw Refuse.Precondition($"volume {name} is not moved to {Wording.Name(target)}: {obstacle}");
+        }
+
+        Begin(transaction, id, group, target.Id);
     }
 }

@@ -5,16 +5,34 @@ namespace SwarmNet.Features.Volumes;
 /// <summary>Reads <c>swarmnet.volume-policy</c>: what a task does when the node with its volume cannot take it.</summary>
 internal static class VolumePolicy
 {
+    /// <summary>The service's label; null if it has none.</summary>
+    public static string? Own(ServiceSpec spec) => KnownLabels.VolumePolicy.TextIn(spec.Annotations?.Labels);
+
     /// <summary>The service's label, else the swarm's; null if neither names a policy.</summary>
     public static string? Named(StoreView view, ServiceSpec spec) =>
-        KnownLabels.VolumePolicy.TextIn(spec.Annotations?.Labels)
-            ?? KnownLabels.VolumePolicy.TextIn(view.Cluster?.Spec?.Annotations?.Labels);
+        Own(spec) ?? KnownLabels.VolumePolicy.TextIn(view.Cluster?.Spec?.Annotations?.Labels);
+
+    /// <summary>The policy in force. A service without a label, such as a sidecar, has that of a service whose volume it shares.</summary>
+    public static string? Of(StoreView view, ServiceSpec spec) => Own(spec) ?? Inherited(view, spec) ?? Named(view, spec);
 
     /// <summary>Whether tasks wait for the node with their volume.</summary>
-    public static bool Stays(StoreView view, ServiceSpec spec) => Named(view, spec) is not (null or "anywhere");
+    public static bool Stays(StoreView view, ServiceSpec spec) => Of(view, spec) is not (null or "anywhere");
 
     /// <summary>Whether volumes move with their tasks. As the swarm's default, it skips replicas that share a volume.</summary>
-    public static bool Follows(StoreView view, ServiceSpec spec) => Named(view, spec) == "follow" && SharedVolume(spec) is null;
+    public static bool Follows(StoreView view, ServiceSpec spec) => Of(view, spec) == "follow" && SharedVolume(spec) is null;
+
+    /// <summary>Whether a service that waits for its data has written to this copy.</summary>
+    public static bool Protects(StoreView view, NodeVolume volume) => volume.Users.Concat(volume.LeftBy)
+        .Any(slot => view.Services.FindByName(slot[..slot.LastIndexOf('.')]) is { } service && Stays(view, service.Spec));
+
+    /// <summary>Whether a service that waits for its data mounts this name.</summary>
+    public static bool Protects(StoreView view, string name) =>
+        view.Services.All.Any(service => NamesOf(service.Spec).Contains(name) && Stays(view, service.Spec));
+
+    /// <summary>Whether constraints keep two services on different nodes, so that their volumes of one name are independent.</summary>
+    public static bool AreApart(StoreView view, ServiceSpec one, ServiceSpec other) =>
+        !view.Nodes.All.Any(node => VolumeCopy.Allows(one, node) && VolumeCopy.Allows(other, node))
+        && Array.TrueForAll([one, other], spec => view.Nodes.All.Any(node => VolumeCopy.Allows(spec, node)));
 
     /// <summary>
     /// A volume that several replicas mount under one name, so that none of them can take it along; null if there is none.
@@ -22,4 +40,25 @@ internal static class VolumePolicy
     public static string? SharedVolume(ServiceSpec spec) => spec.Replicated?.Replicas > 1 || spec.ReplicatedJob?.MaxConcurrent > 1
         ? VolumeUse.Of(spec).Find(use => !use.IsPerSlot)?.Name
         : null;
+
+    private static string? Inherited(StoreView view, ServiceSpec spec)
+    {
+        if (NamesOf(spec).ToHashSet() is not { Count: > 0 } names || SharedVolume(spec) is not null)
+        {
+            return null;
+        }
+
+        var policies = view.Services.All.Select(service => service.Spec)
+            .Where(other => Own(other) is "stay" or "follow" && other.Annotations.Name != spec.Annotations?.Name
+                && names.Overlaps(NamesOf(other)) && !AreApart(view, spec, other))
+            .Select(Own).ToList();
+        return policies.Contains("stay") ? "stay" : policies.FirstOrDefault();
+    }
+
+    private static IEnumerable<string> NamesOf(ServiceSpec spec)
+    {
+        var first = spec is { Global: null, GlobalJob: null, Task.Container.Mounts.Count: > 0 } ? VolumeUse.Of(spec) : [];
+        var all = first.Exists(use => use.IsPerSlot) ? VolumeUse.SlotsOf(spec).SelectMany(slot => VolumeUse.Of(spec, slot)) : first;
+        return all.Select(use => use.Name);
+    }
 }

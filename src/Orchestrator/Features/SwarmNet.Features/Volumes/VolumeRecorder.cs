@@ -21,7 +21,18 @@ internal sealed class VolumeRecorder : QueueReconciler
     public static bool IsDue(SwarmTask task) => !task.AreVolumesRecorded
         && (task.Status.State is TaskState.Starting or TaskState.Running or TaskState.Complete or TaskState.Failed
             || task.Lineage?.RunningSince is not null)
-        && VolumeUse.Of(task).Exists(use => use.IsWritable);
+        && VolumeUse.Of(task).Count > 0;
+
+    /// <summary>Records the volumes of a task that has started, or may have.</summary>
+    public static void Record(StoreTransaction transaction, SwarmTask task)
+    {
+        transaction.Update(new SwarmTask(task) { AreVolumesRecorded = true });
+        var spec = transaction.View.Services.Get(task.ServiceId)?.Spec;
+        if (spec?.GlobalJob is null && !IsSuperseded(transaction.View, task))
+        {
+            VolumeUse.Of(task).ForEach(use => Record(transaction, spec, task, use));
+        }
+    }
 
     protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) => view.Tasks.All.Where(IsDue).Select(task => task.Id);
 
@@ -36,14 +47,14 @@ internal sealed class VolumeRecorder : QueueReconciler
         var key = SlotKey.Of(due);
         foreach (var started in Manager.Orchestrators.Slot.Of(key, view.TasksOfSlot(key).Where(IsDue)).Tasks)
         {
-            batch.ChangeTask(started.Id, IsDue, (task, transaction) =>
+            batch.Add(transaction =>
             {
-                task.AreVolumesRecorded = true;
-                var spec = transaction.View.Services.Get(task.ServiceId)?.Spec;
-                if (spec?.GlobalJob is null && !IsSuperseded(transaction.View, task))
+                if (transaction.View.Tasks.Get(started.Id) is { } task && IsDue(task))
                 {
-                    VolumeUse.Of(task).FindAll(use => use.IsWritable).ForEach(use => Record(transaction, spec, task, use));
+                    Record(transaction, task);
                 }
+
+                return true;
             });
         }
     }
@@ -59,6 +70,26 @@ internal sealed class VolumeRecorder : QueueReconciler
         if (stored is null || stored.Volumes.Any(volume => volume.Name == use.Name && volume.IsRemote)
             || stored.CalculateSize() > MaxNodeBytes)
         {
+            return;
+        }
+
+        // A node mounts no old copy. Either it has set that aside and not reported it yet, or the task is older than the stamp.
+        var copy = VolumeCopy.On(stored, use.Name);
+        if (copy is { IsUsable: false, Stamp: not null } && Stamps.AreKeptBy(stored))
+        {
+            if (copy.OpenOrder(transaction.View)?.Action != VolumeOrder.Types.Action.SetAside)
+            {
+                return;
+            }
+
+            copy.Order(transaction, null);
+            copy.Change(transaction, volume => (volume.Stamp, volume.IsReleased, volume.IsBlank) = (null, false, true));
+            stored = transaction.View.Nodes.Get(task.NodeId)!;
+        }
+
+        if (!use.IsWritable)
+        {
+            (copy is { Volume.IsTrusted: false } ? copy : null)?.Change(transaction, volume => volume.IsTrusted = true);
             return;
         }
 
@@ -82,7 +113,8 @@ internal sealed class VolumeRecorder : QueueReconciler
             node.Volumes.Add(own = new NodeVolume { Name = use.Name });
         }
 
-        (own.IsBlank, own.IsReleased, own.Index) = (false, false, transaction.View.Index);
+        (own.IsBlank, own.IsReleased, own.IsIndependent, own.IsUnexpected, own.Index) =
+            (false, false, false, false, transaction.View.Index);
         own.LeftBy.Remove(use.Slot);
         Add(own.Users, use.Slot);
         transaction.Update(node);

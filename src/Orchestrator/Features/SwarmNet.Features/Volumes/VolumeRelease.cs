@@ -7,39 +7,97 @@ internal static class VolumeRelease
         control.WriteAsync(
         transaction =>
         {
-            var view = transaction.View;
-            var copies = VolumeCopy.Where(view, volume => volume.Name == name).ToList();
-            var matches = copies.FindAll(copy => copy.NodeId == node || (copy.NodeName == node && !copy.Volume.IsReleased));
-            if (matches is not [var copy])
-            {
-                throw matches.Count > 1
-                    ? Refuse.Invalid(
-                        $"several nodes are named {node}: use one of the IDs {string.Join(", ", matches.Select(one => one.NodeId))}")
-                    : Refuse.NotFound($"node {node} has no volume {name} to release: see `swarm volume ls --cluster`");
-            }
-
-            var user = view.TasksOfNode(copy.NodeId).FirstOrDefault(task =>
-                task.DesiredState <= TaskState.Complete && !task.IsFinished() && VolumeUse.Of(task).Exists(use => use.Name == name));
-            if (user is not null)
-            {
-                throw Refuse.Precondition(
-                    $"{Wording.Name(view, user)} uses volume {name} on {copy.NodeName}: stop the service, or drain the node");
-            }
-
-            if (VolumeMoves.Active(view).Any(one => one.Move.Names.Contains(name)))
-            {
-                throw Refuse.Precondition($"volume {name} is being moved: wait until that has ended");
-            }
-
-            copy.Change(transaction, Release);
+            Release(transaction, name, node);
             return transaction.View.Cluster!;
         },
         cancellationToken);
+
+    public static void Release(StoreTransaction transaction, string name, string node)
+    {
+        var view = transaction.View;
+        var matches = VolumeCopy.Named(view, name)
+            .FindAll(copy => copy.NodeId == node || (copy.NodeName == node && !copy.Volume.IsReleased));
+        if (matches is not [var copy])
+        {
+            throw matches.Count > 1
+                ? Refuse.Invalid(
+                    $"several nodes are named {node}: use one of the IDs {string.Join(", ", matches.Select(one => one.NodeId))}")
+                : Refuse.NotFound($"node {node} has no volume {name} to release: see `swarm volume ls --cluster`");
+        }
+
+        RequireIdle(view, copy);
+        if (copy.Rivals(view, isAlone: false).FindAll(other => other.IsUsable) is [var chosen])
+        {
+            VolumeHandover.Succeed(transaction, copy, chosen);
+            return;
+        }
+
+        var isIndependent = copy is { Stamp: null, Volume: { IsMoved: false, IsReleased: false } }
+            && !VolumePolicy.Protects(view, copy.Volume);
+        copy.Change(transaction, volume =>
+        {
+            Release(volume);
+            volume.IsIndependent |= isIndependent;
+        });
+    }
+
+    /// <summary>Refuses to remove a copy through a manager while it is the current one of a slot or of a volume with a stamp.</summary>
+    public static void CheckRemoval(StoreView view, Node node, string name)
+    {
+        if (VolumeRestore.IsStale(node))
+        {
+            throw Refuse.Precondition($"{Wording.Name(node)} has not reported its volumes since the restore: wait until it has");
+        }
+
+        // The node may have given an arriving copy its name, and not have reported that yet.
+        if (node.VolumeOrders.Any(order => order.Stamp is { State: VolumeStamp.Types.State.Current } stamp && stamp.Name == name
+                && order.ExpectedId.Length > 0)
+            || VolumeMoves.Active(view).SelectMany(one => one.Move.Names)
+                .Any(moved => name == moved || name.StartsWith($"{moved}.arriving-", StringComparison.Ordinal)))
+        {
+            throw Refuse.Precondition($"volume {name} belongs to a move: wait until that has ended");
+        }
+
+        // A host that has joined again may have the copy that is on record for its former node.
+        var copies = VolumeCopy.Named(view, name).FindAll(copy => copy.NodeName == Wording.Name(node));
+        if (node.Description?.MovesVolumes == true && !copies.Exists(copy => copy.NodeId == node.Id))
+        {
+            throw Refuse.NotFound(
+                $"node {Wording.Name(node)} has reported no volume {Wording.Plain(name)}: see `swarm volume ls --cluster`");
+        }
+
+        copies.ForEach(copy => RequireOld(view, copy));
+    }
 
     public static void Release(NodeVolume volume)
     {
         volume.IsReleased = true;
         volume.Users.Clear();
         volume.LeftBy.Clear();
+    }
+
+    private static void RequireOld(StoreView view, VolumeCopy copy)
+    {
+        RequireIdle(view, copy);
+        if (!copy.Volume.IsReleased && (copy.Volume.Users.Count > 0 || copy.Stamp is not null) && copy.Volume.LeftBy.Count == 0)
+        {
+            throw Refuse.Precondition(
+                $"volume {copy.Name} on {copy.NodeName} may be the current copy: to delete its data, run "
+                    + $"{VolumeRemedies.Release(view, copy)} first");
+        }
+    }
+
+    private static void RequireIdle(StoreView view, VolumeCopy copy)
+    {
+        if (VolumeMoves.Users(view, copy.NodeId, [copy.Name]).Find(task => task.DesiredState <= TaskState.Complete) is { } user)
+        {
+            throw Refuse.Precondition(
+                $"{Wording.Name(view, user)} uses volume {copy.Name} on {copy.NodeName}: stop the service, or drain the node");
+        }
+
+        if (VolumeMoves.Active(view).Any(one => one.Move.Names.Contains(copy.Name)))
+        {
+            throw Refuse.Precondition($"volume {copy.Name} is being moved: wait until that has ended");
+        }
     }
 }

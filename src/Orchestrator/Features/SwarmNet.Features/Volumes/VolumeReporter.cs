@@ -1,61 +1,149 @@
 using System.Threading.Channels;
 using Grpc.Core;
+using SwarmNet.Agent.Executor;
 using SwarmNet.Agent.Session;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Features.Migration;
+using SwarmNet.Linux;
+using static SwarmNet.Protocol.VolumeStamp.Types;
 
 namespace SwarmNet.Features.Volumes;
 
-/// <summary>Reports this node's named volumes at the start of each session, when one is created or removed, and once a minute.</summary>
-internal sealed class VolumeReporter(VolumeStore store, TimeProvider time) : ISessionFeature
+/// <summary>
+/// Carries out this node's orders and reports its volumes: at the start of each session, after each change, and once a minute.
+/// One loop does both, so no report shows an order half done.
+/// </summary>
+internal sealed class VolumeReporter(VolumeStore store, IContainerEngine containers, TimeProvider time) : ISessionFeature
 {
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
+
+    private readonly VolumeDisk _disk = new(store, containers);
+    private readonly Channel<bool> _due = Channel.CreateBounded<bool>(1);
+
+    // The work of a session that has ended may still be under way.
+    private readonly Lock _working = new();
+    private volatile IReadOnlyList<VolumeOrder> _orders = [];
+    private bool _hasVerified;
 
     public void Describe(NodeDescription description) => description.MovesVolumes = true;
 
+    /// <summary>Takes the orders from the node's object in a session message.</summary>
+    public void UseOrders(Node? node)
+    {
+        if (node is not null && !node.VolumeOrders.SequenceEqual(_orders))
+        {
+            _orders = node.VolumeOrders;
+            Wake();
+        }
+    }
+
     public async Task RunSessionAsync(ChannelBase control, ChannelBase bulk, CancellationToken cancellationToken)
     {
-        var due = Channel.CreateBounded<bool>(1);
-        void OnChange(string action, string name) => due.Writer.TryWrite(true);
+        void OnChange(string action, string name) => Wake();
         store.Happened += OnChange;
+        store.Held += Wake;
         try
         {
-            await using var timer = time.CreateTimer(_ => due.Writer.TryWrite(true), null, Polling.Delay(s_period, time), s_period);
+            await using var timer = time.CreateTimer(_ => Wake(), null, Polling.Delay(s_period, time), s_period);
             var (catalog, seenIndex) = (new VolumeCatalog.VolumeCatalogClient(control), 0UL);
             do
             {
                 try
                 {
-                    var response = await catalog.ReportVolumesAsync(List(seenIndex), cancellationToken: cancellationToken);
+                    var report = await Task.Run(Work, cancellationToken).WaitAsync(cancellationToken);
+                    report.SeenIndex = seenIndex;
+                    var response = await catalog.ReportVolumesAsync(report, cancellationToken: cancellationToken);
                     seenIndex = response.Index;
-                    _ = response.IsOutdated && due.Writer.TryWrite(true);
+                    _ = response.IsOutdated && _due.Writer.TryWrite(true);
                 }
-                catch (Exception e) when (e is IOException or UnauthorizedAccessException
-                    or RpcException { StatusCode: StatusCode.Unavailable })
+                catch (Exception e) when (IsOfDisk(e) || e is RpcException { StatusCode: StatusCode.Unavailable })
                 {
                     // The managers keep the earlier list until the next report. A full disk must not end the session.
                 }
 
                 await Task.Delay(s_pause, time, cancellationToken);
             }
-            while (await due.Reader.ReadAsync(cancellationToken));
+            while (await _due.Reader.ReadAsync(cancellationToken));
         }
         finally
         {
             store.Happened -= OnChange;
+            store.Held -= Wake;
         }
     }
 
-    private ReportVolumesRequest List(ulong seenIndex)
-    {
-        var named = store.List().Where(volume => VolumeUse.IsName(volume.Name) && !volume.Labels.ContainsKey("com.docker.volume.anonymous"))
-            .ToList();
-        var report = new ReportVolumesRequest { SeenIndex = seenIndex, IsPartial = named.Count > VolumeCatalogService.MaxVolumes };
-        foreach (var volume in named.Take(VolumeCatalogService.MaxVolumes))
-        {
-            (VolumeUse.IsRemote(volume.Options) ? report.Remote : report.Local).Add(volume.Name);
-        }
+    private static bool IsOfDisk(Exception e) => e is IOException or UnauthorizedAccessException or LinuxException or MigrationException;
 
-        return report;
+    private void Wake() => _due.Writer.TryWrite(true);
+
+    private ReportVolumesRequest Work()
+    {
+        lock (_working)
+        {
+            VerifyOnce();
+            var report = new ReportVolumesRequest();
+            foreach (var order in _orders)
+            {
+                try
+                {
+                    VolumeOrders.Apply(_disk, order);
+                }
+                catch (Exception e) when (IsOfDisk(e) || e is ApiException)
+                {
+                    report.FailedOrders.Add(new VolumeOrder(order) { Stamp = null, Failure = Wording.Plain(e.Message) });
+                }
+            }
+
+            List(report);
+            return report;
+        }
+    }
+
+    /// <summary>An earlier release ignores stamps, and may have run tasks on an old copy since this daemon last ran.</summary>
+    private void VerifyOnce()
+    {
+        if (!_hasVerified)
+        {
+            _hasVerified = true;
+            store.List().Where(volume => store.StampOf(volume.Name) is { State: State.Superseded or State.Released })
+                .ToList().ForEach(volume => VolumeOrders.Verify(_disk, volume.Name));
+        }
+    }
+
+    private void List(ReportVolumesRequest report)
+    {
+        var volumes = store.List().ToLookup(volume => volume.Labels.ContainsKey("com.docker.volume.anonymous"));
+        var anonymous = volumes[true].Select(volume => volume.Name).ToHashSet();
+        report.Anonymous.AddRange((anonymous.Count == 0 ? [] : containers.List())
+            .SelectMany(
+                container => container.MountPoints.Where(mount => anonymous.Contains(mount.Volume) && !mount.IsReadOnly),
+                (container, mount) => new AnonymousVolume
+                {
+                    ServiceId = container.FinishedAt is null ? container.Labels.GetValueOrDefault(TaskContainer.ServiceLabel, "") : "",
+                    Path = Wording.Plain(mount.Destination),
+                })
+            .Where(one => one.ServiceId.Length is > 0 and <= 64).Distinct().Take(VolumeCatalogService.MaxAnonymous));
+
+        // If the list is cut short, the copies with stamps are in it.
+        var bytes = report.CalculateSize();
+        foreach (var (volume, stamp) in volumes[false].Where(volume => VolumeUse.IsName(volume.Name))
+            .Select(volume => (volume, stamp: store.StampOf(volume.Name))).OrderBy(one => one.stamp is null))
+        {
+            bytes += (3 * (volume.Name.Length + 8)) + (stamp?.CalculateSize() ?? 0);
+            if (report.Local.Count + report.Remote.Count == VolumeCatalogService.MaxVolumes || bytes > VolumeCatalogService.MaxReportBytes)
+            {
+                report.IsPartial = true;
+                return;
+            }
+
+            (VolumeUse.IsRemote(volume.Options) ? report.Remote : report.Local).Add(volume.Name);
+            report.Fixed.AddRange(VolumeUse.PreventCopying(volume.Options) && !VolumeUse.IsRemote(volume.Options) ? [volume.Name] : []);
+            if (stamp is not null)
+            {
+                report.Stamps[volume.Name] = stamp;
+            }
+        }
     }
 }

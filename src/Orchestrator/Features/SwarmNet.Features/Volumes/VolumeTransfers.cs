@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+using System.Text;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
 
@@ -39,12 +41,27 @@ internal sealed class VolumeTransfers
     {
         var volume = _store.Find(name) ?? throw new ApiException(404, $"get {name}: no such volume");
         CheckOwnFolder(name, volume.Options);
-        if (!isLive)
+        using var touched = new CancellationTokenSource();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, touched.Token);
+        try
         {
-            CheckUnused(name, "stop it, or export with --live and accept a copy that may be inconsistent");
-        }
+            if (!isLive)
+            {
+                _store.Watch(name, touched);
+                CheckUnused(name, "stop it, or export with --live and accept a copy that may be inconsistent");
+            }
 
-        await VolumeArchive.WriteAsync(volume.Path, await open(), isLive, cancellationToken);
+            await VolumeArchive.WriteAsync(volume.Path, await open(), isLive, ending.Token, touched.Token);
+        }
+        catch (OperationCanceledException) when (touched.IsCancellationRequested)
+        {
+            throw new ApiException(
+                409, $"volume {name} was mounted or replaced while it was read: keep its services stopped, and try again");
+        }
+        finally
+        {
+            _store.Unwatch(name, touched);
+        }
     }
 
     /// <summary>
@@ -90,8 +107,11 @@ internal sealed class VolumeTransfers
         }
     }
 
-    /// <summary>Gives a staged copy its name. Returns the new name of the volume that it replaced, or an empty text.</summary>
-    public string Install(string name, string id)
+    /// <summary>
+    /// Gives a staged copy its name, or with a stamp a temporary one. Returns the new name of the volume that it replaced, or an empty
+    /// text.
+    /// </summary>
+    public string Install(string name, string id, VolumeStamp? stamp = null)
     {
         lock (_lock)
         {
@@ -103,7 +123,17 @@ internal sealed class VolumeTransfers
             _staged.Remove(name);
             try
             {
-                return _store.Install(_incoming.Value, id, name, () => CheckReplaceable(name));
+                if (stamp is null)
+                {
+                    return _store.Install(_incoming.Value, id, name, () => CheckReplaceable(name));
+                }
+
+                CheckReplaceable(name);
+                _incoming.Value.WriteStamp(id, stamp);
+                var arriving = ArrivingName(stamp);
+
+                // An earlier leader has delivered the same data.
+                return _store.Find(arriving) is null ? _store.Install(_incoming.Value, id, arriving, static () => { }) : "";
             }
             finally
             {
@@ -112,12 +142,20 @@ internal sealed class VolumeTransfers
         }
     }
 
+    /// <summary>Whether a volume is a superseded or released copy.</summary>
+    public static bool IsOld(VolumeStore store, string name) =>
+        store.StampOf(name)?.State is VolumeStamp.Types.State.Superseded or VolumeStamp.Types.State.Released;
+
+    /// <summary>Long names are cut, so the hash keeps the volumes of one move apart.</summary>
+    public static string ArrivingName(VolumeStamp stamp) => $"{stamp.Name[..Math.Min(stamp.Name.Length, 200)]}.arriving-"
+        + $"{XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{stamp.Name} {stamp.Id}")):x8}";
+
     private static ApiException Superseded(string name) =>
         new(409, $"the copy of volume {name} was discarded by a newer transfer or a restart of the daemon: try again");
 
     private static void CheckOwnFolder(string name, IReadOnlyDictionary<string, string> options)
     {
-        if (options.Keys.Any(key => key != "size"))
+        if (VolumeUse.PreventCopying(options))
         {
             throw new ApiException(400, $"volume {name} has driver options: only volumes in the daemon's own folder are copied");
         }
@@ -142,6 +180,11 @@ internal sealed class VolumeTransfers
         if (_containers.List().FirstOrDefault(one => one.IsRunning && one.MountPoints.Any(mount => mount.Volume == name)) is { } user)
         {
             throw new ApiException(409, $"volume {name} is in use by the container {user.Name}: {remedy}");
+        }
+
+        if (_store.IsHeld(name))
+        {
+            throw new ApiException(409, $"volume {name} is in use by a container that is starting or stopping: {remedy}");
         }
     }
 }

@@ -10,6 +10,9 @@ namespace SwarmNet.Features.Volumes;
 /// <param name="IsPerSlot">Whether other slots of the service get other volumes.</param>
 internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritable, bool IsPerSlot)
 {
+    /// <summary>Whether the mount has options with which the volume cannot be copied.</summary>
+    public bool IsFixed { get; private init; }
+
     /// <summary>The volumes of a task. Those of global tasks, and those named after a node or task, belong to no slot.</summary>
     public static List<VolumeUse> Of(SwarmTask task)
     {
@@ -20,7 +23,10 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
                 && name == Expand(mount, task, "b", task.Slot))
             {
                 var isPerSlot = name != Expand(mount, task, "a", task.Slot + 1);
-                uses.Add(new(name, $"{Wording.ServiceOf(task)}.{task.Slot}", !mount.Readonly, isPerSlot));
+                uses.Add(new(name, $"{Wording.ServiceOf(task)}.{task.Slot}", !mount.Readonly, isPerSlot)
+                {
+                    IsFixed = mount.VolumeOptions?.DriverConfig is { } driver && PreventCopying(driver.Options),
+                });
             }
         }
 
@@ -28,8 +34,28 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
     }
 
     /// <summary>The volumes of a service's first slot.</summary>
-    public static List<VolumeUse> Of(ServiceSpec spec) =>
-        Of(new SwarmTask { Slot = 1, Spec = spec.Task, ServiceAnnotations = spec.Annotations });
+    public static List<VolumeUse> Of(ServiceSpec spec) => Of(spec, 1);
+
+    public static List<VolumeUse> Of(ServiceSpec spec, ulong slot) =>
+        Of(new SwarmTask { ServiceId = "id", Slot = slot, Spec = spec.Task, ServiceAnnotations = spec.Annotations });
+
+    /// <summary>The numbers of a service's slots, as far as a copy can remember them. One that is scaled to 0 has the first.</summary>
+    public static IEnumerable<ulong> SlotsOf(ServiceSpec spec) =>
+        Enumerable.Range(1, (int)Math.Clamp(spec.Replicated?.Replicas ?? 1, 1, VolumeRecorder.MaxSlots)).Select(slot => (ulong)slot);
+
+    /// <summary>The named local volumes that a task mounts, also if it is global.</summary>
+    public static List<string> NamesOf(SwarmTask task) => [.. (task.Spec?.Container?.Mounts ?? []).Where(IsLocal)
+        .Select(mount => Expand(mount, task, "a", task.Slot)).Where(IsName)];
+
+    /// <summary>Whether a mount's volume is local, but another task of the slot would not get the same one.</summary>
+    public static bool IsUntracked(Mount mount) => IsLocal(mount) && (mount.Source.Length == 0
+        || Expand(mount, new SwarmTask { ServiceId = "id" }, "a", 1) != Expand(mount, new SwarmTask { ServiceId = "id" }, "b", 1));
+
+    /// <summary>Whether the local driver's options put the data outside the daemon's own folder.</summary>
+    public static bool PreventCopying(IReadOnlyDictionary<string, string> options) => options.Keys.Any(key => key != "size");
+
+    /// <summary>Whether no other slot of the service mounts this name.</summary>
+    public bool IsAloneIn(ServiceSpec? spec) => IsPerSlot || spec is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 };
 
     public static bool IsName(string name) => NamePattern().IsMatch(name);
 

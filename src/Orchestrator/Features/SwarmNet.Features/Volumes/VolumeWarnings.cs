@@ -1,50 +1,129 @@
-using SwarmNet.Manager.Orchestrators;
-
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>Warns before a task can start without its data.</summary>
 internal static class VolumeWarnings
 {
-    /// <summary>For a service that is created, updated or planned.</summary>
-    public static IEnumerable<string> Of(StoreView view, ServiceSpec spec)
+    // Programs bind these to talk to the host, not to keep data.
+    private static readonly string[] s_systemFolders = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/var/run/"];
+
+    /// <summary>For a service that is created, updated or planned, with the paths of its image's volumes if they are known.</summary>
+    public static IEnumerable<string> Of(StoreView view, ServiceSpec spec, IEnumerable<string>? declared = null)
     {
-        if (spec.Replicated is null || AtRisk(view, VolumeUse.Of(spec)) is not { Length: > 0 } names || Eligible(view, spec).Count() < 2)
+        if (spec.Global is not null || spec.GlobalJob is not null)
         {
             yield break;
         }
 
-        var policy = VolumePolicy.Named(view, spec);
-        if (policy is null)
+        var (policy, names) = (VolumePolicy.Of(view, spec), AtRisk(view, VolumeUse.Of(spec)));
+        if (policy is null && names.Length > 0 && Eligible(view, spec).Count() > 1)
         {
             yield return $"volume {names} is local to one node, and a task that starts on another node does not get its data: "
                 + "set the volume policy (--volume-policy, or deploy.x-volume-policy) to stay or follow, or to anywhere to accept that";
         }
 
-        if (policy != "anywhere" && spec.Update?.Order == UpdateConfig.Types.UpdateOrder.StartFirst)
+        if (policy != "anywhere" && names.Length > 0 && spec.Replicated is not null
+            && Array.Exists([spec.Update, spec.Rollback], config => config?.Order == UpdateConfig.Types.UpdateOrder.StartFirst))
         {
             yield return $"with the update order start-first, the old and the new task write to volume {names} at the same time: "
                 + "use stop-first, or set the volume policy to anywhere to accept that";
         }
+
+        foreach (var warning in Unprotected(view, spec, declared).Concat(policy is "stay" or "follow" ? Ignored(view, spec) : []))
+        {
+            yield return warning;
+        }
+    }
+
+    /// <summary>The data that a service's policy does not cover. A swarm's default promises nothing to a service without volumes.</summary>
+    public static IEnumerable<string> Unprotected(StoreView view, ServiceSpec spec, IEnumerable<string>? declared = null)
+    {
+        var (policy, uses) = (VolumePolicy.Named(view, spec), VolumeUse.Of(spec));
+        if (policy is not ("stay" or "follow") || spec.Global is not null || spec.GlobalJob is not null
+            || (uses.Count == 0 && VolumePolicy.Own(spec) is null))
+        {
+            yield break;
+        }
+
+        var mounts = (spec.Task?.Container?.Mounts ?? []).Where(mount => !mount.Readonly).ToList();
+        var binds = mounts.Where(mount => mount.Type == Mount.Types.MountType.Bind
+            && !Array.Exists(s_systemFolders, folder => mount.Source.StartsWith(folder, StringComparison.Ordinal))).ToList();
+        var id = view.Services.FindByName(spec.Annotations.Name)?.Id;
+        var anonymous = view.Nodes.All.SelectMany(node => node.AnonymousVolumes).Where(one => one.ServiceId == id).Select(one => one.Path)
+            .Concat(declared ?? []).Select(path => path.TrimEnd('/'))
+            .Except((spec.Task?.Container?.Mounts ?? []).Select(mount => mount.Target.TrimEnd('/')))
+            .Concat(mounts.Where(VolumeUse.IsUntracked).Select(mount => mount.Target)).ToList();
+        if (binds.Count > 0)
+        {
+            yield return $"the volume policy {policy} does not cover the bind mount at {Targets(binds.Select(mount => mount.Target))}: "
+                + "keep that data in a named volume, or constrain the service to its node";
+        }
+
+        if (anonymous.Count > 0)
+        {
+            yield return $"the volume policy {policy} does not cover the volume at {Targets(anonymous)}, which is anonymous or named after "
+                + "a task or node, so the next task may start without that data: mount a named volume at exactly that path";
+        }
+
+        if (uses.Count + binds.Count + anonymous.Count == 0)
+        {
+            yield return $"the volume policy {policy} protects nothing, because the service has no named local volume: "
+                + "mount one where it keeps its data, also if the image declares a VOLUME there";
+        }
+
+        var pinned = uses.FindAll(use => use.IsFixed || VolumeCopy.Where(view, volume => volume.IsFixed && volume.Name == use.Name).Any());
+        if (policy == "follow" && pinned.Count > 0)
+        {
+            yield return $"volume {Wording.List(pinned.Select(use => use.Name))} has driver options and cannot be moved, "
+                + "so the volume policy follow acts as stay: use a volume without options, or set the policy to stay";
+        }
     }
 
     /// <summary>For a node that is about to be drained.</summary>
-    public static IEnumerable<string> OfDrain(StoreView view, Node node) =>
-        from task in view.TasksOfNode(node.Id)
-        where task.IsRunnable() && !task.IsFinished()
-        let spec = view.Services.Get(task.ServiceId)?.Spec
-        where spec?.Replicated is not null && VolumePolicy.Named(view, spec) is null
-        let names = AtRisk(view, VolumeUse.Of(task))
-        where names.Length > 0 && Eligible(view, spec).Any(other => other.Id != node.Id)
-        select $"{Wording.Name(view, task)} will start on another node without the data in volume {names}, "
-            + $"which stays on {Wording.Name(node)}: to keep tasks with their data, run {Wording.Update(task, "--volume-policy follow")}";
+    public static IEnumerable<string> OfDrain(StoreView view, Node node)
+    {
+        var tasks = view.TasksOfNode(node.Id).Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()).ToList();
+        var mounted = tasks.SelectMany(VolumeUse.Of).Select(use => use.Name).ToHashSet();
+        var idle = VolumeCopy.In(node).Where(copy => !mounted.Contains(copy.Name) && VolumePolicy.Protects(view, copy.Volume)).ToList();
+        return tasks.SelectMany(task => view.Services.Get(task.ServiceId)?.Spec is { Global: null, GlobalJob: null } spec
+                ? OfDrain(view, node, task, spec).Concat(Unprotected(view, spec).Select(text => $"{Wording.Name(view, task)}: {text}"))
+                : [])
+            .Concat(idle.Select(copy => $"volume {copy.Name} stays on {copy.NodeName}, because no task uses it now: "
+                + $"to take it along, run `swarm volume move --from {copy.NodeName} {copy.Name} NODE`"));
+    }
 
+    private static IEnumerable<string> OfDrain(StoreView view, Node node, SwarmTask task, ServiceSpec spec)
+    {
+        var (policy, names, subject) = (VolumePolicy.Of(view, spec), AtRisk(view, VolumeUse.Of(task)), Wording.Name(view, task));
+        if (names.Length > 0 && policy is null && Eligible(view, spec).Any(other => other.Id != node.Id))
+        {
+            yield return $"{subject} will start on another node without the data in volume {names}, "
+                + $"which stays on {Wording.Name(node)}: to keep tasks with their data, run "
+                    + $"{Wording.Update(task, "--volume-policy follow")}";
+        }
+        else if (names.Length > 0 && VolumePolicy.Stays(view, spec) && !VolumePolicy.Follows(view, spec))
+        {
+            yield return $"{subject} will wait for volume {names}, which stays on {Wording.Name(node)}: "
+                + "to run it elsewhere, use `swarm volume move`";
+        }
+    }
+
+    /// <summary>Volumes of the service's names on nodes that it cannot run on. It starts without them.</summary>
+    private static IEnumerable<string> Ignored(StoreView view, ServiceSpec spec) =>
+        from use in VolumeUse.Of(spec)
+        where use.IsAloneIn(spec) && VolumeCopy.Homes(view, spec, use).Count == 0
+        from copy in VolumeCopy.Homes(view, null, use with { IsPerSlot = true }).Take(1)
+        select $"volume {use.Name} on {copy.NodeName} is not used, because the service's constraints exclude that node: "
+            + "if it has this service's data, stop the service and bring it over with `swarm volume move --from`";
+
+    private static string Targets(IEnumerable<string> paths) => Wording.List(paths.Distinct().Select(Wording.Plain));
+
+    // A volume that somebody has created on a server is local wherever a node has made its own.
     private static string AtRisk(StoreView view, List<VolumeUse> uses) => Wording.List(uses
-        .Where(use => use.IsWritable && !VolumeCopy.Where(view, volume => volume.IsRemote && volume.Name == use.Name).Any())
+        .Where(use => use.IsWritable
+            && (VolumeCopy.Named(view, use.Name) is not { Count: > 0 } copies || copies.Exists(copy => !copy.Volume.IsRemote)))
         .Select(use => use.Name));
 
-    private static IEnumerable<Node> Eligible(StoreView view, ServiceSpec spec)
-    {
-        var constraints = GlobalPlanner.Constraints(new Service { Spec = spec });
-        return view.Nodes.All.Where(node => GlobalPlanner.IsEligible(constraints, node));
-    }
+    // Nodes that are down or drained count, because they come back without an update of the service.
+    private static IEnumerable<Node> Eligible(StoreView view, ServiceSpec spec) =>
+        view.Nodes.All.Where(node => VolumeCopy.Allows(spec, node));
 }

@@ -12,16 +12,25 @@ internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts p
 
     public PluginMounts Plugins => plugins;
 
-    public void Adopt(Container container) => _memory.Adopt(container, container.File.MountPoints);
+    public void Adopt(Container container)
+    {
+        store.Adopt(container, NamesOf(container));
+        _memory.Adopt(container, container.File.MountPoints);
+    }
 
     /// <summary>Makes the container's volumes ready to be mounted, until <paramref name="user"/> releases them.</summary>
     public void Hold(object user, Container container)
     {
+        store.Hold(user, NamesOf(container), isTask: container.Owner.Length > 0);
         VolumeMounts.Write(container, store);
         _memory.Hold(user, container.File.MountPoints);
     }
 
-    public void Release(object user) => TryRemove(() => _memory.Release(user));
+    public void Release(object user)
+    {
+        store.Release(user);
+        TryRemove(() => _memory.Release(user));
+    }
 
     public void UnmountUnused() => TryRemove(_memory.UnmountUnused);
 
@@ -58,6 +67,9 @@ internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts p
             LogNotRemoved(failure.Message);
         }
     }
+
+    private static List<string> NamesOf(Container container) =>
+        [.. container.File.MountPoints.Where(mount => mount is { Volume.Length: > 0, Driver: null }).Select(mount => mount.Volume)];
 
     private bool MayBeUsed(string name, string but) => store.IsProtected(name)
         || containers.All.Any(other => other.Id != but && other.File.MountPoints.Any(mount => mount.Volume == name));

@@ -26,12 +26,8 @@ public sealed partial class VolumeStore
         lock (LockOf(name))
         {
             check();
-            if (Directory.Exists(folder))
-            {
-                var time = _time.GetUtcNow().ToString("yyyyMMdd-HHmmss-fff", CultureInfo.InvariantCulture);
-                aside = $"{name[..Math.Min(name.Length, 200)]}.replaced-{time}";
-            }
-
+            Touch(name);
+            aside = Directory.Exists(folder) ? AsideName(name) : "";
             var arrived = aside.Length > 0 ? Path.Combine(_folder, aside) : folder;
             Directory.Move(Path.Combine(incoming._folder, id), arrived);
             DurableFile.SyncFolder(incoming._folder);
@@ -46,6 +42,12 @@ public sealed partial class VolumeStore
         Happened?.Invoke("create", name);
         return aside;
     }
+
+    /// <summary>Renames a volume as if another one had replaced it.</summary>
+    internal void SetAside(string name) => Install(this, name, AsideName(name), () => Touch(name));
+
+    private string AsideName(string name) => string.Create(
+        CultureInfo.InvariantCulture, $"{name[..Math.Min(name.Length, 200)]}.replaced-{_time.GetUtcNow():yyyyMMdd-HHmmss-fff}");
 
     [LibraryImport("libc", EntryPoint = "renameat2", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int RenameAt2(int oldFolder, string oldPath, int newFolder, string newPath, uint flags);

@@ -44,8 +44,11 @@ public sealed partial class VolumeStore
     /// <summary>Whether a container with an unreadable record may use the volume of that name.</summary>
     internal Func<string, bool> MayBeInUse { get; set; } = _ => false;
 
-    /// <summary>Whether only a removal by name may delete the volume, because its record or a possible user's is unreadable.</summary>
-    public bool IsProtected(string name) => MayBeInUse(name) || IsDamaged(name);
+    /// <summary>
+    /// Whether only a removal by name may delete the volume, because its record or a possible user's is unreadable, or
+    /// because it is a swarm's current copy.
+    /// </summary>
+    public bool IsProtected(string name) => MayBeInUse(name) || IsDamaged(name) || !StampRules.MayPrune(name, StampOf(name));
 
     /// <summary>All volumes by name.</summary>
     public IReadOnlyList<VolumeRecord> List() =>

@@ -1,12 +1,17 @@
-using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Volumes;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
+using static SwarmNet.Protocol.VolumeMove.Types;
 
-namespace SwarmNet.EngineApi.Reach;
+namespace SwarmNet.Features.Volumes;
 
-/// <summary>Carries out the stored <see cref="VolumeMove"/>s while this manager leads.</summary>
-internal sealed class VolumeMover(Func<ClusterAccess?> cluster, Func<Task> managerChanged, NodeClient nodes, TimeProvider time)
+/// <summary>
+/// The IO of moves: while this manager leads, it copies the volumes of those that <see cref="MoveRules"/> has made ready.
+/// </summary>
+/// <param name="manager">This node's store and ID; null while it is no manager.</param>
+/// <param name="managerChanged">Completes when that changes.</param>
+/// <param name="carrierFor">Gives the connections for one attempt at a move from a node.</param>
+/// <param name="time">The clock.</param>
+internal sealed class VolumeMover(
+    Func<(ClusterStore Store, string NodeId)?> manager, Func<Task> managerChanged, Func<Node, VolumeMove, IVolumeCarrier> carrierFor,
+    TimeProvider time)
 {
     private const int AtOnce = 4;
 
@@ -19,7 +24,7 @@ internal sealed class VolumeMover(Func<ClusterAccess?> cluster, Func<Task> manag
         while (!cancellationToken.IsCancellationRequested)
         {
             var changed = managerChanged();
-            if (cluster() is { } own)
+            if (manager() is { } own)
             {
                 await FollowAsync(own.Store, own.NodeId, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -63,32 +68,30 @@ internal sealed class VolumeMover(Func<ClusterAccess?> cluster, Func<Task> manag
         }
     }
 
-    /// <summary>Both nodes are ready and their tasks have stopped, or one is lost and the move can only fail.</summary>
-    private static bool IsDue(StoreView view, Node source, VolumeMove move) => Lost(view, source.Id, move) is not null
-        || Array.TrueForAll([source.Id, move.TargetId], id => view.Nodes.Get(id)!.Status.State == NodeState.Ready
-            && VolumeMoves.Users(view, id, move.Names).Count == 0 && !view.TasksOfNode(id).Any(VolumeRecorder.IsDue));
+    private static bool IsDue(StoreView view, Node source, VolumeMove move) => move.State == State.Copying
+        && Array.TrueForAll([source.Id, move.TargetId], id => view.Nodes.Get(id)?.Status?.State == NodeState.Ready);
 
-    private static string? Lost(StoreView view, string sourceId, VolumeMove move) =>
-        Array.Find([sourceId, move.TargetId], id => view.Nodes.Get(id)?.Status?.State is null or NodeState.Down);
+    private static bool IsCopying(StoreView view, VolumeMove move) =>
+        VolumeMoves.Active(view).Any(one => (one.Move.Id, one.Move.State) == (move.Id, State.Copying));
+
+    private static bool Change(StoreTransaction transaction, VolumeMove move, Action<VolumeMove> change) =>
+        IsCopying(transaction.View, move) && VolumeMoves.Change(transaction, move.Id, (_, stored) => change(stored));
 
     /// <summary>Throws only when the store cannot be written. The move then stays as it is, for the next leader or the next look.</summary>
     private async Task MoveAsync(ClusterStore store, Node source, VolumeMove move, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var sourceId = source.Id;
-
-        // The cause of a failure may be a direct path that loses large packets, so the next attempt is relayed.
-        var copier = new VolumeCopier(nodes, source, move.TargetId, triesDirect: move.Failures % 2 == 0);
+        var copier = carrierFor(source, move);
         var copying = Task.CompletedTask;
         try
         {
-            await ConfirmAsync(store, sourceId, move, 0, cancellationToken);
-            copying = CopyAsync(store, sourceId, move, copier, ending.Token);
+            await ConfirmAsync(store, move, 0, cancellationToken);
+            copying = CopyAsync(store, source, move, copier, ending.Token);
             var (bytes, movedAt) = (0L, time.GetTimestamp());
             while (await Task.WhenAny(copying, Task.Delay(s_progressPeriod, time, ending.Token)) != copying)
             {
                 (bytes, movedAt) = (copier.Bytes, copier.Bytes == bytes ? movedAt : time.GetTimestamp());
-                await ConfirmAsync(store, sourceId, move, bytes, cancellationToken);
+                await ConfirmAsync(store, move, bytes, cancellationToken);
                 if (time.GetElapsedTime(movedAt) > s_stallTimeout)
                 {
                     throw new ApiException(504, $"nothing was copied for {s_stallTimeout.TotalMinutes} minutes");
@@ -96,13 +99,20 @@ internal sealed class VolumeMover(Func<ClusterAccess?> cluster, Func<Task> manag
             }
 
             await copying;
-            await store.UpdateAsync(transaction => VolumeMoves.Complete(transaction, sourceId, move), cancellationToken);
+            await store.UpdateAsync(
+                transaction => Change(transaction, move, stored => (stored.State, stored.CopiedAt) = (State.Copied, transaction.Now)),
+                cancellationToken);
         }
         catch (ApiException failure)
         {
             await store.UpdateAsync(
-                transaction => VolumeMoves.Change(
-                    transaction, move.Id, (_, stored) => (stored.Failure, stored.FailedAt) = (failure.Message, transaction.Now)),
+                transaction =>
+                {
+                    if (IsCopying(transaction.View, move))
+                    {
+                        VolumeMoves.Fail(transaction, move.Id, failure.Message);
+                    }
+                },
                 cancellationToken);
         }
         finally
@@ -113,33 +123,27 @@ internal sealed class VolumeMover(Func<ClusterAccess?> cluster, Func<Task> manag
     }
 
     /// <summary>Stores the progress. The write also proves that this manager still leads, and that the move is still wanted.</summary>
-    private async Task ConfirmAsync(ClusterStore store, string sourceId, VolumeMove move, long bytes, CancellationToken cancellationToken)
+    private static async Task ConfirmAsync(ClusterStore store, VolumeMove move, long bytes, CancellationToken cancellationToken)
     {
-        if (Lost(store.View, sourceId, move) is { } lost)
-        {
-            throw new ApiException(503, $"node {nodes.NameOf(lost)} is down");
-        }
-
-        if (!await store.UpdateAsync(transaction => VolumeMoves.Change(transaction, move.Id, (_, stored) => stored.Bytes = bytes),
-            cancellationToken))
+        if (!await store.UpdateAsync(transaction => Change(transaction, move, stored => stored.Bytes = bytes), cancellationToken))
         {
             throw new ApiException(409, "the move was cancelled");
         }
     }
 
-    private async Task CopyAsync(
-        ClusterStore store, string sourceId, VolumeMove move, VolumeCopier copier, CancellationToken cancellationToken)
+    private static async Task CopyAsync(
+        ClusterStore store, Node source, VolumeMove move, IVolumeCarrier copier, CancellationToken cancellationToken)
     {
-        List<string> installs = [];
+        List<(string Name, string Id)> staged = [];
         foreach (var name in move.Names)
         {
-            installs.Add($"/swarmnet/volumes/{name}/install?id={Uri.EscapeDataString(await copier.StageAsync(name, cancellationToken))}");
+            staged.Add((name, await copier.StageAsync(name, cancellationToken)));
         }
 
-        await ConfirmAsync(store, sourceId, move, copier.Bytes, cancellationToken);
-        foreach (var install in installs)
+        await ConfirmAsync(store, move, copier.Bytes, cancellationToken);
+        foreach (var (name, id) in staged)
         {
-            await nodes.AskAsync(move.TargetId, "POST", install, null, cancellationToken);
+            await copier.InstallAsync(name, id, MoveRules.ArrivingStamp(source, move, name), cancellationToken);
         }
     }
 }

@@ -1,0 +1,156 @@
+using SwarmNet.Manager.Scheduler;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>What the policy <c>follow</c> does for a task that the node with its volumes does not take.</summary>
+internal abstract record FollowPlan
+{
+    /// <summary>The task's node takes it, or is out of reach for now.</summary>
+    public sealed record NoMove : FollowPlan;
+
+    public sealed record Move(VolumeGroup Group, Node Target, DateTimeOffset NotBefore) : FollowPlan;
+
+    public sealed record Blocked(string Obstacle) : FollowPlan;
+}
+
+/// <summary>Decides whether a group of volumes can move, and where to. Pure.</summary>
+/// <param name="view">The store.</param>
+/// <param name="group">What would move.</param>
+/// <param name="isAsked">Whether somebody asks for the move. That overrides <c>stay</c>, and accepts replacing the target's data.</param>
+internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAsked)
+{
+    private static readonly TimeSpan s_firstRetry = TimeSpan.FromSeconds(5);
+
+    private readonly List<string> _names = group.Names;
+
+    // A service that has chosen "anywhere" holds no automatic move up.
+    private IEnumerable<GroupMember> Bound =>
+        group.Members.Where(member => member.IsLive && (isAsked || VolumePolicy.Stays(view, member.Spec)));
+
+    /// <summary>The plan for a pending task of a service that follows its volumes.</summary>
+    public static FollowPlan Follow(StoreView view, SwarmTask task, ServiceSpec spec, VolumePlacement placement)
+    {
+        var filters = new FilterRun(view, task);
+        var sources = placement.Homes.ConvertAll(copies => view.Nodes.Get(copies[0].NodeId));
+
+        // A host that shuts down would cut the copy off, and it will be back.
+        if (sources.Count == 0 || sources.Exists(node => node is not { Status.State: NodeState.Ready, Description.IsShuttingDown: false })
+            || placement.NodeIds.Select(view.Nodes.Get).Any(node => node is not null && filters.Passes(InfoOf(view, node, []))))
+        {
+            return new FollowPlan.NoMove();
+        }
+
+        var group = VolumeGroup.Of(view, placement.Homes.Select(copies => copies[0]));
+        if (VolumePolicy.Named(view, spec) != "follow" && group.Members.Find(member => member.IsPlaced) is { } running)
+        {
+            return new FollowPlan.Blocked(
+                $"{Wording.Name(view, running.Task)} uses it, and is stopped only for a service that asks for follow");
+        }
+
+        var planner = new MovePlanner(view, group, isAsked: false);
+        return planner.ChooseTarget(task) is { } target
+            ? new FollowPlan.Move(group, target, planner.Failed().Select(RetryAt).DefaultIfEmpty().Max())
+            : new FollowPlan.Blocked(planner.Summary());
+    }
+
+    /// <summary>Why the group cannot go to this node; null if it can.</summary>
+    public string? Obstacle(Node target) => group.Copies.FindAll(copy => copy.NodeId != target.Id) is { Count: > 0 } leaving
+        ? OfSources(leaving) ?? OfUsers(leaving) ?? OfTarget(target, leaving) ?? Refusal(target)
+        : "it is there already";
+
+    /// <summary>The best node for the group: one that has a part of it, then one without a failed move or data of that name.</summary>
+    public Node? ChooseTarget(SwarmTask task)
+    {
+        var (failed, filters) = (Failed(), new FilterRun(view, task));
+        Node? target = null;
+        foreach (var rank in view.Nodes.All.OrderBy(node => node.Id, StringComparer.Ordinal).Where(node => Obstacle(node) is null)
+            .GroupBy(node => (
+                failed.Exists(move => move.TargetId == node.Id),
+                !group.Copies.Exists(copy => copy.NodeId == node.Id),
+                _names.Exists(name => VolumeCopy.On(node, name)?.IsOwned == true)))
+            .OrderBy(rank => rank.Key))
+        {
+            var nodes = rank.Select(node => InfoOf(view, node, _names)).ToList();
+            _ = target is not null || SpreadTree.Build(nodes, task, StrategyLabel.Of(view, task.ServiceId), filters, default)
+                .TryPlace(task, node => target = node.Node, filters, default);
+        }
+
+        return target;
+    }
+
+    /// <summary>A node as the scheduler sees it once the tasks with these volumes have stopped.</summary>
+    private static NodeInfo InfoOf(StoreView view, Node node, List<string> names)
+    {
+        var info = new NodeInfo(node);
+        view.TasksOfNode(node.Id).Except(VolumeMoves.Users(view, node.Id, names)).ToList().ForEach(info.Set);
+        return info;
+    }
+
+    private static DateTimeOffset RetryAt(VolumeMove move) =>
+        move.FailedAt.ToDateTimeOffset() + (s_firstRetry * (1 << (int)Math.Min(move.Failures, 6)));
+
+    private List<VolumeMove> Failed() =>
+        [.. VolumeMoves.All(view).Select(one => one.Move).Where(move => move.Failure.Length > 0 && move.Names.Intersect(_names).Any())];
+
+    /// <summary>Why no node takes the group.</summary>
+    private string Summary() => OfSources(group.Copies) ?? OfUsers(group.Copies)
+        ?? "no other node takes it" + string.Concat(view.Nodes.All.Where(node => group.Copies.Exists(copy => copy.NodeId != node.Id))
+            .OrderBy(node => !Filter.IsReady(node)).Take(3).Select(node => $"; {Wording.Name(node)}: {Obstacle(node)}"));
+
+    private string? OfSources(List<VolumeCopy> leaving) => ReachPolicy.Refusal(view.Cluster?.Spec, ReachLevel.All)
+        ?? leaving.Select(copy => copy switch
+        {
+            _ when view.Nodes.Get(copy.NodeId) is not { } node || !VolumeMoves.CanCopy(node) || VolumeRestore.IsStale(node) =>
+                $"{copy.NodeName} is not ready, or cannot copy volumes",
+            _ when VolumeMoves.Active(view).Any(one => one.Move.Names.Contains(copy.Name)) => "it is being moved already",
+            { Volume.IsFixed: true } => $"volume {copy.Name} has driver options, and only volumes in the daemon's own folder are copied",
+            { IsUsable: false } when copy.OpenOrder(view)?.Stamp?.State != VolumeStamp.Types.State.Current =>
+                $"volume {copy.Name} on {copy.NodeName} is not the current copy",
+            _ when leaving.Find(other => other.Name == copy.Name && other.NodeId != copy.NodeId) is { } other =>
+                $"its services use two volumes named {copy.Name}, on {copy.NodeName} and on {other.NodeName}",
+            _ when !isAsked
+                && !leaving.Exists(other => other.NodeId == copy.NodeId && other.IsTrusted(VolumeCopy.Named(view, other.Name))) =>
+                $"no task has used volume {copy.Name} on {copy.NodeName}, so it is moved only on request",
+            _ => null,
+        }).FirstOrDefault(text => text is not null);
+
+    private string? OfUsers(List<VolumeCopy> leaving) => leaving.Select(Unstoppable).Concat(group.Members.Select(member =>
+            !isAsked && member.IsLive && VolumePolicy.Of(view, member.Spec) == "stay"
+                ? $"{Wording.Name(view, member.Task)} uses it too, and has the volume policy stay"
+                : null))
+        .FirstOrDefault(text => text is not null);
+
+    /// <summary>A move stops and replaces the tasks of replicated services only.</summary>
+    private string? Unstoppable(VolumeCopy copy) => view.TasksOfNode(copy.NodeId).FirstOrDefault(task =>
+        task.DesiredState <= TaskState.Complete && !task.IsFinished() && (task.JobIteration is not null || task.Slot == 0)
+        && VolumeUse.NamesOf(task).Contains(copy.Name)) is { } user
+        ? $"the {(user.JobIteration is null ? "global task" : "job")} {Wording.Name(view, user)} uses it"
+        : null;
+
+    private string? OfTarget(Node target, List<VolumeCopy> leaving) => !VolumeMoves.CanCopy(target) || VolumeRestore.IsStale(target)
+        ? $"{Wording.Name(target)} is not ready, or cannot copy volumes"
+        : leaving.Select(copy => VolumeCopy.On(target, copy.Name)).OfType<VolumeCopy>().Select(own => own.Volume switch
+        {
+            { IsFixed: true } or { IsRemote: true } => $"volume {own.Name} exists there with driver options",
+            { IsReleased: false } when !isAsked && (own.Stamp is not null || VolumePolicy.Protects(view, own.Volume)) =>
+                $"it has other data in volume {own.Name}",
+            _ => Unstoppable(own),
+        }).FirstOrDefault(text => text is not null);
+
+    /// <summary>The members must fit on the node all at once.</summary>
+    private string? Refusal(Node target)
+    {
+        var info = InfoOf(view, target, _names);
+        foreach (var task in Bound.Select(member => member.Task))
+        {
+            if (new FilterRun(view, task) is var filters && !filters.Passes(info))
+            {
+                return $"{Wording.Name(view, task)} cannot run there ({filters.Explain()})";
+            }
+
+            info.Set(task);
+        }
+
+        return null;
+    }
+}

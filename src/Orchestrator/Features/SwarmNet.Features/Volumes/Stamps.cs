@@ -1,0 +1,56 @@
+using System.Security.Cryptography;
+using static SwarmNet.Protocol.VolumeStamp.Types;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>Issues and compares the stamps of copies.</summary>
+internal static class Stamps
+{
+    /// <summary>Most ancestors that a stamp names.</summary>
+    public const int MaxAncestors = 16;
+
+    private const int MaxText = 64;
+
+    /// <summary>Whether the node keeps stamps and follows orders.</summary>
+    public static bool AreKeptBy(Node node) =>
+        node.Description?.MovesVolumes == true && FeatureLevel.Of(node) >= FeatureLevel.VolumeGenerations;
+
+    /// <summary>
+    /// An older leader would never lift a seal or set an old copy aside, so volumes get no stamps while one can be elected.
+    /// </summary>
+    public static bool AreIssued(StoreView view) => view.Managers.All(node => FeatureLevel.Of(node) >= FeatureLevel.VolumeGenerations);
+
+    public static string NewId() => RandomNumberGenerator.GetHexString(16, lowercase: true);
+
+    public static VolumeStamp First(string name) =>
+        new() { Name = name, Identity = Identifiers.New(), Generation = 1, Id = NewId(), State = State.Current };
+
+    /// <summary>The stamp of a copy that is made from this one.</summary>
+    public static VolumeStamp Next(this VolumeStamp stamp, string id, State state) => new()
+    {
+        Name = stamp.Name,
+        Identity = stamp.Identity,
+        Generation = stamp.Generation + 1,
+        Id = id,
+        Ancestors = { stamp.Ancestors.Append(stamp.Id).TakeLast(MaxAncestors) },
+        State = state,
+    };
+
+    /// <summary>The stamp with which an old copy is current again. It is a new branch, so it cannot be taken for its successor.</summary>
+    public static VolumeStamp Revived(this VolumeStamp stamp) =>
+        stamp.State == State.Unreadable ? First(stamp.Name) : stamp.Next(NewId(), State.Current);
+
+    /// <summary>The same copy in another state.</summary>
+    public static VolumeStamp In(this VolumeStamp stamp, State state) => state != State.Current ? new VolumeStamp(stamp) { State = state }
+        : new VolumeStamp(stamp) { State = state, SuccessorId = "", SuccessorNodeId = "", SuccessorNodeName = "", Fingerprint = "" };
+
+    /// <summary>Beyond the ancestors that a stamp names, the generation decides.</summary>
+    public static bool DescendsFrom(this VolumeStamp stamp, VolumeStamp other) => stamp.Identity == other.Identity
+        && (stamp.Ancestors.Contains(other.Id) || stamp.Generation > other.Generation + MaxAncestors);
+
+    /// <summary>Whether a stamp from a node is within bounds, and its texts can be shown.</summary>
+    public static bool IsValid(VolumeStamp stamp) => VolumeUse.IsName(stamp.Name) && stamp.Ancestors.Count <= MaxAncestors
+        && stamp.Generation < uint.MaxValue && stamp.SuccessorNodeName.Length <= 255 && !stamp.SuccessorNodeName.Any(char.IsControl)
+        && stamp.Ancestors.Concat([stamp.Identity, stamp.Id, stamp.SuccessorId, stamp.SuccessorNodeId, stamp.Fingerprint])
+            .All(text => text.Length <= MaxText);
+}

@@ -1,0 +1,49 @@
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
+using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Volumes;
+using SwarmNet.Features.Migration;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>The volumes of this node's engine.</summary>
+internal sealed class VolumeDisk(VolumeStore store, IContainerEngine containers) : IVolumeDisk
+{
+    public bool Has(string volume) => store.Find(volume) is not null;
+
+    public VolumeStamp? StampOf(string volume) => store.StampOf(volume);
+
+    /// <summary>No program can set a change time, so it shows every write without reading the files.</summary>
+    public string FingerprintOf(string volume)
+    {
+        UInt128 sum = 0;
+        foreach (var (path, status) in store.Find(volume) is { } found ? FileListing.Of(found.Path, isLive: true) : [])
+        {
+            ReadOnlySpan<long> numbers = [status.ChangedNs, status.Size];
+            sum += XxHash128.HashToUInt128([.. MemoryMarshal.AsBytes(numbers), .. MemoryMarshal.AsBytes(path.AsSpan())]);
+        }
+
+        return $"{sum:x32}";
+    }
+
+    public bool IsMounted(string volume) => store.IsHeld(volume) || store.MayBeInUse(volume);
+
+    public bool IsReferenced(string volume) =>
+        containers.List().Any(one => one.Config.Owner.Length == 0 && one.MountPoints.Any(mount => mount.Volume == volume));
+
+    public void Locked(string volume, Action change)
+    {
+        lock (store.LockOf(volume))
+        {
+            change();
+        }
+    }
+
+    public void Write(string volume, VolumeStamp stamp) => store.WriteStamp(volume, stamp);
+
+    public void Rename(string volume, string name) => store.Install(store, volume, name, static () => { });
+
+    public void SetAside(string volume) => store.SetAside(volume);
+
+    public void Remove(string volume) => store.Remove(volume);
+}

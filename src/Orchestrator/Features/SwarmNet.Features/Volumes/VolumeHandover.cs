@@ -1,0 +1,123 @@
+using static SwarmNet.Protocol.VolumeStamp.Types;
+using OrderAction = SwarmNet.Protocol.VolumeOrder.Types.Action;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>The writes that pass a volume's slots from one copy to another.</summary>
+internal static class VolumeHandover
+{
+    /// <summary>Makes the target's copy the current one for the slots of the source's copy, which is released.</summary>
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="name">The volume.</param>
+    /// <param name="sourceId">The node of the earlier copy.</param>
+    /// <param name="targetId">The node of the new copy.</param>
+    /// <param name="isStamped">Whether the target has reported the new copy. If not, its record is about the replaced one.</param>
+    public static void Complete(StoreTransaction transaction, string name, string sourceId, string targetId, bool isStamped)
+    {
+        var copies = VolumeCopy.Named(transaction.View, name);
+        var (source, replaced) =
+            (copies.Find(copy => copy.NodeId == sourceId)?.Volume, copies.Find(copy => copy.NodeId == targetId)?.Volume);
+
+        // A slot that left the data behind gets it back, unless the data moves for other slots and to another node than its own.
+        var left = (source?.LeftBy ?? []).ToLookup(slot => source!.Users.Count == 0 || replaced?.Users.Contains(slot) == true);
+        List<string> slots = [.. source?.Users ?? [], .. left[true]];
+        foreach (var other in copies.Where(copy => copy.NodeId != targetId))
+        {
+            if (other.NodeId == sourceId)
+            {
+                other.Change(transaction, VolumeRelease.Release);
+            }
+            else if (other.Volume.Users.Intersect(slots).ToList() is { Count: > 0 } returning)
+            {
+                other.Change(transaction, volume =>
+                {
+                    returning.ForEach(slot => volume.Users.Remove(slot));
+                    volume.LeftBy.AddRange(returning);
+                });
+            }
+        }
+
+        var target = transaction.View.Nodes.Get(targetId)!.Clone();
+        target.Volumes.Remove(replaced ?? new NodeVolume());
+        target.Volumes.Add(new NodeVolume
+        {
+            Name = name,
+            Users = { slots.Union(replaced?.Users ?? []).Take(VolumeRecorder.MaxSlots) },
+            LeftBy = { left[false] },
+            Index = transaction.View.Index,
+            Stamp = isStamped ? replaced?.Stamp : null,
+            IsTrusted = true,
+            IsMoved = !isStamped && (sourceId != targetId || replaced?.Stamp is not null),
+        });
+        if (!isStamped)
+        {
+            target.VolumeOrders.Where(order => order.Volume == name).ToList().ForEach(order => target.VolumeOrders.Remove(order));
+        }
+
+        transaction.Update(target);
+    }
+
+    /// <summary>Releases a copy, and gives its slots to another unless that has been released too.</summary>
+    public static void Succeed(StoreTransaction transaction, VolumeCopy copy, VolumeCopy heir)
+    {
+        copy.Change(transaction, VolumeRelease.Release);
+        if (!heir.Volume.IsReleased)
+        {
+            heir.Change(transaction, volume => Inherit(volume, copy, transaction.View.Index));
+        }
+    }
+
+    /// <summary>Moves the record of a copy to the node under whose ID its host has joined again.</summary>
+    public static void Rejoin(StoreTransaction transaction, VolumeCopy copy, VolumeCopy twin)
+    {
+        copy.Change(transaction, volume =>
+        {
+            VolumeRelease.Release(volume);
+            volume.IsMissing = true;
+        });
+        twin.Change(transaction, volume =>
+        {
+            Inherit(volume, copy, transaction.View.Index);
+            (volume.IsReleased, volume.IsUnexpected) = (copy.Volume.IsReleased, copy.Volume.IsUnexpected);
+        });
+    }
+
+    /// <summary>Makes an old or unused copy the current one. It takes over from another only if that is out of reach.</summary>
+    public static void Revive(StoreTransaction transaction, VolumeCopy copy)
+    {
+        var view = transaction.View;
+        var others = VolumeCopy.Named(view, copy.Name).FindAll(other => other.NodeId != copy.NodeId && !other.Volume.IsReleased);
+        bool IsAtHand(VolumeCopy other) => other.IsUsable && view.Nodes.Get(other.NodeId)?.Status?.State is not (null or NodeState.Down);
+        if (others.Find(other => other.IsRelatedTo(copy) && IsAtHand(other)) is { } newer)
+        {
+            throw Refuse.Precondition($"volume {copy.Name} on {copy.NodeName} is an old copy, and the current one is on {newer.NodeName}: "
+                + $"to go back to the old data, stop its services and run {VolumeRemedies.Release(view, newer)} first");
+        }
+
+        var isOnly = others.Count(other => other.IsOwned) == 1;
+        var lost = others.FindAll(other => other.IsRelatedTo(copy) || (isOnly && other.IsOwned && !IsAtHand(other)));
+        lost.ForEach(other => other.Change(transaction, VolumeRelease.Release));
+        copy.Change(transaction, volume =>
+        {
+            lost.ForEach(other => Inherit(volume, other, view.Index));
+            (volume.IsReleased, volume.IsTrusted, volume.IsUnexpected) = (false, true, false);
+        });
+        copy.Order(transaction, copy.IsUsable ? null : copy.NewOrder(OrderAction.Stamp, copy.Stamp!.Revived()));
+
+        // The target of an interrupted move must not activate its copy when it returns.
+        foreach (var arriving in VolumeCopy.Where(view, volume => volume.Stamp?.State == State.Arriving).Where(copy.IsRelatedTo))
+        {
+            arriving.Order(transaction, null);
+        }
+    }
+
+    private static void Inherit(NodeVolume volume, VolumeCopy from, ulong index)
+    {
+        volume.Users.AddRange(from.Volume.Users.Except(volume.Users).Take(VolumeRecorder.MaxSlots - volume.Users.Count).ToList());
+        volume.LeftBy.AddRange(from.Volume.LeftBy.Except(volume.Users).Except(volume.LeftBy).ToList());
+        (volume.IsTrusted, volume.Index) = (true, index);
+
+        // A restored store knows what it has found only once that has a slot.
+        volume.IsUnexpected &= !from.IsOwned || volume.Stamp?.State != State.Current;
+    }
+}

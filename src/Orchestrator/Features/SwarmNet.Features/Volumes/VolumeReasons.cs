@@ -1,0 +1,123 @@
+using SwarmNet.Features.Diagnostics.Why;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>What <c>why</c> and a drain say about volumes. Pure.</summary>
+internal static class VolumeReasons
+{
+    public static IEnumerable<Reason> Of(StoreView view, Service service)
+    {
+        var (spec, name) = (service.Spec, service.Spec.Annotations.Name);
+        IEnumerable<Reason> unprotected =
+            [.. VolumeWarnings.Unprotected(view, spec).Select(text => new Reason(name, text) { IsNote = true })];
+        if (spec.Task?.Container is not { Mounts.Count: > 0 })
+        {
+            return unprotected;
+        }
+
+        var live = view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()).ToList();
+        return
+        [
+            .. LeftBehind(view, spec),
+            .. live.Where(task => task.Status.State == TaskState.Pending)
+                .Select(task => VolumeRouter.MessageOf(view, VolumePlacement.Of(view, task)) is { } move
+                    ? new Reason(Wording.Name(view, task), move) : null)
+                .OfType<Reason>(),
+            .. live.Where(task => task.NodeId.Length > 0).SelectMany(task => Diverged(view, spec, task).Concat(Blank(view, spec, task))),
+            .. unprotected,
+        ];
+    }
+
+    /// <summary>Why a pending task waits for its volumes; nothing if it does not.</summary>
+    public static List<Reason> OfWait(StoreView view, string subject, SwarmTask task, PlacementReasons rules)
+    {
+        if (VolumePlacement.Of(view, task) is not { } placement || VolumeRouter.ErrorOf(view, task, placement) is not { Length: > 0 } error)
+        {
+            return [];
+        }
+
+        var spec = view.Services.Get(task.ServiceId)!.Spec;
+        var refusals = rules.Of(subject, task, placement.NodeIds.Select(view.Nodes.Get).OfType<Node>());
+        var cause = placement.Demand is not (VolumeDemand.Home or VolumeDemand.Sibling) ? ""
+            : VolumePolicy.Of(view, spec) == VolumePolicy.Named(view, spec)
+                ? $", because its volume policy is {VolumePolicy.Of(view, spec)}"
+            : $", because it shares a volume with a service whose volume policy is {VolumePolicy.Of(view, spec)}";
+        return
+        [
+            new(subject, $"is {error}{cause}", VolumeRemedies.Of(view, task, placement)),
+            .. Failures(view, task, placement).Select(text => new Reason(subject, text)),
+            .. refusals,
+        ];
+    }
+
+    /// <summary>Whether <c>follow</c> is still taking volumes off a drained node, and for which tasks it has failed.</summary>
+    public static (bool IsMoving, List<string> Failures) OfDrain(StoreView view, Node node)
+    {
+        var (isMoving, failures) = (node.VolumeMoves.Any(move => move.Failure.Length == 0), new List<string>());
+        foreach (var task in view.TasksOfNode("").Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()))
+        {
+            if (VolumePlacement.Of(view, task) is not { Demand: not VolumeDemand.Moving } placement
+                || !placement.Homes.Exists(copies => copies[0].NodeId == node.Id)
+                || !VolumePolicy.Follows(view, view.Services.Get(task.ServiceId)!.Spec))
+            {
+                continue;
+            }
+
+            var causes = Failures(view, task, placement).ToList();
+            if (causes.Count == 0
+                && (placement.Demand == VolumeDemand.Settling || VolumeRouter.PlanOf(view, task, placement) is FollowPlan.Move))
+            {
+                isMoving = true;
+            }
+            else
+            {
+                failures.Add($"{Wording.Name(view, task)}: {causes.FirstOrDefault() ?? VolumeRouter.ErrorOf(view, task, placement)}");
+            }
+        }
+
+        return (isMoving, failures);
+    }
+
+    private static IEnumerable<string> Failures(StoreView view, SwarmTask task, VolumePlacement placement) => VolumeMoves.All(view)
+        .Where(one => one.Move.Failure.Length > 0
+            && placement.Homes.Exists(copies => copies.Exists(copy => copy.NodeId == one.Source.Id && one.Move.Names.Contains(copy.Name))))
+        .Select(one => $"the last move to {Wording.NodeName(view, one.Move.TargetId)} failed: {one.Move.Failure}")
+        .Concat(VolumeRouter.PlanOf(view, task, placement) is FollowPlan.Blocked blocked
+            ? [$"its data cannot follow it: {blocked.Obstacle}"] : []);
+
+    private static IEnumerable<Reason> LeftBehind(StoreView view, ServiceSpec spec)
+    {
+        bool IsOwn(string slot) => VolumeUse.IsSlotOf(slot, spec.Annotations.Name);
+        return VolumeCopy.Where(view, volume => volume.LeftBy.Any(IsOwn)).Select(copy => new Reason(
+            Wording.List(copy.Volume.LeftBy.Where(IsOwn)),
+            $"started on another node without its earlier data, which is in volume {copy.Name} on {copy.NodeName}",
+            $"move it to the task's node (`swarm volume move --from {copy.NodeName} {copy.Name} NODE`), "
+                + $"or give it up ({VolumeRemedies.Release(view, copy)})")
+        {
+            IsNote = VolumePolicy.Named(view, spec) == "anywhere",
+        });
+    }
+
+    /// <summary>A reader that started before the volume's first writer may be on another node.</summary>
+    private static IEnumerable<Reason> Blank(StoreView view, ServiceSpec spec, SwarmTask task) =>
+        from use in VolumeUse.Of(task)
+        where !use.IsWritable && view.Nodes.Get(task.NodeId) is { } node && VolumeCopy.On(node, use.Name)?.Volume.IsBlank == true
+        where VolumePolicy.Stays(view, spec)
+        from home in VolumeCopy.Homes(view, spec, use).Where(copy => copy.IsOwned).Take(1)
+        select new Reason(
+            Wording.Name(view, task),
+            $"reads an empty volume {use.Name}, whose data is on {home.NodeName}",
+            $"restart it ({Wording.Update(task, "--force")})");
+
+    /// <summary>A task is not stopped when another copy turns up, but its next one will wait.</summary>
+    private static IEnumerable<Reason> Diverged(StoreView view, ServiceSpec spec, SwarmTask task) =>
+        from use in VolumeUse.Of(task)
+        let own = view.Nodes.Get(task.NodeId) is { } node ? VolumeCopy.On(node, use.Name) : null
+        let rivals = own?.Rivals(view, use.IsAloneIn(spec)) ?? []
+        where rivals.Count > 0
+        select new Reason(
+            Wording.Name(view, task),
+            $"uses volume {use.Name} on {own.NodeName}, which has diverged from the copy on "
+                + $"{Wording.List(rivals.Select(copy => copy.NodeName))}",
+            VolumeRemedies.ForDiverged(view, [.. rivals, own]));
+}

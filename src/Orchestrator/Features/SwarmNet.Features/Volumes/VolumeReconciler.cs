@@ -1,0 +1,184 @@
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>
+/// The leader's one loop for volumes. It begins the moves of the policy <c>follow</c> (<see cref="MovePlanner"/>), takes moves through
+/// their states (<see cref="MoveRules"/>) and keeps the copies' stamps right (<see cref="CopyRules"/>). Those decide; this only writes.
+/// </summary>
+internal sealed class VolumeReconciler : IReconciler
+{
+    private static readonly TimeSpan s_taskPeriod = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_movePeriod = TimeSpan.FromMilliseconds(100);
+
+    private readonly WorkQueue<string> _tasks = new(StringComparer.Ordinal);
+    private readonly WorkQueue<string> _moves = new(StringComparer.Ordinal);
+    private readonly WorkQueue<string> _volumes = new(StringComparer.Ordinal);
+
+    // When the volumes that lack a stamp are to be looked at, because a policy may have changed; and whether all others are too.
+    private DateTimeOffset? _sweep;
+    private bool _sweepsAll;
+
+    public DateTimeOffset? Due => ((DateTimeOffset?[])[_tasks.Due, _moves.Due, _volumes.Due, _sweep]).Min();
+
+    public bool Wants(in StoreEvent change) => change.Subject switch
+    {
+        SwarmTask task => task is { Status.State: TaskState.Pending or TaskState.Assigned, Spec.Container.Mounts.Count: > 0 },
+        Service service =>
+            service.Spec?.Task?.Container is { Mounts.Count: > 0 } && !Equals((change.Before as Service)?.Spec, service.Spec),
+        Node or Cluster => true,
+        _ => false,
+    };
+
+    public void Reset(StoreView view, DateTimeOffset now)
+    {
+        Array.ForEach([_tasks, _moves, _volumes], queue => queue.Clear());
+        view.TasksOfNode("").Where(IsWaiting).ToList().ForEach(task => _tasks.Mark(task.Id, now));
+        VolumeMoves.Active(view).ToList().ForEach(one => _moves.Mark(one.Move.Id, now));
+        (_sweep, _sweepsAll) = (now, true);
+    }
+
+    public void Observe(in StoreEvent change, DateTimeOffset now)
+    {
+        switch (change.Before, change.After)
+        {
+            case (_, SwarmTask task) when IsWaiting(task):
+                _tasks.Mark(task.Id, now);
+                break;
+            case (_, SwarmTask task):
+                VolumeUse.NamesOf(task).ForEach(name => _volumes.Mark(name, now));
+                break;
+            case (Node before, Node after):
+                ObserveNode(before, after, now);
+                break;
+            case (not SwarmTask, _):
+                MarkVolumes(VolumeCopy.In(change.Before).Concat(VolumeCopy.In(change.After)).Select(copy => copy.Volume), now);
+                (_sweep, _sweepsAll) = (now, _sweepsAll || change.Before is Node);
+                break;
+        }
+    }
+
+    public WriteBatch? Plan(StoreView view, DateTimeOffset now)
+    {
+        if (_sweep <= now)
+        {
+            MarkVolumes(
+                view.Nodes.All.SelectMany(node => node.Volumes)
+                    .Where(volume => _sweepsAll || (volume.Stamp is null && (volume.IsReleased || VolumePolicy.Protects(view, volume)))),
+                now);
+            (_sweep, _sweepsAll) = (null, false);
+        }
+
+        var batch = new WriteBatch();
+        while (batch.Count < WriteBatch.Enough && _volumes.TryTake(now, out var name))
+        {
+            Add(batch, view, current => CopyWrite(current, name));
+        }
+
+        while (batch.Count < WriteBatch.Enough && _moves.TryTake(now, out var id))
+        {
+            if (VolumeMoves.Active(view).Any(one => one.Move.Id == id))
+            {
+                _moves.Mark(id, now + s_movePeriod);
+                Add(batch, view, current => MoveWrite(current, id, now));
+            }
+        }
+
+        while (batch.Count < WriteBatch.Enough && _tasks.TryTake(now, out var id))
+        {
+            if (view.Tasks.Get(id) is { } task && IsWaiting(task))
+            {
+                _tasks.Mark(id, now + s_taskPeriod);
+                Add(batch, view, current => TaskWrite(current, id, now));
+            }
+        }
+
+        return batch.Count > 0 ? batch : null;
+    }
+
+    private static bool IsWaiting(SwarmTask task) => task is { NodeId.Length: 0, Status.State: TaskState.Pending, IsGated: false }
+        && task.DesiredState <= TaskState.Complete && VolumeUse.Of(task).Count > 0;
+
+    /// <summary>The decision is made again inside the transaction, where no other write can come between.</summary>
+    private static void Add(WriteBatch batch, StoreView view, Func<StoreView, Action<StoreTransaction>?> decide)
+    {
+        if (decide(view) is not null)
+        {
+            batch.Add(transaction =>
+            {
+                decide(transaction.View)?.Invoke(transaction);
+                return true;
+            });
+        }
+    }
+
+    private static Action<StoreTransaction>? CopyWrite(StoreView view, string name) => new CopyRules(view, name).Next() switch
+    {
+        CopyStep.Order step => transaction => step.Copy.Order(transaction, step.Value),
+        CopyStep.Succeed step => transaction => VolumeHandover.Succeed(transaction, step.Copy, step.Heir),
+        CopyStep.Rejoin step => transaction => VolumeHandover.Rejoin(transaction, step.Copy, step.Twin),
+        CopyStep.Reassign step => transaction => VolumeMoves.Replace(transaction, step.Task),
+        _ => null,
+    };
+
+    private static Action<StoreTransaction>? MoveWrite(StoreView view, string id, DateTimeOffset now) =>
+        VolumeMoves.Active(view).FirstOrDefault(one => one.Move.Id == id) is not ({ } source, { } move) ? null
+        : MoveRules.Next(view, source, move, now) switch
+        {
+            MoveStep.Enter step => transaction => Enter(transaction, id, step),
+            MoveStep.Complete => transaction => VolumeMoves.Complete(transaction, source.Id, move),
+            MoveStep.Fail step => transaction => VolumeMoves.Fail(transaction, id, step.Reason),
+            _ => null,
+        };
+
+    private static void Enter(StoreTransaction transaction, string id, MoveStep.Enter step)
+    {
+        VolumeMoves.Change(transaction, id, (_, move) => (move.State, move.CopyId) = (step.State, step.CopyId));
+        step.Orders.ForEach(one => one.Copy.Order(transaction, one.Order));
+    }
+
+    private static Action<StoreTransaction>? TaskWrite(StoreView view, string id, DateTimeOffset now)
+    {
+        if (view.Tasks.Get(id) is not { } task || !IsWaiting(task) || VolumePlacement.Of(view, task) is not { } placement)
+        {
+            return null;
+        }
+
+        // A task may have written before its node went down. On record, its volume can be waited for or released.
+        if (placement.Sibling is { AreVolumesRecorded: false } lost && view.Nodes.Get(lost.NodeId)?.Status?.State == NodeState.Down)
+        {
+            return transaction => VolumeRecorder.Record(transaction, lost);
+        }
+
+        return VolumeRouter.PlanOf(view, task, placement) is FollowPlan.Move move && move.NotBefore <= now
+            ? transaction => VolumeMoves.Begin(transaction, $"{id}-{view.Index}", move.Group, move.Target.Id)
+            : null;
+    }
+
+    private void ObserveNode(Node before, Node after, DateTimeOffset now)
+    {
+        after.VolumeMoves.Where(move => move.Failure.Length == 0).ToList().ForEach(move => _moves.Mark(move.Id, now));
+        var hasNewLevel = FeatureLevel.Of(before) != FeatureLevel.Of(after);
+        if (before.AreVolumesStale != after.AreVolumesStale
+            || (before.ManagerStatus is not null && (hasNewLevel || after.ManagerStatus is null)))
+        {
+            (_sweep, _sweepsAll) = (now, true);
+        }
+
+        var names = Difference(before.VolumeOrders, after.VolumeOrders).Select(order => order.Volume)
+            .Concat(Difference(before.VolumeMoves, after.VolumeMoves).SelectMany(move => move.Names)).ToHashSet();
+        var isAll = hasNewLevel || before.Status?.State != after.Status?.State;
+        MarkVolumes(Difference(before.Volumes, after.Volumes).Concat(after.Volumes.Where(one => isAll || names.Contains(one.Name))), now);
+
+        static IEnumerable<T> Difference<T>(IEnumerable<T> one, IEnumerable<T> other) => one.Except(other).Concat(other.Except(one));
+    }
+
+    // A volume that a node has merely reported needs nothing.
+    private void MarkVolumes(IEnumerable<NodeVolume> volumes, DateTimeOffset now)
+    {
+        foreach (var volume in volumes.Where(
+            one => one is not { Stamp: null, IsReleased: false, IsMoved: false, Users.Count: 0, LeftBy.Count: 0 }))
+        {
+            _volumes.Mark(volume.Name, now);
+            _volumes.Mark(volume.Stamp?.Name ?? volume.Name, now);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+using SwarmNet.Manager.Scheduler;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>What lets a task start that waits for its volumes. The simulation runs these texts. Pure.</summary>
+internal static class VolumeRemedies
+{
+    private const string JoinAll = "join the hosts that have left the swarm again";
+
+    /// <summary>The alternatives in one text. Those that keep all data come first.</summary>
+    public static string Of(StoreView view, SwarmTask task, VolumePlacement placement) => string.Join("; or ", placement.Demand switch
+    {
+        VolumeDemand.Home => ForHome(view, task, placement),
+        VolumeDemand.Sibling when placement.NodeIds.Count == 0 => [$"wait until {Wording.Name(view, placement.Sibling!)} has started"],
+        VolumeDemand.Sibling => Admit(view, view.Nodes.Get(placement.Sibling!.NodeId)!, [task]),
+        VolumeDemand.Unreported => ForUnreported(view, placement.Unreported.Find(node => node.Status?.State == NodeState.Down)),
+        VolumeDemand.Diverged => [ForDiverged(view, placement.Copies)],
+        VolumeDemand.Lost => ForLost(view, placement.Copies[0]),
+        _ => placement.Copies.Take(1).Select(copy => Reach(view, copy.NodeId, copy.NodeName)
+            ?? (!copy.Volume.IsReleased ? $"release the old copy ({Release(view, copy)})" : null)
+            ?? $"delete the old copy (`swarm volume rm --node {NodeOf(view, copy)} {copy.Name}`)"),
+    });
+
+    public static string Release(StoreView view, VolumeCopy copy) => $"`swarm volume release {copy.Name} {NodeOf(view, copy)}`";
+
+    public static string ForDiverged(StoreView view, List<VolumeCopy> copies) =>
+        "compare them with `swarm volume export --node`, and release each that you do not want ("
+        + string.Join(
+            ", ", copies.Select(copy => Release(view, copy) + (copy.Stamp is null ? "" : $" for generation {copy.Stamp.Generation}")))
+        + ")";
+
+    /// <summary>A node in a command: its name, or its ID if a host has joined again under that name.</summary>
+    private static string NodeOf(StoreView view, string id, string name) =>
+        view.Nodes.All.Any(node => node.Id != id && Wording.Name(node) == name)
+        || view.Cluster!.RemovedNodeVolumes.Any(node => node.NodeId != id && node.NodeName == name) ? id : name;
+
+    private static string NodeOf(StoreView view, Node node) => NodeOf(view, node.Id, Wording.Name(node));
+
+    private static string NodeOf(StoreView view, VolumeCopy copy) => NodeOf(view, copy.NodeId, copy.NodeName);
+
+    private static string Move(StoreView view, VolumeCopy copy, string target) =>
+        $"`swarm volume move --from {NodeOf(view, copy)} {copy.Name} {target}`";
+
+    /// <summary>How to get a copy back; null if its node is there. A copy without a stamp is not recognized under a new node ID.</summary>
+    private static string? Reach(StoreView view, VolumeCopy copy) => Reach(view, copy.NodeId, copy.NodeName) is not { } remedy ? null
+        : VolumeCopy.Named(view, copy.Name).Find(other => other.NodeName == copy.NodeName && other is { IsOwned: false, IsUsable: true }
+            && Reach(view, other.NodeId, other.NodeName) is null) is { } returned
+            ? $"use the volume that {copy.NodeName} has brought back ({Move(view, returned, NodeOf(view, returned))})"
+            : IsReady(view, copy.NodeName) ? JoinAll : remedy;
+
+    /// <summary>How to get a node back; null if it is there.</summary>
+    private static string? Reach(StoreView view, string nodeId, string name) => view.Nodes.Get(nodeId) switch
+    {
+        null => $"join {name} to the swarm again",
+        { Status.State: NodeState.Down } => $"start {name} again",
+        _ => null,
+    };
+
+    private static bool IsReady(StoreView view, string name) =>
+        view.Nodes.All.Any(node => node.Status?.State == NodeState.Ready && Wording.Name(node) == name);
+
+    private static IEnumerable<string> ForHome(StoreView view, SwarmTask task, VolumePlacement placement)
+    {
+        var homes = placement.Homes.ConvertAll(copies => copies[0]);
+        if (homes.Find(copy => Reach(view, copy) is not null) is { } away)
+        {
+            var lost = homes.FindAll(copy => copy.NodeId == away.NodeId);
+            return [Reach(view, away)!, .. GoBack(view, away), StartEmpty(view, lost)];
+        }
+
+        var group = VolumeGroup.Of(view, homes);
+        var target = new MovePlanner(view, group, isAsked: true).ChooseTarget(task);
+        var leaving = group.Copies.Find(copy => copy.NodeId != target?.Id);
+        string[] move = target is null || leaving is null ? []
+            : [$"move the data ({Move(view, leaving, NodeOf(view, target))})"];
+        var home = view.Nodes.Get(homes[0].NodeId)!;
+
+        // Volumes that are apart must come together, so nothing else helps, and giving one up would break the rest.
+        return placement.NodeIds.Count > 0 ? [.. Admit(view, home, [task]), .. move, StartEmpty(view, homes)]
+            : move.Length > 0 ? move
+            : group.Copies.Find(copy => Reach(view, copy) is not null) is { } other ? [Reach(view, other)!]
+            : Admit(view, home, [.. group.Members.Where(member => member.IsLive).Select(member => member.Task)]);
+    }
+
+    /// <summary>How to make a node take the tasks.</summary>
+    private static string[] Admit(StoreView view, Node node, List<SwarmTask> tasks)
+    {
+        List<string> commands = node.Spec?.Availability is null or NodeAvailability.Active ? []
+            : [$"`swarm node update --availability active {NodeOf(view, node)}`"];
+        commands.AddRange(
+            from task in tasks
+            from text in view.Services.Get(task.ServiceId)?.Spec.Task.Placement?.Constraints ?? []
+            where Constraint.TryParse([text], out var parsed, out _) && !Constraint.AllMatch(parsed, node)
+            select Wording.Update(task, $"--constraint-rm '{Wording.Plain(text).Replace("'", "'\\''", StringComparison.Ordinal)}'"));
+        return [Reach(view, node.Id, Wording.Name(node))
+            ?? $"make {Wording.Name(node)} available to it" + (commands.Count > 0 ? $" ({string.Join(", ", commands.Distinct())})" : "")];
+    }
+
+    private static string[] ForUnreported(StoreView view, Node? down) => down is null ? ["wait until the nodes have reconnected"]
+        : IsReady(view, Wording.Name(down))
+            ? [$"remove the former node of {Wording.Name(down)}, which has joined again (`swarm node rm {down.Id}`)"]
+            : [$"start {Wording.Name(down)} again", $"give up what it may have (`swarm node rm {NodeOf(view, down)}`)"];
+
+    private static IEnumerable<string> ForLost(StoreView view, VolumeCopy copy)
+    {
+        var find = Reach(view, copy)
+            ?? (copy.Stamp is { SuccessorNodeId.Length: > 0 } stamp && !IsReady(view, stamp.SuccessorNodeName)
+                ? Reach(view, stamp.SuccessorNodeId, stamp.SuccessorNodeName)
+                : null)
+            ?? VolumeCopy.Where(view, volume => volume.Stamp?.State == VolumeStamp.Types.State.Arriving).Where(copy.IsRelatedTo)
+                .Select(arriving => arriving.OpenOrder(view) is { Failure: { Length: > 0 } failure }
+                    ? $"correct this on {arriving.NodeName}: {failure}" : null)
+                .FirstOrDefault()
+            ?? JoinAll;
+        var unused = VolumeCopy.Named(view, copy.Name).Where(other => other is { IsUsable: true, IsOwned: false }
+                && other.Volume is { IsReleased: false, IsBlank: false, IsRemote: false } && Reach(view, other) is null)
+            .OrderBy(other => other.Stamp is null).Take(3)
+            .Select(other => $"go on with the volume on {other.NodeName} if it is newer ({Move(view, other, NodeOf(view, other))})");
+        return [find, .. unused, .. GoBack(view, copy), StartEmpty(view, [copy])];
+    }
+
+    /// <summary>The latest old copy that is within reach.</summary>
+    private static IEnumerable<string> GoBack(StoreView view, VolumeCopy lost) => VolumeCopy.Named(view, lost.Name)
+        .Where(copy => (copy.IsRelatedTo(lost) || copy == lost) && copy is { IsUsable: false, Volume.IsMissing: false }
+            && Reach(view, copy) is null)
+        .OrderByDescending(copy => copy.Stamp!.Generation).Take(1)
+        .Select(copy => $"go back to the older data on {copy.NodeName} ({Move(view, copy, NodeOf(view, copy))})");
+
+    private static string StartEmpty(StoreView view, List<VolumeCopy> copies) =>
+        $"start without the data ({string.Join(", ", copies.Select(copy => Release(view, copy)))})";
+}

@@ -1,0 +1,27 @@
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>What a restored store must not act on. Volumes may have moved since the backup, and only the nodes know.</summary>
+internal static class VolumeRestore
+{
+    public static void Doubt(Node node)
+    {
+        node.AreVolumesStale = node.Description?.MovesVolumes == true;
+        node.VolumeMoves.Clear();
+        node.VolumeOrders.Clear();
+    }
+
+    /// <summary>Shuts down a task that was given a node for its volumes but had not started. Its replacement is placed anew.</summary>
+    public static bool TryCancel(SwarmTask task)
+    {
+        if (task.NodeId.Length == 0 || !task.IsRunnable() || task.Status?.State >= TaskState.Running || VolumeUse.Of(task).Count == 0)
+        {
+            return false;
+        }
+
+        task.DesiredState = TaskState.Shutdown;
+        return true;
+    }
+
+    /// <summary>Whether the store's list of the node's volumes is that of a backup.</summary>
+    public static bool IsStale(Node node) => node is { AreVolumesStale: true, Description.MovesVolumes: true };
+}

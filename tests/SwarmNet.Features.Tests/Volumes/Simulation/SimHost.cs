@@ -1,0 +1,159 @@
+using SwarmNet.Engine.Volumes;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Tests.Simulation;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.Tests.Volumes.Simulation;
+
+/// <summary>A host with a disk. It follows the real rules for orders, mounts and pruning, and is often late.</summary>
+/// <param name="cluster">The swarm.</param>
+/// <param name="name">Its host name.</param>
+/// <param name="level">Its feature level. An earlier release gets no orders, and so has no stamps.</param>
+/// <param name="started">Called when a task has mounted its volumes.</param>
+internal sealed class SimHost(SimCluster cluster, string name, uint level, Action<SimHost, SwarmTask> started)
+{
+    private SimNode? _agent;
+    private ReportVolumesRequest? _reported;
+    private ulong _seenIndex;
+
+    public string Name => name;
+
+    public SimDisk Disk { get; } = new();
+
+    public List<string> NodeIds { get; } = [];
+
+    public bool IsUp { get; private set; } = true;
+
+    /// <summary>Its node in the store; null if the swarm has removed it, or was restored from a backup that lacks it.</summary>
+    public Node? Node => _agent is null ? null : cluster.View.Nodes.Get(_agent.Id);
+
+    public bool IsConnected => IsUp && Node is not null;
+
+    /// <summary>Whether it has nothing to do or to report.</summary>
+    public bool IsIdle { get; private set; }
+
+    /// <summary>Joins under a new node ID.</summary>
+    public void Join()
+    {
+        cluster.Nodes.Remove(_agent!);
+        _agent = cluster.AddNode();
+        NodeIds.Add(_agent.Id);
+        _agent.TryEnter = TryEnter;
+        cluster.UpdateNode(_agent.Id, node =>
+            (node.Description.Hostname, node.Description.MovesVolumes, node.Description.FeatureLevel) = (name, true, level));
+        Disk.Mounts.Clear();
+        Start();
+    }
+
+    public void Crash()
+    {
+        IsUp = false;
+        Disk.Mounts.Clear();
+        _agent!.Kill();
+    }
+
+    /// <summary>Boots, or opens a new session.</summary>
+    public void Start()
+    {
+        (IsUp, IsIdle, _reported, _seenIndex) = (true, false, null, 0);
+        _agent!.Return(rebooted: false);
+        _agent.Wake();
+    }
+
+    public void Prune() => Disk.Volumes.Where(one => !Disk.IsMounted(one.Key) && StampRules.MayPrune(one.Key, one.Value.Stamp)).ToList()
+        .ForEach(one => Disk.Remove(one.Key));
+
+    public void Act()
+    {
+        IsIdle = true;
+        if (!IsUp || Node is not { } node)
+        {
+            Disk.Mounts.Clear();
+            return;
+        }
+
+        // After a restore, the store and the host disagree about what runs.
+        var tasks = cluster.View.TasksOfNode(node.Id);
+        Disk.Mounts.Keys.Where(id => !tasks.Any(task => task.Id == id && !task.IsFinished())).ToList()
+            .ForEach(id => Disk.Mounts.Remove(id));
+        foreach (var task in tasks.Where(task => task.Status.State == TaskState.Running && !Disk.Mounts.ContainsKey(task.Id)))
+        {
+            _agent!.Report(task, TaskState.Failed, "the task's container is gone");
+        }
+
+        IsIdle = node.VolumeOrders.Count == 0 && List().Equals(_reported);
+        if (!IsIdle && cluster.Random.Next(3) > 0)
+        {
+            Work(node);
+        }
+    }
+
+    private void Work(Node node)
+    {
+        List<VolumeOrder> failed = [];
+        Disk.BeforeChange = () => _ = cluster.Random.Next(20) > 0 ? 0 : throw new OperationCanceledException();
+        try
+        {
+            foreach (var order in node.VolumeOrders)
+            {
+                try
+                {
+                    VolumeOrders.Apply(Disk, order);
+                }
+                catch (ApiException e)
+                {
+                    failed.Add(new VolumeOrder(order) { Failure = e.Message });
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The daemon was killed between two changes.
+        }
+
+        // Sometimes the order is carried out and its report is late.
+        if (cluster.Random.Next(4) > 0)
+        {
+            var (report, response) = (List(), new ReportVolumesResponse());
+            cluster.Commit(transaction => response = VolumeCatalogService.Apply(
+                transaction, node.Id, new ReportVolumesRequest(report) { SeenIndex = _seenIndex, FailedOrders = { failed } }));
+            (_seenIndex, _reported) = (response.Index, response.IsOutdated ? null : report);
+        }
+    }
+
+    private ReportVolumesRequest List()
+    {
+        var report = new ReportVolumesRequest { Local = { Disk.Volumes.Keys } };
+        foreach (var (volume, contents) in Disk.Volumes.Where(one => one.Value.Stamp is not null))
+        {
+            report.Stamps[volume] = contents.Stamp;
+        }
+
+        return report;
+    }
+
+    private bool TryEnter(SwarmTask task, TaskState state)
+    {
+        if (state is not (TaskState.Ready or TaskState.Running))
+        {
+            Disk.Mounts.Remove(task.Id);
+            return true;
+        }
+
+        var uses = VolumeUse.Of(task);
+        if (!uses.TrueForAll(use => StampRules.MayMount(use.Name, Disk.StampOf(use.Name))))
+        {
+            return false;
+        }
+
+        uses.ForEach(use => Disk.Volumes.TryAdd(use.Name, new SimVolume([])));
+        if (state == TaskState.Running)
+        {
+            Disk.Mounts[task.Id] = uses;
+            started(this, task);
+        }
+
+        return true;
+    }
+}

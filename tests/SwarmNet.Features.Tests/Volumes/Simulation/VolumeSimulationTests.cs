@@ -1,0 +1,53 @@
+using System.Globalization;
+using SwarmNet.Protocol;
+using SwarmNet.Testing;
+
+namespace SwarmNet.Features.Tests.Volumes.Simulation;
+
+/// <summary>SWARMNET_VOLUME_SEEDS sets the number of seeds, which follow the one that the test prints.</summary>
+[TestFixture]
+public sealed class VolumeSimulationTests
+{
+    [Test]
+    public async Task Whatever_operators_do_no_task_starts_on_old_data_and_every_remedy_works()
+    {
+        var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "300", CultureInfo.InvariantCulture);
+        List<string> failures = [];
+        foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
+        {
+            failures.AddRange(await PlayAsync(seed, FeatureLevel.VolumeGenerations) is { } failure ? [failure] : []);
+        }
+
+        Assert.That(failures.Count, Is.Zero, () => string.Join("\n\n", failures));
+    }
+
+    [TestCase("with old or empty data")]
+    [TestCase("has been deleted")]
+    public async Task Without_stamps_it_finds_the_old_copy_and_the_pruned_copy(string violation)
+    {
+        for (var seed = 0; seed < 1000; seed++)
+        {
+            if ((await PlayAsync(seed, FeatureLevel.Migration))?.Split('\n')[0].Contains(violation, StringComparison.Ordinal) == true)
+            {
+                return;
+            }
+        }
+
+        Assert.Fail($"No seed has shown \"{violation}\".");
+    }
+
+    private static async Task<string?> PlayAsync(int seed, uint level)
+    {
+        await using var swarm = new SimSwarm(seed, level: level);
+        var person = new SimOperator(swarm);
+        try
+        {
+            person.Play();
+            return null;
+        }
+        catch (Exception e)
+        {
+            return $"SWARMNET_SEED={seed}: {(e is VolumeViolation ? e.Message : e)}\n{string.Join('\n', person.Log)}\n{swarm.Dump()}";
+        }
+    }
+}

@@ -1,0 +1,166 @@
+using SwarmNet.Features.Tests.Volumes.Simulation;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Protocol;
+using static SwarmNet.Protocol.VolumeStamp.Types;
+
+namespace SwarmNet.Features.Tests.Volumes;
+
+/// <summary>What the seeded simulation does not check: which old copies remain, and swarms with earlier releases.</summary>
+[TestFixture]
+public sealed class VolumeCopyTests
+{
+    private SimSwarm _swarm = null!;
+
+    private SimHost H1 => _swarm.Host("h1");
+
+    private SimHost H2 => _swarm.Host("h2");
+
+    private SimHost H3 => _swarm.Host("h3");
+
+    [TearDown]
+    public async Task TearDown() => await _swarm.DisposeAsync();
+
+    [Test]
+    public void Only_the_latest_unchanged_ancestor_and_changed_ones_remain()
+    {
+        Start("stay");
+        Move(H2);
+        H1.Disk.Volumes["data"] = H1.Disk.Volumes["data"] with { Writes = [-1] };
+        Array.ForEach([H3, H2, H3, H2], Move);
+        Assert.That(Copies(), Is.EqualTo("h1 data 1 Superseded, h2 data 6 Current, h3 data 5 Superseded"));
+    }
+
+    [Test]
+    public void Copies_that_have_diverged_are_both_kept_until_one_is_released()
+    {
+        Start("stay");
+        var backup = _swarm.View;
+        Move(H2);
+        _swarm.PowerOff(H2);
+        _swarm.Settle();
+        _swarm.Ledger.GiveUp("data", null);
+        Assert.That(_swarm.Move("data", H1, H1), Is.Null, "going back to the old copy");
+        _swarm.Settle();
+        H2.Start();
+        _swarm.Update("db", spec => spec.Replicated.Replicas = 0);
+        _swarm.Restore(backup);
+        _swarm.Settle();
+        Assert.That(_swarm.Waiting.Single().Status.Err, Does.Contain("have diverged"));
+
+        Assert.That(_swarm.Release("data", "h2"), Is.Null);
+        _swarm.Settle();
+        Assert.That((Copies(), H1.Disk.IsMounted("data")), Is.EqualTo(("h1 data 2 Current, h2 data 2 Released", true)));
+    }
+
+    [Test]
+    public void The_copies_of_an_earlier_release_are_adopted([Values("stay", "anywhere")] string policy)
+    {
+        Start(policy, FeatureLevel.Migration);
+        Move(H2);
+        Assert.That(Copies(), Is.EqualTo("h1 data, h2 data"));
+        _swarm.Hosts.ForEach(host => SetLevel(host, FeatureLevel.VolumeGenerations));
+        Assert.That(Copies(), Is.EqualTo("h1 data 1 Released, h2 data 1 Current"));
+    }
+
+    [Test]
+    public void A_move_to_an_old_worker_still_retires_its_source()
+    {
+        Start("stay");
+        SetLevel(H2, FeatureLevel.Migration);
+        Move(H2);
+        Assert.That((Copies(), H2.Disk.IsMounted("data")), Is.EqualTo(("h1 data 1 Released, h2 data", true)));
+    }
+
+    [Test]
+    public void No_stamp_is_issued_while_an_old_manager_can_lead()
+    {
+        _swarm = new SimSwarm(1);
+        _swarm.Cluster.UpdateNode(H3.Node!.Id, node => (node.Role, node.ManagerStatus) = (NodeRole.Manager, new ManagerStatus()));
+        SetLevel(H3, FeatureLevel.Migration);
+        Deploy("db", "stay", "data");
+        Move(H2);
+        Assert.That(Copies(), Is.EqualTo("h1 data, h2 data"));
+        SetLevel(H3, FeatureLevel.VolumeGenerations);
+        Assert.That(Copies(), Is.EqualTo("h1 data 1 Released, h2 data 1 Current"));
+    }
+
+    [Test]
+    public void A_volume_without_a_policy_stays_independent_even_if_it_is_released()
+    {
+        Start("anywhere");
+        _swarm.Update("db", spec => spec.Replicated.Replicas = 0);
+        _swarm.Settle();
+        Assert.That(_swarm.Release("data", "h1"), Is.Null);
+        _swarm.Settle();
+        Assert.That(Copies(), Is.EqualTo("h1 data"));
+    }
+
+    [Test]
+    public void A_move_follows_the_services_constraints_and_not_the_tasks()
+    {
+        Start("stay");
+        _swarm.Update("db", spec => spec.Task.Placement.Constraints.Add("node.hostname==h1"));
+        _swarm.Settle();
+        Assert.That(_swarm.Move("data", null, H2), Does.Contain("db.1 cannot run there"));
+        Assert.That(_swarm.Waiting, Is.Empty);
+        _swarm.Update("db", spec => spec.Task.Placement.Constraints.Clear());
+        _swarm.Settle();
+        Move(H2);
+    }
+
+    [Test]
+    public void A_failed_move_fails_the_drain_and_lifts_the_seal()
+    {
+        Start("follow");
+        _swarm.FailingCopies = int.MaxValue;
+        _swarm.SetAvailability(H1, NodeAvailability.Drain);
+        while (VolumeMoves.Active(_swarm.View).FirstOrDefault().Move?.State != VolumeMove.Types.State.Copying)
+        {
+            Assert.That(VolumeReasons.OfDrain(_swarm.View, H1.Node!).Failures, Is.Empty);
+            _swarm.Tick();
+        }
+
+        Assert.That(H1.Disk.StampOf("data")!.State, Is.EqualTo(State.Sealed));
+        _swarm.Cluster.Commit(transaction => VolumeMoves.Fail(transaction, H1.Node!.VolumeMoves.Single().Id, "disk full"));
+        _swarm.Settle();
+        Assert.That(VolumeReasons.OfDrain(_swarm.View, H1.Node!).Failures.Single(), Does.Contain("db.1").And.Contain("disk full"));
+        Assert.That(Copies(), Is.EqualTo("h1 data 1 Current"));
+    }
+
+    [Test]
+    public void A_drain_warns_of_the_data_that_stays([Values] bool isStopped)
+    {
+        Start(isStopped ? "follow" : "stay");
+        _swarm.Update("db", spec => spec.Replicated.Replicas = isStopped ? 0UL : 1);
+        _swarm.Settle();
+        Assert.That(VolumeWarnings.OfDrain(_swarm.View, H1.Node!).Single(), Does.Contain("volume data").And.Contain("stays on h1"));
+    }
+
+    private void Start(string policy, uint level = FeatureLevel.VolumeGenerations)
+    {
+        _swarm = new SimSwarm(1, level: level);
+        Deploy("db", policy, "data");
+    }
+
+    private void Deploy(string name, string? policy, params string[] volumes)
+    {
+        _swarm.Cluster.AddService(SimSwarm.Service(name, policy, volumes));
+        _swarm.Settle();
+    }
+
+    private void Move(SimHost target)
+    {
+        Assert.That(_swarm.Move("data", null, target), Is.Null);
+        _swarm.Settle();
+        Assert.That(target.Disk.IsMounted("data"), Is.True, _swarm.Dump);
+    }
+
+    private void SetLevel(SimHost host, uint level)
+    {
+        _swarm.Cluster.UpdateNode(host.Node!.Id, node => node.Description.FeatureLevel = level);
+        _swarm.Settle();
+    }
+
+    private string Copies() => string.Join(", ", _swarm.Hosts.SelectMany(
+        host => host.Disk.Volumes, (host, one) => $"{host.Name} {one.Key} {one.Value.Stamp?.Generation} {one.Value.Stamp?.State}".Trim()));
+}
