@@ -163,6 +163,19 @@ public sealed class VolumePluginTests
         Assert.That((plugin.MountCalls, node.Engine.PluginVolumes.Problems.Count), Is.EqualTo(("Unmount Mount Unmount", 0)));
     }
 
+    [Test]
+    public async Task A_plugin_chooses_its_names([Values("nas/export", "db@store", "../up")] string name)
+    {
+        await using var node = await TestNode.StartAsync();
+        using var plugin = new FakePlugin(node);
+        await node.Engine.PluginVolumes.CreateAsync(name, "fake", s_none, s_none, "", default);
+        var task = Writer("", "true");
+        task.Spec.Container.Mounts[0].Source = name;
+        await RunAsync(node, task, TaskState.Complete);
+        Assert.That(plugin.MountCalls, Is.EqualTo("Mount Unmount"));
+        Assert.That((await node.Engine.PluginVolumes.ListAsync(default)).Volumes.Select(volume => volume.Name), Does.Contain(name));
+    }
+
     [TestCase("other.spec", "", "plugin \"p\" not found")]
     [TestCase("p.spec", "nowhere", "must begin with unix://")]
     [TestCase("p.json", "[", "p.json")]

@@ -54,6 +54,15 @@ public sealed class VerifiedCopyTests
     }
 
     [Test]
+    public void The_attribute_of_fake_super_is_copied()
+    {
+        FileNodes.SetAttribute($"{_folder}/source/a/same", "user.rsync.%stat", "100600 0,0 7:8"u8);
+        Copy.Run(isLive: true);
+        Copy.Run(isLive: false);
+        Assert.That(FileNodes.TryGetAttribute($"{_folder}/target/a/same", "user.rsync.%stat"), Is.EqualTo("100600 0,0 7:8"u8.ToArray()));
+    }
+
+    [Test]
     public void A_missing_source_is_an_error_and_not_an_empty_copy()
     {
         Copy.Run(isLive: true);

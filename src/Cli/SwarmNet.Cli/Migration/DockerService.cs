@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
@@ -80,10 +81,26 @@ internal static class DockerService
     {
         if (ProcessFolder is not null || Ask("is-enabled", Unit).Output != "masked")
         {
-            // Both fail for a unit that is masked already, and masking also for one whose file is in /etc.
+            // This fails for a unit that is masked already.
             _ = Ask(["disable", .. units.Keys]);
             Systemctl(["stop", .. units.Keys]);
-            _ = Ask(["mask", .. units.Keys]);
+        }
+
+        // A unit whose file is in /etc cannot be masked. It gets a condition that never holds.
+        var unmasked = units.Keys.Where(unit => Ask("mask", unit).Code != 0).ToList();
+        foreach (var guard in unmasked.Select(GuardOf))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(guard)!);
+            DurableFile.Replace(
+                guard,
+                Encoding.UTF8.GetBytes(
+                    $"# This host runs SwarmNet. \"swarm migrate --back\" removes this file.\n[Unit]\nConditionPathExists=!{guard}\n"),
+                DurableFile.Secret | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+        }
+
+        if (unmasked.Count > 0)
+        {
+            Systemctl("daemon-reload");
         }
     }
 
@@ -111,6 +128,12 @@ internal static class DockerService
 
     public static void Start(Dictionary<string, bool> units)
     {
+        if (units.Keys.Select(GuardOf).Where(File.Exists).ToList() is { Count: > 0 } guards)
+        {
+            guards.ForEach(guard => DurableFile.Delete(guard));
+            Systemctl("daemon-reload");
+        }
+
         Systemctl(["unmask", .. units.Keys]);
         if (units.ContainsValue(true))
         {
@@ -119,6 +142,8 @@ internal static class DockerService
 
         Systemctl(["start", .. units.Keys]);
     }
+
+    private static string GuardOf(string unit) => $"/etc/systemd/system/{unit}.d/zz-swarmnet.conf";
 
     public static void Systemctl(params string[] arguments)
     {

@@ -32,7 +32,7 @@ internal sealed class ForwardSteps(MigratingHost host)
                 return Inventory(journal);
             case MigrationStep.StopDocker:
                 host.Say("Stopping Docker.");
-                DockerService.Stop(journal.Units);
+                new GracefulStop(new DockerNode(journal.DockerRoot), host.Say).Run(() => DockerService.Stop(journal.Units));
                 RequireDockerStopped(journal);
                 DockerService.RemoveTunnels(journal.DockerExecRoot);
                 break;

@@ -52,7 +52,9 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
         var running = containers.FindAll(container => container.IsTrue("State", "Running"));
         ContainerCheck.Containers(running, findings);
         CheckNetworks();
-        CheckVolumes(journal with { Volumes = MigratingHost.Volumes(host.Docker) }, own, containers, ContainerCheck.StopSeconds(running));
+        var grace = new DockerNode(journal.DockerRoot).SlowTasks().Select(task => (long)task.Grace.TotalSeconds).Append(0).Max();
+        CheckVolumes(
+            journal with { Volumes = MigratingHost.Volumes(host.Docker) }, own, containers, grace + ContainerCheck.StopSeconds(running));
         try
         {
             if (journal.Managers is not null)

@@ -71,6 +71,7 @@ internal sealed class HostMigration(Invocation invocation, MigratingHost host, J
             return 0;
         }
 
+        new GracefulStop(new DockerNode(journal.DockerRoot), host.Say).ResumeShims();
         var steps = new BackSteps(host);
         if (!MigrationOrder.IsGoingBack(journal.Step))
         {

@@ -39,7 +39,8 @@ internal sealed class ReturnedVolumes(string root, MigrationJournal journal)
     private bool IsReturned(SourceVolume volume) => journal.Volumes.Find(known => known.Name == volume.Name) is { } known
         ? known.IsCopied() && volume.IsCopied()
         : volume is { Driver: "local", Options.Count: 0 } && !volume.Labels.ContainsKey("com.docker.volume.anonymous")
-            && !volume.Name.Contains(".replaced-", StringComparison.Ordinal);
+            && !volume.Name.Contains(".replaced-", StringComparison.Ordinal)
+            && !volume.Name.Contains(".arriving-", StringComparison.Ordinal);
 
     private string DataOf(string name) => Path.Combine(journal.DockerRoot, "volumes", name, "_data");
 

@@ -7,10 +7,15 @@ using SwarmNet.Engine.Images;
 
 namespace SwarmNet.Features.Migration;
 
+/// <summary>A running task whose stop grace period is longer than the time that Docker gives containers when it shuts down.</summary>
+internal sealed record SlowTask(string Name, string ContainerId, int Pid, string StopSignal, TimeSpan Grace);
+
 /// <summary>What a Docker Engine stores about its own node. Its files are only read. Errors are <see cref="MigrationException"/>.</summary>
 /// <param name="root">Docker's data root.</param>
 internal sealed class DockerNode(string root)
 {
+    private static readonly TimeSpan s_shutdownGrace = TimeSpan.FromSeconds(10);
+
     public string SwarmFolder => Path.Combine(root, "swarm");
 
     /// <summary>The address options of <c>docker swarm init</c> or <c>join</c>; empty where Docker chooses.</summary>
@@ -66,6 +71,50 @@ internal sealed class DockerNode(string root)
             ? Text(container, "Name").TrimStart('/')
             : null))
         .FirstOrDefault(name => name is not null);
+
+    public HashSet<string> ContainerIds() => !Directory.Exists(Path.Combine(root, "containers")) ? []
+        : [.. new DirectoryInfo(Path.Combine(root, "containers")).EnumerateDirectories().Select(folder => folder.Name)];
+
+    public List<SlowTask> SlowTasks()
+    {
+        var graces = Tasks().Where(task => task.Spec?.Container?.StopGracePeriod?.ToTimeSpan() > s_shutdownGrace)
+            .ToDictionary(task => task.Id, task => task.Spec.Container.StopGracePeriod.ToTimeSpan());
+        return [.. ContainerIds().Select(id => Path.Combine(root, "containers", id, "config.v2.json")).Where(File.Exists)
+            .Select(path => Read(path, container =>
+            {
+                var (id, pid) = (Text(container, "ID"), container.GetProperty("State").GetProperty("Pid").GetInt32());
+                var config = container.GetProperty("Config");
+                var taskId = config.TryGetProperty("Labels", out var labels) ? Text(labels, "com.docker.swarm.task.id") : "";
+                var name = Text(container, "Name").TrimStart('/').Replace($".{taskId}", "", StringComparison.Ordinal);
+                return graces.TryGetValue(taskId, out var grace) && IsAlive(id, pid)
+                    ? new SlowTask(name, id, pid, Text(config, "StopSignal"), grace)
+                    : null;
+            })).OfType<SlowTask>()];
+    }
+
+    private List<SwarmTask> Tasks()
+    {
+        var path = Path.Combine(SwarmFolder, "worker", "tasks.db");
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                // Without the advisory lock that .NET's own streams take, which Docker's would refuse.
+                using var file = Linux.FileNodes.OpenRead(path);
+                var bytes = new byte[file.Length];
+                file.ReadExactly(bytes);
+                return DockerTasks.Parse(bytes);
+            }
+            catch (Exception e) when (e is FormatException or IOException or Linux.LinuxException)
+            {
+                if (attempt == 3)
+                {
+                    throw new MigrationException(
+                        $"Docker's file {path}, which has the tasks' stop grace periods, cannot be read: {e.Message}");
+                }
+            }
+        }
+    }
 
     // A record can outlive its process, whose ID is then used again.
     private static bool IsAlive(string id, int pid)

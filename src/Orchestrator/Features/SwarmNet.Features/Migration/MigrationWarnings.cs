@@ -52,6 +52,14 @@ internal static class MigrationWarnings
             {
                 yield return $"Service {service.Spec.Annotations.Name} {warning}";
             }
+
+            if (service is { JobStatus: null, Spec.Task.Restart.MaxAttempts: > 0 }
+                && store.Tasks.Where(task => task.ServiceId == service.Id)
+                .GroupBy(SlotKey.Of).Any(slot => slot.All(task => task.IsDead())))
+            {
+                yield return $"Service {service.Spec.Annotations.Name} has used up its restart attempts, and gets them again. "
+                    + "Scale it to 0 if it must not run.";
+            }
         }
     }
 

@@ -26,9 +26,10 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     // ACLs are compared as extended attributes. SELinux labels are the host's to assign.
     private const string HostLabel = "security.selinux";
 
+    // Given twice, --xattrs also copies the attributes that rsync's own --fake-super keeps.
     private static readonly string[] s_rsync =
     [
-        "rsync", "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids", "--delete", "--modify-window=-1",
+        "rsync", "--archive", "--hard-links", "--acls", "-XX", "--sparse", "--numeric-ids", "--delete", "--modify-window=-1",
         "--filter=-x system.*", $"--filter=-x {HostLabel}",
     ];
 
@@ -73,6 +74,16 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
                 $"The copy of {source}{difference} differs from it. Stop what still writes there, and run the command again.");
         }
 
+        // What rsync cannot reproduce must show while Docker still runs. Unlike contents, metadata cannot change unnoticed.
+        if (isLive && originals.Keys.Except(equal).FirstOrDefault(path => originals[path].ChangedNs < settledNs
+            && copies.TryGetValue(path, out var copy) && !HasSameMetadata(path, originals[path], copy, isLive)
+            && FileListing.StatusOf(source + path) == originals[path]) is { } lost)
+        {
+            throw new MigrationException(
+                $"The owner, mode or attributes of {source}{lost} are not kept in {target}. "
+                + "Give the data root a file system that keeps them.");
+        }
+
         DurableFile.SyncTree(target);
         var records =
             equal.Where(path => originals[path].ChangedNs < settledNs).Select(path => Record(path, originals[path], copies[path]));
@@ -108,12 +119,23 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     {
         try
         {
-            return copies.TryGetValue(path, out var copy)
-                && (original.Mode, original.Owner, original.Group, original.ModifiedSeconds, original.Special)
-                    == (copy.Mode, copy.Owner, copy.Group, copy.ModifiedSeconds, copy.Special)
-                && Attributes(source + path).SequenceEqual(Attributes(target + path))
+            return copies.TryGetValue(path, out var copy) && HasSameMetadata(path, original, copy, isLive)
                 && (original.IsRegular ? original.Size == copy.Size && HasSameBytes(path, original.Size)
                     : FileNodes.TryReadLink(source + path) == FileNodes.TryReadLink(target + path));
+        }
+        catch (LinuxException e) when (isLive && e.Errno is Errno.ENOENT or Errno.ENOTDIR or Errno.ELOOP)
+        {
+            return false;
+        }
+    }
+
+    private bool HasSameMetadata(string path, FileStatus original, FileStatus copy, bool isLive)
+    {
+        try
+        {
+            return (original.Mode, original.Owner, original.Group, original.ModifiedSeconds, original.Special)
+                    == (copy.Mode, copy.Owner, copy.Group, copy.ModifiedSeconds, copy.Special)
+                && Attributes(source + path).SequenceEqual(Attributes(target + path));
         }
         catch (LinuxException e) when (isLive && e.Errno is Errno.ENOENT or Errno.ENOTDIR or Errno.ELOOP)
         {

@@ -20,7 +20,9 @@ internal sealed class DockerPaths(string dataRoot, Func<bool> servesDockerSocket
             ["."] => mount.Readonly,
             ["volumes" or "containers"] => true,
 
-            // What a Docker Engine left behind stays within reach, for example to copy a volume.
+            // What only a Docker Engine has stays within reach, for example to copy a volume. Its copy of a migrated one is frozen.
+            ["volumes", var name, "_data", ..] => Path.Exists(Path.Combine(dataRoot, "volumes", name, "_data")),
+            ["volumes", _] => Path.Exists(own),
             ["volumes" or "containers", ..] => !Path.Exists(mount.Source) && Path.Exists(own),
             _ => false,
         };

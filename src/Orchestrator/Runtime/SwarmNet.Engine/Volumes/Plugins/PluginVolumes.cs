@@ -65,7 +65,7 @@ public sealed class PluginVolumes
     {
         try
         {
-            return VolumeStore.IsName(name) && File.Exists(FileOf(name))
+            return IsName(name) && File.Exists(FileOf(name))
                 ? JsonSerializer.Deserialize(File.ReadAllBytes(FileOf(name)), PluginVolumeJson.Default.PluginVolume)
                     ?? throw new JsonException()
                 : null;
@@ -111,7 +111,7 @@ public sealed class PluginVolumes
     public async Task<PluginVolume?> InspectAsync(string name, CancellationToken cancellationToken)
     {
         var known = Find(name);
-        IReadOnlyList<string> drivers = known is not null ? [known.Driver] : VolumeStore.IsName(name) ? Drivers : [];
+        IReadOnlyList<string> drivers = known is not null ? [known.Driver] : IsName(name) ? Drivers : [];
         await foreach (var answer in Task.WhenEach(drivers.Select(TryGetAsync).ToList()))
         {
             if (await answer is { } volume)
@@ -158,10 +158,11 @@ public sealed class PluginVolumes
         string containerId, CancellationToken cancellationToken)
     {
         name = name.Length > 0 ? name : Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
-        if (!VolumeStore.IsName(name) || name.Length > 240)
+        if (!IsName(name))
         {
             throw new ContainerException(
-                $"create {name}: a volume's name must match [a-zA-Z0-9][a-zA-Z0-9_.-]+ and have at most 240 characters");
+                $"create {name}: a volume's name must be printable and have at most 240 bytes, "
+                + "of which each but [a-zA-Z0-9_.-] counts as three");
         }
 
         using var turn = await _changing.EnterAsync(name, cancellationToken);
@@ -287,7 +288,7 @@ public sealed class PluginVolumes
         var isGlobal = await IsGlobalAsync(driver, cancellationToken);
         return volumes.ValueKind != JsonValueKind.Array ? []
             : [.. volumes.EnumerateArray().Select(volume => Describe(PluginClient.Text(volume, "Name"), driver, volume, isGlobal))
-                .Where(volume => VolumeStore.IsName(volume.Name))];
+                .Where(volume => IsName(volume.Name))];
     }
 
     /// <summary>Drops the record of a volume that no container uses and its plugin no longer has. Throws for any other.</summary>
@@ -318,7 +319,8 @@ public sealed class PluginVolumes
     private List<(string Name, PluginVolume? Volume, string? Error)> Records()
     {
         var files = Directory.Exists(_folder) ? Directory.GetFiles(_folder, "*.json") : [];
-        return [.. files.Select(file => Path.GetFileNameWithoutExtension(file)).Order(StringComparer.Ordinal).Select(Read)];
+        return [.. files.Select(file => Uri.UnescapeDataString(Path.GetFileNameWithoutExtension(file)))
+            .Order(StringComparer.Ordinal).Select(Read)];
 
         (string, PluginVolume?, string?) Read(string name)
         {
@@ -340,5 +342,8 @@ public sealed class PluginVolumes
             FileOf(volume.Name), JsonSerializer.SerializeToUtf8Bytes(volume, PluginVolumeJson.Default.PluginVolume), DurableFile.Secret);
     }
 
-    private string FileOf(string name) => Path.Combine(_folder, name + ".json");
+    // As in Docker, a plugin chooses its names, such as nas/export.
+    private static bool IsName(string name) => name.Length > 0 && !name.Any(char.IsControl) && Uri.EscapeDataString(name).Length <= 240;
+
+    private string FileOf(string name) => Path.Combine(_folder, Uri.EscapeDataString(name) + ".json");
 }
