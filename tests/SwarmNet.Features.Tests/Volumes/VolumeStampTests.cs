@@ -21,7 +21,7 @@ public sealed class VolumeStampTests
         store.Create("data", s_none, s_none);
         File.WriteAllText(folder["volumes/data/stamp.pb"], contents);
         Assert.That(
-            () => store.Hold(this, ["data"], isTask: false), Throws.TypeOf<ContainerException>().With.Message.Contains("unreadable"));
+            () => store.Users.Hold(this, ["data"], isTask: false), Throws.TypeOf<ContainerException>().With.Message.Contains("unreadable"));
         Assert.That((store.IsProtected("data"), File.ReadAllText(folder["volumes/data/stamp.pb"])), Is.EqualTo((true, contents)));
     }
 
@@ -34,13 +34,13 @@ public sealed class VolumeStampTests
         File.WriteAllText(Path.Combine(store.Create("data", s_none, s_none).Path, "row"), "one");
         var stamp = Stamps.First("data").In(State.Superseded);
         VolumeOrders.Apply(disk, new() { Volume = "data", Stamp = stamp });
-        Assert.That(() => store.CheckMountable("data", isTask: false), Throws.TypeOf<ContainerException>());
+        Assert.That(() => store.Stamps.CheckMountable("data", isTask: false), Throws.TypeOf<ContainerException>());
 
         disk.SetAside("data");
         var aside = store.List().Single();
-        store.CheckMountable(aside.Name, isTask: false);
+        store.Stamps.CheckMountable(aside.Name, isTask: false);
         Assert.That(VolumeOrders.Verify(disk, aside.Name), Is.True);
         File.AppendAllText(Path.Combine(aside.Path, "row"), "two");
-        Assert.That((VolumeOrders.Verify(disk, aside.Name), store.StampOf(aside.Name)!.IsChanged), Is.EqualTo((false, true)));
+        Assert.That((VolumeOrders.Verify(disk, aside.Name), store.Stamps.Of(aside.Name)!.IsChanged), Is.EqualTo((false, true)));
     }
 }

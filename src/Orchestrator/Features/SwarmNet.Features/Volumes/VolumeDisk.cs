@@ -11,7 +11,7 @@ internal sealed class VolumeDisk(VolumeStore store, IContainerEngine containers)
 {
     public bool Has(string volume) => store.Find(volume) is not null;
 
-    public VolumeStamp? StampOf(string volume) => store.StampOf(volume);
+    public VolumeStamp? StampOf(string volume) => store.Stamps.Of(volume);
 
     /// <summary>No program can set a change time, so it shows every write without reading the files.</summary>
     public string FingerprintOf(string volume)
@@ -26,7 +26,7 @@ internal sealed class VolumeDisk(VolumeStore store, IContainerEngine containers)
         return $"{sum:x32}";
     }
 
-    public bool IsMounted(string volume) => store.IsHeld(volume) || store.MayBeInUse(volume);
+    public bool IsMounted(string volume) => store.Users.IsHeld(volume) || store.MayBeInUse(volume);
 
     public bool IsReferenced(string volume) =>
         containers.List().Any(one => one.Config.Owner.Length == 0 && one.MountPoints.Any(mount => mount.Volume == volume));
@@ -39,7 +39,7 @@ internal sealed class VolumeDisk(VolumeStore store, IContainerEngine containers)
         }
     }
 
-    public void Write(string volume, VolumeStamp stamp) => store.WriteStamp(volume, stamp);
+    public void Write(string volume, VolumeStamp stamp) => store.Stamps.Write(volume, stamp);
 
     public void Rename(string volume, string name) => store.Install(store, volume, name, static () => { });
 

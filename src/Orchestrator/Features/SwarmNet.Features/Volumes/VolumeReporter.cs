@@ -43,7 +43,7 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
     {
         void OnChange(string action, string name) => Wake();
         store.Happened += OnChange;
-        store.Held += Wake;
+        store.Users.Held += Wake;
         try
         {
             await using var timer = time.CreateTimer(_ => Wake(), null, Polling.Delay(s_period, time), s_period);
@@ -70,7 +70,7 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
         finally
         {
             store.Happened -= OnChange;
-            store.Held -= Wake;
+            store.Users.Held -= Wake;
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
         if (!_hasVerified)
         {
             _hasVerified = true;
-            store.List().Where(volume => store.StampOf(volume.Name) is { State: State.Superseded or State.Released })
+            store.List().Where(volume => store.Stamps.Of(volume.Name) is { State: State.Superseded or State.Released })
                 .ToList().ForEach(volume => VolumeOrders.Verify(_disk, volume.Name));
         }
     }
@@ -129,7 +129,7 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
         // If the list is cut short, the copies with stamps are in it.
         var bytes = report.CalculateSize();
         foreach (var (volume, stamp) in volumes[false].Where(volume => VolumeUse.IsName(volume.Name))
-            .Select(volume => (volume, stamp: store.StampOf(volume.Name))).OrderBy(one => one.stamp is null))
+            .Select(volume => (volume, stamp: store.Stamps.Of(volume.Name))).OrderBy(one => one.stamp is null))
         {
             bytes += (3 * (volume.Name.Length + 8)) + (stamp?.CalculateSize() ?? 0);
             if (report.Local.Count + report.Remote.Count == VolumeCatalogService.MaxVolumes || bytes > VolumeCatalogService.MaxReportBytes)

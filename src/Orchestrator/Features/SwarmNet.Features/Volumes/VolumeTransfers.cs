@@ -47,7 +47,7 @@ internal sealed class VolumeTransfers
         {
             if (!isLive)
             {
-                _store.Watch(name, touched);
+                _store.Users.Watch(name, touched);
                 CheckUnused(name, "stop it, or export with --live and accept a copy that may be inconsistent");
             }
 
@@ -60,7 +60,7 @@ internal sealed class VolumeTransfers
         }
         finally
         {
-            _store.Unwatch(name, touched);
+            _store.Users.Unwatch(name, touched);
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class VolumeTransfers
                 }
 
                 CheckReplaceable(name);
-                _incoming.Value.WriteStamp(id, stamp);
+                _incoming.Value.Stamps.Write(id, stamp);
                 var arriving = ArrivingName(stamp);
 
                 // An earlier leader has delivered the same data.
@@ -144,7 +144,7 @@ internal sealed class VolumeTransfers
 
     /// <summary>Whether a volume is a superseded or released copy.</summary>
     public static bool IsOld(VolumeStore store, string name) =>
-        store.StampOf(name)?.State is VolumeStamp.Types.State.Superseded or VolumeStamp.Types.State.Released;
+        store.Stamps.Of(name)?.State is VolumeStamp.Types.State.Superseded or VolumeStamp.Types.State.Released;
 
     /// <summary>Long names are cut, so the hash keeps the volumes of one move apart.</summary>
     public static string ArrivingName(VolumeStamp stamp) => $"{stamp.Name[..Math.Min(stamp.Name.Length, 200)]}.arriving-"
@@ -182,7 +182,7 @@ internal sealed class VolumeTransfers
             throw new ApiException(409, $"volume {name} is in use by the container {user.Name}: {remedy}");
         }
 
-        if (_store.IsHeld(name))
+        if (_store.Users.IsHeld(name))
         {
             throw new ApiException(409, $"volume {name} is in use by a container that is starting or stopping: {remedy}");
         }

@@ -14,21 +14,21 @@ internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts p
 
     public void Adopt(Container container)
     {
-        store.Adopt(container, NamesOf(container));
+        store.Users.Adopt(container, NamesOf(container));
         _memory.Adopt(container, container.File.MountPoints);
     }
 
     /// <summary>Makes the container's volumes ready to be mounted, until <paramref name="user"/> releases them.</summary>
     public void Hold(object user, Container container)
     {
-        store.Hold(user, NamesOf(container), isTask: container.Owner.Length > 0);
+        store.Users.Hold(user, NamesOf(container), isTask: container.Owner.Length > 0);
         VolumeMounts.Write(container, store);
         _memory.Hold(user, container.File.MountPoints);
     }
 
     public void Release(object user)
     {
-        store.Release(user);
+        store.Users.Release(user);
         TryRemove(() => _memory.Release(user));
     }
 

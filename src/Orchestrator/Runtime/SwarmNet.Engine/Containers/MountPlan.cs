@@ -247,7 +247,7 @@ internal sealed class MountPlan
             throw PluginVolumes.Taken(name, known);
         }
 
-        _volumes.CheckMountable(name, isTask: _container.Owner.Length > 0);
+        _volumes.Stamps.CheckMountable(name, isTask: _container.Owner.Length > 0);
 
         // A container fills a volume once, or files that were deleted would come back with its next bundle.
         var fills = !options.Nocopy && IsNew(target);

@@ -26,7 +26,7 @@ public sealed partial class VolumeStore
         lock (LockOf(name))
         {
             check();
-            Touch(name);
+            Users.Touch(name);
             aside = Directory.Exists(folder) ? AsideName(name) : "";
             var arrived = aside.Length > 0 ? Path.Combine(_folder, aside) : folder;
             Directory.Move(Path.Combine(incoming._folder, id), arrived);
@@ -44,7 +44,7 @@ public sealed partial class VolumeStore
     }
 
     /// <summary>Renames a volume as if another one had replaced it.</summary>
-    internal void SetAside(string name) => Install(this, name, AsideName(name), () => Touch(name));
+    internal void SetAside(string name) => Install(this, name, AsideName(name), () => Users.Touch(name));
 
     private string AsideName(string name) => string.Create(
         CultureInfo.InvariantCulture, $"{name[..Math.Min(name.Length, 200)]}.replaced-{_time.GetUtcNow():yyyyMMdd-HHmmss-fff}");

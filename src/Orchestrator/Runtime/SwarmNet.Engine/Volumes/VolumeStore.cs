@@ -35,11 +35,16 @@ public sealed partial class VolumeStore
     public VolumeStore(string folder, TimeProvider time, ILogger logger)
     {
         (_folder, _time, _logger) = (Path.GetFullPath(folder), time, logger);
+        (Stamps, Users) = (new VolumeStamps(_folder), new VolumeUsers(this));
         Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
     /// <summary>A volume was created or destroyed: Docker's word for that, and its name. Handlers must not block.</summary>
     public event Action<string, string>? Happened;
+
+    internal VolumeStamps Stamps { get; }
+
+    internal VolumeUsers Users { get; }
 
     /// <summary>Whether a container with an unreadable record may use the volume of that name.</summary>
     internal Func<string, bool> MayBeInUse { get; set; } = _ => false;
@@ -48,7 +53,7 @@ public sealed partial class VolumeStore
     /// Whether only a removal by name may delete the volume, because its record or a possible user's is unreadable, or
     /// because it is a swarm's current copy.
     /// </summary>
-    public bool IsProtected(string name) => MayBeInUse(name) || IsDamaged(name) || !StampRules.MayPrune(name, StampOf(name));
+    public bool IsProtected(string name) => MayBeInUse(name) || IsDamaged(name) || !StampRules.MayPrune(name, Stamps.Of(name));
 
     /// <summary>All volumes by name.</summary>
     public IReadOnlyList<VolumeRecord> List() =>

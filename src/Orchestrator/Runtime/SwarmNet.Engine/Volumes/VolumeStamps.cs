@@ -1,0 +1,51 @@
+using Google.Protobuf;
+using SwarmNet.Linux;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Engine.Volumes;
+
+/// <summary>The stamps of the volumes in one folder. Each is a file beside its volume's data, so it is renamed with the volume.</summary>
+internal sealed class VolumeStamps(string folder)
+{
+    /// <summary>The volume's stamp; null if it has none. A damaged one is left in place, and forbids mounting and pruning.</summary>
+    public VolumeStamp? Of(string name)
+    {
+        if (!VolumeStore.IsName(name) || !File.Exists(FileOf(name)))
+        {
+            return null;
+        }
+
+        try
+        {
+            if (VolumeStamp.Parser.ParseFrom(File.ReadAllBytes(FileOf(name))) is { Id.Length: > 0, State: > 0 } stamp)
+            {
+                return stamp;
+            }
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+        catch (IOException)
+        {
+            // That includes bytes which are no stamp.
+        }
+
+        return new VolumeStamp { Name = name, Id = "unreadable" };
+    }
+
+    public void Write(string name, VolumeStamp stamp) =>
+        DurableFile.Replace(FileOf(name), stamp.ToByteArray(), DurableFile.Secret);
+
+    /// <summary>A task's refusal is temporary: the managers either set the copy aside or replace the task.</summary>
+    /// <exception cref="ContainerException">The volume is not the current copy.</exception>
+    public void CheckMountable(string name, bool isTask)
+    {
+        if (Of(name) is { } stamp && !StampRules.MayMount(name, stamp))
+        {
+            throw new ContainerException(StampRules.Refusal(stamp), isTask ? ContainerError.Unavailable : ContainerError.Conflict);
+        }
+    }
+
+    private string FileOf(string name) => Path.Combine(folder, name, "stamp.pb");
+}
