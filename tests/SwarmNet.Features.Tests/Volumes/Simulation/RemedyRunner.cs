@@ -141,11 +141,12 @@ internal sealed partial class RemedyRunner(SimSwarm swarm, Action<string> log)
         _ = refusal is null ? 0 : throw new VolumeViolation($"the remedy `swarm {string.Join(' ', command)}` is refused: {refusal}");
     }
 
-    /// <summary>A task that does not wait for a volume waits for a node.</summary>
+    /// <summary>A task that does not wait for a volume waits for a node, or for a node's next report.</summary>
     private void ClearOtherObstacles(SwarmTask task)
     {
         log($"making room for {task.Id}: {task.Status.State} {task.Status.Err}");
         swarm.Hosts.ForEach(host => Bring(host));
+        swarm.Hosts.ForEach(host => host.ReportAgain());
         swarm.Hosts.ForEach(host => swarm.SetAvailability(host, NodeAvailability.Active));
     }
 }

@@ -61,6 +61,9 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
         _agent.Wake();
     }
 
+    /// <summary>Sends the report that a node sends once a minute even if nothing has changed.</summary>
+    public void ReportAgain() => _reported = null;
+
     public void Prune() => Disk.Volumes.Where(one => !Disk.IsMounted(one.Key) && StampRules.MayPrune(one.Key, one.Value.Stamp)).ToList()
         .ForEach(one => Disk.Remove(one.Key));
 

@@ -16,6 +16,9 @@ internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.V
 
     public const int MaxReportBytes = 512 << 10;
 
+    // Each is a write of the cluster object. The next report takes the rest.
+    private const int MaxForgotten = 8;
+
     private readonly ReportLimiter _limiter = new(store.Time);
 
     public override async Task<ReportVolumesResponse> ReportVolumes(ReportVolumesRequest request, ServerCallContext context)
@@ -80,6 +83,13 @@ internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.V
         if (!node.Equals(stored))
         {
             transaction.Update(node);
+        }
+
+        // The host has joined again without these, so there is nothing left to recognize.
+        foreach (var gone in VolumeCopy.In(view.Cluster).Where(copy => copy.Volume.IsReleased && copy.NodeName == Wording.Name(node)
+            && (copy.Stamp is null || report.Stamps.GetValueOrDefault(copy.Name)?.Id != copy.Stamp.Id)).Take(MaxForgotten))
+        {
+            gone.Change(transaction, volume => volume.IsMissing = true);
         }
 
         return response;

@@ -71,6 +71,11 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
         }
 
         var stays = VolumePolicy.Stays(view, spec);
+        if (stays && VolumeCopy.In(view.Cluster).Any(copy => uses.Exists(use => use.Name == copy.Name) && MayBeBack(view, copy)))
+        {
+            return new(VolumeDemand.Settling, []);
+        }
+
         var found = uses.ConvertAll(use => (Use: use, Copies: VolumeCopy.Homes(view, spec, use)));
         var homes = found.Select(one => one.Copies).Where(copies => copies.Count > 0).ToList();
         var placement = (stays ? AfterRestore(view, found.ConvertAll(one => one.Copies)) : null)
@@ -180,6 +185,11 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
             others.FindAll(id => placement?.NodeIds.Contains(id) == true && view.Nodes.Get(id) is { } node && Filter.IsReady(node));
         return new(VolumeDemand.AvoidOldCopies, !isRequired && preferred.Count > 0 ? preferred : others) { Copies = old };
     }
+
+    /// <summary>Whether the host of a released copy has joined again, and the store does not know yet that its copy is that one.</summary>
+    private static bool MayBeBack(StoreView view, VolumeCopy removed) => removed.Volume.IsReleased && view.Nodes.All.Any(node =>
+        Wording.Name(node) == removed.NodeName && VolumeMoves.CanCopy(node) && !VolumeRestore.IsStale(node)
+        && (VolumeCopy.On(node, removed.Name) is not { } own || (own.Volume.IsUnexpected && own.Stamp?.Id == removed.Stamp?.Id)));
 
     // By name, because the service may have been removed and created again.
     private static bool IsStopping(StoreView view, Node node, string slot) => view.TasksOfNode(node.Id).Any(other =>
