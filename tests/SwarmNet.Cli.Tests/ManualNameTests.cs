@@ -12,7 +12,7 @@ public sealed partial class ManualNameTests
     private static readonly string[] s_others =
     [
         "--gpus", "--tarball", "busybox-static", "cache-from", "linux-modules-extra-raspi", "named-checkzone",
-        "swarmnet.dns.dropped", "swarmnet.dns.responses", "swarmnet.port.io", "swarmnet.slice",
+        "swarmnet.conf", "swarmnet.dns.dropped", "swarmnet.dns.responses", "swarmnet.port.io", "swarmnet.slice",
     ];
 
     private static readonly Command s_root = SwarmCli.Root;
