@@ -22,7 +22,8 @@ public sealed class LibCImportTests
         var banned = typeof(LibC).GetMethods(BindingFlags.Public | BindingFlags.Static)
             .Where(method => method.GetCustomAttribute<DllImportAttribute>() is { SetLastError: false })
             .Select(method => method.Name).Except(s_withoutErrno).ToHashSet();
-        var calls = Directory.GetFiles(AppContext.BaseDirectory, "SwarmNet.*.dll").Append(Path.Combine(AppContext.BaseDirectory, "swarm.dll"))
+        var calls = Directory.GetFiles(AppContext.BaseDirectory, "SwarmNet.*.dll")
+            .Append(Path.Combine(AppContext.BaseDirectory, "swarm.dll"))
             .Where(file => !file.EndsWith(".Tests.dll", StringComparison.Ordinal))
             .SelectMany(CallsIn, (file, call) => (Assembly: Path.GetFileName(file), Name: call)).ToList();
 

@@ -1,6 +1,6 @@
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>A manager and a worker change from the installed Docker Engine to SwarmNet. <see cref="MigrationTests"/> has the long story.</summary>
+/// <summary>A manager and a worker change from the installed Docker Engine to SwarmNet.</summary>
 [Category("Kernel")]
 [Category("Peers")]
 [Category("Slow")]
@@ -15,7 +15,8 @@ public sealed class MigrationJourneyTests
         await using var site = new MigrationSite(isRecent: false);
         var manager = await site.AddAsync();
         var worker = await site.AddAsync();
-        var token = await manager.RunAsync($"docker swarm init --advertise-addr {manager.Address} >/dev/null; docker swarm join-token -q worker");
+        var token = await manager.RunAsync(
+            $"docker swarm init --advertise-addr {manager.Address} >/dev/null; docker swarm join-token -q worker");
         await worker.RunAsync($"docker swarm join --token {token} {manager.Address}:2377");
         await manager.RunAsync("""
             echo started | docker secret create word -

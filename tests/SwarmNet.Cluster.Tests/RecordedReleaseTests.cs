@@ -105,7 +105,7 @@ public sealed class RecordedReleaseTests
         List<string> running = [];
         await LabHarness.UntilAsync(
             async () => (running =
-                [.. (await lab.SwarmAsync("node1", ["ps", "-q", "--no-trunc", "--filter", "name=^web"])).Lines.Except(recorded)]).Count == 2,
+                [.. (await lab.SwarmAsync("node1", ["ps", "-q", "--no-trunc", "-f", "name=^web"])).Lines.Except(recorded)]).Count == 2,
             "two new tasks run");
         foreach (var id in running)
         {
@@ -117,15 +117,16 @@ public sealed class RecordedReleaseTests
         }
     }
 
-    /// <summary>The volume that was moved here is used, the one that was moved away is not, and the policy and WireGuard are in force.</summary>
+    /// <summary>Only the current copy of a moved volume is used, and the policy and WireGuard are in force.</summary>
     private static async Task AssertProtectionsHoldAsync(LabHarness lab, IReadOnlyCollection<string> recorded)
     {
         await LabHarness.UntilAsync(
-            async () => (await lab.SwarmAsync("node1", "ps", "-q", "--no-trunc", "-f", "name=^reads-arrived")).Lines.Except(recorded).ToList()
-                is [var id] && (await lab.SwarmAsync("node1", "logs", id)).Text == "after the move",
+            async () => (await lab.SwarmAsync("node1", "ps", "-q", "--no-trunc", "-f", "name=^reads-arrived")).Lines
+                .Except(recorded).ToList() is [var id] && (await lab.SwarmAsync("node1", "logs", id)).Text == "after the move",
             "a new task reads the moved volume");
         await LabHarness.UntilAsync(
-            async () => (await lab.SwarmAsync("node1", "info")).Text.Contains("WireGuard: on", StringComparison.Ordinal), "WireGuard is on");
+            async () => (await lab.SwarmAsync("node1", "info")).Text.Contains("WireGuard: on", StringComparison.Ordinal),
+            "WireGuard is on");
         Assert.That((await lab.SwarmAsync("node1", "ps", "-aq", "-f", "name=^reads-left")).Ok().Text, Is.Empty);
         Assert.That((await lab.SwarmAsync("node1", "why", "reads-left")).Output, Does.Contain("node2"));
         Assert.That((await lab.SwarmAsync("node1", "why", "reads-arrived", "--from", "web")).Output, Does.Contain("policy denies web"));

@@ -167,8 +167,8 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             (await _lab.LabAsync(60, "stop", host)).Ok();
             (await CommandResult.RunAsync(OldBinary, ["lab", "start", "--name", _lab.Name, host])).Ok();
             await LabHarness.UntilAsync(
-                async () => (await _lab.SwarmAsync("node3", "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.SwarmNetVersion}}")).Lines
-                    .Contains($"{host} Ready {version}"),
+                async () => (await _lab.SwarmAsync("node3", "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.SwarmNetVersion}}"))
+                    .Lines.Contains($"{host} Ready {version}"),
                 $"{host} is back with the old version");
             await SettleAsync("node3");
         }

@@ -36,7 +36,7 @@ internal sealed partial class BackgroundFailures : IDisposable
         s_current = this;
     }
 
-    /// <summary>Waits until a part has stopped. A failed thread or timer never reports its end, so after a failure the wait is limited.</summary>
+    /// <summary>Waits for a part to stop. A failed thread or timer never reports its end, so then the wait is limited.</summary>
     public static async Task AwaitStopAsync(Task stopped, NodeProblems? problems, TimeProvider time)
     {
         var hasFailed = problems?.Current.Any(problem => problem.Kind == NodeProblem.Types.Area.Daemon) == true;

@@ -32,7 +32,7 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
 
     public static ClusterFeature WireGuard { get; } = new("WireGuard", FeatureLevel.WireGuard, FeatureScope.AllNodes);
 
-    /// <summary>An earlier leader would declare the node down while it changes its daemon, and start its tasks without their data.</summary>
+    /// <summary>An earlier leader would declare the node down meanwhile, and start its tasks without their data.</summary>
     public static ClusterFeature Migration { get; } = new("a migration of a node", FeatureLevel.Migration, FeatureScope.Managers);
 
     /// <summary>A node that cannot read one list applies no further change of its policy.</summary>
