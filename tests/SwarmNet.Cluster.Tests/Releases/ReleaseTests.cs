@@ -75,6 +75,7 @@ public sealed class ReleaseTests
         await OnTwoHostsAsync("tutorial.sh", Release, (_hub ??= await MakeHubAsync()).Path);
 
     [Test]
+    [Category("Long")]
     public async Task The_recipes_add_a_site_back_up_to_another_machine_and_patch_the_hosts() =>
         await OnTwoHostsAsync("recipes.sh", Release, (_hub ??= await MakeHubAsync()).Path);
 
