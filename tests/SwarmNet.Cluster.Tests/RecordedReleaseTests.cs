@@ -128,7 +128,7 @@ public sealed class RecordedReleaseTests
             async () => (await lab.SwarmAsync("node1", "info")).Text.Contains("WireGuard: on", StringComparison.Ordinal),
             "WireGuard is on");
         Assert.That((await lab.SwarmAsync("node1", "ps", "-aq", "-f", "name=^reads-left")).Ok().Text, Is.Empty);
-        Assert.That((await lab.SwarmAsync("node1", "why", "reads-left")).Output, Does.Contain("node2"));
+        Assert.That((await lab.SwarmAsync("node1", "why", "reads-left")).Output, Does.Contain("is waiting for volume left"));
         Assert.That((await lab.SwarmAsync("node1", "why", "reads-arrived", "--from", "web")).Output, Does.Contain("policy denies web"));
     }
 
