@@ -191,6 +191,21 @@ public sealed class AgentSessionTests
     }
 
     [Test]
+    public async Task A_task_that_ends_just_before_its_node_leaves_is_not_listed_as_running(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync();
+        var host = new TestHost();
+        await using var session = await ConnectAsync(manager, host, cancellationToken);
+        await manager.CreateAsync(Task("t1"));
+        session.Report("t1", new TaskStatus { State = TaskState.Running });
+        await Eventually.UntilAsync(() => State(manager, "t1") == TaskState.Running, cancellationToken);
+
+        host.Statuses["t1"] = new TaskStatus { State = TaskState.Shutdown };
+        await session.LeaveAsync(cancellationToken);
+        Assert.That(State(manager, "t1"), Is.EqualTo(TaskState.Shutdown));
+    }
+
+    [Test]
     public async Task A_managers_restart_is_survived_and_everything_reported_again(CancellationToken cancellationToken)
     {
         await using var manager = await TestManager.StartAsync();

@@ -113,6 +113,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
             return;
         }
 
+        await ReportEndedTasksAsync(cancellationToken);
         try
         {
             var request = new HeartbeatRequest { SessionId = _sessionId, IsLeaving = true };
@@ -135,6 +136,29 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         var address = _options.AddressOf(peer ?? throw new RpcException(new Status(StatusCode.Unavailable, "no manager is known")));
         using var channel = SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate);
         return await call(channel);
+    }
+
+    /// <summary>The end of the session cuts off the last reports. A task whose end was among them would stay listed as running.</summary>
+    private async Task ReportEndedTasksAsync(CancellationToken cancellationToken)
+    {
+        var deadline = DateTime.UtcNow + s_farewell;
+        var updates = _options.Host.TaskStatuses.Where(task => task.Value.State > TaskState.Running)
+            .Select(task => new UpdateTaskStatusRequest.Types.TaskStatusUpdate { TaskId = task.Key, Status = task.Value.Limited() });
+        try
+        {
+            foreach (var batch in updates.Chunk(StatusQueue.MaxBatch))
+            {
+                var request = new UpdateTaskStatusRequest { SessionId = _sessionId, Updates = { batch } };
+                await AskManagerAsync(
+                    channel => new Dispatcher.DispatcherClient(channel)
+                        .UpdateTaskStatusAsync(request, deadline: deadline, cancellationToken: cancellationToken).ResponseAsync,
+                    cancellationToken);
+            }
+        }
+        catch (Exception failure) when (failure is RpcException or OperationCanceledException)
+        {
+            SessionEnded(_logger, "", $"no manager knows how this node's last tasks ended: {failure.Reason()}");
+        }
     }
 
     private Peer? SelectManager()
