@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the native `swarm` file, which needs no .NET on its host: artifacts/swarm/swarm, with its debug symbols beside it. Two or three minutes.
+# Makes the native `swarm` file, which needs no .NET on its host: artifacts/swarm/swarm, with its debug symbols beside it. About five minutes.
 #   scripts/publish.sh [--arm64] [ARGUMENT...]   more arguments for `dotnet publish`, such as --no-build
 # With --arm64 it is for machines of that kind, made by a cross compiler on one of x86-64: artifacts/swarm-arm64/swarm.
 set -eu
