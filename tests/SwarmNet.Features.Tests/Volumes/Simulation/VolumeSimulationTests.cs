@@ -21,6 +21,12 @@ public sealed class VolumeSimulationTests
         Assert.That(failures.Count, Is.Zero, () => string.Join("\n\n", failures));
     }
 
+    [TestCase(326749941, TestName = "A_reader_does_not_start_on_an_unused_copy_while_a_writer_starts_elsewhere")]
+    [TestCase(326744025, TestName = "Why_does_not_offer_to_go_back_when_that_would_be_refused")]
+    [TestCase(326759752, TestName = "A_copy_can_be_adopted_when_the_lost_one_has_no_slots")]
+    public async Task A_rare_order_of_steps_passes(int seed) =>
+        Assert.That(await PlayAsync(seed, FeatureLevel.VolumeGenerations), Is.Null);
+
     [TestCase("with old or empty data")]
     [TestCase("has been deleted")]
     public async Task Without_stamps_it_finds_the_old_copy_and_the_pruned_copy(string violation)

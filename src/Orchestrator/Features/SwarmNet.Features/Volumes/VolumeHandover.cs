@@ -94,8 +94,9 @@ internal static class VolumeHandover
                 + $"to go back to the old data, stop its services and run {VolumeRemedies.Release(view, newer)} first");
         }
 
-        var isOnly = others.Count(other => other.IsOwned) == 1;
-        var lost = others.FindAll(other => other.IsRelatedTo(copy) || (isOnly && other.IsOwned && !IsAtHand(other)));
+        var owned = others.Count(other => other.IsOwned);
+        var lost = others.FindAll(other =>
+            other.IsRelatedTo(copy) || (!IsAtHand(other) && (owned == 0 ? other.Stamp is not null : owned == 1 && other.IsOwned)));
         lost.ForEach(other => other.Change(transaction, VolumeRelease.Release));
         copy.Change(transaction, volume =>
         {

@@ -54,7 +54,8 @@ internal static class VolumeMoves
         var copy = VolumeCopy.On(source, name) is { Volume: { IsRemote: false, IsMissing: false } } found ? found
             : throw Refuse.NotFound($"node {Wording.Name(source)} has no local volume {name}");
         var isAdopted = source.Id == target.Id && !copy.IsOwned && VolumeCopy.Named(transaction.View, name).Exists(other =>
-            other.IsOwned && (!other.IsUsable || transaction.View.Nodes.Get(other.NodeId)?.Status?.State is null or NodeState.Down));
+            other.NodeId != copy.NodeId && (other.IsOwned || other is { Stamp: not null, Volume.IsReleased: false })
+            && (!other.IsUsable || transaction.View.Nodes.Get(other.NodeId)?.Status?.State is null or NodeState.Down));
         if ((copy.Volume.IsReleased || !copy.IsUsable || isAdopted) && CanCopy(source) && !VolumeRestore.IsStale(source))
         {
             // The volumes that left together come back together.

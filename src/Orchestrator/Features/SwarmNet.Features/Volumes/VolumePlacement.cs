@@ -82,7 +82,9 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
             ?? found.Select(one => Doubt(view, spec, one.Use, one.Copies)).FirstOrDefault(doubt => doubt is not null);
         if (placement is null)
         {
-            var homeless = found.Where(one => stays && one.Copies.Count == 0).Select(one => one.Use).ToList();
+            // A copy that no slot uses stops being the home as soon as a writer starts on another one.
+            var homeless = found.Where(one => stays && one.Copies.TrueForAll(copy => copy.Volume.Users.Count == 0))
+                .Select(one => one.Use).ToList();
             placement = WithSibling(view, task, spec, homeless, homes.Count > 0 ? AtHome(view, task, uses[0].Slot, homes, stays) : null);
             placement = AvoidingOldCopies(view, uses, stays, placement);
         }

@@ -41,10 +41,25 @@ internal static class VolumeRemedies
     private static string Move(StoreView view, VolumeCopy copy, string target) =>
         $"`swarm volume move --from {NodeOf(view, copy)} {copy.Name} {target}`";
 
+    /// <summary>Whether <c>volume move</c> would make the copy current on its own node. It is tried, and nothing is stored.</summary>
+    private static bool CanGoOnWith(StoreView view, VolumeCopy copy)
+    {
+        try
+        {
+            var node = view.Nodes.Get(copy.NodeId)!;
+            VolumeMoves.Request(new StoreTransaction(view, view.Index + 1, default), "", copy.Name, node, node);
+            return true;
+        }
+        catch (ControlException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>How to get a copy back; null if its node is there. A copy without a stamp is not recognized under a new node ID.</summary>
     private static string? Reach(StoreView view, VolumeCopy copy) => Reach(view, copy.NodeId, copy.NodeName) is not { } remedy ? null
         : VolumeCopy.Named(view, copy.Name).Find(other => other.NodeName == copy.NodeName && other is { IsOwned: false, IsUsable: true }
-            && Reach(view, other.NodeId, other.NodeName) is null) is { } returned
+            && Reach(view, other.NodeId, other.NodeName) is null && CanGoOnWith(view, other)) is { } returned
             ? $"use the volume that {copy.NodeName} has brought back ({Move(view, returned, NodeOf(view, returned))})"
             : IsReady(view, copy.NodeName) ? JoinAll : remedy;
 
@@ -114,7 +129,7 @@ internal static class VolumeRemedies
             ?? JoinAll;
         var unused = VolumeCopy.Named(view, copy.Name).Where(other => other is { IsUsable: true, IsOwned: false }
                 && other.Volume is { IsReleased: false, IsBlank: false, IsRemote: false } && Reach(view, other) is null)
-            .OrderBy(other => other.Stamp is null).Take(3)
+            .OrderBy(other => other.Stamp is null).Where(other => CanGoOnWith(view, other)).Take(3)
             .Select(other => $"go on with the volume on {other.NodeName} if it is newer ({Move(view, other, NodeOf(view, other))})");
         return [find, .. unused, .. GoBack(view, copy), StartEmpty(view, [copy])];
     }
@@ -123,7 +138,7 @@ internal static class VolumeRemedies
     private static IEnumerable<string> GoBack(StoreView view, VolumeCopy lost) => VolumeCopy.Named(view, lost.Name)
         .Where(copy => (copy.IsRelatedTo(lost) || copy == lost) && copy is { IsUsable: false, Volume.IsMissing: false }
             && Reach(view, copy) is null)
-        .OrderByDescending(copy => copy.Stamp!.Generation).Take(1)
+        .OrderByDescending(copy => copy.Stamp!.Generation).Where(copy => CanGoOnWith(view, copy)).Take(1)
         .Select(copy => $"go back to the older data on {copy.NodeName} ({Move(view, copy, NodeOf(view, copy))})");
 
     private static string StartEmpty(StoreView view, List<VolumeCopy> copies) =>

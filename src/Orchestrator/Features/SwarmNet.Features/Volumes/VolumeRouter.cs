@@ -52,6 +52,7 @@ internal static class VolumeRouter
         _ when copy.Volume.IsMissing => $"is no longer on {copy.NodeName}",
         { SuccessorNodeName: { Length: > 0 } successor } => $"was moving or has moved from {copy.NodeName} to {successor}",
         { State: VolumeStamp.Types.State.Released } => $"was released on {copy.NodeName}",
+        { State: VolumeStamp.Types.State.Arriving } => $"was arriving on {copy.NodeName}",
         _ => $"has an unreadable stamp on {copy.NodeName}",
     };
 }
