@@ -1,70 +1,47 @@
-using SwarmNet.Manager.Peers;
-
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>A host with Docker Engine and SwarmNet. It has no systemd, so a script stands in for <c>systemctl</c>.</summary>
-internal sealed class MigrationHost(StockEngine engine) : IAsyncDisposable
+/// <summary>A host with systemd, and with the units that Docker Engine and SwarmNet ship.</summary>
+internal sealed class MigrationHost(string folder, string switchName, string address) : IAsyncDisposable
 {
-    public string Name => engine.Name;
-
-    public string Address => engine.InnerAddress;
-
     /// <summary>The data root of SwarmNet.</summary>
-    public string Root => $"{engine.Folder}/swarmnet";
+    public const string Root = "/var/lib/swarmnet";
+
+    private const string Journal = "swarmnet/migration/journal.json";
+
+    public string Name => Path.GetFileName(folder);
+
+    public string Address => address;
 
     /// <summary>What <c>swarm migrate</c> reads from standard input.</summary>
     public string UnlockKey { get; set; } = "";
 
-    private string Journal => $"{Root}/migration/journal.json";
-
-    private string Config => $"{engine.Folder}/swarmnet.json";
-
     /// <summary>The step that the journal names; empty without a journal.</summary>
-    public string Step =>
-        File.Exists(Journal) ? System.Text.Json.Nodes.JsonNode.Parse(File.ReadAllText(Journal))![nameof(Step)]!.GetValue<string>() : "";
+    public string Step => $"{folder}/lib/{Journal}" is var path && File.Exists(path)
+        ? System.Text.Json.Nodes.JsonNode.Parse(File.ReadAllText(path))![nameof(Step)]!.GetValue<string>()
+        : "";
 
-    public Task InstallAsync(string dockerd) => RunAsync($$"""
-        mkdir /run/bin; ln -s {{LabHarness.Binary}} /run/bin/swarm
-        echo '{"data-root": "{{Root}}", "cgroup-parent": "{{Name}}"}' >{{Config}}
-        cat >/run/bin/systemctl <<'END'
-        #!/bin/bash
-        exec 9>/run/systemctl.lock; flock 9
-        name=${*: -1}; name=${name%.*}
-        runs() { [ -s /run/$name.pid ] && kill -0 "$(cat /run/$name.pid)"; } 2>/dev/null
-        await() { for _ in $(seq 3000); do "$@" && return; sleep 0.05; done; return 1; }
-        gone() { ! kill -0 "$1" 2>/dev/null; }
-        answers() { curl -sf -m 1 --unix-socket "$1" http://host/_ping >/dev/null; }
-        stop() { ! runs || { pid=$(cat /run/$name.pid); kill "$pid"; await gone "$pid"; rm -f {{engine.Folder}}/dockerd.pid; }; }
-        launch() { setsid -f "$@" --pidfile /run/$name.pid >>{{engine.Folder}}/$name.log 2>&1 </dev/null 9>&-; await runs; }
-        start() {
-            runs || case $name in
-            docker) [ ! -e /run/masked ] && launch {{dockerd}} --cgroup-parent /{{Name}};;
-            swarm) launch swarm daemon --config-file {{Config}} && await answers /run/swarmnet/swarm.sock;;
-            esac
-        }
-        case $1 in
-        cat) [ "$2" = docker.service ];;
-        is-active) runs;;
-        is-enabled) if [ -e /run/masked ]; then echo masked; false; else [ ! -e /run/disabled ]; fi;;
-        disable) touch /run/disabled;;
-        enable) rm -f /run/disabled;;
-        mask) touch /run/masked;;
-        unmask) rm -f /run/masked;;
-        stop | start) $1;;
-        restart) stop && start;;
-        *) echo "unknown: systemctl $*"; false;;
-        esac
-        END
-        chmod +x /run/bin/systemctl
-        systemctl start swarm.service
-        """);
+    /// <summary>Boots it with the Docker below this folder, its <c>daemon.json</c>, and the image busybox.</summary>
+    public async Task InstallAsync(string docker, string settings, bool canMask)
+    {
+        (await ScriptAsync("install", LabHarness.Binary, docker, canMask ? "vendor" : "etc")).Ok();
+        await File.WriteAllTextAsync($"{folder}/etc/docker/daemon.json", settings);
+        (await ScriptAsync("boot", switchName, address)).Ok();
+        await RunAsync($"docker import {await LabHarness.ImageAsync()} busybox");
+    }
+
+    /// <summary>Cuts the power, and boots again.</summary>
+    public async Task RebootAsync()
+    {
+        (await ScriptAsync("halt")).Ok();
+        (await ScriptAsync("boot", switchName, address)).Ok();
+    }
 
     /// <summary>Runs a script that must succeed, and returns its output.</summary>
     public async Task<string> RunAsync(string script)
     {
-        var output = await engine.OnHostAsync($"set -e; export PATH=/run/bin:$PATH\n{script}\necho; echo succeeded", default);
-        Assert.That(output, Does.EndWith("succeeded"), $"{Name}$ {script}\n{output}");
-        return output[..^"succeeded".Length].Trim();
+        var result = await ScriptAsync("run", $"exec 2>&1\n{script}");
+        Assert.That(result.ExitCode, Is.Zero, $"{Name}$ {script}\n{result.Output}{result.Error}");
+        return result.Output.Trim();
     }
 
     /// <summary>Runs <c>swarm migrate</c>, which must succeed.</summary>
@@ -82,7 +59,7 @@ internal sealed class MigrationHost(StockEngine engine) : IAsyncDisposable
         const string Calls = "?rename,?renameat,renameat2";
         for (var repeats = 0; Step is var before && before != until;)
         {
-            var killer = $"strace -o /dev/null -P {Journal}.tmp -e 'trace={Calls}' -e 'inject={Calls}:signal=KILL:when=2'";
+            var killer = $"strace -o /run/trace -P /var/lib/{Journal}.tmp -e 'trace={Calls}' -e 'inject={Calls}:signal=KILL:when=2'";
             var output = Logged(await RunAsync($"{killer} {Command(flags)} || [ $? = 137 ]"));
 
             // The step that records what Docker runs may need a second write, if that has changed meanwhile.
@@ -118,16 +95,19 @@ internal sealed class MigrationHost(StockEngine engine) : IAsyncDisposable
     {
         if (TestContext.CurrentContext.Result.Outcome.Status == NUnit.Framework.Interfaces.TestStatus.Failed)
         {
-            foreach (var log in Directory.GetFiles(engine.Folder, "*.log"))
+            foreach (var log in Directory.GetFiles(folder, "*.log"))
             {
                 TestContext.Out.WriteLine($"---- {log}\n{string.Join('\n', (await File.ReadAllLinesAsync(log)).TakeLast(40))}");
             }
         }
 
-        await engine.DisposeAsync();
+        (await ScriptAsync("halt")).Ok();
     }
 
-    private string Command(string flags) => $"swarm migrate --config-file {Config} {flags} <<<'{UnlockKey}'";
+    private Task<CommandResult> ScriptAsync(string verb, params string[] arguments) => CommandResult.RunAsync(
+        $"{LabHarness.Repository}/tests/SwarmNet.Cluster.Tests/systemd-host.sh", [verb, folder, .. arguments], 300);
+
+    private string Command(string flags) => $"swarm migrate {flags} <<<'{UnlockKey}'";
 
     private string Logged(string output)
     {

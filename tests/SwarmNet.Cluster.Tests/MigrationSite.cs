@@ -1,38 +1,35 @@
-using SwarmNet.Manager.Peers;
-
 namespace SwarmNet.Cluster.Tests;
 
 /// <summary>Hosts with Docker Engine on one bridge, in a namespace of its own.</summary>
 /// <param name="isRecent">Docker of Debian's unstable suite instead of the installed one.</param>
 internal sealed class MigrationSite(bool isRecent) : IAsyncDisposable
 {
-    private readonly string _switch = $"migrate{Environment.ProcessId}";
+    private static int s_sites;
+
+    private readonly string _switch = $"m{Environment.ProcessId}s{Interlocked.Increment(ref s_sites)}";
     private readonly List<MigrationHost> _hosts = [];
 
     /// <summary>A folder that all hosts see.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("mig").FullName;
 
-    /// <summary>Starts a host whose Docker has this <c>daemon.json</c>.</summary>
+    /// <summary>Starts a host whose Docker has this <c>daemon.json</c>. Every other host, from the first, cannot mask its units.</summary>
     public async Task<MigrationHost> AddAsync(string settings = "{}")
     {
         if (_hosts.Count == 0)
         {
-            Assert.That(StockEngine.Obstacle, Is.Null);
             await ShellAsync($"""
                 cd {LabHarness.Repository}
-                scripts/install-packages.sh rsync strace
+                scripts/install-packages.sh docker.io rclone rsync strace systemd
                 {(isRecent ? "tests/tools/unpack-recent-docker.sh" : "")}
                 ip netns add {_switch}
                 ip -n {_switch} link add lan up type bridge
                 """);
         }
 
-        var file = Path.Combine(Folder, $"daemon{_hosts.Count}.json");
-        await File.WriteAllTextAsync(file, settings);
-        var dockerd = $"{(isRecent ? $"{LabHarness.Repository}/artifacts/unpacked/docker/" : "")}dockerd --config-file {file}";
-        var engine = await StockEngine.StartAsync($"/run/netns/{_switch}", "lan", $"10.77.0.{51 + _hosts.Count}", dockerd, default);
-        _hosts.Add(new MigrationHost(engine));
-        await _hosts[^1].InstallAsync(dockerd);
+        var folder = Directory.CreateDirectory(Path.Combine(Folder, $"{_switch}h{_hosts.Count}")).FullName;
+        _hosts.Add(new MigrationHost(folder, _switch, $"10.77.0.{51 + _hosts.Count}"));
+        await _hosts[^1].InstallAsync(
+            isRecent ? $"{LabHarness.Repository}/artifacts/unpacked/docker" : "/", settings, canMask: _hosts.Count % 2 == 0);
         return _hosts[^1];
     }
 

@@ -149,7 +149,7 @@ public sealed class MigrationTests(bool isRecentDocker)
         var leaderState = await _leader.DockerStateAsync(DockerRoot);
         await _leader.KillAtEachStepAsync("Migrated");
 
-        var volumes = $"{_database.Root}/volumes";
+        var volumes = $"{MigrationHost.Root}/volumes";
         await _database.RunAsync($"mount -t tmpfs -o size=20m tmpfs {volumes}");
         Assert.That(await _database.RefusedAsync(), Does.Contain("and the copies need"));
         await _database.RunAsync($"mount -o remount,size=200m {volumes}");

@@ -88,14 +88,11 @@ internal static class DockerService
 
         // A unit whose file is in /etc cannot be masked. It gets a condition that never holds.
         var unmasked = units.Keys.Where(unit => Ask("mask", unit).Code != 0).ToList();
-        foreach (var guard in unmasked.Select(GuardOf))
+        foreach (var guard in unmasked.Select(GuardOf).Where(guard => !HasGuard(guard)))
         {
             Directory.CreateDirectory(Path.GetDirectoryName(guard)!);
             DurableFile.Replace(
-                guard,
-                Encoding.UTF8.GetBytes(
-                    $"# This host runs SwarmNet. \"swarm migrate --back\" removes this file.\n[Unit]\nConditionPathExists=!{guard}\n"),
-                DurableFile.Secret | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+                guard, Encoding.UTF8.GetBytes(GuardText(guard)), DurableFile.Secret | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
         }
 
         if (unmasked.Count > 0)
@@ -128,7 +125,7 @@ internal static class DockerService
 
     public static void Start(Dictionary<string, bool> units)
     {
-        if (units.Keys.Select(GuardOf).Where(File.Exists).ToList() is { Count: > 0 } guards)
+        if (units.Keys.Select(GuardOf).Where(HasGuard).ToList() is { Count: > 0 } guards)
         {
             guards.ForEach(guard => DurableFile.Delete(guard));
             Systemctl("daemon-reload");
@@ -144,6 +141,13 @@ internal static class DockerService
     }
 
     private static string GuardOf(string unit) => $"/etc/systemd/system/{unit}.d/zz-swarmnet.conf";
+
+    private static string GuardText(string path) =>
+        $"# This host runs SwarmNet. \"swarm migrate --back\" removes this file.\n[Unit]\nConditionPathExists=!{path}\n";
+
+    /// <summary>Throws if the file has other lines than those that a migration writes.</summary>
+    private static bool HasGuard(string path) => File.Exists(path) && (File.ReadAllText(path) == GuardText(path) ? true
+        : throw new CliException($"{path} has been edited. Move your lines to another file, delete it, and run the command again."));
 
     public static void Systemctl(params string[] arguments)
     {
