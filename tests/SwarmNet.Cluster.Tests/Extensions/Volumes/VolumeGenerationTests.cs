@@ -123,6 +123,33 @@ public sealed class VolumeGenerationTests
         await UntilAsync("swarm why pg | tr -s ' \\n' ' ' | grep -o 'cover the volume at /db/data'", "cover the volume at /db/data");
     }
 
+    [Test]
+    public async Task A_node_unpacks_an_archive_confined_to_its_volume_and_to_its_free_space()
+    {
+        // The import stays open until the test has seen the mounts of the tar that unpacks it.
+        var writable = await RunAsync("""
+            head -c 5M /dev/urandom >part; tar -cf part.tar part
+            { head -c 2M part.tar
+              until pid=$(pgrep -f -- "tar --file=- .*--directory=$PWD/.* --[e]xtract"); do sleep 0.1; done
+              awk '$6 ~ /^rw/ { print $5, $6 }' "/proc/$pid/mountinfo" >writable
+              tail -c +2097153 part.tar; } | swarm volume import --node node2 confined >imported
+            cat writable
+            """);
+        Assert.That(writable, Does.Match(@"\A\S+/volumes/\S+ rw,nosuid,nodev,noexec\S*\z"));
+
+        var volumes = (await _lab.SwarmAsync("node3", "info", "-f", "{{.DockerRootDir}}")).Ok().Text + "/volumes";
+        (await _lab.OnAsync("node3", "mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", volumes)).Ok();
+        try
+        {
+            var large = await ShellAsync("head -c 63M /dev/zero >large; tar -c large | swarm volume import --node node3 large");
+            Assert.That(large.Error, Does.Contain("does not fit"));
+        }
+        finally
+        {
+            (await _lab.OnAsync("node3", "umount", volumes)).Ok();
+        }
+    }
+
     private Task<CommandResult> ShellAsync(string script) => CommandResult.RunAsync(
         "bash", ["-ec",
             $"set -o pipefail; cd {_lab.Folder}; swarm() {{ {LabHarness.Binary} -H unix://{_lab.Socket("node1")} \"$@\"; }}\n{script}"]);
