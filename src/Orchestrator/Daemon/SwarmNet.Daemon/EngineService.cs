@@ -60,6 +60,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             events.Add(EngineEvent.OfReload(description, current.Registries, current.ContainerDefaults, TimeProvider.System.GetUtcNow()));
         Own(new NodeMetrics(node, engine.Containers, description));
         Own(new ServiceMetrics(() => node.Manager?.Store.View));
+        Own(new AlertMetrics(() => node.Manager?.Store.View, () => node.OwnCertificate, Options.DataRoot, TimeProvider.System));
         Own(new ContainerMetrics(engine.Containers, new Dictionary<string, string> { ["com.docker.swarm.service.name"] = ServiceMetrics.NameTag }));
         if (Options.MetricsOtlpEndpoint is { } receiver)
         {

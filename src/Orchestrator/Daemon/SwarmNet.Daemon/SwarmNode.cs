@@ -84,6 +84,8 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
     /// <summary>Null outside a swarm.</summary>
     public PeerIdentity? Identity => _place.Member?.Security.Certificate.Identity;
 
+    public NodeCertificate? OwnCertificate => _place.Member?.Security.Certificate;
+
     public RequestDelegate? ForwardedApi
     {
         get => _place.ForwardedApi;

@@ -1,0 +1,110 @@
+# Alerts for Prometheus. Scrape every node, with one job for each swarm, and name this file under rule_files.
+# Every manager exports the swarm's state, but only the leader's is current. Dropping the instance keeps an alert across a failover.
+groups:
+  - name: swarmnet
+    rules:
+      - alert: SwarmNodeDown
+        expr: >-
+          max without (instance) (swarmnet_node_down
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.swarm_node_name }} is down. Run `swarm why {{ $labels.swarm_node_name }}`."
+      - alert: SwarmNodeUnfit
+        expr: >-
+          max without (instance) (swarmnet_nodes_unfit > 0
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Nodes with the condition {{ $labels.condition }} get no tasks. Run `swarm why`."
+      - alert: SwarmNodeProblem
+        expr: >-
+          max without (instance) (swarmnet_nodes_problems > 0
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes report a problem of the kind {{ $labels.kind }}. Run `swarm doctor`."
+      - alert: SwarmHasNoLeader
+        expr: >-
+          max without (instance) (swarm_manager_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No scraped node is the leader. Run `swarm node ls` on a manager."
+      - alert: SwarmIsNotScraped
+        expr: >-
+          absent(swarm_manager_leader)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of any swarm is scraped, so no other alert can fire."
+      - alert: SwarmManagerUnreachable
+        expr: >-
+          max without (instance) (swarmnet_managers{state="unreachable"} > 0
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader cannot reach {{ $value }} of the managers, so the quorum is at risk. Run `swarm node ls`."
+      - alert: SwarmServiceLacksTasks
+        expr: >-
+          max without (instance) (swarmnet_service_tasks_running < swarmnet_service_tasks_desired
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Service {{ $labels.swarm_service_name }} lacks tasks. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmPortRefusesClients
+        expr: >-
+          sum without (instance) (rate(swarmnet_port_connections_refused_total[5m])) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Port {{ $labels.server_port }} finds no task. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmJobFailed
+        expr: >-
+          max without (instance) (swarmnet_service_job_failed == 1
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Job {{ $labels.swarm_service_name }} has failed. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmTaskWaitsForVolume
+        expr: >-
+          max without (instance) (swarmnet_service_tasks_waiting_for_volume > 0
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Service {{ $labels.swarm_service_name }} waits for a volume. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmCertificateNotRenewed
+        expr: >-
+          swarmnet_certificate_remaining_seconds{kind="node"} < swarmnet_certificate_lifetime_seconds / 6
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} was not renewed. Run `swarm doctor`."
+      - alert: SwarmRootCertificateExpires
+        expr: >-
+          min without (instance) (swarmnet_certificate_remaining_seconds{kind="root"}) < 90 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The root certificate expires within 90 days. Run `swarm ca --rotate`."
+      - alert: SwarmDiskAlmostFull
+        expr: >-
+          swarmnet_disk_used_ratio > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is more than 90 % full. Run `swarm system df` there."
+      - alert: SwarmRaftDiskFull
+        expr: >-
+          swarmnet_raft_disk_full == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Manager {{ $labels.instance }} has no room for its log. Free some space there."
