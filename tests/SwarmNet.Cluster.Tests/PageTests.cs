@@ -24,10 +24,14 @@ public sealed class PageTests
           api:
             <<: *server
             deploy: {placement: {constraints: [node.role == worker]}}
-          search: *server
+          search:
+            <<: *server
+            volumes: ["index:/index"]
+            deploy: {x-volume-policy: stay, placement: {constraints: [node.role == worker]}}
           reports:
             <<: *server
             deploy: {placement: {constraints: [node.labels.disk == $DISK]}}
+        volumes: {index: {}}
         """;
 
     [Test]
@@ -57,12 +61,66 @@ public sealed class PageTests
         await page.ReadAsync(".graph", "shop_web → shop_api");
         await page.ReadAsync(".graph", "outside → shop_web");
         await page.PictureAsync("traffic");
+        await OperateAsync(page, lab);
         await page.PushAsync("Sign out");
         await page.ReadAsync("#by-link", "Each link works once");
 
         await OnlyReadAsync(page, lab);
         await SignInAsync(page, lab);
         Assert.That(chromium.Errors, Is.Empty);
+    }
+
+    private static async Task OperateAsync(IPage page, LabHarness lab)
+    {
+        await page.FollowAsync("#views", "Volumes");
+        await page.ReadAsync("#volumes-view table", "shop_indexshop_search.1node2current");
+        await page.PictureAsync("volumes");
+        await page.FollowAsync("#views", "Map");
+        await SwarmAsync("service", "create", "-q", "--no-resolve-image", "--name", "once", "--mode", "replicated-job", "busybox", "true");
+        await page.ReadAsync("#services", "1 done");
+        await page.CountAsync("#nodes .task[title^=once]", 0);
+
+        await SwarmAsync("service", "update", "-d", "--accept-from", "reports", "shop_api");
+        await page.FollowAsync("#troubles", "the network policy denies shop_web → shop_api on 80/tcp");
+        await page.ReadAsync("#panel", "accept-from: reports");
+        await page.ReadAsync("#panel .measured", "% CPU, ");
+        await page.PictureAsync("denied");
+        await ActAsync("Roll back", "The rollback has begun.");
+        await page.CountAsync("#panel dt:text-is('Rules')", 0);
+        await ActAsync("Restart", "The restart has begun.");
+        Assert.That(await SwarmAsync("service", "inspect", "-f", "{{.Spec.TaskTemplate.ForceUpdate}}", "shop_api"), Is.EqualTo("1"));
+
+        await page.SetViewportSizeAsync(390, 800);
+        await page.Keyboard.PressAsync("Escape");
+        await page.FollowAsync("#nodes", "node2");
+        await page.PushAsync("Drain");
+        await page.ReadAsync("#actions", "shop_index");
+        await page.PictureAsync("phone-drain");
+        await page.PushAsync("Confirm");
+        await page.ReadAsync("#panel dl", "ready, drain");
+        await ActAsync("Activate", "It takes tasks again.");
+        await page.Keyboard.PressAsync("Escape");
+        await page.FollowAsync("#views", "Volumes");
+        await page.ReadAsync("#volumes-view table", "shop_index");
+        await page.PictureAsync("phone-volumes");
+        Assert.That(await page.EvaluateAsync<int>("document.documentElement.scrollWidth"), Is.EqualTo(390));
+        await page.SetViewportSizeAsync(1280, 800);
+        await lab.ReplicasAsync("shop_api", "1/1");
+
+        await SwarmAsync("update", "--wireguard");
+        await page.FollowAsync("#views", "Map");
+        await page.FollowAsync("#nodes", "node1");
+        await page.ReadAsync("#paths", "node2direct");
+        await page.PictureAsync("paths");
+
+        async Task<string> SwarmAsync(params string[] arguments) => (await lab.OnAsync("node1", ["swarm", .. arguments])).Ok().Text;
+
+        async Task ActAsync(string button, string outcome)
+        {
+            await page.PushAsync(button);
+            await page.PushAsync("Confirm");
+            await page.ReadAsync("#actions", outcome);
+        }
     }
 
     private static async Task DeployAsync(IPage page)
@@ -139,7 +197,8 @@ public sealed class PageTests
         await page.ReadAsync("#panel", "shop_api.1");
         await page.CountAsync("#panel button, a[href$=terminal], a[href$=deploy]", 0);
         await page.FollowAsync("#panel", "Logs");
-        await page.ReadAsync(".log", "1500");
+        (await lab.InServiceAsync("shop_api", "sh", "-c", "echo read only >/proc/1/fd/1")).Ok();
+        await page.ReadAsync(".log", "read only");
 
         await page.EvaluateAsync("async () => (await import('/swarm.js')).caller.Role = 'admin'");
         await page.FollowAsync("#panel", "Overview");

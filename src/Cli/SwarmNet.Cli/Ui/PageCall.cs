@@ -24,6 +24,14 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
         ("GET", ["live"]) => PassAsync("/swarmnet/live", "text/event-stream"),
         ("GET", ["traffic"]) => PassAsync("/swarmnet/traffic"),
         ("GET", ["why", ("node" or "service" or "task") and var kind, var id]) => PassAsync($"/swarmnet/why/{Checked(id)}?type={kind}"),
+        ("GET", ["reaches", var from, var server]) => ReachesAsync(Checked(from), Checked(server)),
+        ("GET", ["volumes"]) => PassAsync("/swarmnet/cluster/volumes"),
+        ("GET", ["stats", .. var ids]) => PassAsync($"/swarmnet/cluster/stats?tasks={string.Join(',', ids.Select(Checked))}"),
+        ("GET", ["node", var id]) => PassAsync($"/nodes/{Checked(id)}"),
+        ("GET", ["drain-warnings", var id]) => PassAsync($"/swarmnet/nodes/{Checked(id)}/drain-warnings"),
+        ("POST", [("restart" or "rollback") and var verb, var id]) => ChangeAsync((change, _) => change.Run("service", verb, Checked(id))),
+        ("POST", [("drain" or "active") and var availability, var id]) =>
+            ChangeAsync((change, _) => change.Run("node", "update", "--availability", availability, Checked(id))),
         ("GET", ["history", var id]) => PassAsync($"/swarmnet/services/{Checked(id)}/history"),
         ("GET", ["logs", ("service" or "task") and var kind, var id]) =>
             PassAsync($"/{kind}s/{Checked(id)}/logs?stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=100", "application/octet-stream"),
@@ -46,6 +54,13 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
         http.Response.ContentType = contentType;
         await http.Response.Body.FlushAsync(ended);
         await body.CopyToAsync(http.Response.Body, ended);
+    }
+
+    /// <summary>As <c>why NAME --from CLIENT</c>, with the name of a service.</summary>
+    private async Task ReachesAsync(string clientId, string serverId)
+    {
+        var name = (await OnOwnThreadAsync(() => client.Get($"/services/{serverId}"))).Text("Spec", "Name");
+        await PassAsync($"/swarmnet/why/{Uri.EscapeDataString(name)}?from={clientId}");
     }
 
     /// <summary>What has begun is finished, also when the browser leaves.</summary>

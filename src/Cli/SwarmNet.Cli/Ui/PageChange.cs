@@ -13,7 +13,7 @@ using SwarmNet.Compose;
 namespace SwarmNet.Cli.Ui;
 
 /// <summary>
-/// Scaling and deploying by the commands' own code, in a context that has nothing of this host: no files, no variables, no registry credentials.
+/// Changes by the commands' own code, in a context that has nothing of this host: no files, no variables, no registry credentials.
 /// An answer's <c>Text</c> is what the command would have printed.
 /// </summary>
 internal sealed class PageChange : IDisposable
@@ -43,6 +43,15 @@ internal sealed class PageChange : IDisposable
         var replicas = ulong.TryParse(body.At("Replicas").Raw(), out var number) ? number : throw new CliException("replicas are a whole number, 0 or more");
         ServiceCommands.ScaleOne(_invocation, serviceId, replicas);
         return new() { ["Text"] = $"{_text}Scaled to {replicas}" };
+    }
+
+    /// <summary>Runs a command with <c>--detach</c>. Its last argument is the object, whose name it prints.</summary>
+    public JsonObject Run(params string[] command)
+    {
+        string[] arguments = ["--config", "/dev/null", .. command[..^1], "--detach", command[^1]];
+        var exitCode = new CommandRunner(_invocation.Context, SwarmCli.Root).RunAsync(arguments, default).GetAwaiter().GetResult();
+        var text = string.Join('\n', _text.ToString().Split('\n').Where(line => line != command[^1])).Trim();
+        return exitCode == 0 ? new() { ["Text"] = text } : throw new CliException(text);
     }
 
     /// <summary>Takes <c>{Stack, File, Variables, Prune}</c>. The answer has a <c>Plan</c> when there is something to do and nothing is refused.</summary>

@@ -1,4 +1,5 @@
 import { pause } from './api.js';
+import { watchDenials } from './denials.js';
 import './deploy.js';
 import { byId, show } from './dom.js';
 import { enter, leave } from './door.js';
@@ -9,6 +10,7 @@ import { address, readRoute, route, tab } from './route.js';
 import { drawServices, drawSummary } from './summary.js';
 import { caller, nodes, troubled } from './swarm.js';
 import { drawTraffic } from './traffic.js';
+import { drawVolumes } from './volumes.js';
 import { sign } from './words.js';
 
 const root = document.documentElement;
@@ -16,7 +18,7 @@ let isDue, isResting;
 
 function draw() {
   readRoute();
-  const views = { map: 'Map', traffic: 'Traffic', deploy: caller.Role !== 'read-only' && 'Deploy' };
+  const views = { map: 'Map', traffic: 'Traffic', volumes: 'Volumes', deploy: caller.Role !== 'read-only' && 'Deploy' };
   if (!views[route.view]) route.view = 'map';
   show(byId('views'), Object.entries(views).map(([view, title]) => title && tab(title, `#${view}`, view === route.view)));
   Object.keys(views).forEach(view => byId(`${view}-view`).toggleAttribute('hidden', view !== route.view || !nodes.size));
@@ -28,6 +30,7 @@ function draw() {
     drawMap();
   }
   drawTraffic();
+  drawVolumes();
   drawPanel();
 }
 
@@ -64,6 +67,7 @@ byId('leave').addEventListener('click', leave);
 byId('filter').addEventListener('input', draw);
 addEventListener('hashchange', draw);
 addEventListener('keydown', pressed);
+watchDenials(drawSoon);
 follow(problem => {
   show(byId('stale'), problem);
   show(byId('pulse'), sign(problem ? 'busy' : 'ok'), problem ? 'stale' : 'live');

@@ -12,7 +12,7 @@ const nowhere = { ID: '', Name: 'No node yet' };
 const isChosen = task => task.Service === route.id || task.ID === route.id;
 
 function tasksOn(node) {
-  const all = [...placeOf(node.ID).tasks.values()];
+  const all = [...placeOf(node.ID).tasks.values()].filter(task => task.State !== 'complete');
   return matches(node) ? all : all.filter(matches);
 }
 

@@ -1,9 +1,12 @@
 // Why something is as it is, its facts, scaling, and its tasks.
+import { actions } from './actions.js';
 import { ask, poll } from './api.js';
 import { h, note, show, showRows } from './dom.js';
+import { paths } from './paths.js';
 import { address, linkTo, matches, route } from './route.js';
 import { mayChange, nodes, services, tasks } from './swarm.js';
-import { count, health, moment, nameOf, progress, sign, troublesFirst } from './words.js';
+import { followUsage } from './usage.js';
+import { count, health, moment, nameOf, progress, sign, troublesFirst, withCommands } from './words.js';
 
 const tasksShown = 200;
 
@@ -19,6 +22,8 @@ const factsOf = {
     Mode: `${service.Mode}, ${progress(service)}`,
     Stack: service.Stack,
     Ports: service.Ports.join(', '),
+    Volumes: service.VolumePolicy && `${service.Volumes.join(', ')} (policy ${service.VolumePolicy})`,
+    Rules: service.Rules?.length > 0 && h('div', {}, service.Rules.map(rule => h('p', {}, rule))),
     Update: service.Update.replace('_', ' '),
   }),
   task: task => ({
@@ -32,22 +37,34 @@ const factsOf = {
 export function overview(body, first, signal) {
   const [why, facts, heading, list] = [h('div', { id: 'why', class: 'stack' }, note('', 'Asking why…')), h('dl', {}), h('h3', {}), h('div', {})];
   const scaling = first.Mode === 'replicated' && mayChange(first) ? scaleForm(first) : null;
-  body.append(why, facts, scaling ?? '', heading, list);
+  const [denial, unmeasured, tunnels, buttons] = [note('bad'), note('warn'), h('div', {}), actions()];
+  let [current, own, usage] = [first, [], new Map()];
+  body.append(denial, why, facts, scaling ?? '', buttons.element, heading, list, unmeasured, tunnels);
   poll(`api/why/${first.kind}/${first.ID}`, signal, answer => show(why, reasons(answer, first)), error => show(why, note('warn', error.message)));
-  return item => {
-    show(facts, Object.entries({ ...factsOf[item.kind](item), ID: item.ID }).map(([name, value]) => value && [h('dt', {}, name), h('dd', {}, value)]));
+  followUsage(() => (first.kind === 'task' ? [current] : own).filter(task => task.State === 'running').map(task => task.ID), signal, (measured, problem) => {
+    usage = measured;
+    show(unmeasured, problem && `Some tasks' use is unknown. ${problem}`);
+    update(current);
+  });
+  return update;
+
+  function update(item) {
+    current = item;
+    show(denial, item.denial && `Cut off: ${item.denial}. Traffic lists all denials.`);
+    show(facts, Object.entries({ ...factsOf[item.kind](item), Uses: usage.get(item.ID), ID: item.ID }).map(([name, value]) => value && [h('dt', {}, name), h('dd', {}, value)]));
     if (scaling) scaling.replicas.defaultValue = item.Desired;
+    buttons.update(item);
+    if (item.WireGuard && !tunnels.firstChild) tunnels.append(paths(item.ID, signal));
     const all = [...tasks.values()].filter(task => task.Service === item.ID || task.Node === item.ID);
-    const own = (all.length > tasksShown ? all.filter(matches) : all).sort(troublesFirst).slice(0, tasksShown);
+    own = (all.length > tasksShown ? all.filter(matches) : all).sort(troublesFirst).slice(0, tasksShown);
     show(heading, own.length < all.length ? `${own.length} of ${count(all.length, 'task')}: the filter finds the others` : all.length > 0 && count(all.length, 'task'));
-    showRows(list, own.map(task => ({ key: task.ID, stamp: `${task.revision} ${route.view}`, make: () => taskRow(task, item) })));
-  };
+    showRows(list, own.map(task => ({ key: task.ID, stamp: `${task.revision} ${route.view} ${usage.get(task.ID)}`, make: () => taskRow(task, item, usage.get(task.ID)) })));
+  }
 }
 
-const taskRow = (task, owner) => h('a', { class: 'row', href: address(task.ID) }, sign(health(task)), h('span', { class: 'name' }, nameOf(task)),
-  h('span', { class: 'dim' }, task.State, owner.kind === 'service' && nodes.has(task.Node) && ` on ${nameOf(nodes.get(task.Node))}`));
-
-const withCommands = text => text.split('`').map((part, i) => i % 2 ? h('code', {}, part) : part);
+const taskRow = (task, owner, uses) => h('a', { class: 'row measured', href: address(task.ID) }, sign(health(task)), h('span', { class: 'name' }, nameOf(task)),
+  h('span', { class: 'dim' }, task.State, owner.kind === 'service' && nodes.has(task.Node) && ` on ${nameOf(nodes.get(task.Node))}`),
+  uses && h('small', { class: 'dim' }, uses));
 
 const reasons = (answer, item) => [
   note(answer.Healthy ? 'ok' : 'bad', answer.Summary),

@@ -7,7 +7,7 @@ export const route = { view: 'map', id: '', tab: '', filter: '' };
 
 export function readRoute() {
   const [view, id = '', tab = ''] = location.hash.slice(1).split('/');
-  Object.assign(route, { view: ['traffic', 'deploy'].includes(view) ? view : 'map', id, tab, filter: byId('filter').value.trim().toLowerCase() });
+  Object.assign(route, { view: ['traffic', 'volumes', 'deploy'].includes(view) ? view : 'map', id, tab, filter: byId('filter').value.trim().toLowerCase() });
 }
 
 export const address = (...parts) => `#${[route.view, ...parts].filter(Boolean).join('/')}`;

@@ -9,6 +9,7 @@ export const caller = { Name: '', Role: 'read-only', Stacks: [] };
 /** By node, with '' for none: { tasks, revision }. An event costs what it changes, not what there is. */
 const places = new Map();
 let revision = 0;
+let observed = new Map();
 
 export const find = id => nodes.get(id) ?? services.get(id) ?? tasks.get(id);
 
@@ -31,8 +32,22 @@ export function apply(event) {
   }
 }
 
+/**
+ * Takes the troubles of services that the page has found itself, and returns whether they have changed.
+ * @param {Map<string, string>} found
+ */
+export function observe(found) {
+  const changed = [...observed.keys(), ...found.keys()].filter(id => observed.get(id) !== found.get(id) && services.has(id));
+  observed = found;
+  revision += Math.sign(changed.length);
+  changed.forEach(id => put(services, 'service', services.get(id)));
+  return changed.length > 0;
+}
+
 function put(map, kind, item) {
-  map.set(item.ID, Object.assign(item, { kind, revision }));
+  const told = item.told ?? item.Trouble;
+  const denial = observed.get(item.ID);
+  map.set(item.ID, Object.assign(item, { kind, revision, told, denial, Trouble: told || denial || '' }));
   if (item.Trouble) troubled.set(item.ID, item);
   else troubled.delete(item.ID);
 }

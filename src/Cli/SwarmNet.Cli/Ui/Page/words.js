@@ -11,7 +11,15 @@ export const number = value => numbers.format(value);
 export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
 export const clock = time => times.format(new Date(time));
 export const moment = time => `${new Date(time).toLocaleDateString('en', { dateStyle: 'medium' })}, ${clock(time)}`;
+/** @param {number} size */
+export function bytes(size) {
+  const power = Math.min(Math.floor(Math.log2(Math.max(size, 1)) / 10), 4);
+  return `${(size / 1024 ** power).toFixed(Math.sign(power))} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
+}
+
 export const shortImage = image => image.replace(/@sha256:(\w{12})\w+/, '@$1');
+
+export const withCommands = text => text.split('`').map((part, i) => i % 2 ? h('code', {}, part) : part);
 
 /** Of a service: how many tasks are where they should be. */
 export const progress = service => service.Mode.endsWith('job') ? `${service.Completed} done` : `${service.Running}/${service.Desired}`;

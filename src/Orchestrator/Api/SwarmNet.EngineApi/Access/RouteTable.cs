@@ -52,7 +52,7 @@ internal static class RouteTable
         .. For(Everybody | Quiet, "GET /swarmnet/services/{id}/runs", "GET /swarmnet/rebalance", "GET /swarmnet/services/{id}/rebalance"),
         .. For(Deploy | Operate, "POST /swarmnet/services/{id}/rebalance"),
         .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes", "GET /swarmnet/nodes/{id}/drain-warnings"),
-        .. For(Everybody | Quiet, "GET /swarmnet/nodes/{id}/drain-moves"),
+        .. For(Everybody | Quiet, "GET /swarmnet/nodes/{id}/drain-moves", "GET /swarmnet/cluster/stats"),
         .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes/{name}", "GET /swarmnet/cluster/volumes/{name}/move"),
         .. For(Admin | Quiet, "GET /swarmnet/invitations"),
         .. For(Admin | Quiet, "GET /plugins/{name*}/json"),

@@ -2,6 +2,8 @@ using System.Text.Json;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.Policy;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -25,6 +27,7 @@ internal static class LiveRows
         json.WriteString("Addr", node.Status?.Addr ?? "");
         json.WriteNumber("NanoCPUs", node.Description?.Resources?.NanoCpus ?? 0);
         json.WriteNumber("MemoryBytes", node.Description?.Resources?.MemoryBytes ?? 0);
+        json.WriteBoolean("WireGuard", node.Wireguard?.Host is not null);
         json.WriteString("Trouble", TroubleOf(why));
         json.WriteEndObject();
     }
@@ -44,6 +47,10 @@ internal static class LiveRows
         json.WriteNumber("Completed", counts.Completed);
         json.StringList("Ports", service.Endpoint?.Ports.Select(port => $"{port.PublishedPort}:{port.TargetPort}/{Words.Of(port.Protocol)}") ?? []);
         json.WriteString("Update", Words.Of(service.UpdateStatus?.State ?? default));
+        json.WriteBoolean("CanRollBack", service.PreviousSpec is not null);
+        json.StringList("Volumes", VolumesOf(service.Spec));
+        json.StringIfAny("VolumePolicy", VolumesOf(service.Spec).Any() ? VolumePolicy.Of(view, service.Spec) ?? "anywhere" : null);
+        json.StringList("Rules", PolicyReasons.RulesOf(view, service).Select(Cut));
         json.WriteString("Trouble", TroubleOf(why));
         json.WriteEndObject();
     }
@@ -61,6 +68,9 @@ internal static class LiveRows
         json.WriteString("Trouble", Cut(task.Status?.Err is { Length: > 0 } error ? error : task.Status?.Details?.Obstacle ?? ""));
         json.WriteEndObject();
     }
+
+    private static IEnumerable<string> VolumesOf(ServiceSpec spec) => (spec.Task?.Container?.Mounts ?? [])
+        .Where(mount => mount is { Type: Mount.Types.MountType.Volume, Source.Length: > 0 }).Select(mount => Cut(mount.Source)).Distinct();
 
     private static string TroubleOf(Explanation why) => why.IsHealthy ? "" : Cut(why.Reasons[0].Text);
 

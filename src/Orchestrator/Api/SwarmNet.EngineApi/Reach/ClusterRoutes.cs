@@ -24,7 +24,11 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
         new("GET", "/swarmnet/cluster/images", request => ListAsync(request, "/images/json")),
         new("GET", "/swarmnet/cluster/volumes", VolumesAsync),
         new("POST", "/swarmnet/cluster/prune", PruneAsync),
-        new("GET", "/swarmnet/services/{id}/stats", StatsAsync),
+        new("GET", "/swarmnet/services/{id}/stats", request =>
+            StatsAsync(request, cluster().View.TasksOfService(ObjectLookup.Service(cluster().View, request["id"]).Id))),
+        new("GET", "/swarmnet/cluster/stats", request => StatsAsync(request, request.Query("tasks").Split(',') is { Length: <= AtOnce } ids
+            ? ids.Distinct().Select(cluster().View.Tasks.Get).OfType<SwarmTask>()
+            : throw new ApiException(400, $"name at most {AtOnce} tasks"))),
     ];
 
     private Task ListAsync(ApiRequest request, string path)
@@ -75,10 +79,9 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
         return GatherAsync(request, prune.IsDryRun ? ReachLevel.Read : ReachLevel.All, s_prunePatience, OfEachNode(node => (items, token) => prune.RunAsync(node, items, token)));
     }
 
-    private Task StatsAsync(ApiRequest request)
+    private Task StatsAsync(ApiRequest request, IEnumerable<SwarmTask> asked)
     {
-        var view = cluster().View;
-        var tasks = view.TasksOfService(ObjectLookup.Service(view, request["id"]).Id)
+        var tasks = asked
             .Where(task => task.Status.State == TaskState.Running && task.DesiredState <= TaskState.Complete && ClusterTasks.ContainerOf(task).Length > 0)
             .OrderBy(task => task.Slot).ThenBy(task => NameOf(task.NodeId), StringComparer.Ordinal);
         return GatherAsync(request, ReachLevel.Read, s_listPatience, [.. tasks.Select(task => (task.NodeId, StatsOf(task)))]);
@@ -86,7 +89,7 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
         Question StatsOf(SwarmTask task) => async (items, token) =>
         {
             var stats = await askNode(task.NodeId, "GET", $"/containers/{ClusterTasks.ContainerOf(task)}/stats?stream=0", null, token) as JsonObject ?? [];
-            stats["name"] = "/" + TaskTemplate.NameOf(task);
+            (stats["name"], stats["TaskID"]) = ("/" + TaskTemplate.NameOf(task), task.Id);
             items.Add(stats);
         };
     }

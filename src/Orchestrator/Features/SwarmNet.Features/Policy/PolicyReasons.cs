@@ -94,6 +94,23 @@ internal static class PolicyReasons
         }
     }
 
+    /// <summary>The rules that apply to a service, one line for each label.</summary>
+    public static IEnumerable<string> RulesOf(StoreView view, Service service)
+    {
+        var own = service.Spec.Annotations;
+        return view.PolicyHolders.Count == 0 ? [] :
+        [
+            .. Lines(own, "", KnownLabels.AcceptFrom, KnownLabels.EgressTo, KnownLabels.PolicyMode),
+            .. LimitOf(view, own) is { } limit ? [$"{KnownLabels.EgressLimit.Flag}: {limit}"] : Array.Empty<string>(),
+            .. NetworksOf(view, service.Spec).Select(network => network.Spec.Annotations)
+                .SelectMany(network => Lines(network, $"network {network.Name}, ", KnownLabels.Isolate, KnownLabels.AcceptFrom)),
+        ];
+
+        static IEnumerable<string> Lines(Annotations owner, string prefix, params LabelDefinition[] labels) =>
+            labels.Where(label => owner.Labels.ContainsKey(label.Name))
+                .Select(label => $"{prefix}{label.Flag}: {owner.Labels[label.Name]}");
+    }
+
     /// <summary>Says so if a service has a way around the swarm's egress limit; else null.</summary>
     public static string? Unlimited(StoreView view, ServiceSpec spec) => LimitOf(view, spec.Annotations) is null ? null : NetworkRules
         .Attachments(spec).Select(attachment => view.Networks.Get(attachment.Target)).OfType<Network>()
