@@ -61,7 +61,7 @@ internal sealed partial class RemedyRunner(SimSwarm swarm, Action<string> log)
         // Only data that somebody has given up already may be out of the reach of every remedy.
         var lossy = remedies[true].Select(Commands).ToList();
         var commands = lossy.Find(one => one is [[_, "move", .., var name, var node]] && swarm.Ledger.Keeps(name)
-                && swarm.Ledger.IsNewest(name, swarm.Host(node)))
+                && swarm.Ledger.CanRevive(name, swarm.Host(node)))
             ?? (lossy.Count == 0 ? [] : lossy[swarm.Cluster.Random.Next(lossy.Count)]);
         if (commands.Count == 0)
         {
@@ -71,7 +71,7 @@ internal sealed partial class RemedyRunner(SimSwarm swarm, Action<string> log)
         foreach (var command in commands)
         {
             var name = command[1] == "release" ? command[2] : command[^2];
-            Execute(swarm.Ledger.Keeps(name) && !(command[1] == "move" && swarm.Ledger.IsNewest(name, swarm.Host(command[^1])))
+            Execute(swarm.Ledger.Keeps(name) && !(command[1] == "move" && swarm.Ledger.CanRevive(name, swarm.Host(command[^1])))
                 ? throw new VolumeViolation($"the only remedy for {task.Id} loses data that could have been kept: {reason.Remedy}")
                 : command);
         }

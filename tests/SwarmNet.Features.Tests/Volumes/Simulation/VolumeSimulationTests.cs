@@ -24,6 +24,7 @@ public sealed class VolumeSimulationTests
     [TestCase(326749941, TestName = "A_reader_does_not_start_on_an_unused_copy_while_a_writer_starts_elsewhere")]
     [TestCase(326744025, TestName = "Why_does_not_offer_to_go_back_when_that_would_be_refused")]
     [TestCase(326759752, TestName = "A_copy_can_be_adopted_when_the_lost_one_has_no_slots")]
+    [TestCase(1030298936, TestName = "A_copy_that_a_move_never_activated_can_be_used_when_its_source_is_gone")]
     public async Task A_rare_order_of_steps_passes(int seed) =>
         Assert.That(await PlayAsync(seed, FeatureLevel.VolumeGenerations), Is.Null);
 

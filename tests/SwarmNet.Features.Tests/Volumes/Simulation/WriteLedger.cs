@@ -30,6 +30,9 @@ internal sealed class WriteLedger(SimSwarm swarm)
     public bool IsNewest(string name, SimHost host) =>
         !_last.TryGetValue(name, out var last) || host.Disk.Volumes.GetValueOrDefault(name)?.Writes.Contains(last) == true;
 
+    /// <summary>Whether making the host's copy current loses nothing. That may be one that a move has left under another name.</summary>
+    public bool CanRevive(string name, SimHost host) => IsNewest(name, host) || (!host.Disk.Has(name) && Holders(name).Contains(host));
+
     public bool Keeps(string name) => _last.ContainsKey(name);
 
     public void Started(SimHost host, SwarmTask task)

@@ -80,9 +80,10 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         }
 
         // An old copy that is made current on its own node has only an order.
-        var copy = VolumeCopy.On(ObjectLookup.Node(view, request.Query("to")), request["name"]);
-        var hasArrived = copy is { IsUsable: true, Volume.IsReleased: false };
-        var error = hasArrived ? "" : copy?.OpenOrder(view)?.Failure ?? "its node was removed, or another move replaced it";
+        var (node, name) = (ObjectLookup.Node(view, request.Query("to")), request["name"]);
+        var hasArrived = VolumeCopy.On(node, name) is { IsUsable: true, Volume.IsReleased: false };
+        var order = node.VolumeOrders.FirstOrDefault(one => one.Volume == name || one.Stamp?.Name == name);
+        var error = hasArrived ? "" : order?.Failure ?? "its node was removed, or another move replaced it";
         return AnswerAsync(request, new() { ["Done"] = hasArrived, ["Error"] = error });
     }
 

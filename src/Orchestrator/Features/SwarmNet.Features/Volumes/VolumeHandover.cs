@@ -112,6 +112,27 @@ internal static class VolumeHandover
         }
     }
 
+    /// <summary>
+    /// Gives its name to a copy that a move has delivered and never activated, if that is all that is left of the volume. Only
+    /// a person can ask for this, because the lost source may have been written to since.
+    /// </summary>
+    public static bool TryActivate(StoreTransaction transaction, Node node, string name)
+    {
+        var view = transaction.View;
+        var arrived = VolumeCopy.In(node).Where(copy => copy.Volume.Stamp is { State: State.Arriving } stamp && stamp.Name == name)
+            .MaxBy(copy => copy.Volume.Stamp.Generation);
+        if (arrived is null || !VolumeMoves.CanCopy(node) || VolumeRestore.IsStale(node) || arrived.OpenOrder(view) is not null
+            || VolumeMoves.Active(view).Any(one => one.Move.Names.Contains(name))
+            || VolumeCopy.Named(view, name).Exists(other =>
+                !other.Volume.IsMissing && (other.NodeId == node.Id || (other.IsRelatedTo(arrived) && !other.Volume.IsReleased))))
+        {
+            return false;
+        }
+
+        arrived.Order(transaction, arrived.NewOrder(OrderAction.Stamp, arrived.Volume.Stamp.In(State.Current)));
+        return true;
+    }
+
     private static void Inherit(NodeVolume volume, VolumeCopy from, ulong index)
     {
         volume.Users.AddRange(from.Volume.Users.Except(volume.Users).Take(VolumeRecorder.MaxSlots - volume.Users.Count).ToList());

@@ -51,6 +51,11 @@ internal static class VolumeMoves
     /// <summary>Checks and begins the move of a volume with its group. An old copy is made current first, even on its own node.</summary>
     public static void Request(StoreTransaction transaction, string id, string name, Node source, Node target)
     {
+        if (source.Id == target.Id && VolumeHandover.TryActivate(transaction, source, name))
+        {
+            return;
+        }
+
         var copy = VolumeCopy.On(source, name) is { Volume: { IsRemote: false, IsMissing: false } } found ? found
             : throw Refuse.NotFound($"node {Wording.Name(source)} has no local volume {name}");
         var isAdopted = source.Id == target.Id && !copy.IsOwned && VolumeCopy.Named(transaction.View, name).Exists(other =>

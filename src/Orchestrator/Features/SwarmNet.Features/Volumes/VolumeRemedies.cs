@@ -131,7 +131,11 @@ internal static class VolumeRemedies
                 && other.Volume is { IsReleased: false, IsBlank: false, IsRemote: false } && Reach(view, other) is null)
             .OrderBy(other => other.Stamp is null).Where(other => CanGoOnWith(view, other)).Take(3)
             .Select(other => $"go on with the volume on {other.NodeName} if it is newer ({Move(view, other, NodeOf(view, other))})");
-        return [find, .. unused, .. GoBack(view, copy), StartEmpty(view, [copy])];
+        var arrived = VolumeCopy.Where(view, volume => volume.Stamp?.State == VolumeStamp.Types.State.Arriving).Where(copy.IsRelatedTo)
+            .Select(other => other with { Volume = new NodeVolume { Name = copy.Name } })
+            .Where(other => Reach(view, other.NodeId, other.NodeName) is null && CanGoOnWith(view, other)).Take(1)
+            .Select(other => $"go on with the copy that a move has left on {other.NodeName} ({Move(view, other, NodeOf(view, other))})");
+        return [find, .. unused, .. arrived, .. GoBack(view, copy), StartEmpty(view, [copy])];
     }
 
     /// <summary>The latest old copy that is within reach.</summary>
