@@ -104,6 +104,34 @@ public sealed class LogBrokerTests
         Assert.That((await one.Subscriptions.ReadAsync(cancellationToken))!.Close, "the node is told that the reader left");
     }
 
+    /// <summary>A line is its time and a letter. Lines that were read together have the same time.</summary>
+    [TestCase(0, "1a 2b 2c", "1a 2b 2c 2d 3e", "2d 3e")]
+    [TestCase(0, "2a 2a", "2a 2a 2a", "2a")]
+    [TestCase(-3, "2c 2d", "1a 2b 2c 2d 3e 4f 5g", "3e 4f 5g")]
+    [TestCase(0, "1a 2b", "3c", "3c")]
+    [TestCase(-1, "", "1a 9999999999b", "9999999999b")]
+    public async Task A_node_that_connects_again_repeats_and_loses_no_line(
+        long tail, string before, string log, string after, CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync();
+        await using var node = await Publisher.StartAsync(manager, "node1", cancellationToken);
+        await manager.CreateAsync(Task("t1", "node1"));
+        var lines = new List<string>();
+        var reading = ReadAsync(manager, new LogSubscriptionOptions { Follow = true, Tail = tail }, cancellationToken, lines);
+        var told = (await node.Subscriptions.ReadAsync(cancellationToken))!;
+        await node.PublishAsync(told.Id, before.Split(' ', StringSplitOptions.RemoveEmptyEntries), close: false, cancellationToken);
+        for (var restarts = 0; restarts < 2; restarts++)
+        {
+            using var again = node.Listen(cancellationToken);
+            Assert.That((await again.ReadAsync(cancellationToken))!.Options.Tail, Is.Zero);
+            await node.PublishAsync(told.Id, log.Split(' '), close: false, cancellationToken);
+        }
+
+        await manager.Endpoint.FollowAsync(cancellationToken);
+        await Assert.ThrowsAsync<ControlException>(() => reading);
+        Assert.That(string.Join(' ', lines.Select(line => line.Split(' ')[1])), Is.EqualTo($"{before} {after}".Trim()));
+    }
+
     [Test]
     public async Task A_follower_hears_that_another_manager_leads(CancellationToken cancellationToken)
     {
@@ -176,7 +204,7 @@ public sealed class LogBrokerTests
         private Publisher(GrpcChannel channel, string nodeId, Metadata? headers, CancellationToken cancellationToken)
         {
             (_channel, _nodeId, _headers) = (channel, nodeId, headers);
-            Subscriptions = new LogBrokerClient(channel).ListenSubscriptions(new ListenSubscriptionsRequest(), headers, cancellationToken: cancellationToken);
+            Subscriptions = Listen(cancellationToken);
         }
 
         public AsyncServerStreamingCall<SubscriptionMessage> Subscriptions { get; }
@@ -192,12 +220,16 @@ public sealed class LogBrokerTests
             return publisher;
         }
 
+        public AsyncServerStreamingCall<SubscriptionMessage> Listen(CancellationToken cancellationToken) =>
+            new LogBrokerClient(_channel).ListenSubscriptions(new(), _headers, cancellationToken: cancellationToken);
+
         public async Task PublishAsync(string id, string[] lines, bool close, CancellationToken cancellationToken)
         {
             using var call = new LogBrokerClient(_channel).PublishLogs(_headers, cancellationToken: cancellationToken);
             foreach (var line in lines)
             {
                 var message = new LogMessage { Context = new LogContext { NodeId = _nodeId }, Data = ByteString.CopyFromUtf8(line) };
+                message.Timestamp = long.TryParse(line[..^1], out var seconds) ? new() { Seconds = seconds } : null;
                 await call.RequestStream.WriteAsync(new PublishLogsMessage { SubscriptionId = id, Messages = { message } }, cancellationToken);
             }
 

@@ -43,7 +43,7 @@ public sealed class LogBrokerService : LogBroker.LogBrokerBase
     public async IAsyncEnumerable<LogMessage> SubscribeAsync(
         LogSelector selector, LogSubscriptionOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var subscription = new LogSubscription(Identifiers.New(), selector.Clone(), options.Clone());
+        var subscription = new LogSubscription(Identifiers.New(), selector.Clone(), options.Clone(), _store.Time.GetUtcNow());
         using var changes = _store.Watch(change => change.After is SwarmTask task && subscription.Matches(task));
         _subscriptions[subscription.Id] = subscription;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -121,7 +121,7 @@ public sealed class LogBrokerService : LogBroker.LogBrokerBase
                 {
                     if (told.Add(subscription.Id))
                     {
-                        await responseStream.SendAsync(subscription.Message(close: false), ending.Token);
+                        await responseStream.SendAsync(subscription.MessageFor(nodeId), ending.Token);
                     }
                 }
 
@@ -154,6 +154,7 @@ public sealed class LogBrokerService : LogBroker.LogBrokerBase
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, _ended);
         LogSubscription? subscription = null;
         var complete = false;
+        int? stream = null;
         try
         {
             await foreach (var message in requestStream.ReadAllAsync(ending.Token))
@@ -164,6 +165,7 @@ public sealed class LogBrokerService : LogBroker.LogBrokerBase
                     throw RpcError.Invalid("different subscription IDs in the same session");
                 }
 
+                stream ??= subscription.BeginStream(nodeId);
                 complete |= message.Close;
                 foreach (var line in message.Messages)
                 {
@@ -172,7 +174,7 @@ public sealed class LogBrokerService : LogBroker.LogBrokerBase
                         throw RpcError.Denied("the log message names another node than the one that sends it");
                     }
 
-                    if (!await subscription.WriteAsync(line, ending.Token))
+                    if (!await subscription.WriteAsync(line, stream.Value, ending.Token))
                     {
                         // The reader has left, and the node hears of it here or by its subscription's close, whichever is first.
                         return new PublishLogsResponse();

@@ -1,11 +1,12 @@
 using System.Threading.Channels;
+using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Logs;
 
 /// <summary>One reader of logs, and the nodes that write for it.</summary>
-internal sealed class LogSubscription(string id, LogSelector selector, LogSubscriptionOptions options)
+internal sealed class LogSubscription(string id, LogSelector selector, LogSubscriptionOptions options, DateTimeOffset created)
 {
     // A full channel holds the publishing streams back, and flow control the nodes.
     private const int Capacity = 1024;
@@ -13,6 +14,7 @@ internal sealed class LogSubscription(string id, LogSelector selector, LogSubscr
     private readonly Lock _lock = new();
     private readonly HashSet<string> _nodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _writing = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LogProgress> _progress = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _missing = new(StringComparer.Ordinal);
     private readonly Channel<LogMessage> _messages = Channel.CreateBounded<LogMessage>(Capacity);
 
@@ -34,8 +36,31 @@ internal sealed class LogSubscription(string id, LogSelector selector, LogSubscr
         }
     }
 
-    /// <summary>What a node is told.</summary>
-    public SubscriptionMessage Message(bool close) => new() { Id = Id, Selector = selector, Options = options, Close = close };
+    /// <summary>What a node is told. A second time it is asked for all lines, because a tail could leave out those of the gap.</summary>
+    public SubscriptionMessage MessageFor(string nodeId)
+    {
+        var asked = options.Clone();
+        lock (_lock)
+        {
+            if (!_progress.TryAdd(nodeId, NewProgress()))
+            {
+                asked.Tail = Math.Max(asked.Tail, 0);
+                _progress[nodeId].IsResumed = true;
+            }
+        }
+
+        return new() { Id = Id, Selector = selector, Options = asked };
+    }
+
+    /// <summary>Begins a node's stream of lines, which replaces its earlier ones, and returns its number.</summary>
+    public int BeginStream(string nodeId)
+    {
+        lock (_lock)
+        {
+            _progress.TryAdd(nodeId, NewProgress());
+            return _progress[nodeId].BeginStream();
+        }
+    }
 
     /// <summary>Whether the task is one of those asked for.</summary>
     public bool Matches(SwarmTask task)
@@ -104,18 +129,28 @@ internal sealed class LogSubscription(string id, LogSelector selector, LogSubscr
         }
     }
 
-    /// <summary>Hands a line to the reader; false when it has left.</summary>
-    public async ValueTask<bool> WriteAsync(LogMessage message, CancellationToken cancellationToken)
+    /// <summary>Hands a line to the reader unless it has had it; false when the reader has left, or the stream was replaced.</summary>
+    public async ValueTask<bool> WriteAsync(LogMessage message, int stream, CancellationToken cancellationToken)
     {
-        try
+        while (await _messages.Writer.WaitToWriteAsync(cancellationToken))
         {
-            await _messages.Writer.WriteAsync(message, cancellationToken);
-            return true;
+            lock (_lock)
+            {
+                var progress = _progress[message.Context.NodeId];
+                if (progress.Stream != stream || progress.Skips(message))
+                {
+                    return progress.Stream == stream;
+                }
+
+                if (_messages.Writer.TryWrite(message))
+                {
+                    progress.Note(message);
+                    return true;
+                }
+            }
         }
-        catch (ChannelClosedException)
-        {
-            return false;
-        }
+
+        return false;
     }
 
     /// <summary>No more lines come, for this reason.</summary>
@@ -131,6 +166,9 @@ internal sealed class LogSubscription(string id, LogSelector selector, LogSubscr
 
     /// <summary>The reader leaves.</summary>
     public void Close() => _messages.Writer.TryComplete();
+
+    // A tail of -1 asks for no old lines.
+    private LogProgress NewProgress() => new(options.Tail == -1 ? Timestamp.FromDateTimeOffset(created) : null);
 
     private void CompleteIfDone()
     {
