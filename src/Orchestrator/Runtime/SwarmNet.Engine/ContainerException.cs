@@ -27,4 +27,6 @@ public sealed class ContainerException(string message, ContainerError error = Co
 
     /// <summary>Docker's sentence for a container that is not there.</summary>
     internal static ContainerException NoSuch(string id) => new($"No such container: {id}", ContainerError.NotFound);
+
+    internal static ContainerException Paused() => new("cannot start a paused container, try unpause instead", ContainerError.Conflict);
 }

@@ -132,38 +132,18 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
     private async Task StopAsync(ApiRequest request)
     {
         var container = Find(engine, request["id"]);
-        var (signal, grace) = (Signal(request), Grace(request));
-        var isStopped = !container.IsRunning && container.State != ContainerState.Restarting;
-        if (!isStopped)
-        {
-            // It goes on when the client disconnects.
-            await engine!.StopAsync(container.Id, signal, grace, CancellationToken.None).WaitAsync(request.Aborted);
-        }
 
-        await request.WriteEmptyAsync(isStopped ? 304 : 204);
+        // It goes on when the client disconnects.
+        var stop = engine!.TryStopAsync(container.Id, Signal(request), Grace(request), CancellationToken.None);
+        await request.WriteEmptyAsync(await stop.WaitAsync(request.Aborted) ? 204 : 304);
     }
 
     private async Task KillAsync(ApiRequest request)
     {
         var container = Find(engine, request["id"]);
-        var signal = Signal(request) ?? KillSignal;
-        if (!container.IsRunning && container.State != ContainerState.Restarting)
+        if (!await engine!.TryKillAsync(container.Id, Signal(request) ?? KillSignal, CancellationToken.None).WaitAsync(request.Aborted))
         {
             throw new ApiException(409, $"cannot kill container: {request["id"]}: container {container.Id} is not running");
-        }
-
-        engine!.Kill(container.Id, signal);
-        if (signal == KillSignal)
-        {
-            // Nothing survives it: who asks for the container next is to see that it has ended.
-            try
-            {
-                await engine.WaitAsync(container.Id, WaitCondition.NotRunning, request.Aborted);
-            }
-            catch (ContainerException e) when (e.Error == ContainerError.NotFound)
-            {
-                // It was removed at its exit.
-            }
         }
 
         await request.WriteEmptyAsync(204);
@@ -202,9 +182,16 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
             c is { Config.Owner.Length: 0, State: ContainerState.Created or ContainerState.Exited } && isPrunable(c.Labels, c.Created)))
         {
             var size = DiskUsageRoutes.SizeOf(container.ChangesFolder);
-            await engine!.RemoveAsync(container.Id, force: false, withVolumes: false, request.Aborted);
-            removed.Add(container.Id);
-            bytes += size;
+            try
+            {
+                await engine!.RemoveAsync(container.Id, force: false, withVolumes: false, request.Aborted);
+                removed.Add(container.Id);
+                bytes += size;
+            }
+            catch (ContainerException e) when (e.Error is ContainerError.Conflict or ContainerError.NotFound)
+            {
+                // Another request has started or removed it meanwhile.
+            }
         }
 
         events.Pruned("container", bytes);

@@ -127,17 +127,8 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
     private async Task StartAsync(ApiRequest request)
     {
         var container = ContainerRoutes.FindOwn(engine, request["id"], "start");
-        if (container.State == ContainerState.Paused)
-        {
-            throw new ApiException(409, "cannot start a paused container, try unpause instead");
-        }
-
-        if (!container.IsRunning)
-        {
-            await engine!.StartAsync(container.Id, CancellationToken.None).WaitAsync(request.Aborted);
-        }
-
-        await request.WriteEmptyAsync(container.IsRunning ? 304 : 204);
+        var isStarted = await engine!.TryStartAsync(container.Id, CancellationToken.None).WaitAsync(request.Aborted);
+        await request.WriteEmptyAsync(isStarted ? 204 : 304);
     }
 
     private async Task RestartAsync(ApiRequest request)

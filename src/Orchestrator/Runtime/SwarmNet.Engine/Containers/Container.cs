@@ -6,6 +6,7 @@ using SwarmNet.Linux;
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>A container's folder, stored state, and what of it runs in this process.</summary>
+/// <remarks><see cref="ContainerTurn"/> says who may change it.</remarks>
 internal sealed partial class Container(string folder, ContainerFile file) : IDisposable
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
@@ -14,7 +15,6 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     private readonly Lock _saving = new();
     private volatile ContainerFile _file = file;
     private bool _isLeaving;
-    private int _removers;
     private TaskCompletionSource<int> _nextEnd = NewEnd();
     private TaskCompletionSource _start = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -39,8 +39,8 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     /// <summary>The process in this daemon's care; null before the start and after an end in the time of another daemon.</summary>
     public ContainerProcess? Process { get; set; }
 
-    /// <summary>Ends once the end of <see cref="Process"/> is on record; null while nothing was started.</summary>
-    public Task? Supervision { get; set; }
+    /// <summary>Ends once the end of <see cref="Process"/> is on record, with its exit code; null while nothing was started.</summary>
+    public Task<int>? Supervision { get; set; }
 
     public ContainerLog? Log { get; set; }
 
@@ -66,14 +66,24 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
         set => Volatile.Write(ref _isLeaving, value);
     }
 
-    /// <summary>Somebody waits at its gate to remove it. A full fence: a start that has set <see cref="Process"/> sees him, or he sees that.</summary>
-    public bool IsToBeRemoved => Interlocked.Add(ref _removers, 0) > 0;
+    /// <summary>The starts and restarts that wait for their turn or have it.</summary>
+    public OperationCount Starters { get; } = new();
+
+    /// <summary>The stops, kills and removals that wait for their turn.</summary>
+    public OperationCount Enders { get; } = new();
+
+    /// <summary>It does not run, and nothing is about to start or remove it, so an operation on its process can fail at once.</summary>
+    public bool IsIdle => !Starters.Any && !IsFollowed && !IsLeaving && Restarting is null && Process is null or { HasEnded: true }
+        && Supervision is null or { IsCompleted: true };
 
     /// <summary>The restart that is under way, by its policy or on request; null without one.</summary>
     public PendingRestart? Restarting { get; set; }
 
     /// <summary>What its end means for its policy is still to be seen to.</summary>
     public bool IsFollowed { get; set; }
+
+    /// <summary>What the first turn after the end of <see cref="Process"/> begins with.</summary>
+    public Func<Task>? AfterEnd { get; set; }
 
     /// <summary>Its next start.</summary>
     public Task Start => Volatile.Read(ref _start).Task;
@@ -84,7 +94,11 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     /// <summary>Its removal; the last exit code.</summary>
     public TaskCompletionSource<int> Removal { get; } = NewEnd();
 
-    private SemaphoreSlim Gate { get; } = new(1, 1);
+    /// <summary>The queue of <see cref="ContainerTurn"/>, which alone uses it.</summary>
+    public SemaphoreSlim Gate { get; } = new(1, 1);
+
+    /// <summary>The current turn; null between two.</summary>
+    public ContainerTurn? Turn { get; set; }
 
     /// <summary>Makes the folder; it counts as a container from the moment its file is there.</summary>
     public static Container Create(string folder, ContainerFile file)
@@ -185,25 +199,18 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
         }
     }
 
-    /// <summary>Waits until nothing else starts, changes or removes it, and keeps it so until the result is disposed.</summary>
-    public async Task<IDisposable> HoldAsync(CancellationToken cancellationToken)
-    {
-        await Gate.WaitAsync(cancellationToken);
-        return new Hold(Gate);
-    }
+    /// <summary>Waits for its turn, and keeps that until the result is disposed.</summary>
+    /// <exception cref="ContainerException">An earlier operation has removed the container.</exception>
+    public async Task<ContainerTurn> HoldAsync(CancellationToken cancellationToken) =>
+        (await ContainerTurn.TakeAsync(this, cancellationToken)).OrThrow();
 
-    /// <summary>Holds it for its removal. A start that holds it first gives up rather than wait for a volume's server.</summary>
-    public async Task<IDisposable> HoldForRemovalAsync(CancellationToken cancellationToken)
+    /// <summary>Ends the waiting of its restart policy. The caller has the turn.</summary>
+    public async Task CancelRestartAsync()
     {
-        Interlocked.Increment(ref _removers);
-        try
+        if (Restarting is { } restart)
         {
-            Process?.GiveUpMounting();
-            return await HoldAsync(cancellationToken);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _removers);
+            await restart.Cancellation.CancelAsync();
+            await restart.Done;
         }
     }
 
@@ -279,13 +286,6 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     private static partial void LogUnreadable(ILogger logger, string folder, string error);
 
     private static TaskCompletionSource<int> NewEnd() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private sealed class Hold(SemaphoreSlim gate) : IDisposable
-    {
-        private SemaphoreSlim? _gate = gate;
-
-        public void Dispose() => Interlocked.Exchange(ref _gate, null)?.Release();
-    }
 }
 
 /// <summary>A restart that has not finished.</summary>

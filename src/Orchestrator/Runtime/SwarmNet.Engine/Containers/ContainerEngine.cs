@@ -28,6 +28,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     private readonly ContainerSupervisor _supervisor;
     private readonly ContainerNetworking _networking;
     private readonly ContainerRemoval _removal;
+    private readonly ContainerStops _stops;
     private readonly ContainerLifecycle _lifecycle;
     private readonly ContainerFileAccess _files;
     private readonly PluginMounts _plugins;
@@ -63,7 +64,8 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         _supervisor = new(options, _containers, images, volumes, runtime, _execs, clock, log);
         _networking = new(_containers, _maker, networks ?? new PlainNetworks(options.RunFolder));
         _removal = new(_containers, volumes, _networking, _supervisor, clock, log);
-        _lifecycle = new(options, _maker, _containers, volumes, _networking, _supervisor, _removal, clock, log, _stopping.Token);
+        _stops = new(options, _maker, _containers, volumes, _supervisor, _removal, clock);
+        _lifecycle = new(_maker, _containers, volumes, _networking, _supervisor, _removal, _stops, clock, log, _stopping.Token);
         _files = new(_containers, images, _maker, volumes, _supervisor);
         foreach (var folder in new[] { _maker.Folder, options.RunFolder, OciRuntime.RootFolder(options) })
         {
@@ -147,7 +149,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
 
         async Task ReleaseAsync(Container container)
         {
-            using var held = await container.HoldAsync(CancellationToken.None);
+            using var held = await ContainerTurn.TakeAsync(container, CancellationToken.None);
             await (container.Process is null ? _plugins.ReleaseAsync(container) : Task.CompletedTask);
         }
     }
@@ -174,6 +176,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     {
         await _plugins.DiscoverAsync(config, cancellationToken);
         var container = await Task.Run(() => _maker.Make(config, _images.Inspect(image), _removal.Delete), cancellationToken);
+        using var turn = container.Turn;
         try
         {
             await _plugins.CreateAsync(container, cancellationToken);
@@ -200,23 +203,34 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     public async Task RenameAsync(string id, string name)
     {
         var container = _containers.Get(id);
-        var old = container.File.Config.Name;
-        if (name == old)
+        string old;
+        using (await container.HoldAsync(CancellationToken.None))
         {
-            throw new ContainerException("Renaming a container with the same name as its current name");
+            old = container.File.Config.Name;
+            if (name == old)
+            {
+                throw new ContainerException("Renaming a container with the same name as its current name");
+            }
+
+            _containers.Rename(container, name);
+            _containers.Publish("rename", container, "oldName", "/" + old);
         }
 
-        _containers.Rename(container, name);
-        _containers.Publish("rename", container, "oldName", "/" + old);
         await _networking.FollowRenameAsync(container, old, name);
     }
 
     /// <inheritdoc />
-    public Task RemoveAsync(string id, bool force, CancellationToken cancellationToken) => RemoveAsync(id, force, withVolumes: true, cancellationToken);
+    public async Task RemoveAsync(string id, bool force, CancellationToken cancellationToken) =>
+        await _stops.RemoveAsync(_containers.Get(id), force, withVolumes: true, cancellationToken);
 
     /// <inheritdoc />
-    public Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken) =>
-        _removal.RemoveAsync(id, force, withVolumes, cancellationToken);
+    public async Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken)
+    {
+        if (!await _stops.RemoveAsync(_containers.Get(id), force, withVolumes, cancellationToken))
+        {
+            throw ContainerException.NoSuch(id);
+        }
+    }
 
     /// <inheritdoc />
     public async Task UpdateAsync(
@@ -228,12 +242,34 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         await _lifecycle.StartAsync(_containers.Get(id), cancellationToken);
 
     /// <inheritdoc />
+    public async Task<bool> TryStartAsync(string id, CancellationToken cancellationToken) =>
+        await _lifecycle.StartAsync(_containers.Get(id), cancellationToken) switch
+        {
+            ContainerState.Paused => throw ContainerException.Paused(),
+            var before => before != ContainerState.Running,
+        };
+
+    /// <inheritdoc />
     public async Task StopAsync(string id, TimeSpan? grace, CancellationToken cancellationToken) =>
         await StopAsync(id, null, grace, cancellationToken);
 
     /// <inheritdoc />
-    public async Task StopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>
-        await _lifecycle.StopAsync(_containers.Get(id), signal, grace, cancellationToken);
+    public async Task StopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
+    {
+        var container = _containers.Get(id);
+        try
+        {
+            await _stops.StopAsync(container, signal, grace, cancellationToken);
+        }
+        catch (ContainerException) when (container.Removal.Task.IsCompleted)
+        {
+            // An earlier operation has removed it, so it is stopped.
+        }
+    }
+
+    /// <inheritdoc />
+    public async Task<bool> TryStopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>
+        await _stops.StopAsync(_containers.Get(id), signal, grace, cancellationToken);
 
     /// <inheritdoc />
     public async Task RestartAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>
@@ -244,11 +280,25 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         file => file with { Endpoints = [.. file.Endpoints.Select(end => end.Lease?.Id == leaseId ? end.Revoked() : end)] });
 
     /// <inheritdoc />
-    public void Kill(string id, int signal) => _lifecycle.Kill(_containers.Get(id), signal);
+    public void Kill(string id, int signal) => _stops.Kill(_containers.Get(id), signal);
 
     /// <inheritdoc />
-    public async Task PauseAsync(string id, bool isPaused, CancellationToken cancellationToken) =>
-        await _supervisor.PauseAsync(_containers.Get(id), isPaused, cancellationToken);
+    public async Task<bool> TryKillAsync(string id, int signal, CancellationToken cancellationToken) =>
+        await _stops.KillAsync(_containers.Get(id), signal, cancellationToken);
+
+    /// <inheritdoc />
+    public async Task PauseAsync(string id, bool isPaused, CancellationToken cancellationToken)
+    {
+        var container = _containers.Get(id);
+        if (container.IsIdle)
+        {
+            throw new ContainerException($"container {id} is not running", ContainerError.Conflict);
+        }
+
+        // The runtime's command is not cancelled, because the state would then be unknown.
+        using var turn = await container.HoldAsync(cancellationToken);
+        await _supervisor.PauseAsync(container, isPaused, CancellationToken.None);
+    }
 
     /// <inheritdoc />
     public Task ConnectAsync(string id, string network, EndpointRequest request, CancellationToken cancellationToken) =>
@@ -342,8 +392,9 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
             case WaitCondition.NextExit:
                 return await container.NextEnd.WaitAsync(cancellationToken);
             default:
-                await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
-                return container.File.ExitCode;
+                // A restart resets the recorded exit code.
+                return container.Supervision is { IsCompleted: false } supervision ? await supervision.WaitAsync(cancellationToken)
+                    : container.File.ExitCode;
         }
     }
 

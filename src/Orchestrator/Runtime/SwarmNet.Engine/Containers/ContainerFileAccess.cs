@@ -124,14 +124,7 @@ internal sealed class ContainerFileAccess(
     private async Task<(Container Container, IDisposable Held)> HoldAsync(string id, CancellationToken cancellationToken)
     {
         var container = containers.Get(id);
-        var held = await container.HoldAsync(cancellationToken);
-        if (container.Removal.Task.IsCompleted)
-        {
-            held.Dispose();
-            throw ContainerException.NoSuch(id);
-        }
-
-        return (container, held);
+        return (container, await container.HoldAsync(cancellationToken));
     }
 
     private T Compare<T>(Container container, Func<ChangedFiles, T> work)

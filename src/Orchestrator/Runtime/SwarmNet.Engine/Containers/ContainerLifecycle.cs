@@ -1,82 +1,67 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
-using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers;
 
-/// <summary>Starts and stops containers, and applies the restart policy or the automatic removal of standalone ones when they exit.</summary>
+/// <summary>Starts containers, and applies the restart policy or the automatic removal of standalone ones when they exit.</summary>
 internal sealed partial class ContainerLifecycle(
-    ContainerEngineOptions options,
     ContainerMaker maker,
     ContainerTable containers,
     ContainerVolumes volumes,
     ContainerNetworking networking,
     ContainerSupervisor supervisor,
     ContainerRemoval removal,
+    ContainerStops stops,
     TimeProvider time,
     ILogger logger,
     CancellationToken stopping)
 {
-    private static readonly TimeSpan s_longestTimer = TimeSpan.FromDays(49);
-
-    public Task StartAsync(Container container, CancellationToken cancellationToken) => RemovingOnFailureAsync(container, async () =>
+    /// <summary>Starts the container unless it has a process. Returns the state in which it found the container.</summary>
+    public async Task<ContainerState> StartAsync(Container container, CancellationToken cancellationToken)
     {
-        container.Restarting?.Cancellation.Cancel();
-        using var held = await container.HoldAsync(cancellationToken);
-        await LaunchAsync(container, byPolicy: null, cancellationToken);
-    });
-
-    public async Task StopAsync(Container container, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
-    {
-        var restart = container.Restarting;
-        restart?.Cancellation.Cancel();
-        await TerminateAsync(container, signal, grace, cancellationToken);
-        if (restart is not null)
+        // This need not wait for a slow restart or commit.
+        if (container is { IsRunning: true, IsPaused: false, Process.IsKilled: false, Launched.IsCompletedSuccessfully: true })
         {
-            // It may have been too late to cancel the start.
-            await restart.Done.WaitAsync(cancellationToken);
-            await TerminateAsync(container, signal, grace, cancellationToken);
+            return ContainerState.Running;
         }
+
+        using var starting = container.Starters.Enter();
+        using var turn = await container.HoldAsync(cancellationToken);
+        if (!turn.HasProcess)
+        {
+            await container.CancelRestartAsync();
+            await LaunchOrRemoveAsync(container, cancellationToken);
+        }
+
+        return turn.State!.Value;
     }
 
     /// <summary>The container is held throughout, so its exit neither removes it nor triggers its restart policy.</summary>
-    public Task RestartAsync(Container container, int? signal, TimeSpan? grace) => RemovingOnFailureAsync(container, async () =>
+    public async Task RestartAsync(Container container, int? signal, TimeSpan? grace)
     {
-        container.Restarting?.Cancellation.Cancel();
-        using var held = await container.HoldAsync(stopping);
+        using var starting = container.Starters.Enter();
+        using var turn = await container.HoldAsync(stopping);
         if (container is { Owner.Length: > 0, IsRunning: false })
         {
             throw new ContainerException(
                 $"cannot restart container {container.Id}: its task is not running, and the swarm replaces tasks", ContainerError.Conflict);
         }
 
+        await container.CancelRestartAsync();
         await RunRestartAsync(container, async cancellationToken =>
         {
-            await TerminateAsync(container, signal, grace, stopping);
+            if (turn.HasProcess)
+            {
+                await Task.WhenAny(container.Launched).WaitAsync(stopping);
+                turn.Stopping = container.Process;
+                await stops.TerminateAsync(container, signal, grace, stopping);
+            }
+
             await networking.LeaveAsync(container);
-            await LaunchAsync(container, byPolicy: null, cancellationToken);
+            await LaunchOrRemoveAsync(container, cancellationToken);
             containers.Publish("restart", container);
         });
-    });
-
-    public void Kill(Container container, int signal)
-    {
-        var isRestarting = container.Record().State == ContainerState.Restarting;
-
-        // As in Docker, every signal suspends the restart policy unless the container has a stop signal of its own.
-        var isStop = signal == SIGKILL || signal == container.File.StopSignal || !maker.HasStopSignal(container);
-        if (isStop && (container.IsRunning || isRestarting))
-        {
-            container.Note(static file => file with { IsStopped = true });
-            container.Restarting?.Cancellation.Cancel();
-        }
-
-        if (!supervisor.Signal(container, signal, thaws: isStop) && !isRestarting)
-        {
-            throw new ContainerException(
-                $"cannot kill container: {container.Id}: container {container.Id} is not running", ContainerError.Conflict);
-        }
     }
 
     public async Task UpdateAsync(
@@ -121,22 +106,23 @@ internal sealed partial class ContainerLifecycle(
         }
     }
 
-    /// <summary>After the current run of a standalone container, releases its network and removes or restarts it.</summary>
+    /// <summary>Arranges for <see cref="AfterEndAsync"/> to follow the current run of a standalone container.</summary>
     public async Task FollowEndAsync(Container container)
     {
-        if (container is not { Owner: "", Process: { } ended, Supervision: { } supervision })
+        if (container is { Owner: "", Supervision: { } supervision })
         {
-            return;
-        }
+            container.AfterEnd = () => AfterEndAsync(container);
+            await Task.WhenAny(supervision);
 
-        await supervision.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (stopping.IsCancellationRequested)
-        {
-            return;
+            // An operation that has asked for its turn earlier does the work.
+            (await ContainerTurn.TakeAsync(container, CancellationToken.None)).Dispose();
         }
+    }
 
-        using var held = await container.HoldAsync(CancellationToken.None);
-        if (container.Process != ended || container.Removal.Task.IsCompleted)
+    /// <summary>Releases the network of a container that has ended, and removes or restarts it.</summary>
+    private async Task AfterEndAsync(Container container)
+    {
+        if (stopping.IsCancellationRequested || container.Removal.Task.IsCompleted)
         {
             return;
         }
@@ -158,63 +144,23 @@ internal sealed partial class ContainerLifecycle(
         container.IsFollowed = false;
     }
 
-    /// <summary>Runs a start. If that fails, no exit will trigger the automatic removal, for which a client may wait.</summary>
-    private async Task RemovingOnFailureAsync(Container container, Func<Task> start)
+    /// <summary>If a first start fails, no exit will trigger the automatic removal, for which a client may wait.</summary>
+    private async Task LaunchOrRemoveAsync(Container container, CancellationToken cancellationToken)
     {
         try
         {
-            await start();
+            await LaunchAsync(container, byPolicy: null, cancellationToken);
         }
-        catch (Exception e) when (e is not OperationCanceledException
-            && container is { File.Config.Host.AutoRemove: true, Process: null, IsToBeRemoved: false, IsLeaving: false })
+        catch (Exception e) when (e is not OperationCanceledException && container is { File.Config.Host.AutoRemove: true, Process: null })
         {
-            await removal.RemoveAsync(container.Id, force: true, withVolumes: true, CancellationToken.None);
+            await removal.DeleteAsync(container);
             throw;
         }
     }
 
-    /// <summary>Sends the stop signal, and SIGKILL after the grace period. A negative period has no end.</summary>
-    private async Task TerminateAsync(Container container, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
-    {
-        container.Note(static file => file with { IsStopped = true });
-        if (container is not { Process: { } process, Supervision: { IsCompleted: false } supervision })
-        {
-            return;
-        }
-
-        process.GiveUpMounting();
-        await Task.WhenAny(container.Launched, supervision).WaitAsync(cancellationToken);
-        container.Health?.Dispose();
-        supervisor.Signal(container, signal ?? container.File.StopSignal, thaws: true);
-        var timeout = grace ?? container.File.Config.Spec.StopGracePeriod?.ToTimeSpan() ?? options.DefaultStopGrace;
-        try
-        {
-            var isEndless = timeout < TimeSpan.Zero || timeout > s_longestTimer;
-            await supervision.WaitAsync(isEndless ? Timeout.InfiniteTimeSpan : timeout, time, cancellationToken);
-        }
-        catch (TimeoutException)
-        {
-            supervisor.Signal(container, SIGKILL, thaws: true);
-            await supervision.WaitAsync(cancellationToken);
-        }
-
-        containers.Publish("stop", container);
-    }
-
-    /// <summary>Starts the container unless it runs. The caller holds it.</summary>
+    /// <summary>The caller has the turn of a container without a process.</summary>
     private async Task LaunchAsync(Container container, PolicyStart? byPolicy, CancellationToken cancellationToken)
     {
-        if (container.Removal.Task.IsCompleted)
-        {
-            throw ContainerException.NoSuch(container.Id);
-        }
-
-        if (container.Process is { HasEnded: false })
-        {
-            return;
-        }
-
-        await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
         try
         {
             if (container.Owner.Length == 0)
@@ -225,7 +171,7 @@ internal sealed partial class ContainerLifecycle(
             await volumes.Plugins.MountAsync(container, () => maker.ViewOf(container), cancellationToken);
             await networking.JoinAsync(container, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
-            if (container.IsToBeRemoved)
+            if (container.Enders.Any && volumes.HasDevices(container))
             {
                 throw new ContainerException(ContainerProcess.GivenUp, ContainerError.NotStarted);
             }
@@ -264,18 +210,30 @@ internal sealed partial class ContainerLifecycle(
     {
         // At the engine's start "always" also applies to a container that was stopped.
         var wasStopped = container.File.IsStopped;
-        while (!container.Removal.Task.IsCompleted)
+        while (true)
         {
             await Task.Delay(start.Delay, time, cancellationToken);
+            using var turn = await ContainerTurn.TakeAsync(container, cancellationToken);
+            if (turn.State is null || turn.HasProcess || (container.File.IsStopped && !wasStopped))
+            {
+                return;
+            }
+
+            // Never disposed, because others may cancel it at any time.
+            var attempt = turn.Attempt = new CancellationTokenSource();
+            using var link = cancellationToken.Register(attempt.Cancel);
             try
             {
-                using var held = await container.HoldAsync(cancellationToken);
-                if (wasStopped || !container.File.IsStopped)
-                {
-                    await LaunchAsync(container, start, cancellationToken);
-                }
-
+                await LaunchAsync(container, start, attempt.Token);
                 return;
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                // The policy stays in force until the operation that has ended this attempt gets its turn.
+                if (container.IsFollowed)
+                {
+                    return;
+                }
             }
             catch (Exception e) when (e is ContainerException or LinuxException or IOException && container.File.FinishedAt is not null)
             {

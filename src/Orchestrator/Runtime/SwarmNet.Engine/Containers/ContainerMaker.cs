@@ -32,7 +32,7 @@ internal sealed class ContainerMaker(
 
     public string Folder { get; } = Path.Combine(options.StateFolder, "containers");
 
-    /// <summary>Makes a container whose network is not known yet.</summary>
+    /// <summary>Makes a container whose network is not known yet. The caller gets its first turn.</summary>
     /// <exception cref="ContainerException">What it is to be made from is wrong, or this host cannot do it. Its folder is there, and <paramref name="undo"/> was called with it.</exception>
     public Container Make(ContainerConfig config, ImageRecord image, Action<Container> undo)
     {
@@ -71,8 +71,12 @@ internal sealed class ContainerMaker(
             Cgroup = CgroupOf(config.Host.CgroupParent, id),
             StopSignal = StopSignal(spec, defaults),
         };
-        var container = containers.Add(
-            id, config.Name, name => Container.Create(Path.Combine(Folder, id), file with { Config = config with { Name = name } }));
+        var container = containers.Add(id, config.Name, name =>
+        {
+            var created = Container.Create(Path.Combine(Folder, id), file with { Config = config with { Name = name } });
+            ContainerTurn.First(created);
+            return created;
+        });
         try
         {
             MakeBundle(container, view, defaults);
@@ -85,6 +89,7 @@ internal sealed class ContainerMaker(
         }
         catch
         {
+            using var turn = container.Turn;
             undo(container);
             throw;
         }
@@ -195,7 +200,10 @@ internal sealed class ContainerMaker(
 
         // After a reboot, a device's old numbers can be those of another disk.
         var hasDevices = container.File.Config.Host is { Privileged: true } or { Devices.Count: > 0 };
-        if (hasDevices || !ContainerAccounts.RunsAs(bundle["process"]!, container.File, user))
+
+        // The capabilities that the host can give may have changed too.
+        var hasAll = container.File.Config.Spec.CapabilityAdd.Contains("ALL", StringComparer.OrdinalIgnoreCase);
+        if (hasDevices || hasAll || !ContainerAccounts.RunsAs(bundle["process"]!, container.File, user))
         {
             Remake(container);
             bundle = CurrentBundle(container);

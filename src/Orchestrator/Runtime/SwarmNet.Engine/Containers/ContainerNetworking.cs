@@ -53,7 +53,7 @@ internal sealed class ContainerNetworking(ContainerTable containers, ContainerMa
     {
         foreach (var container in containers.All.Where(c => c.Owner.Length == 0 && (c == renamed || IsLinked(c))).ToList())
         {
-            using var held = await container.HoldAsync(CancellationToken.None);
+            using var held = await ContainerTurn.TakeAsync(container, CancellationToken.None);
             if (IsLinked(container) && !container.Removal.Task.IsCompleted)
             {
                 var host = container.File.Config.Host;

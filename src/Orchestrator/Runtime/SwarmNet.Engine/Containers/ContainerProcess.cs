@@ -46,6 +46,9 @@ internal sealed class ContainerProcess : IDisposable
 
     public bool HasEnded => Ended.IsCompleted;
 
+    /// <summary>It was sent SIGKILL, so it must not stay frozen.</summary>
+    public bool IsKilled { get; set; }
+
     /// <summary>Whether the first process is gone, which is so a moment before its shim has written that down.</summary>
     public bool HasExited => HasEnded || _init is not { HasExited: false };
 

@@ -35,31 +35,7 @@ internal sealed class ContainerRemoval(
         }
     }
 
-    public async Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken)
-    {
-        var container = containers.Get(id);
-        if (!force && container.Record() is { State: ContainerState.Running or ContainerState.Paused or ContainerState.Restarting } running)
-        {
-            throw new ContainerException(
-                $"cannot remove container \"/{running.Name}\": container is {running.State.ToString().ToLowerInvariant()}: stop the container before removing or force remove",
-                ContainerError.Conflict);
-        }
-
-        if (!withVolumes)
-        {
-            volumes.Keep(container);
-        }
-
-        container.Restarting?.Cancellation.Cancel();
-        supervisor.Signal(container, SIGKILL, thaws: true);
-        using var held = await container.HoldForRemovalAsync(cancellationToken);
-        if (containers.All.Contains(container))
-        {
-            await DeleteAsync(container, withVolumes);
-        }
-    }
-
-    /// <summary>Kills and removes the container with its folder, cgroups, network and anonymous volumes.</summary>
+    /// <summary>Kills and removes the container with its folder, cgroups, network and anonymous volumes. The caller has the turn.</summary>
     public async Task DeleteAsync(Container container, bool withVolumes = true)
     {
         await KillAsync(container);
@@ -91,6 +67,7 @@ internal sealed class ContainerRemoval(
         RemoveFiles(MarkRemoved(container.Folder), container.Id);
         containers.Remove(container.Id);
         container.Removal.TrySetResult(container.File.ExitCode);
+        container.TellEnd();
     }
 
     /// <summary>The name tells the next start that an interrupted removal may be finished.</summary>

@@ -23,6 +23,9 @@ internal sealed partial class ContainerSupervisor(
 {
     private readonly EventThread _events = new();
     private readonly Lock _loading = new();
+
+    // The SIGKILL at the end of a grace period takes no turn, so it can meet a pause.
+    private readonly Lock _freezing = new();
     private bool _hasLoadedAppArmor;
 
     public static string BootId { get; } = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
@@ -81,10 +84,6 @@ internal sealed partial class ContainerSupervisor(
         container.Process = process;
         container.Launched = AnnounceAsync(container, process);
         Supervise(container, process);
-        if (container.IsToBeRemoved)
-        {
-            process.GiveUpMounting();
-        }
     }
 
     // At construction: a container that was started has a shim, or its exit code, or neither after the machine's restart.
@@ -188,9 +187,9 @@ internal sealed partial class ContainerSupervisor(
     }
 
     /// <summary>Signals the first process; false when it does not run. A paused one only gets the signal when it is thawed.</summary>
-    public bool Signal(Container container, int signal, bool thaws)
+    public bool Signal(Container container, ContainerProcess? process, int signal, bool thaws)
     {
-        if (container is not { IsRunning: true, Process: { HasExited: false } process })
+        if (process is not { HasExited: false })
         {
             return false;
         }
@@ -199,15 +198,20 @@ internal sealed partial class ContainerSupervisor(
         containers.Publish("kill", container, "signal", signal.ToString(CultureInfo.InvariantCulture));
         var sharers = signal == SIGKILL ? PausedSharersOf(container) : [];
         process.Signal(signal);
-        if (thaws && container.IsPaused)
+        lock (_freezing)
         {
-            Thaw(container);
+            process.IsKilled |= signal == SIGKILL;
+            if (thaws && container.IsPaused && container.Process == process)
+            {
+                Thaw(container);
+            }
         }
 
         sharers.ForEach(Thaw);
         return true;
     }
 
+    /// <summary>The caller has the turn.</summary>
     public async Task PauseAsync(Container container, bool isPaused, CancellationToken cancellationToken)
     {
         var id = container.Id;
@@ -222,8 +226,15 @@ internal sealed partial class ContainerSupervisor(
             throw new ContainerException($"container {id} is not running", ContainerError.Conflict);
         }
 
-        container.IsPaused = isPaused;
-        containers.Publish(isPaused ? "pause" : "unpause", container);
+        lock (_freezing)
+        {
+            container.IsPaused = isPaused;
+            containers.Publish(isPaused ? "pause" : "unpause", container);
+            if (isPaused && container.Process!.IsKilled)
+            {
+                Thaw(container);
+            }
+        }
     }
 
     /// <summary>Gives a running container the limits of its bundle.</summary>
@@ -308,7 +319,7 @@ internal sealed partial class ContainerSupervisor(
         container.Supervision = Task.Run(() => SuperviseAsync(container, process));
     }
 
-    private async Task SuperviseAsync(Container container, ContainerProcess process)
+    private async Task<int> SuperviseAsync(Container container, ContainerProcess process)
     {
         int exitCode;
         try
@@ -318,7 +329,7 @@ internal sealed partial class ContainerSupervisor(
         catch (OperationCanceledException)
         {
             // The engine ends; the container does not.
-            return;
+            return container.File.ExitCode;
         }
         catch (Exception e)
         {
@@ -340,6 +351,7 @@ internal sealed partial class ContainerSupervisor(
         process.Dispose();
         Cgroups.RemoveOf(container.File.Cgroup);
         container.TellEnd();
+        return container.File.ExitCode;
     }
 
     private void Record(Container container, int exitCode)
@@ -377,7 +389,7 @@ internal sealed partial class ContainerSupervisor(
     {
         var process = container.Process;
         var (exitCode, output) = await runtimes.Of(container).RunAsync([.. command, container.Id], cancellationToken);
-        if (exitCode != 0 && process is { HasExited: false })
+        if (exitCode != 0 && process is { HasExited: false, IsKilled: false })
         {
             throw new ContainerException($"OCI runtime {command[0]} failed: {output.Trim()}", ContainerError.NotStarted);
         }

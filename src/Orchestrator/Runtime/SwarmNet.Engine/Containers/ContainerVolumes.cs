@@ -32,6 +32,9 @@ internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts p
         TryRemove(() => _memory.Release(user));
     }
 
+    /// <summary>Whether one of the container's volumes is mounted from a device or a server, which may not answer.</summary>
+    public bool HasDevices(Container container) => NamesOf(container).Exists(name => store.Find(name)?.Options.Count > 0);
+
     public void UnmountUnused() => TryRemove(_memory.UnmountUnused);
 
     /// <summary>Lets a container's anonymous volumes outlive it.</summary>

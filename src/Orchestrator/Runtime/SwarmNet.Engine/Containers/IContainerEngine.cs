@@ -15,6 +15,19 @@ public interface IContainerEngine
     /// <summary>Starts it unless it runs; returns when its first process does.</summary>
     Task StartAsync(string id, CancellationToken cancellationToken);
 
+    /// <summary>As <see cref="StartAsync"/>, but false if it was running. A paused container is refused.</summary>
+    async Task<bool> TryStartAsync(string id, CancellationToken cancellationToken)
+    {
+        var state = StateOf(id);
+        if (state is ContainerState.Running or ContainerState.Paused)
+        {
+            return state == ContainerState.Paused ? throw ContainerException.Paused() : false;
+        }
+
+        await StartAsync(id, cancellationToken);
+        return true;
+    }
+
     /// <summary>Stop signal, grace period (its own when null), kill; returns when its end is on record.</summary>
     Task StopAsync(string id, TimeSpan? grace, CancellationToken cancellationToken);
 
@@ -22,6 +35,18 @@ public interface IContainerEngine
     Task StopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>
         signal is null ? StopAsync(id, grace, cancellationToken)
             : throw new ContainerException("this engine cannot change the stop signal");
+
+    /// <summary>Stops it after the operations that came earlier; false if it then neither runs nor waits for its restart policy.</summary>
+    async Task<bool> TryStopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
+    {
+        if (StateOf(id) is ContainerState.Created or ContainerState.Exited)
+        {
+            return false;
+        }
+
+        await StopAsync(id, signal, grace, cancellationToken);
+        return true;
+    }
 
     /// <summary>Stops it if it runs, and starts it again. Automatic removal does not apply to that exit.</summary>
     async Task RestartAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
@@ -31,7 +56,25 @@ public interface IContainerEngine
     }
 
     /// <summary>Signals its first process. SIGKILL and its stop signal (any, if it has none) suspend its restart policy.</summary>
+    /// <remarks>It does not wait for a start that is under way, as <see cref="TryKillAsync"/> does.</remarks>
     void Kill(string id, int signal);
+
+    /// <summary>
+    /// Signals it after the operations that came earlier; false if it then neither runs nor waits for its restart policy. After SIGKILL it
+    /// returns when the container's end is on record.
+    /// </summary>
+    async Task<bool> TryKillAsync(string id, int signal, CancellationToken cancellationToken)
+    {
+        if (StateOf(id) is ContainerState.Created or ContainerState.Exited)
+        {
+            return false;
+        }
+
+        var end = signal == Tmds.Linux.LibC.SIGKILL ? WaitAsync(id, WaitCondition.NotRunning, cancellationToken) : Task.CompletedTask;
+        Kill(id, signal);
+        await end;
+        return true;
+    }
 
     /// <summary>Freezes all its processes, or lets them go on.</summary>
     Task PauseAsync(string id, bool isPaused, CancellationToken cancellationToken);
@@ -96,6 +139,8 @@ public interface IContainerEngine
     /// <summary>Makes an image of its own and of what it has changed.</summary>
     /// <exception cref="Images.ImageException">The image's name or a change of its defaults is wrong.</exception>
     Task<Images.ImageRecord> CommitAsync(string id, CommitRequest request, CancellationToken cancellationToken);
+
+    private ContainerState StateOf(string id) => (List().FirstOrDefault(one => one.Id == id) ?? throw ContainerException.NoSuch(id)).State;
 }
 
 /// <summary>What of a container is waited for.</summary>
