@@ -36,6 +36,9 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
     /// <summary>Ends when the client goes away or the server stops.</summary>
     public CancellationToken Aborted => http.RequestAborted;
 
+    /// <summary>Whether the request's head announces a body.</summary>
+    public bool HasBody => http.Request.ContentLength > 0 || http.Request.Headers.TransferEncoding.Count > 0;
+
     /// <summary>A value of the path.</summary>
     public string this[string name] => values[name];
 

@@ -35,8 +35,8 @@ internal sealed class HijackedConnection
     /// <summary>The client can be told which bytes are errors.</summary>
     public bool HasFrames { get; private init; } = true;
 
-    /// <summary>Takes the connection. The request's body must have been read to its end.</summary>
-    public static async Task<HijackedConnection> TakeAsync(ApiRequest request, bool isFramed = false)
+    /// <summary>Takes the connection. The request's body must have been read to its end, unless it is to be skipped.</summary>
+    public static async Task<HijackedConnection> TakeAsync(ApiRequest request, bool isFramed = false, bool skipsBody = false)
     {
         var type = isFramed && request.Version >= new ApiVersion(1, 42) ? "multiplexed" : "raw";
         var isUpgrade = request.Http.Request.Headers.Upgrade.Count > 0;
@@ -44,6 +44,7 @@ internal sealed class HijackedConnection
             ? $"HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.{type}-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n"
             : "HTTP/1.1 200 OK\r\nContent-Type: application/vnd.docker.raw-stream\r\n\r\n");
         var connection = Take(request.Http, mayHalfClose: true);
+        await (skipsBody ? UnreadBody.SkipAsync(request.Http, connection.Input) : Task.CompletedTask);
         RawStatus.Note(request.Http, head);
         await SendHeadAsync(request, connection.Output, head);
         return connection;

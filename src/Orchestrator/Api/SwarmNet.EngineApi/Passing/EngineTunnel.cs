@@ -8,6 +8,7 @@ using SwarmNet.DockerEngine;
 using SwarmNet.Engine;
 using SwarmNet.EngineApi.Audit;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Reach;
 
 namespace SwarmNet.EngineApi.Passing;
 
@@ -55,11 +56,23 @@ internal sealed class EngineTunnel : IDisposable
         using var socket = await _engine.ConnectAsync(http.RequestAborted);
         await using var stream = new NetworkStream(socket);
         var isUpgrade = http.Request.Headers.Upgrade.Count > 0;
-        var isChunked = !isUpgrade && http.Request.ContentLength is null && http.Request.Headers.TransferEncoding.Count > 0;
+        var path = ReachTable.Segments(http.Request.Path.Value ?? "");
+        var isAttach = path is ["containers", _, "attach"];
+
+        // The engine takes these two over without an upgrade too.
+        var isHijack = isUpgrade || isAttach || path is ["exec", _, "start"];
+        var isChunked = !isAttach && http.Request.ContentLength is null && http.Request.Headers.TransferEncoding.Count > 0;
+        var client = HijackedConnection.Take(http, mayHalfClose: isHijack);
+        if (isAttach)
+        {
+            // The engine would take a body that arrives after the head for the container's input.
+            await UnreadBody.SkipAsync(http, client.Input);
+            http.Request.ContentLength = 0;
+        }
+
         await stream.WriteAsync(Head(http, isUpgrade, isChunked), http.RequestAborted);
-        var client = HijackedConnection.Take(http, mayHalfClose: isUpgrade);
         using var answered = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
-        var sending = SendAsync(http, client, isUpgrade, isChunked, socket, stream, answered.Token);
+        var sending = SendAsync(http, client, isHijack, isChunked, socket, stream, answered.Token);
         try
         {
             var first = new byte[4096];
@@ -116,7 +129,8 @@ internal sealed class EngineTunnel : IDisposable
     }
 
     private static async Task SendAsync(
-        HttpContext http, HijackedConnection client, bool isUpgrade, bool isChunked, Socket socket, Stream engine, CancellationToken cancellationToken)
+        HttpContext http, HijackedConnection client, bool isHijack, bool isChunked, Socket socket, Stream engine,
+        CancellationToken cancellationToken)
     {
         try
         {
@@ -129,7 +143,7 @@ internal sealed class EngineTunnel : IDisposable
                 await Unlimited(http).CopyToAsync(engine, cancellationToken);
             }
 
-            if (isUpgrade)
+            if (isHijack)
             {
                 await client.Input.CopyToAsync(engine, cancellationToken);
                 socket.Shutdown(SocketShutdown.Send);

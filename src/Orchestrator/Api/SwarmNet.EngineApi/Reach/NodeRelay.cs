@@ -26,14 +26,14 @@ internal static class NodeRelay
         var asked = request.Http.Request;
         ReachTable.Demand(asked.Method, path);
         using var message = NodeClient.Request(asked.Method, path + asked.QueryString);
-        var isHijack = ReachTable.Segments(path) is ["containers", _, "attach"] or ["exec", _, "start"];
-        if (isHijack)
+        var isAttach = ReachTable.Segments(path) is ["containers", _, "attach"];
+        if (isAttach || ReachTable.Segments(path) is ["exec", _, "start"])
         {
             message.Headers.Connection.Add("Upgrade");
             message.Headers.Upgrade.ParseAdd("tcp");
         }
 
-        if (asked.ContentLength > 0 || asked.Headers.TransferEncoding.Count > 0)
+        if (request.HasBody && !isAttach)
         {
             message.Content = new StreamContent(request.UnlimitedBody()) { Headers = { ContentLength = asked.ContentLength } };
             message.Content.Headers.TryAddWithoutValidation("Content-Type", asked.ContentType);
@@ -43,7 +43,11 @@ internal static class NodeRelay
         }
 
         await nodes.SendAsync(
-            nodeId, message, (answer, socket) => answer.StatusCode == HttpStatusCode.SwitchingProtocols ? JoinAsync(request, answer, socket) : CopyAsync(request, answer), request.Aborted);
+            nodeId,
+            message,
+            (answer, socket) => answer.StatusCode == HttpStatusCode.SwitchingProtocols
+                ? JoinAsync(request, answer, socket, skipsBody: isAttach) : CopyAsync(request, answer),
+            request.Aborted);
     }
 
     private static async Task CopyAsync(ApiRequest request, HttpResponseMessage answer)
@@ -60,10 +64,10 @@ internal static class NodeRelay
         await answer.Content.CopyToAsync(response.Body, request.Aborted);
     }
 
-    private static async Task JoinAsync(ApiRequest request, HttpResponseMessage answer, Socket socket)
+    private static async Task JoinAsync(ApiRequest request, HttpResponseMessage answer, Socket socket, bool skipsBody)
     {
         var node = await answer.Content.ReadAsStreamAsync(request.Aborted);
-        var client = await HijackedConnection.TakeAsync(request);
+        var client = await HijackedConnection.TakeAsync(request, skipsBody: skipsBody);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
         Task[] ways = [node.CopyToAsync(client.Output, ending.Token), SendInputAsync(request.Http, client, node, socket, ending.Token)];
 

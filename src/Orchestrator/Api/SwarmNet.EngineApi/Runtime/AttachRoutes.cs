@@ -72,8 +72,8 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
         // Before the answer: what the container writes from its start on is what the client waits for.
         await using var process = engine!.Attach(container.Id);
         events.Container("attach", container);
-        var connection = await (isWebSocket
-            ? HijackedConnection.TakeWebSocketAsync(request) : HijackedConnection.TakeAsync(request, isFramed: !container.Config.Spec.Tty));
+        var connection = await (isWebSocket ? HijackedConnection.TakeWebSocketAsync(request)
+            : HijackedConnection.TakeAsync(request, isFramed: !container.Config.Spec.Tty, skipsBody: true));
         var isFramed = connection.HasFrames && !container.Config.Spec.Tty;
         if (request.QueryFlag("logs"))
         {

@@ -81,7 +81,7 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
 
     private async Task StartAsync(ApiRequest request)
     {
-        var body = await request.ReadObjectAsync("ExecStartOptions");
+        var body = request.HasBody ? await request.ReadObjectAsync("ExecStartOptions") : Json.GoObject.Empty;
         var session = Find(request);
         var container = engine!.List().FirstOrDefault(c => c.IsRunning && IsSameRun(c, session.Container))
             ?? throw new ApiException(404, $"No such exec instance: {session.Id}");
