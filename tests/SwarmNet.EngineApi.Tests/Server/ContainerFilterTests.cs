@@ -2,6 +2,7 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Runtime;
+using SwarmNet.EngineApi.Tests.Support;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Tests.Server;
@@ -21,6 +22,11 @@ internal sealed class ContainerFilterTests
     [TestCase("name", "^/web$", "web")]
     [TestCase("name", "(?i)^MY|[[:digit:]]$", "web2 my-web")]
     [TestCase("name", "(", "")]
+    [TestCase("name", "", "web web2 my-web")]
+    [TestCase("id", "", "")]
+    [TestCase("id", "w", "")]
+    [TestCase("id", "m", "my-web")]
+    [TestCase("label", "", "")]
     [TestCase("label", "tier=", "web")]
     [TestCase("label", "tier", "web web2")]
     [TestCase("ancestor", "base", "web web2")]
@@ -38,6 +44,10 @@ internal sealed class ContainerFilterTests
         Assert.That(Select("""{"name":[],"id":null}"""), Is.EqualTo("web web2 my-web"));
 
     [Test]
+    public void These_keys_select_nothing_without_values([Values("ancestor", "network", "volume")] string key) =>
+        Assert.That(Select($$"""{"{{key}}":[]}"""), Is.Empty);
+
+    [Test]
     public void The_cost_of_patterns_is_bounded()
     {
         var patterns = new FilterPatterns();
@@ -51,7 +61,8 @@ internal sealed class ContainerFilterTests
     }
 
     private static string Select(string filters) =>
-        string.Join(' ', s_containers.Where(ContainerFilter.Of(ApiFilters.Parse(filters), null, FindImage)).Select(one => one.Name));
+        string.Join(' ', s_containers.Where(ContainerFilter.Of(ApiFilters.Parse(filters), new FakeContainers(s_containers), FindImage))
+            .Select(one => one.Name));
 
     private static ImageRecord? FindImage(string name) =>
         name == "unknown" ? null

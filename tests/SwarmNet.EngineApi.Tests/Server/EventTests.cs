@@ -93,7 +93,7 @@ internal sealed class EventTests
         Assert.That(SwarmEvents.Of(new StoreEvent(StoreEventKind.Resync, null, null), DateTimeOffset.UnixEpoch), Is.Null);
     }
 
-    [TestCase("since=frob", 500)]
+    [TestCase("since=frob", 400)]
     [TestCase("since=10&until=5", 400)]
     [TestCase("since=1&until=2", 200)]
     public async Task Times_are_checked(string query, int status)

@@ -22,6 +22,14 @@ internal sealed class GoldenExchangeTests
         ["03-error-services-filter-bad"] = "",
     };
 
+    // Docker blames itself for these malformed requests, with the status 500.
+    private static readonly string[] s_malformed =
+    [
+        "03-error-filters-bad-json", "03-error-network-create-bad-subnet", "03-error-network-create-no-name",
+        "03-error-service-create-bad-constraint", "03-error-service-logs-no-stream", "03-error-service-update-bad-rollback",
+        "03-error-tasks-filter-desired-bad",
+    ];
+
     private static IEnumerable<string> Reads => GoldenFile.Names("02-").Except(
     [
         // A network that is built on the node is compared in the mapping tests; this one has no task in the store.
@@ -46,7 +54,7 @@ internal sealed class GoldenExchangeTests
     public async Task Refusal(string name)
     {
         await using var engine = await TestEngine.StartRecordedAsync();
-        await CompareAsync(engine, GoldenFile.Load(name));
+        await CompareAsync(engine, GoldenFile.Load(name), s_malformed.Contains(name) ? 400 : null);
     }
 
     [TestCaseSource(nameof(OutsideSwarm))]
@@ -97,10 +105,10 @@ internal sealed class GoldenExchangeTests
         Assert.That(System.Text.Json.JsonElement.DeepEquals(answer.RootElement.GetProperty("Swarm"), golden.Body.GetProperty("Swarm")), body);
     }
 
-    private static async Task CompareAsync(TestEngine engine, GoldenFile golden)
+    private static async Task CompareAsync(TestEngine engine, GoldenFile golden, int? ownStatus = null)
     {
         var (status, body, _) = await engine.SendAsync(golden.Method, golden.Path, golden.RequestBody ?? (golden.Method == "POST" ? "" : null));
         Assert.That(body, Is.EqualTo(golden.CompactBody + "\n"));
-        Assert.That(status, Is.EqualTo(golden.Status));
+        Assert.That(status, Is.EqualTo(ownStatus ?? golden.Status));
     }
 }

@@ -7,9 +7,9 @@ namespace SwarmNet.EngineApi.Tests.Server;
 [TestFixture]
 internal sealed class WrongValueTests
 {
-    [TestCase("/nodes", "role", "frob", 500, "Invalid role filter: 'frob'")]
-    [TestCase("/nodes", "membership", "frob", 500, "Invalid membership filter: 'frob'")]
-    [TestCase("/tasks", "desired-state", "frob", 500, "Invalid desired-state filter: 'frob'")]
+    [TestCase("/nodes", "role", "frob", 400, "Invalid role filter: 'frob'")]
+    [TestCase("/nodes", "membership", "frob", 400, "Invalid membership filter: 'frob'")]
+    [TestCase("/tasks", "desired-state", "frob", 400, "Invalid desired-state filter: 'frob'")]
     [TestCase("/configs", "names", "frob", 400, "Invalid filter 'names'")]
     [TestCase("/networks", "type", "frob", 400, "invalid filter: 'type'='frob'")]
     [TestCase("/networks", "dangling", "frob", 400, "invalid value for filter 'dangling', must be \"true\" (or \"1\"), or \"false\" (or \"0\")")]
@@ -41,6 +41,15 @@ internal sealed class WrongValueTests
     {
         await using var engine = await TestEngine.StartRecordedAsync();
         Assert.That(await RefusalAsync(engine, method, path, method == "POST" ? "{}" : null), Is.EqualTo((400, refusal)));
+    }
+
+    [Test]
+    public async Task A_prune_refuses_a_time_that_it_would_have_to_guess(
+        [Values("containers", "networks", "images")] string kind,
+        [Values("", "\"\"", "\"10:30\"", "\"1/2\"", "\"1h\",\"2h\"")] string values)
+    {
+        await using var engine = await TestEngine.StartRecordedAsync();
+        Assert.That((await RefusalAsync(engine, "POST", $"/{kind}/prune?filters={{\"until\":[{values}]}}")).Status, Is.EqualTo(400));
     }
 
     [Test]

@@ -32,7 +32,7 @@ internal sealed partial class Joining(NodePlace place)
         {
             throw request.JoinToken.Length == 0
                 ? new ApiException(400, "A valid join token is necessary to join this cluster: `swarm join-token` on a manager shows it")
-                : new ApiException(500, "invalid join token");
+                : new ApiException(400, "invalid join token");
         }
 
         _end?.Dispose();

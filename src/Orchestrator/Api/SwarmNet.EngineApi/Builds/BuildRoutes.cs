@@ -110,7 +110,7 @@ internal sealed class BuildRoutes(EngineApiOptions options)
         var wantedFree = Bytes("min-free-space");
         var bytes = CacheUsage()?.Bytes;
         var isPruned = builder is not null && bytes >= kept
-            && !((string[])["label", "id", "parent", "type", "description", "inuse", "shared", "private"]).Any(filters.Has)
+            && filters.Keys.All(key => key is "until" or "unused-for")
             && !(until < Directory.GetLastWriteTimeUtc(builder.CacheFolder))
             && (wantedFree == 0 || new DriveInfo(builder.CacheFolder).AvailableFreeSpace < wantedFree)
             && await builder.PruneAsync();

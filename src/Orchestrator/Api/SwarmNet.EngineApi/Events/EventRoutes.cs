@@ -138,6 +138,6 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
 
         return GoTime.TryParse(text, out var moment)
             ? moment
-            : throw new ApiException(500, $"strconv.ParseInt: parsing \"{text}\": invalid syntax");
+            : throw new ApiException(400, $"strconv.ParseInt: parsing \"{text}\": invalid syntax");
     }
 }

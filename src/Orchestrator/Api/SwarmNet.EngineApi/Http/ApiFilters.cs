@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.EngineApi.Http;
 
@@ -27,7 +28,7 @@ internal sealed class ApiFilters
         var bytes = Encoding.UTF8.GetBytes(text);
         if (GoJsonSyntax.Check(bytes) is { } error)
         {
-            throw new ApiException(500, error);
+            throw new ApiException(400, error);
         }
 
         try
@@ -57,6 +58,9 @@ internal sealed class ApiFilters
         return this;
     }
 
+    /// <summary>The keys that are given.</summary>
+    public IEnumerable<string> Keys => entries.Keys;
+
     /// <summary>True when the key is given.</summary>
     public bool Has(string key) => entries.ContainsKey(key);
 
@@ -79,6 +83,16 @@ internal sealed class ApiFilters
             : throw new ApiException(400, refusal ?? $"invalid filter '{key}=[{string.Join(' ', values)}]'");
     }
 
+    /// <summary>As <see cref="Flag"/>, for a key with at most one value, in any spelling of Go's <c>strconv.ParseBool</c>.</summary>
+    public bool? Switch(string key) => Values(key) switch
+    {
+        [] => null,
+        [var word] when BooleanText.Parse(word) is { } value => value,
+        ["1" or "true", "1" or "true"] => true,
+        ["0" or "false", "0" or "false"] => false,
+        var words => throw new ApiException(400, $"invalid filter '{key}=[{string.Join(' ', words)}]'"),
+    };
+
     /// <summary>The moment that a key names, as a time or as a duration back from now; null when it is not given. Throws <see cref="ApiException"/> for anything else.</summary>
     public DateTimeOffset? Moment(string key, DateTimeOffset now) => Values(key).Count > 1
         ? throw new ApiException(400, $"more than one {key} filter specified") : Moments(key, now).SingleOrDefault();
@@ -91,6 +105,14 @@ internal sealed class ApiFilters
     /// <summary>The test that all prune routes apply to labels and creation time: <c>label</c>, <c>label!</c> and <c>until</c>.</summary>
     public Func<IReadOnlyDictionary<string, string>, DateTimeOffset?, bool> Prunable(DateTimeOffset now)
     {
+        // To guess what a time means, or to ignore it, would delete more than was asked for.
+        if (Has("until") && (Values("until").Count == 0 || Values("until").Any(GoTime.IsLooseDate)))
+        {
+            throw new ApiException(
+                400,
+                $"failed to parse value as time or duration: \"{string.Concat(Values("until"))}\": give one such as 24h or 2006-01-02");
+        }
+
         var until = Moment("until", now);
         return (labels, created) => (until is null || created <= until)
             && HasLabels("label", labels) && !(Has("label!") && HasLabels("label!", labels));
@@ -106,7 +128,7 @@ internal sealed class ApiFilters
         where T : struct
     {
         var wanted = Values(key).Where(word => word.Length > 0)
-            .Select(word => parse(word) ?? throw new ApiException(500, $"Invalid {key} filter: '{word}'")).ToHashSet();
+            .Select(word => parse(word) ?? throw new ApiException(400, $"Invalid {key} filter: '{word}'")).ToHashSet();
         return value => wanted.Count == 0 || wanted.Contains(value);
     }
 
@@ -128,6 +150,9 @@ internal sealed class ApiFilters
 
     /// <summary>True when the key is not given or one of its values satisfies <paramref name="matches"/>.</summary>
     public bool Match(string key, Func<string, bool> matches) => Values(key) is var values && (values.Count == 0 || values.Any(matches));
+
+    /// <summary>As <see cref="Match"/>, for the keys that select nothing in Docker when they have no values.</summary>
+    public bool MatchSome(string key, Func<string, bool> matches) => !Has(key) || Values(key).Any(matches);
 
     /// <summary>True when the key is not given or one of its values, a regular expression, matches the text.</summary>
     public bool IsMatch(string key, string text) => Match(key, expression => Patterns.IsMatch(expression, text));
@@ -159,6 +184,11 @@ internal sealed class ApiFilters
 
     private void Read(JsonElement root)
     {
+        if (root.ValueKind == JsonValueKind.Null)
+        {
+            return;
+        }
+
         if (root.ValueKind != JsonValueKind.Object)
         {
             throw new ApiException(400, "invalid filter");
@@ -188,6 +218,8 @@ internal sealed class ApiFilters
                 default:
                     throw new ApiException(400, "invalid filter");
             }
+
+            entries[property.Name] = [.. values.Distinct()];
         }
     }
 }

@@ -71,6 +71,10 @@ internal static class GoTime
         return isExact || isDuration;
     }
 
+    /// <summary>Whether the text is read as a date although it does not start with a year, as <c>10:30</c> and <c>1/2</c> are.</summary>
+    public static bool IsLooseDate(string text) => text.TrimStart('+', '-').Any(one => one != '.' && !char.IsAsciiDigit(one))
+        && !(text.Length > 4 && text[4] == '-' && text[..4].All(char.IsAsciiDigit)) && TryParse(text, out Timestamp _);
+
     /// <summary>Reads Go's durations, for example <c>1h30m</c> or <c>1.5h</c>; false for anything else, and for more than a hundred years.</summary>
     public static bool TryParseDuration(string text, out TimeSpan duration)
     {

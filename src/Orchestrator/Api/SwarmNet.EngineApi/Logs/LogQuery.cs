@@ -25,7 +25,7 @@ public sealed record LogQuery(
         var (stdout, stderr) = (request.QueryFlag("stdout"), request.QueryFlag("stderr"));
         if (!stdout && !stderr)
         {
-            throw new ApiException(500, "Bad parameters: you must choose at least one stream");
+            throw new ApiException(400, "Bad parameters: you must choose at least one stream");
         }
 
         return new LogQuery(

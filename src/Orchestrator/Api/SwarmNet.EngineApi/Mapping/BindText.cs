@@ -10,6 +10,12 @@ internal static class BindText
     /// <summary>Reads one. Throws <see cref="ConversionException"/> with Docker's text.</summary>
     public static Mount Parse(string text)
     {
+        if (text.StartsWith('/') && !text.Contains(':', StringComparison.Ordinal))
+        {
+            // A path alone asks for an anonymous volume.
+            return new Mount { Type = Mount.Types.MountType.Volume, Target = text };
+        }
+
         if (!VolumeSpec.TryParse(text, out var spec) || spec.Source is null)
         {
             throw new ConversionException($"invalid volume specification: '{text}'");

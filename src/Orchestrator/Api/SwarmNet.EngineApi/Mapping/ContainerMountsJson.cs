@@ -26,9 +26,9 @@ internal static class ContainerMountsJson
             throw new ConversionException($"Duplicate mount point: {twice.Key}");
         }
 
-        // Clients also name what they bind among the volumes, which asks for no volume of its own.
-        var anonymous =
-            (config.Object("Volumes", "Volumes")?.Names() ?? []).ExceptBy(mounts.Select(m => m.Target.TrimEnd('/')), t => t.TrimEnd('/'));
+        // Clients also name what they bind among the volumes, which asks for no volume of its own. "-v data" means /data.
+        var anonymous = (config.Object("Volumes", "Volumes")?.Names() ?? []).Select(path => path.StartsWith('/') ? path : "/" + path)
+            .ExceptBy(mounts.Select(m => m.Target.TrimEnd('/')), t => t.TrimEnd('/'));
         return [.. anonymous.Select(target => new Mount { Type = MountType.Volume, Target = target }), .. mounts];
     }
 

@@ -11,7 +11,7 @@ internal static class ContainerFilter
 {
     /// <summary>Checks the filters, and returns the test that they describe.</summary>
     /// <param name="filters">The request's filters.</param>
-    /// <param name="engine">For <c>before</c> and <c>since</c>.</param>
+    /// <param name="engine">For <c>id</c>, <c>before</c> and <c>since</c>.</param>
     /// <param name="findImage">An image by name or ID; null when there is none.</param>
     public static Func<ContainerRecord, bool> Of(ApiFilters filters, IContainerEngine? engine, Func<string, ImageRecord?> findImage)
     {
@@ -26,21 +26,28 @@ internal static class ContainerFilter
         var (before, since) = (Created("before").Min(), Created("since").Max());
         var ancestors = filters.Values("ancestor").Select(name => findImage(name)?.Id).ToHashSet();
         var (published, exposed) = (Ports(filters, "publish"), Ports(filters, "expose"));
-        return container => filters.IsPrefix("id", container.Id)
+        var all = filters.Has("id") ? engine?.List() ?? [] : [];
+        var ids = filters.Values("id").Select(IdOf).ToHashSet();
+        return container => (ids.Count == 0 || ids.Contains(container.Id))
             && (filters.IsMatch("name", container.Name) || filters.IsMatch("name", "/" + container.Name))
             && filters.HasLabels("label", container.Labels)
             && filters.Is("status", ContainerJson.StateWord(container))
-            && (ancestors.Count == 0 || Lineage(container.ImageId).Any(ancestors.Contains))
+            && (!filters.Has("ancestor") || Lineage(container.ImageId).Any(ancestors.Contains))
             && filters.Is("health", container.Health.Length == 0 ? "none" : container.Health)
-            && filters.Match("network", network => ContainerJson.EndpointsOf(container).Any(
+            && filters.MatchSome("network", network => ContainerJson.EndpointsOf(container).Any(
                 endpoint => endpoint.Network == network || endpoint.NetworkId.StartsWith(network, StringComparison.Ordinal)))
-            && filters.Match("volume", volume => container.MountPoints.Any(
+            && filters.MatchSome("volume", volume => container.MountPoints.Any(
                 mount => ContainerJson.CleanPath(mount.Destination) == volume
                     || (string.IsNullOrEmpty(mount.Volume) ? ContainerJson.CleanPath(mount.Source) : mount.Volume) == volume))
             && !(container.Created >= before) && !(container.Created <= since)
             && (codes.Count == 0 || (container.State == ContainerState.Exited && codes.Contains(container.ExitCode)))
             && (isTask is null || isTask == container.Config.Owner.Length > 0)
             && (published.Count + exposed.Count == 0 || (container.IsRunning && HasPort(container)));
+
+        // As in Docker, a prefix that is empty or begins several IDs names no container.
+        string? IdOf(string prefix) =>
+            prefix.Length > 0 && all.Where(one => one.Id.StartsWith(prefix, StringComparison.Ordinal)).Take(2).ToList() is [var only]
+                ? only.Id : null;
 
         IEnumerable<DateTimeOffset?> Created(string key) =>
             filters.Values(key).Select(name => (DateTimeOffset?)ContainerRoutes.Find(engine, name).Created);
@@ -64,7 +71,8 @@ internal static class ContainerFilter
         ? code : throw new ApiException(400, $"invalid filter 'exited={text}': strconv.Atoi: parsing \"{text}\": invalid syntax");
 
     private static (PortRange? Range, string Protocol) Port(string text) =>
-        text.Split('/') is [var ports, { Length: > 0 } protocol] ? (PortRange.Parse(ports), protocol) : (PortRange.Parse(text), "tcp");
+        text.Split('/') is [var ports, var protocol] ? (PortRange.Parse(ports), protocol.Length > 0 ? protocol : "tcp")
+            : (PortRange.Parse(text), "tcp");
 
     private static List<(PortRange Range, string Protocol)> Ports(ApiFilters filters, string key) =>
     [

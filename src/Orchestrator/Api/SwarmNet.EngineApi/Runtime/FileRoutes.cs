@@ -106,7 +106,12 @@ internal sealed class FileRoutes(IContainerEngine? engine, LocalEvents events)
         }
     }
 
-    private static string PathOf(ApiRequest request) => request.Query("path") is { Length: > 0 } path ? path : throw new ApiException(400, "bad parameter: path cannot be empty");
+    private static string PathOf(ApiRequest request) => request.Query("path") switch
+    {
+        "" => throw new ApiException(400, "bad parameter: path cannot be empty"),
+        var path when path.Contains('\0', StringComparison.Ordinal) => throw new ApiException(400, "bad parameter: path contains NUL"),
+        var path => path,
+    };
 
     private static async Task WriteStatusAsync(ApiRequest request, ContainerFiles files)
     {

@@ -15,6 +15,7 @@ internal static class ImageFilter
         var dangling = filters.Flag("dangling");
         var oldFilter = request.Version < new ApiVersion(1, 41) ? request.Query("filter") : "";
         var patterns = oldFilter.Length > 0 ? [.. filters.Values("reference"), oldFilter] : filters.Values("reference");
+        var isByName = patterns.Count > 0 || filters.Has("reference");
         var all = store().List();
         var parents = all.Select(image => image.Parent).ToHashSet();
         return all
@@ -27,14 +28,14 @@ internal static class ImageFilter
                 RepoDigests = [.. image.RepoDigests.Where(IsWanted)],
             })
             .Where(image => HasName(image)
-                || (dangling != false && patterns.Count == 0 && (request.QueryFlag("all") || !parents.Contains(image.Id))));
+                || (dangling != false && !isByName && (request.QueryFlag("all") || !parents.Contains(image.Id))));
 
         IEnumerable<DateTimeOffset?> Created(string key) => filters.Values(key).Select(name => store().Inspect(name).Config.Created);
 
         bool IsWanted(string name)
         {
             var repository = name[..(name.LastIndexOf('@') is >= 0 and var at ? at : name.LastIndexOf(':'))];
-            return patterns.Count == 0
+            return !isByName
                 || patterns.Any(glob => filters.Patterns.IsGlobMatch(glob, name) || filters.Patterns.IsGlobMatch(glob, repository));
         }
     }

@@ -136,7 +136,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
     private Task PruneAsync(ApiRequest request)
     {
         var filters = request.Filters().Allow("label", "label!", "all");
-        var isWhole = filters.Flag("all") ?? request.Version < new ApiVersion(1, 42);
+        var isWhole = filters.Switch("all") ?? request.Version < new ApiVersion(1, 42);
         var isPrunable = filters.Prunable(default);
         var removed = Store.List()
             .Where(volume => (isWhole || IsAnonymous(volume.Name)) && isPrunable(volume.Labels, null) && User(volume.Name) is null)

@@ -63,7 +63,8 @@ internal sealed class NetworkRoutes(
             throw new ApiException(400, $"invalid filter: 'type'='{type}'");
         }
 
-        var dangling = filters.Flag("dangling", "invalid value for filter 'dangling', must be \"true\" (or \"1\"), or \"false\" (or \"0\")");
+        var dangling = filters.Values("dangling").Count == 0 ? null
+            : filters.Flag("dangling", "invalid value for filter 'dangling', must be \"true\" (or \"1\"), or \"false\" (or \"0\")");
         var access = Manager;
         var known = access is null ? (await node.ListNetworksInUseAsync(request.Aborted)).Select(use => use.Network) : access.View.Networks.All;
         var swarm = known.Where(network => IsListed(network) && Matches(filters, network)
@@ -244,7 +245,7 @@ internal sealed class NetworkRoutes(
 
         if (name.Length == 0)
         {
-            throw new ApiException(500, "invalid name: ");
+            throw new ApiException(400, "invalid name: ");
         }
 
         if (IsLocal(body))
@@ -430,6 +431,9 @@ internal sealed class NetworkRoutes(
     private async Task PruneAsync(ApiRequest request)
     {
         var filters = request.Filters().Allow("until", "label", "label!");
+
+        // A malformed filter is refused also when no network is unused.
+        _ = filters.Prunable(TimeProvider.System.GetUtcNow());
         List<string> deleted = [.. request.IsForwarded ? [] : await PruneLocalAsync(request, filters), .. await PruneSwarmAsync(request, filters)];
         await request.WriteJsonAsync(200, json =>
         {
@@ -528,7 +532,7 @@ internal sealed class NetworkRoutes(
         && filters.IsMatch("name", network.Spec.Annotations.Name)
         && filters.Is("driver", NetworkJson.DriverName(network))
         && filters.Is("scope", "swarm")
-        && filters.Is("type", "custom")
+        && filters.MatchSome("type", type => type == "custom")
         && filters.HasLabels("label", network.Spec.Annotations.Labels);
 
     private static bool Matches(ApiFilters filters, LocalNetwork network) =>
@@ -536,7 +540,7 @@ internal sealed class NetworkRoutes(
         && filters.IsMatch("name", network.Name)
         && filters.Is("driver", network.Driver)
         && filters.Is("scope", "local")
-        && filters.Is("type", network.IsPredefined ? "builtin" : "custom")
+        && filters.MatchSome("type", type => type == (network.IsPredefined ? "builtin" : "custom"))
         && filters.HasLabels("label", network.Labels);
 
     private static void CheckIpam(NetworkSpec spec)
@@ -545,7 +549,7 @@ internal sealed class NetworkRoutes(
         {
             if (config.Subnet.Length > 0 && !System.Net.IPNetwork.TryParse(config.Subnet, out _))
             {
-                throw new ApiException(500, $"Invalid subnet {config.Subnet} : invalid CIDR address: {config.Subnet}");
+                throw new ApiException(400, $"Invalid subnet {config.Subnet} : invalid CIDR address: {config.Subnet}");
             }
         }
     }

@@ -89,7 +89,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         {
             "" or "none" => RollbackMode.None,
             "previous" => RollbackMode.Previous,
-            var word => throw new ApiException(500, $"unrecognized rollback option {word}"),
+            var word => throw new ApiException(400, $"unrecognized rollback option {word}"),
         };
         var earlier = access.View;
         var updated = await access.ControlFor(request).UpdateServiceAsync(service.Id, version, spec, rollback, request.Aborted);

@@ -7,4 +7,7 @@ public sealed class ControlException(StatusCode code, string message) : Exceptio
 {
     /// <summary>The gRPC status code; the Engine API maps it to an HTTP status.</summary>
     public StatusCode Code { get; } = code;
+
+    /// <summary>The request is at fault, although SwarmKit's code for this refusal does not say so.</summary>
+    public bool IsMalformed { get; init; }
 }

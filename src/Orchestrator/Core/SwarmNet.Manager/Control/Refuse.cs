@@ -17,7 +17,7 @@ internal static class Refuse
 
     public static ControlException Unimplemented(string message) => new(StatusCode.Unimplemented, message);
 
-    public static ControlException Unknown(string message) => new(StatusCode.Unknown, message);
+    public static ControlException Malformed(string message) => new(StatusCode.Unknown, message) { IsMalformed = true };
 
     /// <summary>Runs a hook of each feature, as <see cref="Unreadable"/> does.</summary>
     public static void ByFeatures(IEnumerable<ManagerFeature> features, Action<ManagerFeature> hook)

@@ -51,7 +51,7 @@ internal static class ServiceValidator
         CheckNotNegative(task.Restart?.Window, "TaskSpec: restart-window cannot be negative");
         if (!Constraint.TryParse(task.Placement?.Constraints ?? [], out _, out var error))
         {
-            throw Refuse.Unknown(error);
+            throw Refuse.Malformed(error);
         }
 
         switch (task.RuntimeCase)

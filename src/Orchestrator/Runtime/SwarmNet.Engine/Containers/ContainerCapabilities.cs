@@ -22,12 +22,12 @@ internal static class ContainerCapabilities
         "CAP_WAKE_ALARM", "CAP_BLOCK_SUSPEND", "CAP_AUDIT_READ", "CAP_PERFMON", "CAP_BPF", "CAP_CHECKPOINT_RESTORE",
     ];
 
-    /// <summary>The set after adding and dropping; <c>ALL</c> is understood, the prefix <c>CAP_</c> optional.</summary>
+    /// <summary>The set after adding and dropping; <c>ALL</c> adds those that this host has. The prefix <c>CAP_</c> is optional.</summary>
     public static IReadOnlyList<string> Of(IEnumerable<string> add, IEnumerable<string> drop)
     {
         var (added, dropped) = (add.Select(Normal).ToList(), drop.Select(Normal).ToList());
-        var start = dropped.Contains("ALL") ? [] : added.Contains("ALL") ? All : Defaults;
-        return [.. start.Concat(added.Contains("ALL") ? All : added).Where(c => c != "ALL").Distinct().Except(dropped)];
+        var wanted = added.Contains("ALL") ? Everything() : dropped.Contains("ALL") ? added : Defaults.Concat(added);
+        return [.. wanted.Except(dropped)];
     }
 
     /// <summary>All that this host can give: one that is a container itself may lack some.</summary>
