@@ -44,9 +44,9 @@ internal sealed class DifferentialTests
             .Where(effect => !ours.Any(seen => Regex.IsMatch($"{seen.Key}={seen.Value}", $"^{effect.Value}")))
             .Select(effect => $"{effect.Key} has not the effect {effect.Value}");
         var different = docker.Keys.Union(ours.Keys).Order(StringComparer.Ordinal)
-            .Where(key => docker.GetValueOrDefault(key) != ours.GetValueOrDefault(key) && !KnownDifferences.Has($"{name} {key}"))
-            .Select(key =>
-                $"{key}: Docker {docker.GetValueOrDefault(key, "(absent)")}; SwarmNet {ours.GetValueOrDefault(key, "(absent)")}");
+            .Where(key => docker.GetValueOrDefault(key) != ours.GetValueOrDefault(key))
+            .Select(key => $"{name} {key}: {docker.GetValueOrDefault(key, "absent")} => {ours.GetValueOrDefault(key, "absent")}")
+            .Where(text => !KnownDifferences.Has("case", text));
         var problems = string.Join('\n', missing.Concat(different));
         Assert.That(problems.Length, Is.Zero, problems);
     }
@@ -56,7 +56,7 @@ internal sealed class DifferentialTests
     {
         var expected = string.Join('\n', s_cases["scenarios"]![name]!.AsArray());
         var outputs = await Task.WhenAll(
-            Ours.RunAsync(name), KnownDifferences.Has(name) ? Task.FromResult(expected) : Docker.RunAsync(name));
+            Ours.RunAsync(name), KnownDifferences.Has("scenario", name) ? Task.FromResult(expected) : Docker.RunAsync(name));
         Assert.That(outputs, Is.All.EqualTo(expected), $"SwarmNet:\n{outputs[0]}\nDocker:\n{outputs[1]}");
     }
 
@@ -66,7 +66,7 @@ internal sealed class DifferentialTests
         List<string> problems = [];
         foreach (var (message, part) in s_cases["invalid"]!.AsObject())
         {
-            foreach (var engine in KnownDifferences.Has("invalid " + message) ? [Ours] : new[] { Ours, Docker })
+            foreach (var engine in KnownDifferences.Has("invalid", message) ? [Ours] : new[] { Ours, Docker })
             {
                 var (status, answer) = await CreateAsync(engine, part!);
                 if (status != 400 || !answer.Contains(message, StringComparison.Ordinal))
@@ -107,10 +107,10 @@ internal sealed class DifferentialTests
     }
 
     [Test]
-    public void The_compatibility_page_has_every_difference_and_unsupported_field()
+    public void The_compatibility_page_has_its_differences_and_every_unsupported_field()
     {
         var page = Regex.Replace(File.ReadAllText(Path.Combine(LabHarness.Repository, "docs", "conformance.md")), @"\s+", " ");
-        var texts = KnownDifferences.Reasons
+        var texts = KnownDifferences.InManual
             .Concat(NamesOf("unsupported").Select(field => $"`{field.Split('.')[1]}`"));
         Assert.That(texts.Where(text => !page.Contains(text, StringComparison.Ordinal)), Is.Empty);
     }

@@ -8,7 +8,7 @@ namespace SwarmNet.Cluster.Tests.Differential.Generated;
 /// <param name="Ours">SwarmNet's value.</param>
 internal sealed record Difference(Step Step, string Subject, string Key, string Docker, string Ours)
 {
-    /// <summary>The start of a status that is no success. The words after it are shown and not compared.</summary>
+    /// <summary>The start of a status that is no success. Refusals differ only if ours blames the server for a bad request.</summary>
     public const string Refused = "refused";
 
     /// <summary>Differences of one kind probably have one cause.</summary>
@@ -20,13 +20,29 @@ internal sealed record Difference(Step Step, string Subject, string Key, string 
     /// <summary>Whether Docker refused the step.</summary>
     public bool IsRefused { get; init; }
 
-    public static List<Difference> Between(Step step, Observation docker, Observation ours)
+    /// <summary>Whether SwarmNet did not have the subject before the step.</summary>
+    public bool IsNew { get; init; }
+
+    /// <summary>Whether SwarmNet lacks an object that Docker has. No other difference can explain that.</summary>
+    public bool IsLoss => Key == "exists" && Ours.Length == 0;
+
+    private bool IsSameRefusal => IsRefusal(Docker) && IsRefusal(Ours)
+        && !(Docker.StartsWith($"{Refused} 400", StringComparison.Ordinal) && Ours.StartsWith($"{Refused} 5", StringComparison.Ordinal));
+
+    public static string TextOf(Step step, bool isRefused) => $"{step}{(isRefused ? " (refused)" : "")}";
+
+    /// <summary>The differences after a step. <paramref name="before"/> is what SwarmNet showed after the step before it.</summary>
+    public static List<Difference> Between(Step step, Observation docker, Observation ours, Observation? before = null)
     {
         var isRefused = IsRefusal(docker.GetValueOrDefault(("", "status"), ""));
         var all = docker.Keys.Union(ours.Keys)
             .Select(key => new Difference(step, key.Subject, key.Key, docker.GetValueOrDefault(key, ""), ours.GetValueOrDefault(key, "")))
-            .Where(one => one.Docker != one.Ours && !(IsRefusal(one.Docker) && IsRefusal(one.Ours)))
-            .Select(one => (one.Key == "result" ? one.WithoutCommonItems() : one) with { IsRefused = isRefused })
+            .Where(one => one.Docker != one.Ours && !one.IsSameRefusal)
+            .Select(one => (one.Key == "result" ? one.WithoutCommonItems() : one) with
+            {
+                IsRefused = isRefused,
+                IsNew = before?.ContainsKey((one.Subject, "exists")) != true,
+            })
             .OrderBy(one => one.Subject, StringComparer.Ordinal).ThenBy(one => one.Key, StringComparer.Ordinal).ToList();
 
         // The rest follows from these.
@@ -35,7 +51,7 @@ internal sealed record Difference(Step Step, string Subject, string Key, string 
             : all.FindAll(one => !all.Exists(whole => one.Key.StartsWith(whole.Key + ".", StringComparison.Ordinal)));
     }
 
-    public override string ToString() => $"{Key}: {Docker} => {Ours} after {Step}{(IsRefused ? " (refused)" : "")}";
+    public override string ToString() => $"{Key}: {Docker} => {Ours} after {TextOf(Step, IsRefused)}";
 
     private static bool IsRefusal(string value) => value.StartsWith(Refused, StringComparison.Ordinal);
 

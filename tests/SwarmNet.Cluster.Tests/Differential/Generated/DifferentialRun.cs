@@ -25,6 +25,9 @@ internal sealed class DifferentialRun(string dockerd, int shrinks)
     private int _played;
     private int _shrunk;
 
+    /// <summary>The known differences that the sequences showed.</summary>
+    public ConcurrentBag<string> Shown { get; } = [];
+
     /// <summary>Plays the sequences on several pairs of hosts at once, and fails if one shows a difference that is not listed.</summary>
     public async Task RunAsync(IEnumerable<(string Name, IReadOnlyList<Step> Steps)> sequences, int pairs)
     {
@@ -59,6 +62,7 @@ internal sealed class DifferentialRun(string dockerd, int shrinks)
     {
         var found = await runner.PlayAsync(sequence, s_shortWait, _kinds);
         runner.Played.ForEach(_steps.Enqueue);
+        runner.Shown.ToList().ForEach(Shown.Add);
         if (runner.EndedBy is { } reason)
         {
             _endings.Enqueue(reason);

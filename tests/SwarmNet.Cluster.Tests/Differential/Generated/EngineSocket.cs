@@ -13,6 +13,8 @@ internal sealed class EngineSocket(StockEngine host, string product) : IAsyncDis
         ConnectCallback = async (_, _) => await ConnectAsync($"{host.Folder}/run/docker.sock"),
     });
 
+    public string Product => product;
+
     public string HostName => host.Name;
 
     /// <summary>The root folder of the engine's host.</summary>

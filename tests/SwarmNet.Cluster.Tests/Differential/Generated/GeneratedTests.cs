@@ -27,11 +27,7 @@ internal sealed class GeneratedTests
     [Category("Long")]
     public async Task New_sequences_have_the_same_effects_as_in_a_recent_Docker()
     {
-        var unpack = Path.Combine(LabHarness.Repository, "tests", "tools", "unpack-recent-docker.sh");
-        (await CommandResult.RunAsync(unpack, [], 600)).Ok();
-
-        // No step depends on seccomp, and compiling the filter is a large part of Docker's start of a container.
-        var dockerd = Path.Combine(LabHarness.Repository, "artifacts", "unpacked", "docker", "dockerd") + " --seccomp-profile unconfined";
+        var dockerd = await RecentDocker.CommandAsync();
         var wanted = new Regex(Environment.GetEnvironmentVariable("SWARMNET_MATCHING") ?? "");
         List<(string, IReadOnlyList<Step>)> sequences = Environment.GetEnvironmentVariable("SWARMNET_STEPS") is { Length: > 0 } given
             ? [.. given.Split(";;").Select(steps => ("SWARMNET_STEPS", Step.ParseAll(steps)))]
@@ -41,6 +37,16 @@ internal sealed class GeneratedTests
 
         // A pair of hosts mostly waits.
         await new DifferentialRun(dockerd, Setting("SWARMNET_SHRINKS", 3)).RunAsync(sequences, pairs: 4);
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task Each_example_shows_its_known_difference()
+    {
+        var examples = KnownDifferences.Rules.Where(rule => rule.Kind == "example").ToList();
+        var run = new DifferentialRun(await RecentDocker.CommandAsync(), Setting("SWARMNET_SHRINKS", 3));
+        await run.RunAsync(examples.Select(example => (example.Reason, Step.ParseAll(example.Pattern))), pairs: 2);
+        Assert.That(string.Join('\n', examples.Select(example => example.Reason).Except(run.Shown)), Is.Empty, "These were not seen.");
     }
 
     private static int Setting(string name, int otherwise) =>

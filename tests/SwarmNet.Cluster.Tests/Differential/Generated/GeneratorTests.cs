@@ -62,6 +62,21 @@ internal sealed class GeneratorTests
     }
 
     [Test]
+    public void A_refusal_that_blames_the_server_for_a_bad_request_differs() =>
+        Assert.That(Difference.Between(s_step, Seen("""{"status":"refused 400"}"""), Seen("""{"status":"refused 500"}""")), Is.Not.Empty);
+
+    [Test]
+    public void A_refused_create_may_leave_out_only_a_volume_that_is_new([Values] bool isNew)
+    {
+        var loss = new Difference(new("create", "one", []), "v1", "exists", "volume", "") { IsRefused = true, IsNew = isNew };
+        Assert.That(KnownDifferences.Explain("diverges", loss, [], isDockerOld: true) is not null, Is.EqualTo(isNew));
+    }
+
+    [Test]
+    public void No_known_difference_allows_any_value() => Assert.That(
+        KnownDifferences.Rules.Where(rule => rule.Kind != "example").Select(rule => rule.Pattern), Has.None.Match(@"(?<!\\)\.[*+]"));
+
+    [Test]
     public void A_difference_of_two_lists_has_only_the_items_that_differ()
     {
         var found = Difference.Between(s_step, Seen("""{"result":["a","b","b"]}"""), Seen("""{"result":["a","b","c"]}"""));

@@ -15,6 +15,9 @@ internal sealed class SequenceRunner : IAsyncDisposable
     /// <summary>The known difference that ended the last sequence; null if none did.</summary>
     public string? EndedBy { get; private set; }
 
+    /// <summary>The known differences that the last sequence showed.</summary>
+    public HashSet<string> Shown { get; } = [];
+
     /// <summary>Starts both engines. The argument is the command that runs dockerd.</summary>
     public static async Task<SequenceRunner> StartAsync(string dockerd)
     {
@@ -61,8 +64,10 @@ internal sealed class SequenceRunner : IAsyncDisposable
             _engines.Select(async engine => new Player(engine, await _fixtures.ResetAsync(engine), 8 * timeout)));
         List<Difference> found = [];
         HashSet<(string Subject, string Key, string Docker, string Ours)> listed = [];
-        var (history, hasDiverged) = ("", false);
+        List<string> history = [];
+        var (before, hasDiverged) = ((Observation?)null, false);
         Played.Clear();
+        Shown.Clear();
         foreach (var step in steps.TakeWhile(_ => !hasDiverged))
         {
             var performed = Task.WhenAll(players.Select(player => player.PerformAsync(step)));
@@ -78,12 +83,11 @@ internal sealed class SequenceRunner : IAsyncDisposable
                 async () =>
                 {
                     seen = await Task.WhenAll(players.Select(player => player.ObserveAsync(step)));
-                    var all = Difference.Between(step, seen[0], seen[1]);
+                    var all = Difference.Between(step, seen[0], seen[1], before);
                     fresh = all.FindAll(one => !found.Exists(old => old.Key == one.Key) && !IsListed(one));
-                    EndedBy = fresh.Select(one => KnownDifferences.ReasonOf($"diverged {one}{history}", _isDockerOld))
-                        .FirstOrDefault(reason => reason is not null);
-                    var isExplained = EndedBy is not null;
-                    (fresh, hasDiverged) = (isExplained ? [] : fresh, isExplained || all.Exists(one => one.Diverges));
+                    EndedBy = fresh.Select(one => ReasonOf("diverges", one)).FirstOrDefault(reason => reason is not null);
+                    fresh = EndedBy is null ? fresh : fresh.FindAll(one => one.IsLoss && ReasonOf("diverges", one) is null);
+                    hasDiverged = EndedBy is not null || all.Exists(one => one.Diverges);
                     return fresh.TrueForAll(one => one.Key == "status" || (!one.Diverges && reported.Contains(one.Kind)));
                 },
                 timeout);
@@ -91,16 +95,23 @@ internal sealed class SequenceRunner : IAsyncDisposable
             found.AddRange(fresh);
             var status = seen[0].GetValueOrDefault(("", "status"), "");
             Played.Add((step, status));
-            history = $"; {step}{(status.StartsWith(Difference.Refused, StringComparison.Ordinal) ? " (refused)" : "")}{history}";
+            history.Add(Difference.TextOf(step, status.StartsWith(Difference.Refused, StringComparison.Ordinal)));
+            before = seen[1];
         }
 
         return found;
 
         // A difference of an object may last beyond the step that explains it.
         bool IsListed(Difference one) => listed.Contains((one.Subject, one.Key, one.Docker, one.Ours))
-            || ((KnownDifferences.Has($"generated {one.Key}", _isDockerOld)
-                    || KnownDifferences.Has($"generated {one}{history}", _isDockerOld))
+            || (ReasonOf("differs", one) is not null
                 && (one.Subject.Length == 0 || listed.Add((one.Subject, one.Key, one.Docker, one.Ours))));
+
+        string? ReasonOf(string kind, Difference one)
+        {
+            var reason = KnownDifferences.Explain(kind, one, history, _isDockerOld)?.Reason;
+            Shown.UnionWith(reason is null ? [] : [reason]);
+            return reason;
+        }
     }
 
     public async ValueTask DisposeAsync()
