@@ -81,7 +81,7 @@ done
 
 sed "s/@VERSION@/$version/" packaging/install.sh >"$release/install.sh"
 chmod +x "$release/install.sh"
-cp packaging/sample/* "$release/"
+cp -r packaging/sample/* "$release/"
 scripts/package-manual.sh "$release"
 (cd "$release" && find . -type f -printf '%P\n' | sort | xargs -d '\n' sha256sum >../SHA256SUMS && mv ../SHA256SUMS .)
 mv -T "$release" "$out"

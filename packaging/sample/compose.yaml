@@ -16,23 +16,33 @@ services:
       x-volume-policy: follow # one replica, whose certificates move with it
 
   web:
-    # Put your own image here. This one has all that app.pl needs.
-    image: postgres:17
-    entrypoint: [perl, /app.pl]
-    user: postgres
-    environment:
-      GREETING: ${GREETING:-Hello}
-    configs: [{source: app, target: /app.pl}]
+    # --build builds it on the manager. A pipeline sets IMAGE to a registry's image instead.
+    image: &image ${IMAGE:-localhost/shop}
+    build: ./app
     secrets: [db_password]
     networks: [front, back]
     depends_on:
-      db: {condition: service_healthy}
+      migrate: {condition: service_completed_successfully} # a new version waits for its migrations
     healthcheck:
-      test: [CMD, perl, /app.pl, check]
       interval: 5s
+      start_period: 1m
+      start_interval: 1s
     deploy:
       replicas: 2
+      x-health-http: 8080/healthz
       update_config: {order: start-first, failure_action: rollback}
+      rollback_config: {order: start-first}
+
+  migrate:
+    image: *image
+    command: [sh, migrate.sh]
+    secrets: [db_password]
+    networks: [back]
+    depends_on:
+      db: {condition: service_healthy}
+    deploy:
+      mode: replicated-job
+      restart_policy: {condition: none}
 
   db:
     image: postgres:17
@@ -58,7 +68,6 @@ volumes:
 
 configs:
   caddyfile: {file: ./Caddyfile}
-  app: {file: ./app.pl}
 
 secrets:
   db_password: {external: true}

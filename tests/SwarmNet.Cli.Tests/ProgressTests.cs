@@ -101,6 +101,28 @@ internal sealed class ProgressTests
     }
 
     [Test]
+    public void An_update_that_was_rolled_back_fails_except_under_the_name_docker(
+        [Values("update --force web", "scale web=1", "rollback web")] string command, [Values] bool isDocker)
+    {
+        using var engine =
+            Engine("""{"Replicated":{"Replicas":1}}""", then: """{"State":"rollback_completed","Message":"rollback completed"}""")
+            .On("POST /services/sid/update?rollback=previous&version=7", "{}").On(TasksPath, $"[{Task(1, "running")}]");
+
+        var result = new Cli("swarm", new SteppingTime()) { IsDocker = isDocker }.Run(engine, ["service", .. command.Split(' ')]);
+
+        Assert.That(result.ExitCode, Is.EqualTo(isDocker || command == "rollback web" ? 0 : 1));
+        Assert.That(result.Error, result.ExitCode == 0 ? Is.Empty : Does.Contain("service web did not converge: update rolled back"));
+    }
+
+    [Test]
+    public void A_task_that_has_ended_as_it_is_meant_to_ends_the_wait()
+    {
+        using var engine = Engine("""{"Replicated":{"Replicas":1}}""").On(TasksPath, $"[{Task(1, "complete")}]");
+        Assert.That(
+            new Cli("swarm", new SteppingTime()).Run(engine, "service", "scale", "web=1").Out, Does.EndWith("Service web converged\n"));
+    }
+
+    [Test]
     public void A_job_is_complete_when_all_its_tasks_are()
     {
         using var engine = Engine("""{"ReplicatedJob":{"MaxConcurrent":2,"TotalCompletions":2}}""");

@@ -72,6 +72,30 @@ internal sealed class StackJudgeTests
         End(t => [Service("a"), Task("a", t < 200 ? "running" : "complete"), Service("b"), t < 201 ? Task("b", "pending", error: "waiting for service a to complete") : Task("b", "running")]),
         Is.EqualTo("206: Done 1/1 complete; Done 1/1 running"));
 
+    [TestCase("complete", "0: Done 1/1 complete")]
+    [TestCase("failed", "3: Failed 0/1 failed, and is restarted only after its delay: boom")]
+    [TestCase("", "60: Failed 0/1 waiting for its restart delay")]
+    public void A_long_restart_delay_is_not_waited_out(string before, string end) => Assert.That(
+        End(_ =>
+        [
+            Service("a"), .. before.Length > 0 ? [Task("a", before, "shutdown", "boom")] : (string[])[],
+            Task("a", "ready", "ready", number: 1)
+                .Replace("\"Condition\": \"on-failure\"", "\"Delay\": 86400000000000", StringComparison.Ordinal),
+        ]),
+        Is.EqualTo(end));
+
+    [Test]
+    public void A_held_update_is_waited_for_as_long_as_its_job_gets_on([Values] bool fails)
+    {
+        var held = Service("b", update: "updating").Replace("why", "waiting for service a to complete", StringComparison.Ordinal);
+        Assert.That(
+            End(t => fails ? [Service("a"), .. Failing("a", t, "failed"), held]
+                : [Service("a"), Task("a", t < 200 ? "running" : "complete"), .. t < 201 ? [held]
+                    : (string[])[Service("b"), Task("b", "running")]]),
+            Is.EqualTo(fails ? "35: Failed 0/1 ended 7 times: boom; Failed update waiting for service a to complete"
+                : "206: Done 1/1 complete; Done 1/1 running"));
+    }
+
     [Test]
     public void A_service_on_standby_is_not_waited_for() =>
         Assert.That(End(_ => ["""{ "ServiceStatus": { "Standby": "stopped" }, """ + Service("a")[1..], Task("a", "shutdown", "shutdown")]), Is.EqualTo("0: Done stopped"));

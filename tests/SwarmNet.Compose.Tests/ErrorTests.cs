@@ -38,7 +38,7 @@ public class ErrorTests
     [TestCase("gpus: all", "4:11: services.web.gpus.0: nodes cannot be asked for devices by capability")]
     [TestCase("depends_on: [b]\n  b: {profiles: [p]}", "4:18: services.web.depends_on: \"b\" is left out: activate its profile \"p\"")]
     [TestCase("depends_on: {b: {condition: service_completed_successfully}}\n  b: {image: b, restart: always}", "5:3: services.b: another service waits for it")]
-    [TestCase("\n  b: {build: .}", "5:3: services.b: a swarm runs images and builds none")]
+    [TestCase("\n  b: {build: .}", "5:3: services.b: it has to be built")]
     [TestCase("\nsecrets: {s: {environment: NONE}}", "5:15: secrets.s.environment: the variable NONE is not set")]
     [TestCase("\nconfigs: {c: {file: a, content: b}}", "5:11: configs.c: expected exactly one of")]
     [TestCase("\ninclude: [compose.yaml]", "5:11: these refer to each other in a circle")]

@@ -139,7 +139,7 @@ public class MeaningTests
         Assert.That(services[0].UpdateConfig!.FailureAction, Is.EqualTo("continue"));
     }
 
-    [TestCase("build: .", "services.a.build is ignored: a swarm runs images and builds none")]
+    [TestCase("build: .", "services.a.build is ignored: only \"swarm stack deploy --build\" builds")]
     [TestCase("develop: {}", "services.a.develop is ignored")]
     [TestCase("networks: {default: {ipv4_address: 10.0.0.9}}", "services.a.networks.default.ipv4_address is ignored")]
     [TestCase("network_mode: 'service:b'", "services.a.network_mode is ignored")]

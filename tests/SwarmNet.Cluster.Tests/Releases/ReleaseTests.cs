@@ -37,7 +37,7 @@ public sealed class ReleaseTests
         // The hosts see this machine's root file system, and /tmp may be another one.
         _folder = Path.Combine(LabHarness.Repository, "artifacts", $"release-test-{Environment.ProcessId}");
         Directory.CreateDirectory(_folder);
-        await RunAsync("scripts/install-packages.sh", "openssh-client", "openssl");
+        await RunAsync("scripts/install-packages.sh", "openssh-client", "openssl", "buildah");
         await RunAsync("scripts/unpack-packages.sh", "sshd", "openssh-server");
         await RunAsync("DPKG_DEB_COMPRESSOR_TYPE=gzip", "scripts/release.sh", "--no-build", "--parts", "amd64", Release);
     }
@@ -90,7 +90,7 @@ public sealed class ReleaseTests
             tools.Link($"usr/bin/{tool}", $"/usr/lib/postgresql/15/bin/{tool}");
         }
 
-        var postgres = new TestImage { Command = ["sh", "-e", "/entrypoint"] }
+        var postgres = new TestImage { Command = ["sh", "-e", "/entrypoint"], HasHistory = true }
             .PlainLayer(await RootfsAsync("postgresql-15", "postgresql-client-15", "perl-base", "dash", "coreutils", "util-linux"))
             .Layer(tools.ToArray());
         await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, postgres, "library/postgres", "17");

@@ -67,5 +67,5 @@ until_ok visit
 echo "# the other machine's copy restores the swarm"
 kill_host node1
 on node2 'swarm leave --force; tar -xzf ~shop/shop-*.tar.gz; swarm restore --advertise-addr 192.0.2.12 swarm.backup'
-[ "$(on node2 "swarm service ls --format '{{.Name}}'" | sort | xargs)" = "blog_site shop_db shop_proxy shop_web" ]
+[ "$(on node2 "swarm service ls --format '{{.Name}}'" | sort | xargs)" = "blog_site shop_db shop_migrate shop_proxy shop_web" ]
 echo "all held"

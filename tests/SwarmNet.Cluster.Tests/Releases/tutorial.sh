@@ -9,8 +9,32 @@ grep 'Hello, .* This is visit' "$work/said"
 for address in 192.0.2.11 192.0.2.12; do visit $address | grep '^Hello, 192.0.2.1\. '; done
 certificate=$(serial)
 
+echo "# a client keeps asking through the next four steps, and never retries"
+while [ ! -e "$work/enough" ]; do
+    visit 2>&1 || echo FAILED
+    sleep 0.2
+done >"$work/answers" &
+client=$!
+servers+=("$client")
 follow docs/https.md "Update the application"
 visit | grep '^Welcome, '
+
+says 1 'relation "visitz" does not exist' node1 "$(commands docs/https.md "Change the schema" | sed 's/table visits/table visitz/')"
+grep 'shop_web: update rolled back' "$work/said"
+visit | grep '^Welcome, '
+
+follow docs/https.md "Roll back"
+visit | grep '^Hello, '
+follow docs/https.md "Run a command"
+grep -x 'migrations/001-visits.sql' "$work/said"
+touch "$work/enough"
+wait "$client"
+unset 'servers[-1]'
+[ "$(grep -vcE '^(Hello|Welcome), ' "$work/answers")" = 0 ] || { grep -vE '^(Hello|Welcome), ' "$work/answers"; false; }
+grep -m 1 '^Welcome, ' "$work/answers"
+
+# The deployment in the last step then has the corrected migration.
+on node1 'sed -i s/visitz/visits/ app/migrations/002-path.sql'
 
 echo "# the certificate outlives a restart"
 on node1 'swarm service restart --quiet shop_proxy'
@@ -27,6 +51,23 @@ until_ok visit
 [ "$(nodes)" = node2 ]
 [ "$(serial)" = "$certificate" ]
 [ "$(visits)" -gt "$before" ]
+
+echo "# the service scales up while the host that built its image is off"
+on node1 'swarm node promote node2'
+until_ok on node2 'swarm node ls | grep -q "node2 .*Reachable"'
+on node2 'swarm node demote node1'
+until_ok on node2 'swarm node ls | grep -q "node2 .*Leader" && ! swarm node ls | grep -qE "node1 .*(Leader|Reachable)"'
+on node1 'systemctl stop swarm'
+until_ok on node2 'swarm node ls | grep -q "node1 .*Down"'
+on node2 'swarm service scale shop_web=3'
+visit 192.0.2.12 | grep '^Hello, '
+on node1 'systemctl start swarm'
+until_ok on node2 'swarm node ls | grep -q "node1 .*Ready"'
+on node2 'swarm node promote node1'
+until_ok on node1 'swarm node ls | grep -q "node1 .*Reachable"'
+on node1 'swarm node demote node2'
+until_ok on node1 'swarm node ls | grep -q "node1 .*Leader" && ! swarm node ls | grep -qE "node2 .*(Leader|Reachable)"'
+until_ok visit
 
 before=$(visits)
 follow docs/https.md "Back it up"

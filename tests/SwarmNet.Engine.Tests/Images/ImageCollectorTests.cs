@@ -105,6 +105,54 @@ public sealed class ImageCollectorTests : IDisposable
         Assert.That(string.Join(' ', Names.Order()), Is.EqualTo("second standalone third"));
     }
 
+    [Test]
+    public async Task The_image_of_a_service_that_was_scaled_to_0_outlasts_those_of_tasks_that_have_just_ended([Values] bool wasSeen)
+    {
+        await PullAsync("idle");
+        Run("idle", "api");
+        _collector.NoteCreated(_containers[0]);
+        await (wasSeen ? CollectAsync(0) : Task.CompletedTask);
+        _containers.Clear();
+        foreach (var name in new[] { "first", "second", "third", "fourth" })
+        {
+            await PullAsync(name);
+            Run(name, "web");
+            _containers[^1] = _containers[^1] with { Config = new() { Spec = new(), Owner = name }, Created = _now };
+            await CollectAsync(0);
+        }
+
+        foreach (var index in new[] { 0, 1, 2 })
+        {
+            _containers[index] = _containers[index] with { State = ContainerState.Exited, FinishedAt = _now };
+        }
+
+        _otherPercent = 73;
+        for (var check = 0; check < 10; check++)
+        {
+            await _collector.CollectAsync(_now += TimeSpan.FromSeconds(30), default);
+        }
+
+        Assert.That(Names, Is.EquivalentTo(new[] { "idle", "third", "fourth" }));
+    }
+
+    [Test]
+    public async Task A_copy_from_another_node_stays_until_the_leader_no_longer_names_it()
+    {
+        var config = """{"rootfs":{"diff_ids":[]}}"""u8.ToArray();
+        var id = ImageStore.Digest(config);
+        await _store.AddPulledAsync(config, new ImageReference("web", "1", id), [], default);
+        await CollectAsync(100);
+        await CollectAsync(100);
+        _store.KeptKeys = new HashSet<ulong> { Protocol.ImageSharing.KeyOfId(id) };
+        await CollectAsync(100);
+        await _store.PruneAsync(_ => true, default);
+        Assert.That(_store.Find($"web:1@{id}"), Is.Not.Null);
+
+        _store.KeptKeys = new HashSet<ulong>();
+        await CollectAsync(100);
+        Assert.That(_store.List(), Is.Empty);
+    }
+
     // Each image takes 3 % of the disk.
     private (ImageStore, ImageCollector) Open()
     {

@@ -185,6 +185,21 @@ public sealed class RegistryFaultTests : IDisposable
             Does.StartWith("WARNING: ").And.EndsWith("(linux/s390x) does not match the specified platform (linux/arm64)"));
     }
 
+    [TestCase("", "<h1>Not Found</h1>", ImageError.Refused)]
+    [TestCase("registry/2.0", "", ImageError.NotFound)]
+    [TestCase("", """{"errors":[{"code":"MANIFEST_UNKNOWN","message":"no"}]}""", ImageError.NotFound)]
+    public async Task Only_a_registry_can_say_that_an_image_does_not_exist(string version, string body, ImageError error)
+    {
+        await using var registry = new MockRegistry(async (http, _) =>
+        {
+            (http.Response.StatusCode, http.Response.Headers["Docker-Distribution-Api-Version"]) =
+                (404, version.Length > 0 ? version : null);
+            await http.Response.WriteAsync(body);
+            return true;
+        });
+        Assert.That(() => PullAsync(registry), Throws.TypeOf<ImageException>().With.Property("Error").EqualTo(error));
+    }
+
     /// <summary>Answers with the status and no body, or for 0 breaks the connection.</summary>
     private static Task<bool> Fail(HttpContext http, bool isFailing, int status)
     {

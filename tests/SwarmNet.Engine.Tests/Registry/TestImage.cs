@@ -17,6 +17,9 @@ internal sealed class TestImage
     /// <summary>What its containers run.</summary>
     public IReadOnlyList<string> Command { get; init; } = ["/hello"];
 
+    /// <summary>Whether it has a history entry for each layer, without which buildah builds nothing on it.</summary>
+    public bool HasHistory { get; init; }
+
     /// <summary>Digests of the layers as they are sent.</summary>
     public IReadOnlyList<string> Blobs => [.. _layers.Select(layer => TestRegistry.Digest(layer.Blob))];
 
@@ -45,13 +48,22 @@ internal sealed class TestImage
     /// <summary>Stores it, and returns the manifest's digest.</summary>
     public async Task<string> PushAsync(TestRegistry registry, string repository, string tag)
     {
-        var config = Utf8(new JsonObject
+        var document = new JsonObject
         {
             ["architecture"] = Architecture,
             ["os"] = "linux",
             ["config"] = new JsonObject { ["Cmd"] = new JsonArray([.. Command]) },
             ["rootfs"] = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray([.. _layers.Select(layer => TestRegistry.Digest(layer.Tar))]) },
-        });
+        };
+        if (HasHistory)
+        {
+            const string Created = "2026-01-01T00:00:00Z";
+            document["created"] = Created;
+            document["history"] =
+                new JsonArray([.. _layers.Select(_ => new JsonObject { ["created"] = Created, ["created_by"] = "test" })]);
+        }
+
+        var config = Utf8(document);
         await registry.PushAsync(repository, config);
         foreach (var layer in _layers)
         {

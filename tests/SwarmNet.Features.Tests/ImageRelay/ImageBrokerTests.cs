@@ -55,6 +55,11 @@ public sealed class ImageBrokerTests
     }
 
     [Test]
+    public Task A_node_gets_no_copy_that_it_was_not_ordered_to_fetch() =>
+        RefusedAsync(
+            _receiver.FindImageAsync(new() { OrderedImage = Pinned }, cancellationToken: Limit).ResponseAsync, StatusCode.PermissionDenied);
+
+    [Test]
     public async Task A_tag_comes_from_managers_only()
     {
         await NodeAsync("worker");

@@ -27,6 +27,11 @@ internal sealed record DockerConfig(string Folder)
     {
         Directory.CreateDirectory(Folder, DurableFile.Secret | UnixFileMode.UserExecute);
         var target = new FileInfo(FilePath).LinkTarget is null ? FilePath : File.ResolveLinkTarget(FilePath, returnFinalTarget: true)!.FullName;
+        if (FileNodes.TryGetStatus(target) is { } there && !Tmds.Linux.LibC.S_ISREG(there.stx_mode))
+        {
+            throw new IOException($"{FilePath} is not a regular file, so the settings cannot be saved: remove it, or set DOCKER_CONFIG");
+        }
+
         DurableFile.Replace(target, Encoding.UTF8.GetBytes(settings.ToJsonString(s_indented)), DurableFile.Secret);
     }
 

@@ -101,7 +101,7 @@ internal sealed class PageChange : IDisposable
             throw new CliException($"a pasted file has no folder: give the mount at {relative.Target} an absolute source");
         }
 
-        var request = new StackRequest(_invocation, "always", body.IsTrue("Prune"), ResetScale: false).Make(StackFiles.Checked(_invocation, stack));
-        return new StackPlan(stack.Name, request, PlanCall.Send(_invocation.Context.Client, request));
+        return new StackRequest(_invocation, "always", body.IsTrue("Prune"), ResetScale: false)
+            .Plan(StackFiles.Checked(_invocation, stack));
     }
 }

@@ -24,6 +24,9 @@ public sealed record ComposeOptions
     /// <summary>Leaves values with a <c>$</c> as they are, unchecked, and <c>env_file</c> unread. Such a project can be printed, not deployed.</summary>
     public bool SkipInterpolation { get; init; }
 
+    /// <summary>Makes each <c>build</c> one of <see cref="StackSpec.Builds"/>. Otherwise it is reported as ignored.</summary>
+    public bool BuildsImages { get; init; }
+
     /// <summary>
     /// Opens a file by its absolute path; null when there is none. May throw <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.
     /// A Compose file can name any path: confine this one when the files are a stranger's.

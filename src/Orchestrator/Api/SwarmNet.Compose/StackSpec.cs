@@ -25,6 +25,9 @@ public sealed record StackSpec
     /// <summary>With their data, by name.</summary>
     public IReadOnlyList<SwarmConfigSpec> Configs { get; init; } = [];
 
+    /// <summary>The images to build first, each once. Empty without <see cref="ComposeOptions.BuildsImages"/>.</summary>
+    public IReadOnlyList<StackBuild> Builds { get; init; } = [];
+
     /// <summary>Those of reading, and one for every option of the files that is not in these requests.</summary>
     public IReadOnlyList<ComposeWarning> Warnings { get; init; } = [];
 

@@ -184,6 +184,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. ApiRoute.OfSwarm(new NodeRoutes(cluster, askNode).All),
             .. ApiRoute.OfSwarm(services.All),
             .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs).All, reads: RouteScope.Leader),
+            .. ApiRoute.OfSwarm(new ImageCopyRoutes(options.Node, cluster).All, reads: RouteScope.Leader),
             .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new ClusterRoutes(cluster, askNode, options.Time).All),
             .. new WhyRoutes(options.Node, cluster, options.Time).All,

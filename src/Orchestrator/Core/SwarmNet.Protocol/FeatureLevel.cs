@@ -42,11 +42,14 @@ public static class FeatureLevel
     /// <summary>Enforces exceptions in egress rules, the clients that a network names, and the swarm's limit on egress.</summary>
     public const uint PolicyLimits = 11;
 
+    /// <summary>Shares images by their IDs and makes HTTP and TCP health checks. As a leader, it holds an update for a job.</summary>
+    public const uint Deployments = 12;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => PolicyLimits;
+    public static uint Current => Deployments;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

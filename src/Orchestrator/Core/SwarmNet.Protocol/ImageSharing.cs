@@ -23,6 +23,9 @@ public static class ImageSharing
     /// <summary>Whether a name has a digest, by which the image can be verified.</summary>
     public static bool IsPinned(string image) => image.Contains('@', StringComparison.Ordinal);
 
+    /// <summary>The key under which a node offers an image by its ID, whatever names the image has there.</summary>
+    public static ulong KeyOfId(string id) => KeyOf("@" + id);
+
     /// <summary>A hash that is the same for all spellings of an image's name. It only tells whom to ask, and proves nothing.</summary>
     public static ulong KeyOf(string image)
     {

@@ -4,9 +4,11 @@ using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Draining;
 using SwarmNet.Features.Fencing;
 using SwarmNet.Features.Files;
+using SwarmNet.Features.HealthChecks;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Invitations;
 using SwarmNet.Features.Migration;
+using SwarmNet.Features.OneOffs;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.PortScopes;
 using SwarmNet.Features.Rebalancing;
@@ -29,6 +31,7 @@ internal static class FeatureList
         new FencingFeature(),
         new SchedulesFeature(),
         new RebalancingFeature(),
+        new UpdateGateFeature(),
         new StoppingFeature(),
         new DeadNodesFeature(),
         new InvitationsFeature(),
@@ -38,6 +41,8 @@ internal static class FeatureList
         new DependenciesFeature(),
         new FilesFeature(),
         new ImageRelayFeature(),
+        new HealthChecksFeature(),
+        new OneOffsFeature(),
         new RemoteAccessFeature(),
         new BenchFeature(),
         new VolumesFeature(),

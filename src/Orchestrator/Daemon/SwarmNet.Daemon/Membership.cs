@@ -246,6 +246,7 @@ internal sealed class Membership : IAsyncDisposable
             DaemonVersion = EngineApi.ProductVersion.Current.Version,
             CurrentPlugins = () => engine.Plugins,
             ImageFallback = images is null ? null : images.TakeAsync,
+            Problems = engine.Problems,
             OtherController = bench.ControllerFor,
             BeforeSignal = TaskDrain.BeforeSignalAsync,
             Logger = loggers.CreateLogger<ContainerExecutor>(),

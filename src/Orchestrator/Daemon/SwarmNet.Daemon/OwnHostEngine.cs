@@ -84,6 +84,13 @@ internal sealed class OwnHostEngine : HostEngine
                 RemoveContainer = (id, token) => containers.RemoveAsync(id, force: false, withVolumes: false, token),
             };
             images.MakeRoom = collector.MakeRoomAsync;
+            containers.Happened += happened =>
+            {
+                if (happened.Action == "create")
+                {
+                    collector.NoteCreated(happened.Container);
+                }
+            };
             var opened = new OwnHostEngine(edge, images, puller, networks, containers);
             opened._collecting = collector.RunAsync(opened._stopping.Token);
             opened._reporting = new UnreadableFiles(options.DataRoot, containers, images, opened.Problems).Start(TimeProvider.System);

@@ -53,6 +53,7 @@ internal static class AccessCommands
         flags.AddList("network", "Overlay network outside the stacks that their services may join");
         flags.AddList("publish,p", "Port or range (8000-8099) that their services may publish");
         flags.AddText("role", "read-only, deploy, operate or admin", "read-only");
+        flags.AddList("secret", "Secret outside the stacks that their services may use");
         flags.AddList("stack", "Stack that the deploy role may manage");
     }
 
@@ -68,6 +69,13 @@ internal static class AccessCommands
         var grant = new JsonObject().With("Name", name).With("Role", flags.Text("role"))
             .With("Stacks", flags.List("stack")).With("Networks", flags.List("network")).With("Ports", flags.List("publish"))
             .With("Lifetime", flags.Changed("expires") ? flags.Duration("expires").Ticks * TimeSpan.NanosecondsPerTick : (long?)null);
+        if (flags.Changed("secret"))
+        {
+            // An earlier leader would drop the field without a word.
+            grant = ManagerLevels.AllHave(client, Protocol.FeatureLevel.Deployments) ? grant.With("Secrets", flags.List("secret"))
+                : throw new CliException("--secret needs this release on every manager: upgrade them first");
+        }
+
         if (!flags.Changed("cert-dir"))
         {
             invocation.Out.WriteLine(client.Post($"{Path}/create", grant).Text("Token"));
@@ -85,6 +93,7 @@ internal static class AccessCommands
     {
         var now = invocation.Context.Time.GetUtcNow();
         string[] columns = ["Name", "Role", "Stacks", "Networks", "Ports", "Kind", "Expires"];
+        columns = grants.Exists(grant => grant.At("Secrets").Exists) ? [.. columns, "Secrets"] : columns;
         ListFormat.Write(
             invocation, ListFormat.Asked(invocation.Flags, "{{.Name}}"), string.Join('\t', columns.Select(column => "{{." + column + "}}")),
             columns.ToDictionary(column => column, column => column.ToUpperInvariant()),
@@ -94,6 +103,7 @@ internal static class AccessCommands
                 ["Role"] = grant.Text("Role"),
                 ["Stacks"] = Joined(grant, "Stacks"),
                 ["Networks"] = Joined(grant, "Networks"),
+                ["Secrets"] = Joined(grant, "Secrets"),
                 ["Ports"] = Joined(grant, "Ports"),
                 ["Kind"] = grant.Text("Kind"),
                 ["Expires"] = !grant.At("ExpiresAt").Exists ? "never" : grant.Time("ExpiresAt") <= now ? "expired" : $"in {Humanize.Duration(grant.Time("ExpiresAt") - now).ToLowerInvariant()}",

@@ -17,7 +17,7 @@ internal sealed class BenchOutput
         _invocation = invocation;
         foreach (var file in new[] { invocation.Flags.Text("json"), invocation.Flags.Text("html") }.Where(file => file.Length > 0))
         {
-            if (Directory.Exists(file) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(file))))
+            if (file == "-" || Directory.Exists(file) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(file))))
             {
                 throw new CliException($"cannot write {file}: name a file in a directory that exists");
             }

@@ -80,13 +80,14 @@ internal static class ContainerFiles
     private static int ExportContainer(Invocation invocation)
     {
         var file = invocation.Flags.Text("output");
-        if (file.Length == 0 && invocation.Context.OutputIsTerminal)
+        var isPiped = OutputFile.IsStandardOutput(invocation.Context, file);
+        if (isPiped && invocation.Context.OutputIsTerminal)
         {
             throw new CliException("cowardly refusing to save to a terminal. Use the -o flag or redirect");
         }
 
         using var response = invocation.Context.Client.Send(HttpMethod.Get, $"/containers/{Query.Escape(invocation.Args[0])}/export");
-        using var output = file.Length == 0 ? invocation.Context.OpenOutput(false) : File.Create(file);
+        using var output = isPiped ? invocation.Context.OpenOutput(false) : File.Create(file);
         response.Content.ReadAsStream().CopyTo(output);
         return 0;
     }

@@ -1,10 +1,12 @@
 using System.Globalization;
 using System.Net.Http.Headers;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Compose;
 using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Commands;
@@ -69,33 +71,56 @@ internal static class ImageBuild
         }
 
         var folder = invocation.Args[0] == "-" ? null : new BuildFolder(invocation.Args[0], dockerfile, context.OpenInput);
-        using var content = new ArchiveContent(
-            folder is null ? output => BuildFolder.WriteInput(context.OpenInput(), output) : folder.Write);
-        content.Headers.ContentType = new MediaTypeHeaderValue("application/x-tar");
-        var query = Parameters(context, flags).Append((Name: "dockerfile", Value: folder?.Dockerfile ?? dockerfile));
+        var query = Parameters(context, flags).Append((Name: "dockerfile", Value: folder?.Dockerfile ?? dockerfile)).ToList();
         if (File.Exists(idFile))
         {
             // A failed build must not leave the ID of an earlier one.
             File.WriteAllText(idFile, "");
         }
 
-        using var response = context.Client.Send(
-            HttpMethod.Post, "/build?" + string.Join('&', query.Select(one => $"{one.Name}={Query.Escape(one.Value)}")), content,
-            RegistryAuth.AllHeaders(context.EngineChoice.Config));
-        var id = "";
-        JsonMessages.Print(response.Content.ReadAsStream(), TextWriter.Null, quiet: true, message =>
-        {
-            var text = message.Text("stream");
-            id = flags.IsSet("quiet") ? text.Trim() : message.At("aux").Exists ? message.Text("aux", "ID") : id;
-            (flags.IsSet("quiet") && !text.StartsWith("sha256:", StringComparison.Ordinal) ? context.Error : invocation.Out).Write(text);
-            context.Flush();
-        });
+        var id = Send(
+            context, folder is null ? output => BuildFolder.WriteInput(context.OpenInput(), output) : folder.Write, query,
+            text => flags.IsSet("quiet") && !text.StartsWith("sha256:", StringComparison.Ordinal) ? context.Error : invocation.Out);
         if (idFile.Length > 0)
         {
             File.WriteAllText(idFile, id);
         }
 
         return 0;
+    }
+
+    /// <summary>Builds an image of a stack, and returns its ID. The progress goes to standard error, since a plan may be JSON.</summary>
+    public static string Build(CliContext context, StackBuild build, bool quiet)
+    {
+        var folder = new BuildFolder(
+            build.Context, build.InlineDockerfile is null ? build.Dockerfile ?? "" : "-",
+            () => new MemoryStream(Encoding.UTF8.GetBytes(build.InlineDockerfile!)));
+        List<(string, string)> query =
+        [
+            .. build.Parameters.Select(one => (one.Key, one.Value)), ("dockerfile", folder.Dockerfile), ("q", quiet ? "true" : "false"),
+            ("buildargs", Map([.. build.Arguments, .. ClientDefaults.ProxyVariables(context, [.. build.Arguments])], null)),
+        ];
+        return Send(context, folder.Write, query, _ => context.Error) is { Length: > 0 } id ? id
+            : throw new CliException("the build ended without an image");
+    }
+
+    private static string Send(
+        CliContext context, Action<Stream> archive, List<(string Name, string Value)> query, Func<string, TextWriter> outputOf)
+    {
+        using var content = new ArchiveContent(archive);
+        content.Headers.ContentType = new MediaTypeHeaderValue("application/x-tar");
+        using var response = context.Client.Send(
+            HttpMethod.Post, "/build?" + string.Join('&', query.Select(one => $"{one.Name}={Query.Escape(one.Value)}")), content,
+            RegistryAuth.AllHeaders(context.EngineChoice.Config));
+        var (id, isQuiet) = ("", query.Contains(("q", "true")));
+        JsonMessages.Print(response.Content.ReadAsStream(), TextWriter.Null, quiet: true, message =>
+        {
+            var text = message.Text("stream");
+            id = message.At("aux").Exists ? message.Text("aux", "ID") : isQuiet ? text.Trim() : id;
+            outputOf(text).Write(text);
+            context.Flush();
+        });
+        return id;
     }
 
     private static IEnumerable<(string Name, string Value)> Parameters(CliContext context, FlagSet flags)

@@ -1,8 +1,6 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Grammar;
-using SwarmNet.Linux;
-using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -60,13 +58,12 @@ internal static class ImageTransfer
     private static int SaveImages(Invocation invocation)
     {
         var file = invocation.Flags.Text("output");
-        if (file.Length == 0 && invocation.Context.OutputIsTerminal)
+        if (OutputFile.IsStandardOutput(invocation.Context, file) && invocation.Context.OutputIsTerminal)
         {
             throw new CliException("cowardly refusing to save to a terminal. Use the -o flag or redirect");
         }
 
-        var path = file.Length == 0 ? "" : Path.GetFullPath(file);
-        if (Directory.Exists(path))
+        if (Directory.Exists(file))
         {
             throw new CliException("failed to save image: cannot write to a directory");
         }
@@ -77,7 +74,7 @@ internal static class ImageTransfer
         using var archive = response.Content.ReadAsStream();
         try
         {
-            Write(invocation, archive, path);
+            OutputFile.Write(invocation.Context, file, archive.CopyTo);
         }
         catch (Exception e) when (e is IOException or HttpRequestException or UnauthorizedAccessException)
         {
@@ -85,32 +82,5 @@ internal static class ImageTransfer
         }
 
         return 0;
-    }
-
-    /// <summary>A file appears whole or not at all; a pipe or a device is written to as it is.</summary>
-    private static void Write(Invocation invocation, Stream archive, string path)
-    {
-        if (path.Length == 0 || (File.Exists(path) && FileNodes.TryGetStatus(path) is { } there && !S_ISREG(there.stx_mode)))
-        {
-            using var output = path.Length == 0 ? invocation.Context.OpenOutput(false) : new FileStream(path, FileMode.Open, FileAccess.Write);
-            archive.CopyTo(output);
-            return;
-        }
-
-        var aside = $"{path}.{Environment.ProcessId}.tmp";
-        try
-        {
-            using (var output = new FileStream(aside, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite }))
-            {
-                archive.CopyTo(output);
-            }
-
-            File.Move(aside, path, overwrite: true);
-        }
-        catch
-        {
-            File.Delete(aside);
-            throw;
-        }
     }
 }

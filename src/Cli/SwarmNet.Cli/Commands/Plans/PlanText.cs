@@ -150,7 +150,7 @@ internal static class PlanText
     // Values are other people's: a control character in one must not hide a line of the plan.
     private static void Line(CliContext context, string colour, string text)
     {
-        var plain = string.Concat(text.Select(c => char.IsControl(c) ? GoText.Quote(c.ToString())[1..^1] : c.ToString()));
+        var plain = PrintableWriter.Escape(string.Concat(text.Select(c => char.IsControl(c) ? GoText.Quote($"{c}")[1..^1] : $"{c}")));
         var isColoured = colour.Length > 0 && context.OutputIsTerminal && string.IsNullOrEmpty(context.Environment("NO_COLOR"));
         context.RawOut.WriteLine(isColoured ? $"\e[{colour}m{plain}\e[0m" : plain);
     }

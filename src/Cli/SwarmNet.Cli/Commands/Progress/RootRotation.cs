@@ -23,6 +23,10 @@ internal static class RootRotation
         {
             display.Message("Operation continuing in background.");
             display.Message($"Use `{context.ProgramName} node ls` to check progress.");
+            if (!context.IsDocker)
+            {
+                throw new CliException("", 130);
+            }
         }
 
         bool Step()

@@ -1,40 +1,94 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Why;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
 /// <summary>Waits until a service is what its spec says, showing how it gets there, then watches that it stays so.</summary>
 internal sealed class ServiceProgress(CliContext context, ProgressDisplay display, string name)
 {
-    private readonly TaskLines _lines = new(display);
+    private const string RolledBack = "update rolled back";
+
+    private readonly TaskLines _lines = new(display) { CountsCompleted = !context.IsDocker };
+    private Json _service = Json.Absent;
     private TimeSpan _monitor = TimeSpan.FromSeconds(5);
     private long _convergedAt;
     private bool _converged;
     private bool _rollback;
     private string? _rollbackMessage;
+    private string? _heldFor;
 
     public static int Wait(CliContext context, string service, bool quiet)
     {
+        Follow(context, service, quiet);
+        return 0;
+    }
+
+    /// <summary>For a command that has given the service a new specification: it fails unless that one runs in the end.</summary>
+    public static int WaitForChange(CliContext context, string name, bool quiet)
+    {
+        var progress = Follow(context, name, quiet);
+        if (context.IsDocker)
+        {
+            return 0;
+        }
+
+        var service = progress._service;
+        if (service.Text("UpdateStatus", "State").StartsWith("rollback", StringComparison.Ordinal))
+        {
+            throw progress.Explain(service.Text("Spec", "Name"), RollbackText(service));
+        }
+
+        ImageCopyProgress.Wait(context, [service.At("Spec")]);
+        return 0;
+    }
+
+    /// <summary>A completed rollback names its cause only if a job was that cause.</summary>
+    public static string RollbackText(Json service) =>
+        service.Text("UpdateStatus", "Message") is var text && text.StartsWith(RolledBack, StringComparison.Ordinal) ? text : RolledBack;
+
+    private static ServiceProgress Follow(CliContext context, string service, bool quiet)
+    {
         var display = new ProgressDisplay(context, quiet);
         var progress = new ServiceProgress(context, display, service);
-        if (!Convergence.Wait(context, progress.Step) && !progress._converged)
+        var isOver = Convergence.Wait(context, progress.Step);
+        var goesOn = $"Operation continuing in background.\nUse `{context.ProgramName} service ps {service}` to check progress.";
+        if (!isOver && context.IsDocker && !progress._converged)
         {
-            display.Message($"Operation continuing in background.\nUse `{context.ProgramName} service ps {service}` to check progress.");
+            display.Message(goesOn);
         }
 
         display.Flush();
-        return 0;
+        return isOver || context.IsDocker ? progress : throw new CliException(goesOn, 130);
     }
 
     /// <summary>True when there is nothing more to wait for.</summary>
     private bool Step()
     {
-        var service = ServiceCommands.Get(context.Client, name);
+        var service = _service = ServiceCommands.Get(context.Client, name);
         _monitor = service.Number("Spec", "UpdateConfig", "Monitor") is not 0 and var monitor
             ? TimeSpan.FromTicks(monitor / 100) : _monitor;
-        if (IsUpdateOver(service.Text("UpdateStatus", "State"), service.Text("UpdateStatus", "Message")))
+        var (state, message) = (service.Text("UpdateStatus", "State"), service.Text("UpdateStatus", "Message"));
+        var isUpdating = state is "updating" or "rollback_started";
+
+        // An update that tolerates failures completes whatever became of its tasks.
+        var config = service.At("Spec", "UpdateConfig");
+        var isUnchecked = !context.IsDocker && message == "update completed"
+            && (config.Text("FailureAction") == "continue" || config.At("MaxFailureRatio").Raw() is not ("" or "0"));
+        if (IsUpdateOver(state, message) && !isUnchecked)
         {
             return true;
+        }
+
+        if (state == "updating" && !context.IsDocker && ServiceDependency.FromReason(message) is { } job)
+        {
+            if (message != _heldFor)
+            {
+                display.Show("update", _heldFor = message);
+            }
+
+            return message == job.Reason() ? false : throw Explain(service.Text("Spec", "Name"), $"its update is {message}");
         }
 
         if (_converged && context.Time.GetElapsedTime(_convergedAt) >= _monitor)
@@ -54,7 +108,6 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
         _converged = _lines.Update(service, tasks, Convergence.NodesUp(context), _rollback, context.Time.GetUtcNow());
 
         // Docker's CLI waits for ever. An update has its own failure action.
-        var isUpdating = service.Text("UpdateStatus", "State") is "updating" or "rollback_started";
         if (!_converged && !isUpdating && !context.IsDocker && _lines.Failure is { } failure)
         {
             throw Explain(service.Text("Spec", "Name"), failure);

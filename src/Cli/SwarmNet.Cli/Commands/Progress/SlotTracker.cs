@@ -16,6 +16,9 @@ internal sealed class SlotTracker
     /// <summary>The last task that was replaced while it was wanted.</summary>
     public Json Ended { get; private set; } = Json.Absent;
 
+    /// <summary>The task before <see cref="Current"/>, even if it had ended before the first poll; absent if none is known.</summary>
+    public Json Before { get; private set; } = Json.Absent;
+
     public int Ends { get; private set; }
 
     public DateTimeOffset EndedAt { get; private set; }
@@ -47,7 +50,7 @@ internal sealed class SlotTracker
             StateSince = isOld && newest.Time("Status", "Timestamp") is var since && since < now ? since : now;
         }
 
-        Current = newest;
+        (Current, Before) = (newest, newestFirst.ElementAtOrDefault(1) ?? Ended);
 
         // The states on the way do not count: which of them a poll catches in a slot that keeps failing is luck.
         var reached = TaskState.Actual(newest) == TaskState.Complete || IsStable(now) ? TaskState.Actual(newest) : 0;

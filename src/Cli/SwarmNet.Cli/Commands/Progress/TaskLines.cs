@@ -18,6 +18,9 @@ internal sealed class TaskLines(ProgressDisplay display)
     private bool _isStarted;
     private bool _isDone;
 
+    /// <summary>Whether a task that has ended as it is meant to counts as done. Docker's CLI waits for it for ever.</summary>
+    public bool CountsCompleted { get; init; }
+
     public bool IsJob => _tracker.IsJob;
 
     /// <summary>The failure of a slot that a deploy would no longer wait for; null if the last update found none.</summary>
@@ -50,13 +53,13 @@ internal sealed class TaskLines(ProgressDisplay display)
             }
         }
 
-        _isDone &= slots.TrueForAll(slot => TaskState.Actual(slot.Value.Current) == TaskState.Running);
+        _isDone &= slots.TrueForAll(slot => TaskState.Actual(slot.Value.Current) == TaskState.Running || HasCompleted(slot.Value));
         int done = 0, active = 0;
         foreach (var (key, slot) in slots.Where(slot => IsJob || IsReachable(slot.Value.Current)))
         {
             _lines.TryAdd(key, _lines.Count + 1);
             var (state, line) = (TaskState.Actual(slot.Current), IsJob ? slot.Current.Number("Slot") + 1 : _lines[key]);
-            done += (IsJob ? state == TaskState.Complete : slot.IsRunning) ? 1 : 0;
+            done += (IsJob ? state == TaskState.Complete : slot.IsRunning || HasCompleted(slot)) ? 1 : 0;
             active += state < TaskState.Complete ? 1 : 0;
             var crash = SlotCheck.JudgeCrash(slot, _movedAt.Value, now);
             Failure ??= crash?.Standing == Standing.Failed ? crash.Text : null;
@@ -75,6 +78,8 @@ internal sealed class TaskLines(ProgressDisplay display)
         }
 
         return done == wanted;
+
+        bool HasCompleted(SlotTracker slot) => CountsCompleted && !IsJob && SlotCheck.HasCompleted(slot);
 
         bool IsReachable(Json task) => task.Text("NodeID") is var node && (node.Length == 0 || nodes.Contains(node));
     }

@@ -3,14 +3,15 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar;
+using LocalImage = SwarmNet.Protocol.LocalImage;
 
 namespace SwarmNet.Cli.Commands;
 
 /// <summary>Asks the registry (through the engine) for an image's digest, so that every node runs the same bytes.</summary>
 internal static class ImagePin
 {
-    /// <summary>Writes digest and platforms into the spec; when the registry cannot be asked, returns Docker's warning.</summary>
-    public static string? Pin(Invocation invocation, ServiceSpec spec)
+    /// <summary>Writes digest and platforms into the spec; when the registry cannot be asked, returns its error.</summary>
+    public static EngineException? Pin(Invocation invocation, ServiceSpec spec)
     {
         var container = spec.TaskTemplate!.ContainerSpec!;
         var image = ImageName.WithTag(container.Image ?? "");
@@ -44,12 +45,79 @@ internal static class ImagePin
                     [.. platforms.Select(platform => new SwarmPlatform { Architecture = platform.Architecture, OS = platform.Os })];
             }
         }
-        catch (EngineException)
+        catch (EngineException error)
         {
-            return $"image {image} could not be accessed on a registry to record\nits digest. Each node will access {image} independently,\n"
-                + "possibly leading to different nodes running different\nversions of the image.\n";
+            return error;
         }
 
         return null;
+    }
+
+    /// <summary>
+    /// For <c>service create</c> and <c>update</c>: pins by the registry, or else by content. Returns Docker's warning, if any.
+    /// </summary>
+    public static string? PinOrWarn(Invocation invocation, ServiceSpec spec, ServiceSpec? running)
+    {
+        var container = spec.TaskTemplate!.ContainerSpec!;
+        var failure = Pin(invocation, spec);
+        if (failure is null)
+        {
+            return null;
+        }
+
+        var (image, local) = (container.Image!, new LocalImagePins(invocation));
+        if (RunsDigestOf(running, image))
+        {
+            RefuseIfDenied(invocation, image, failure, "leave out --image");
+        }
+        else if (local.TryPin(spec, running))
+        {
+            local.PinDeferred(running is not null && invocation.Flags.IsSet("force") ? [spec.Name!] : []);
+            return null;
+        }
+
+        return $"image {image} could not be accessed on a registry to record\nits digest. Each node will access {image} independently,\n"
+            + "possibly leading to different nodes running different\nversions of the image.\n";
+    }
+
+    /// <summary>
+    /// For <c>service update</c>. Scripts rebuild an image and then force an update, so that takes the tag's new content.
+    /// </summary>
+    public static string? PinUpdate(Invocation invocation, ServiceSpec spec, ServiceSpec running)
+    {
+        if (invocation.Flags.Changed("image"))
+        {
+            return PinOrWarn(invocation, spec, running);
+        }
+
+        if (invocation.Flags.IsSet("force") && spec.TaskTemplate?.ContainerSpec is { Image: { } pinned } container
+            && LocalImage.Of(pinned, container.Labels) is not null)
+        {
+            container.Image = ImageName.WithoutDigest(pinned);
+            container.Image = new LocalImagePins(invocation).TryPin(spec, running) ? container.Image : pinned;
+            if (container.Image != pinned)
+            {
+                invocation.Error.WriteLine(
+                    $"Taking the manager's current {ImageName.WithoutDigest(pinned)} (`service restart` keeps the image)");
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Whether a service runs what a registry once had under this tag.</summary>
+    public static bool RunsDigestOf(ServiceSpec? running, string image) =>
+        running?.TaskTemplate?.ContainerSpec is { Image: { } current } container && current.Contains('@', StringComparison.Ordinal)
+        && ImageName.WithoutDigest(current) == ImageName.Familiar(image) && LocalImage.Of(current, container.Labels) is null;
+
+    /// <summary>After a refused login, going on would report success for the old image. Docker's CLI only warns.</summary>
+    public static void RefuseIfDenied(Invocation invocation, string image, EngineException failure, string otherWay)
+    {
+        if (!invocation.Context.IsDocker
+            && (failure.Status is 401 or 403 || failure.Message.Contains("access denied", StringComparison.Ordinal)))
+        {
+            throw new CliException($"the registry refused to say what {image} is now: {failure.Message}\nNothing was changed. Run "
+                + $"`{invocation.Context.ProgramName} login {ImageParts.Split(image).Domain}`, or {otherWay} to keep the image that runs.");
+        }
     }
 }

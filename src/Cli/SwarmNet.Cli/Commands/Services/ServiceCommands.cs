@@ -98,13 +98,14 @@ internal static class ServiceCommands
     {
         var client = invocation.Context.Client;
         var spec = ServiceSpecUpdater.Create(invocation);
-        var unpinned = invocation.Flags.IsSet("no-resolve-image") ? null : ImagePin.Pin(invocation, spec);
+        var unpinned = invocation.Flags.IsSet("no-resolve-image") ? null : ImagePin.PinOrWarn(invocation, spec, running: null);
         var created = client.Post("/services/create", spec, EngineJson.Default.ServiceSpec, Credentials(invocation, spec));
         PrintWarnings(invocation, created, unpinned);
 
         var id = created.Text("ID");
         invocation.Out.WriteLine(id);
-        return invocation.Flags.IsSet("detach") ? 0 : ServiceProgress.Wait(invocation.Context, id, invocation.Flags.IsSet("quiet"));
+        return invocation.Flags.IsSet("detach") ? 0
+            : ServiceProgress.WaitForChange(invocation.Context, id, invocation.Flags.IsSet("quiet"));
     }
 
     private static int Inspect(Invocation invocation)
@@ -232,7 +233,8 @@ internal static class ServiceCommands
         var changed = SpecEdit.Change(WithNetworksOnTheTask(service.At("Spec").ToNode()), EngineJson.Default.ServiceSpec, spec =>
         {
             new ServiceSpecUpdater(flags, client, spec).Apply();
-            unpinned = flags.Changed("image") && !flags.IsSet("no-resolve-image") ? ImagePin.Pin(invocation, spec) : null;
+            unpinned = flags.IsSet("no-resolve-image") ? null
+                : ImagePin.PinUpdate(invocation, spec, service.At("Spec").Element.Deserialize(EngineJson.Default.ServiceSpec)!);
             credentials = Credentials(invocation, spec);
         });
         var files = new ServiceFiles(invocation, changed);
@@ -247,7 +249,7 @@ internal static class ServiceCommands
         var path = UpdatePath(service, auth + LabelFlag.Intended(LabelFlag.OfService, flags));
         PrintWarnings(invocation, client.Post(path, changed, credentials), unpinned);
         invocation.Out.WriteLine(name);
-        return flags.IsSet("detach") ? 0 : ServiceProgress.Wait(invocation.Context, name, flags.IsSet("quiet"));
+        return flags.IsSet("detach") ? 0 : ServiceProgress.WaitForChange(invocation.Context, name, flags.IsSet("quiet"));
     }
 
     private static int Scale(Invocation invocation)
@@ -295,7 +297,7 @@ internal static class ServiceCommands
             {
                 try
                 {
-                    ServiceProgress.Wait(invocation.Context, name, quiet: false);
+                    ServiceProgress.WaitForChange(invocation.Context, name, quiet: false);
                 }
                 catch (CliException error)
                 {

@@ -1,5 +1,6 @@
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -21,6 +22,10 @@ internal sealed class ServiceJudge(string id, bool isChanged)
     private string UpdateState => Service.Text("UpdateStatus", "State");
 
     private bool IsUpdating => UpdateState is "updating" or "rollback_started";
+
+    /// <summary>The job that the leader holds the update for; null for none.</summary>
+    public ServiceDependency? HeldFor =>
+        UpdateState == "updating" ? ServiceDependency.FromReason(Service.Text("UpdateStatus", "Message")) : null;
 
     private long Wanted => _tracker.IsGlobal
         ? Service.Number("ServiceStatus", "DesiredTasks") + Service.Number("ServiceStatus", "CompletedTasks")
@@ -59,6 +64,12 @@ internal sealed class ServiceJudge(string id, bool isChanged)
             return new(Standing.Done, standby);
         }
 
+        if (HeldFor is { } job)
+        {
+            var reason = Service.Text("UpdateStatus", "Message");
+            return new(now - movedAt >= SlotCheck.TimeoutFor(job, reason, known) ? Standing.Failed : Standing.Stalled, $"update {reason}");
+        }
+
         var mustComplete = _tracker.IsJob || (isAwaited && SlotCheck.MayEnd(Service.At("Spec", "TaskTemplate")));
         var slots = _tracker.Slots.Values.Select(slot => SlotCheck.Judge(slot, mustComplete, known, movedAt, now)).ToList();
         var complete = slots.Count(slot => slot is { Standing: Standing.Done, Text: "complete" });
@@ -89,7 +100,7 @@ internal sealed class ServiceJudge(string id, bool isChanged)
             // The swarm also pauses for a task that was meant to end.
             "paused" when isComplete => null,
             "paused" or "rollback_paused" => Service.Text("UpdateStatus", "Message"),
-            "rollback_completed" when isChanged || _wasUpdating => "update rolled back",
+            "rollback_completed" when isChanged || _wasUpdating => ServiceProgress.RollbackText(Service),
             _ => null,
         };
         return message is null ? null : new(Standing.Failed, message);

@@ -33,7 +33,7 @@ internal static class SlotCheck
     {
         var task = slot.Current;
         var (state, error) = (task.Text("Status", "State"), task.Text("Status", "Err"));
-        if (state == "complete" && (task.At("JobIteration").Exists || MayEnd(task.At("Spec"))))
+        if (HasCompleted(slot))
         {
             return new(Standing.Done, "complete");
         }
@@ -49,11 +49,23 @@ internal static class SlotCheck
             return new(Standing.Done, "running");
         }
 
+        if (IsDelayed(task) && slot.Before.Text("Status", "State") is "failed" or "rejected")
+        {
+            return new(After(s_shortTimeout), $"failed, and is restarted only after its delay: {Reason(slot.Before)}") { IsOver = true };
+        }
+
+        // Its predecessor was lost with its node, or the swarm keeps no history that would tell how it has ended.
+        if (IsDelayed(task) && state == "ready")
+        {
+            var grace = TimeSpan.FromTicks(task.Number("Spec", "ContainerSpec", "StopGracePeriod") / TimeSpan.NanosecondsPerTick);
+            return new(After(LongTimeout + grace), "waiting for its restart delay");
+        }
+
         // One that is wanted ready waits for its predecessor, which may have what it needs.
         if (state is "new" or "pending" && task.Text("DesiredState") != "ready")
         {
             var timeout = ServiceDependency.FromReason(error) is not { } awaited ? (error.Length > 0 ? s_nodeTimeout : LongTimeout)
-                : known.Contains(awaited.Service) || error != awaited.Reason() ? s_shortTimeout : LongTimeout;
+                : TimeoutFor(awaited, error, known);
             return new(After(timeout), error.Length > 0 ? error : "pending");
         }
 
@@ -71,11 +83,23 @@ internal static class SlotCheck
             ? Standing.Failed : Standing.Stalled;
     }
 
+    /// <summary>
+    /// How long to wait for a dependency once nothing in the stack gets on. A reason that says more than usual is a bad one.
+    /// </summary>
+    public static TimeSpan TimeoutFor(ServiceDependency awaited, string reason, IReadOnlySet<string> known) =>
+        known.Contains(awaited.Service) || reason != awaited.Reason() ? s_shortTimeout : LongTimeout;
+
+    /// <summary>Whether the slot's task has exited with 0, as it is meant to: it is not restarted, or only after a long delay.</summary>
+    public static bool HasCompleted(SlotTracker slot) => slot.Current.Text("Status", "State") == "complete"
+        ? slot.Current.At("JobIteration").Exists || MayEnd(slot.Current.At("Spec")) || HasLongDelay(slot.Current)
+        : IsDelayed(slot.Current) && slot.Before.Text("Status", "State") == "complete";
+
     /// <summary>The verdict on a slot whose tasks fail or keep exiting; null for any other, such as one that waits for a node.</summary>
     public static Verdict? JudgeCrash(SlotTracker slot, DateTimeOffset movedAt, DateTimeOffset now)
     {
         var hasCrashed = !TaskState.IsWanted(slot.Current) ? HasFailed(slot.Current)
-            : slot.Current.Text("Status", "State") is not ("new" or "pending") && (HasFailed(slot.Ended) || slot.Ends > 1);
+            : slot.Current.Text("Status", "State") is not ("new" or "pending")
+                && (HasFailed(slot.Ended) || slot.Ends > 1 || IsDelayed(slot.Current));
         var verdict = hasCrashed ? Judge(slot, mustComplete: false, FrozenSet<string>.Empty, movedAt, now) : null;
         return verdict?.Standing == Standing.Done ? null : verdict;
 
@@ -84,6 +108,10 @@ internal static class SlotCheck
 
     /// <summary>Whether a task of this template that ends with 0 is left at that.</summary>
     public static bool MayEnd(Json template) => template.Text("RestartPolicy", "Condition") is "none" or "on-failure";
+
+    private static bool HasLongDelay(Json task) => task.Number("Spec", "RestartPolicy", "Delay") >= LongTimeout.TotalNanoseconds;
+
+    private static bool IsDelayed(Json task) => task.Text("DesiredState") == "ready" && HasLongDelay(task);
 
     /// <summary>Why a task is over.</summary>
     private static string Reason(Json task) => task.Text("Status", "Err") is { Length: > 0 } error ? error

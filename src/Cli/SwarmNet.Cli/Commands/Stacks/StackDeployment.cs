@@ -3,7 +3,9 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -25,16 +27,22 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         }
 
         var deployment = new StackDeployment(invocation, plan);
+        deployment.WarnOfOldManagers();
         plan.Steps.ForEach(deployment.Take);
 
         // Where detaching is the default, --timeout asks for the wait.
-        return flags.IsSet("detach") && (flags.Changed("detach") || !flags.Changed("timeout")) ? 0 : StackProgress.Wait(
-            invocation.Context,
-            plan.Stack,
-            [.. deployment._ids.Where(made => made.Key.Kind == "service").Select(made => made.Value)],
-            deployment._changed,
-            flags.IsSet("quiet"),
-            flags.Duration("timeout") is { Ticks: > 0 } timeout ? timeout : null);
+        if (flags.IsSet("detach") && (flags.Changed("detach") || !flags.Changed("timeout")))
+        {
+            return 0;
+        }
+
+        var (context, start) = (invocation.Context, invocation.Context.Time.GetTimestamp());
+        TimeSpan? timeout = flags.Duration("timeout") is { Ticks: > 0 } limit ? limit : null;
+        List<string> services = [.. deployment._ids.Where(made => made.Key.Kind == "service").Select(made => made.Value)];
+        StackProgress.Wait(context, plan.Stack, services, deployment._changed, flags.IsSet("quiet"), timeout);
+        var specs = plan.Request["Services"]!.AsArray().Select(spec => Json.Parse(spec!.ToJsonString()));
+        ImageCopyProgress.Wait(context, specs, timeout - context.Time.GetElapsedTime(start));
+        return 0;
     }
 
     private static StackPlan Saved(Invocation invocation)
@@ -46,8 +54,19 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
             throw new CliException($"--{other.Name} cannot change a saved plan: give it to \"stack plan\"");
         }
 
-        var plan = StackPlan.Load(invocation.Context.Client, invocation.Flags.Text("plan"));
+        var plan = StackPlan.Load(invocation.Context, invocation.Flags.Text("plan"));
         return invocation.Args is [var name] && name != plan.Stack ? throw new CliException($"this is a plan for the stack {plan.Stack}, not for {name}") : plan;
+    }
+
+    /// <summary>The leader holds an update only if every manager could go on holding it.</summary>
+    private void WarnOfOldManagers()
+    {
+        var waiting = plan.Steps.Find(step => step.Text("Kind") == "service" && step.Text("Action") == "update"
+            && ((string?)plan.Spec(step)["Labels"]?[ServiceDependency.Label])?.Contains(":completed", StringComparison.Ordinal) == true);
+        if (waiting is not null && !ManagerLevels.AllHave(_client, FeatureLevel.Deployments))
+        {
+            invocation.Error.WriteLine($"warning: the update of {waiting.Text("Name")} will not wait for its jobs: upgrade every manager");
+        }
     }
 
     private void Take(Json step)

@@ -42,6 +42,7 @@ internal static class StackExport
     private static StackSpec Running(EngineClient client, string stack)
     {
         var services = StackLabel.List(client, "/services", stack)
+            .Where(service => !Features.OneOffs.OneOffCommand.IsOneOff(service.At("Spec")))
             .Select(service => service.At("Spec").Element.Deserialize(EngineJson.Default.ServiceSpec)!).OrderBy(spec => spec.Name, StringComparer.Ordinal).ToList();
         Dictionary<string, NetworksCreateParameters> networks = [];
         foreach (var attachment in services.SelectMany(service => service.TaskTemplate?.Networks ?? []))

@@ -49,6 +49,7 @@ internal static class StackFiles
             EnvFiles = invocation.Context.IsDocker && !flags.Changed("env-file") ? ["/dev/null"] : flags.List("env-file"),
             Profiles = flags.List("profile"),
             SkipInterpolation = skipInterpolation,
+            BuildsImages = flags.Changed("build") && flags.IsSet("build"),
             OpenFile = path => path == Path.GetFullPath("-") ? invocation.Context.OpenInput() : disk.OpenFile(path),
         });
     }

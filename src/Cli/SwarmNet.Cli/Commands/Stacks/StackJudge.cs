@@ -31,6 +31,7 @@ internal sealed class StackJudge(IEnumerable<string> serviceIds, IReadOnlyCollec
 
         var known = _services.Select(service => service.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         var awaited = tasks.Select(task => ServiceDependency.FromReason(task.Text("Status", "Err")))
+            .Concat(_services.Select(service => service.HeldFor))
             .Where(dependency => dependency?.Condition == DependencyCondition.Completed).Select(dependency => dependency!.Service).ToHashSet(StringComparer.OrdinalIgnoreCase);
         var verdicts = _services.ConvertAll(service => service.Judge(awaited.Contains(service.Name), known, movedAt, now) with { Name = service.Name });
         _movedAt = verdicts.Exists(verdict => verdict.Standing == Standing.Moving) ? now : movedAt;

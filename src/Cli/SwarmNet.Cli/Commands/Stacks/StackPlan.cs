@@ -7,6 +7,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -20,10 +21,13 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     public static int Run(Invocation invocation)
     {
         var plan = Make(invocation);
-        var code = PlanText.Report(invocation.Context, plan.Answer, invocation.Flags.Text("format"));
-        if (code != 1 && invocation.Flags.Text("output") is { Length: > 0 } file)
+        var file = invocation.Flags.Text("output");
+        var isPiped = file.Length > 0 && OutputFile.IsStandardOutput(invocation.Context, file) && !PlanText.Errors(plan.Answer).Any();
+        var code = !isPiped ? PlanText.Report(invocation.Context, plan.Answer, invocation.Flags.Text("format"))
+            : PlanText.HasChanges(plan.Answer) ? 2 : 0;
+        if (code != 1 && file.Length > 0)
         {
-            plan.Save(file, invocation.Error);
+            plan.Save(invocation.Context, file);
         }
 
         return code;
@@ -33,21 +37,24 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     {
         var flags = invocation.Flags;
         var stack = StackFiles.Read(invocation);
-        var request = new StackRequest(invocation, flags.Text("resolve-image"), flags.IsSet("prune"), flags.IsSet("reset-scale")).Make(stack);
-        return new(stack.Name, request, PlanCall.Send(invocation.Context.Client, request));
+        var built =
+            stack.Builds.ToDictionary(build => ImageName.Familiar(ImageName.WithTag(build.Image)), build => Build(invocation, build));
+        return new StackRequest(invocation, flags.Text("resolve-image"), flags.IsSet("prune"), flags.IsSet("reset-scale")) { Built = built }
+            .Plan(stack);
     }
 
     /// <summary>A saved plan, if the swarm would still do the same for it. Tasks come and go meanwhile, and do not count.</summary>
-    public static StackPlan Load(EngineClient client, string file)
+    public static StackPlan Load(CliContext context, string file)
     {
-        var saved = Parse(BoundedInput.Bytes(file, maxBytes: 64 << 20));
+        using var input = file == "-" ? context.OpenInput() : File.OpenRead(file);
+        var saved = Parse(BoundedInput.Bytes(input, file, maxBytes: 64 << 20));
         if (saved.Text("Format") != Format || saved.At("Request").ValueKind != JsonValueKind.Object)
         {
             throw new CliException($"{file} is not a plan: \"stack plan --output FILE\" writes one");
         }
 
         var request = saved.At("Request").ToNode();
-        var plan = new StackPlan(saved.Text("Stack"), request, PlanCall.Send(client, request));
+        var plan = new StackPlan(saved.Text("Stack"), request, PlanCall.Send(context.Client, request));
         var (then, now) = (saved.Items("Steps").SelectMany(Facts).ToList(), plan.Steps.SelectMany(Facts).ToList());
         List<string> differences = [.. then.Except(now).Select(fact => $"\n  planned: {fact}"), .. now.Except(then).Select(fact => $"\n  now:     {fact}")];
         return differences.Count == 0 ? plan : throw new CliException($"the swarm has changed since this plan was made; nothing was done, plan again:{string.Concat(differences)}");
@@ -59,6 +66,19 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     /// <summary>What the request has for a step that removes nothing.</summary>
     public JsonObject Spec(Json step) => Request.First(list => list.Key.Equals(step.Text("Kind") + "s", StringComparison.OrdinalIgnoreCase)).Value!
         .AsArray().First(spec => (string?)spec!["Name"] == step.Text("Name"))!.AsObject();
+
+    private static string Build(Invocation invocation, StackBuild build)
+    {
+        invocation.Error.WriteLine($"Building {build.Image}");
+        try
+        {
+            return ImageBuild.Build(invocation.Context, build, quiet: invocation.Flags.Changed("quiet") && invocation.Flags.IsSet("quiet"));
+        }
+        catch (Exception error) when (error is CliException or EngineException)
+        {
+            throw new CliException($"failed to build {build.Image}: {error.Message}\nNothing was deployed.");
+        }
+    }
 
     private static Json Parse(byte[] bytes)
     {
@@ -83,7 +103,7 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
         ];
     }
 
-    private void Save(string file, TextWriter notes)
+    private void Save(CliContext context, string file)
     {
         var secrets = Steps.Where(step => step.Text("Kind") == "secret").ToLookup(step => step.Text("Action") == "none");
         foreach (var unchanged in secrets[true])
@@ -91,17 +111,12 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
             Spec(unchanged).Remove("Data");
         }
 
-        const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using var output = new FileStream(file, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = Private });
-        if (!Path.GetFullPath(file).StartsWith("/dev/", StringComparison.Ordinal))
-        {
-            File.SetUnixFileMode(output.SafeFileHandle, Private); // it may have been there before
-        }
-
-        output.Write(Encoding.UTF8.GetBytes(JsonText.Indent(Answer.ToNode().With("Format", Format).With("Stack", Stack).With("Request", (JsonNode)Request).ToJsonString()) + "\n"));
+        var saved = Answer.ToNode().With("Format", Format).With("Stack", Stack).With("Request", (JsonNode)Request);
+        OutputFile.Write(context, file, output => output.Write(Encoding.UTF8.GetBytes(JsonText.Indent(saved.ToJsonString()) + "\n")));
         if (secrets[false].Any())
         {
-            notes.WriteLine($"{file} holds the data of {string.Join(", ", secrets[false].Select(step => step.Text("Name")))}: keep it as secret as they are");
+            var names = string.Join(", ", secrets[false].Select(step => step.Text("Name")));
+            context.Error.WriteLine($"{file} holds the data of {names}: keep it as secret as they are");
         }
     }
 }

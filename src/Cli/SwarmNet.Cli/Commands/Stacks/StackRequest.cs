@@ -4,10 +4,13 @@ using System.Text.Json.Serialization.Metadata;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Features;
+using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Features.Policy;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -21,7 +24,28 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
     /// <summary>Of a replicated service: what the files said when it was last deployed. A number that differs from it was set by hand.</summary>
     public const string ReplicasLabel = "swarmnet.stack.replicas";
 
-    private readonly HashSet<string> _unreachable = [];
+    private readonly Dictionary<string, EngineException> _failures = [];
+    private readonly HashSet<string> _warned = [];
+    private readonly LocalImagePins _local = new(Invocation);
+
+    /// <summary>The IDs of the images that were just built, by their familiar names.</summary>
+    public IReadOnlyDictionary<string, string> Built { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Asks the swarm for a plan. A service that still runs a bare tag is pinned once its tasks are replaced anyway.</summary>
+    public StackPlan Plan(StackSpec stack)
+    {
+        var request = Make(stack);
+        var answer = PlanCall.Send(Invocation.Context.Client, request);
+        var restarted = answer.Items("Steps").Where(step => step.Text("Kind") == "service" && step.Text("Action") == "update"
+            && step.Items("Tasks", "Replace").Count + step.Items("Warnings").Count(text => text.Text() == "the job runs again") > 0);
+        if (_local.PinDeferred(restarted.Select(step => step.Text("Name"))))
+        {
+            request["Services"] = List(stack.Services, EngineJson.Default.ServiceSpec);
+            answer = PlanCall.Send(Invocation.Context.Client, request);
+        }
+
+        return new(stack.Name, request, answer);
+    }
 
     public JsonObject Make(StackSpec stack)
     {
@@ -51,7 +75,8 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             Pin(service, running);
         }
 
-        List<string> left = [.. all.Where(service => IsOwn(service.Value)).Select(service => service.Key).Order(StringComparer.Ordinal)];
+        List<string> left = [.. all.Where(service => IsOwn(service.Value) && !OneOffCommand.IsOneOff(service.Value))
+            .Select(service => service.Key).Order(StringComparer.Ordinal)];
         if (left.Count > 0 && !Prune)
         {
             Invocation.Error.WriteLine($"Keeping {string.Join(", ", left)}, which the files do not have (--prune removes)");
@@ -96,26 +121,64 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
     /// <summary>A registry that does not answer is no reason to restart anything: the digest that runs stays.</summary>
     private void Pin(ServiceSpec service, ServiceSpec? running)
     {
-        var task = service.TaskTemplate!;
-        var image = task.ContainerSpec!.Image = ImageName.Familiar(ImageName.WithTag(task.ContainerSpec.Image!));
-        var platforms = task.Placement!.Platforms;
-        var current = running?.TaskTemplate?.ContainerSpec?.Image ?? "";
+        var (task, container, before) = (service.TaskTemplate!, service.TaskTemplate!.ContainerSpec!, running?.TaskTemplate?.ContainerSpec);
+        var image = container.Image = ImageName.Familiar(ImageName.WithTag(container.Image!));
+        var (platforms, current) = (task.Placement!.Platforms, before?.Image ?? "");
         var isSame = ImageName.Familiar(current) == image || ImageName.WithoutDigest(current) == image;
-        var isAsked = (ResolveImage == "always" || (ResolveImage == "changed" && !isSame)) && !task.ContainerSpec.Labels!.Contains(new(StackLabels.PullPolicy, "never"));
-        if (isAsked && !_unreachable.Contains(image) && ImagePin.Pin(Invocation, service) is not null)
-        {
-            _unreachable.Add(image);
-            Invocation.Error.WriteLine($"warning: image {image} could not be accessed on a registry to record its digest: "
-                + (isSame && current.Contains('@', StringComparison.Ordinal) ? "the one that runs stays" : "nodes may run different versions of it"));
-        }
+        var isLocal = Built.TryGetValue(image, out var id) ? _local.TryPin(service, running, id)
+            : (ResolveImage == "always" || (ResolveImage == "changed" && !isSame)) && Resolve(service, running, isSame);
 
-        if (isSame && task.ContainerSpec.Image == image)
+        // An image that could not be pinned again leaves its earlier pin.
+        if (isSame && container.Image == image && !(isLocal && current.Contains('@', StringComparison.Ordinal)))
         {
-            task.ContainerSpec.Image = current;
+            container.Image = current;
             task.Placement.Platforms = current.Contains('@', StringComparison.Ordinal) ? running!.TaskTemplate!.Placement?.Platforms : null;
             service.Labels![StackLabels.Image] = Label(running, StackLabels.Image) ?? image;
+            foreach (var label in new[] { KnownLabels.LocalImage, KnownLabels.BuiltImage }.Where(
+                label => label.TextIn(before!.Labels) is not null))
+            {
+                container.Labels!.TryAdd(label.Name, label.TextIn(before!.Labels)!);
+            }
         }
 
         task.Placement.Platforms = platforms ?? task.Placement.Platforms;
+    }
+
+    /// <summary>Asks the registry, and then the manager's own images. True if the image is one of those.</summary>
+    private bool Resolve(ServiceSpec service, ServiceSpec? running, bool isSame)
+    {
+        var image = service.TaskTemplate!.ContainerSpec!.Image!;
+        var runsDigest = ImagePin.RunsDigestOf(running, image);
+        if (service.TaskTemplate.ContainerSpec.Labels!.Contains(new(StackLabels.PullPolicy, "never")))
+        {
+            return !runsDigest && _local.TryPin(service, running);
+        }
+
+        if ((_failures.GetValueOrDefault(image) ?? ImagePin.Pin(Invocation, service)) is not { } failure)
+        {
+            return false;
+        }
+
+        _failures[image] = failure;
+        if (!runsDigest && _local.TryPin(service, running))
+        {
+            return true;
+        }
+
+        if (runsDigest)
+        {
+            ImagePin.RefuseIfDenied(Invocation, image, failure, "pass --resolve-image changed");
+        }
+
+        if (_warned.Add(image))
+        {
+            var stays = isSame && running!.TaskTemplate!.ContainerSpec!.Image!.Contains('@', StringComparison.Ordinal);
+            Invocation.Error.WriteLine($"warning: image {image} could not be accessed on a registry to record its digest: "
+                + (stays ? "the one that runs stays" : "nodes may run different versions of it"));
+        }
+
+        return runsDigest && Invocation.Flags.Changed("strict") && Invocation.Flags.IsSet("strict")
+            ? throw new CliException($"{failure.Message}\nWith --strict, warnings are errors. Nothing was changed.")
+            : false;
     }
 }

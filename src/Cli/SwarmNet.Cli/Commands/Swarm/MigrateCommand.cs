@@ -85,6 +85,11 @@ internal static class MigrateCommand
             throw new CliException("name the file to write, or use --dry-run");
         }
 
+        if (OutputFile.IsStandardOutput(invocation.Context, path))
+        {
+            throw new CliException("the report goes to standard output, so the backup cannot: name a file");
+        }
+
         return Path.GetFullPath(path).StartsWith(Path.GetFullPath(folder).TrimEnd('/') + "/", StringComparison.Ordinal)
             ? throw new CliException($"{path} is in Docker's folder, which must stay unchanged: name a file elsewhere")
             : path;

@@ -1,9 +1,7 @@
-using System.Text;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Features.Backups;
-using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -13,7 +11,7 @@ internal static class SwarmBackupCommands
     public static Command Backup => new()
     {
         Use = "backup FILE",
-        Short = "Write a backup of the swarm to a file",
+        Short = "Write a backup of the swarm to a file, or with - to standard output",
         Run = WriteBackup,
         Example = "{0} backup /backup/swarm-$(date +%F)",
     };
@@ -29,7 +27,8 @@ internal static class SwarmBackupCommands
 
     private static int WriteBackup(Invocation invocation)
     {
-        var path = invocation.Args[0];
+        var path = invocation.Args[0] is { Length: > 0 } named ? named
+            : throw new CliException("name the file to write, or - for standard output");
         var file = invocation.Context.Client.GetBytes("/swarm/backup");
         if (BackupCodec.VersionOf(file) is > BackupCodec.FormatVersion and var version)
         {
@@ -50,17 +49,24 @@ internal static class SwarmBackupCommands
     /// <summary>Writes a backup for its owner alone, and says how to keep it.</summary>
     internal static void Save(Invocation invocation, string path, byte[] file)
     {
+        var isPiped = OutputFile.IsStandardOutput(invocation.Context, path);
+        if (isPiped && invocation.Context.OutputIsTerminal)
+        {
+            throw new CliException("refusing to write a backup to a terminal: redirect the output, or name a file");
+        }
+
         try
         {
-            DurableFile.Replace(path, file, DurableFile.Secret);
+            OutputFile.Write(invocation.Context, path, output => output.Write(file));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CliException($"the backup could not be written to {path}: {e.Message}");
         }
 
-        invocation.Out.WriteLine($"Swarm backed up to {path} ({file.Length} bytes).");
-        invocation.Out.WriteLine(BackupCodec.IsSealed(file)
+        var notes = isPiped ? invocation.Error : invocation.Out;
+        notes.WriteLine($"Swarm backed up to {(isPiped ? "standard output" : path)} ({file.Length} bytes).");
+        notes.WriteLine(BackupCodec.IsSealed(file)
             ? "It is sealed with the swarm's unlock key of this moment: keep that key too."
             : "It holds the swarm's secrets and the key of its CA: keep it where nobody else can read it.");
     }
@@ -68,10 +74,15 @@ internal static class SwarmBackupCommands
     private static int RestoreBackup(Invocation invocation)
     {
         var flags = invocation.Flags;
-        using var file = Open(invocation.Args[0]);
+        using var file = Open(invocation.Context, invocation.Args[0]);
         Span<byte> start = stackalloc byte[16];
         var isSealed = BackupCodec.IsSealed(start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)]);
         file.Position = 0;
+        if (isSealed && invocation.Args[0] == "-")
+        {
+            throw new CliException("this backup is sealed, and standard input is needed for its unlock key: restore it from a file");
+        }
+
         KeyValuePair<string, string>[] headers = isSealed ? [new("X-Swarm-Unlock-Key", SwarmCommands.ReadUnlockKey(invocation))] : [];
         var query = $"listenAddr={Query.Escape(flags.Text("listen-addr"))}&advertiseAddr={Query.Escape(flags.Text("advertise-addr"))}"
             + $"&dataPathAddr={Query.Escape(flags.Text("data-path-addr"))}&force={(flags.IsSet("force") ? "1" : "0")}";
@@ -84,11 +95,20 @@ internal static class SwarmBackupCommands
         return 0;
     }
 
-    private static FileStream Open(string path)
+    private static Stream Open(CliContext context, string path)
     {
         try
         {
-            return File.OpenRead(path);
+            var input = path == "-" ? context.OpenInput() : File.OpenRead(path);
+            if (input.CanSeek && path != "-")
+            {
+                return input;
+            }
+
+            using (input)
+            {
+                return new MemoryStream(BoundedInput.Bytes(input, "the backup", maxBytes: 1 << 30));
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -19,12 +19,15 @@ internal sealed class ScheduleCommands : CliFeature
     protected override Command Amend(string path, Command command) => path != "service" ? command : command.With(
         new Command
         {
-            Use = "run [OPTIONS] SERVICE",
-            Short = "Run a job now, whatever its schedule",
+            Use = "run [OPTIONS] SERVICE [COMMAND] [ARG...]",
+            Short = "Run a job now, or a one-off command in a service's image",
+            Example = "{0} service run backup\n{0} service run web -- ls -l /run/secrets",
             Flags = flags =>
             {
                 flags.Bool("detach", "d", "Exit immediately instead of waiting for the run to end");
+                flags.AddText("entrypoint", "Overwrite the service's entrypoint for a command");
                 flags.Bool("quiet", "q", "Suppress progress output");
+                flags.Bool("with-registry-auth", "", "Send registry authentication details to the node that runs a command");
             },
             Complete = ServiceCommands.ServiceNames,
             Run = Run,
@@ -42,6 +45,16 @@ internal sealed class ScheduleCommands : CliFeature
     {
         var (client, name, quiet) = (invocation.Context.Client, invocation.Args[0], invocation.Flags.IsSet("quiet"));
         var service = ServiceCommands.Get(client, name);
+        if (invocation.Args.Count > 1 || invocation.Flags.Changed("entrypoint"))
+        {
+            return OneOffs.OneOffCommand.Run(invocation, service);
+        }
+
+        if (invocation.Flags.IsSet("with-registry-auth"))
+        {
+            throw new CliException("--with-registry-auth is for a command: a job runs with the credentials that it has");
+        }
+
         if (!service.At("JobStatus").Exists)
         {
             throw new CliException($"service {name} is no job: `{invocation.Context.ProgramName} service update --force {name}` replaces its tasks");

@@ -13,7 +13,8 @@ internal static class ContainerConverter
 
     public static ContainerSpec Convert(Option service, StackConverter stack, string? standInImage)
     {
-        var image = service["image"].Text;
+        var image = (stack.Sources.Options.BuildsImages && standInImage is null ? stack.Builds.Add(service) : null)
+            ?? service["image"].Text;
         var (add, drop) = Capabilities.Effective(service["cap_add"].Texts ?? [], service["cap_drop"].Texts ?? []);
         var dns = new DNSConfig { Nameservers = NameServers(service, stack), Search = service["dns_search"].Texts, Options = service["dns_opt"].Texts };
 
@@ -27,7 +28,7 @@ internal static class ContainerConverter
         return new ContainerSpec
         {
             Image = standInImage ?? image ?? throw service.Error(service["build"].Exists
-                ? "a swarm runs images and builds none: name one under \"image\", then build and push it"
+                ? "it has to be built: use \"swarm stack deploy --build\", or name an \"image\""
                 : "\"image\" is missing"),
             Labels = Labels(service, stack),
             Command = service[clearsEntrypoint ? "command" : "entrypoint"].Texts is { } command and not [""] ? command : null,

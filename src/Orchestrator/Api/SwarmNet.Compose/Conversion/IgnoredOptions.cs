@@ -9,7 +9,9 @@ internal static class IgnoredOptions
             option.Path == $"networks.{option.Key}" || option.Path == $"volumes.{option.Key}" ? "no service uses it"
             : option.Path == "models" ? "a swarm runs no models"
             : "it does not go with the options beside it; what is external is taken as it is",
-        "build" => "a swarm runs images and builds none; build and push \"image\" first",
+        _ when option.Path.EndsWith($".build.{option.Key}", StringComparison.Ordinal) && option.Path.Split('.').Length > 3 =>
+            "the builder has no such option; build and push with buildx instead",
+        "build" => "only \"swarm stack deploy --build\" builds",
         "develop" or "attach" => "it is for a developer's own machine",
         "container_name" => "tasks are named after their service; for a further name use networks.NAME.aliases",
         "expose" => "services on one network reach all of each other's ports",
@@ -21,7 +23,8 @@ internal static class IgnoredOptions
         "ports" => "on the host's network the service's ports are the host's already",
         "replicas" or "scale" => "the mode or deploy.replicas decides how many tasks there are",
         "update_config" or "rollback_config" => "a job is run again, not updated",
-        "restart" when option.Path.Contains(".depends_on.", StringComparison.Ordinal) => "a dependency holds back the first start only",
+        "restart" when option.Path.Contains(".depends_on.", StringComparison.Ordinal) =>
+            "an update of a dependency restarts no other service",
         "restart" => "deploy.restart_policy decides",
         "cpus" or "mem_limit" or "mem_reservation" or "pids_limit" or "cpu_quota" or "cpu_period" => "deploy.resources decides",
         "cpu_shares" or "cpu_count" or "cpu_percent" or "cpuset" => "use deploy.resources",

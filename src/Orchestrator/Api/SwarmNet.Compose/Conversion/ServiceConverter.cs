@@ -31,6 +31,13 @@ internal static class ServiceConverter
         labels[StackLabels.Image] = container.Image!;
         OwnKeys.Apply(DeployWords.All, deploy, labels);
         stack.OwnKeys.ApplyChecked(deploy, labels, container.Labels!);
+        if (standInImage is not null)
+        {
+            // The stand-in listens on no port.
+            container.Labels!.Remove(KnownLabels.HealthHttp.Name);
+            container.Labels.Remove(KnownLabels.HealthTcp.Name);
+        }
+
         if (order.Gates(service) is { Count: > 0 } gates)
         {
             labels[StackLabels.DependsOn] = string.Join(',', gates.Union(labels.GetValueOrDefault(StackLabels.DependsOn)?.Split(',') ?? []));

@@ -20,6 +20,8 @@ internal sealed class StackConverter(Option project, string name, Sources source
 
     public OwnKeys OwnKeys { get; } = new(sources);
 
+    public BuildConverter Builds { get; } = new(name);
+
     public static StackSpec Convert(Node model, Sources sources, string? standInImage)
     {
         var project = new Option(model.With(("version", null)));
@@ -54,6 +56,7 @@ internal sealed class StackConverter(Option project, string name, Sources source
             Networks = [.. stack._networks.Values],
             Secrets = secrets,
             Configs = configs,
+            Builds = stack.Builds.Builds,
             Warnings = [.. sources.Warnings.OrderBy(warning => warning.Position.File, StringComparer.Ordinal).ThenBy(warning => warning.Position.Line)],
         };
     }

@@ -15,7 +15,8 @@ internal static class EnvFile
     {
         var path = (entry["path"] ?? entry).Text!;
         var isRaw = entry["format"]?.Text == "raw";
-        var lines = scope.Sources.Text(path, entry.At, isRequired: entry["required"]?.Text != "false").Split(["\r\n", "\n"], StringSplitOptions.None);
+        var lines = scope.Sources.Text(path, entry.At, isRequired: entry["required"]?.Text != "false")
+            .Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
         var file = scope.Sources.Display(path);
         scope = scope.WithDefaults(name => variables.GetValueOrDefault(name)?.Text) with { IsConfidential = isOfService };
         for (var i = 0; i < lines.Length; i++)

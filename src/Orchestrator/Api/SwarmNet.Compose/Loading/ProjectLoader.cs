@@ -178,8 +178,16 @@ internal sealed class ProjectLoader(Sources sources)
             return variables.Count == 0 ? own : Node.Map(service.At, variables.Select(variable => (variable.Key, (Node?)variable.Value)).Concat(own?.Pairs() ?? []));
         }
 
-        var environment = service["environment"]?.Select((name, value) =>
+        Node? Filled(Node? pairs) => pairs?.Select((name, value) =>
             value.Kind == NodeKind.Null && scope.Variables(name) is { } text ? scope.Sources.Spend(Node.Scalar(value.At, text)) : value);
+
+        if (scope.Sources.Options.BuildsImages && service["build"] is { } build)
+        {
+            var context = build["context"] ?? Node.Scalar(build.At, scope.Resolve(".", build.At));
+            service = service.With(("build", build.With(("context", context), ("args", Filled(build["args"])))));
+        }
+
+        var environment = Filled(service["environment"]);
         return service.With(("environment", Over("env_file", environment)), ("labels", Over("label_file", service["labels"])), ("env_file", null), ("label_file", null));
     }
 }

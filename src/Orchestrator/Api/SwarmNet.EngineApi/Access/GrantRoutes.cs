@@ -42,6 +42,7 @@ internal sealed class GrantRoutes(Func<ClusterAccess> cluster, TimeProvider time
             IsCertificate = token is null,
             Stacks = { body.Strings("Stacks").Distinct() },
             Networks = { body.Strings("Networks").Distinct() },
+            Secrets = { body.Strings("Secrets").Distinct() },
             Ports = { body.Strings("Ports").Select(ParsePorts) },
             ExpiresAt = body.OptionalInt64("Lifetime") switch
             {
@@ -90,6 +91,7 @@ internal sealed class GrantRoutes(Func<ClusterAccess> cluster, TimeProvider time
         json.WriteString("Role", Caller.WordOf(caller.Role));
         json.StringList("Stacks", scopes.Stacks);
         json.StringList("Networks", scopes.Networks);
+        json.StringListIfAny("Secrets", scopes.Secrets);
         json.StringList("Ports", scopes.Ports.Select(range => range.First == range.Last ? $"{range.First}" : $"{range.First}-{range.Last}"));
         if (caller.Grant is { } grant)
         {

@@ -42,6 +42,7 @@ internal static class NodeJson
     {
         { "Version", FeatureLevel.VersionOf },
         { "FeatureLevel!", FeatureLevel.Of },
+        { "OwnEngine", n => n.Description?.HasOwnEngine == true },
         { "Conditions", n => string.Join(',', NodeConditions.Of(n)) },
     };
 

@@ -5,6 +5,9 @@ namespace SwarmNet.Grammar.Labels;
 /// <summary>The definitions of all <c>swarmnet.*</c> labels. Those that code reads through their definition have a property.</summary>
 public static class KnownLabels
 {
+    // FeatureLevel.Deployments, which this project cannot refer to.
+    private const uint DeploymentsLevel = 12;
+
     private const string EgressList = "none, or a list of [PORT=]ADDRESS[/LENGTH], [PORT=]internet and except:ADDRESS[/LENGTH]";
 
     /// <summary><c>swarmnet.affinity</c>.</summary>
@@ -195,6 +198,57 @@ public static class KnownLabels
         SetBy = "`pull_policy`",
     };
 
+    /// <summary><c>swarmnet.health-http</c>.</summary>
+    public static ProbeLabel HealthHttp { get; } = new("swarmnet.health-http", hasPath: true)
+    {
+        Targets = Container,
+        Level = DeploymentsLevel,
+        NeedsOwnEngine = true,
+        Help = "Check health by an HTTP request that the node makes (PORT[/PATH])",
+        HasFlag = true,
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
+    /// <summary><c>swarmnet.health-tcp</c>.</summary>
+    public static ProbeLabel HealthTcp { get; } = new("swarmnet.health-tcp", hasPath: false)
+    {
+        Targets = Container,
+        Level = DeploymentsLevel,
+        NeedsOwnEngine = true,
+        Help = "Check health by a TCP connection that the node makes to this port",
+        HasFlag = true,
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
+    /// <summary><c>swarmnet.local-image</c>.</summary>
+    public static LabelDefinition LocalImage { get; } = new TextLabel("swarmnet.local-image", "ID,BYTES")
+    {
+        Targets = Container,
+        Level = DeploymentsLevel,
+        NeedsOwnEngine = true,
+        Help = "The ID and size of an image that has no registry and is pinned by its content",
+        IsInternal = true,
+    };
+
+    /// <summary><c>swarmnet.replaced-image</c>.</summary>
+    public static LabelDefinition ReplacedImage { get; } = Internal(
+        "swarmnet.replaced-image", Service, "In the update that first pins an image: the content that a rollback returns to");
+
+    /// <summary><c>swarmnet.built-image</c>.</summary>
+    public static LabelDefinition BuiltImage { get; } = Internal(
+        "swarmnet.built-image", Container, "The ID of a built image that could not be pinned, so that a new build is an update");
+
+    /// <summary><c>swarmnet.one-off-of</c>.</summary>
+    public static LabelDefinition OneOffOf { get; } = new TextLabel("swarmnet.one-off-of", "the name of a service")
+    {
+        Targets = Service,
+        Level = DeploymentsLevel,
+        Help = "The service in whose image this job runs a one-off command",
+        IsInternal = true,
+    };
+
     /// <summary><c>swarmnet.wireguard</c>.</summary>
     public static BooleanLabel WireGuard { get; } = new("swarmnet.wireguard")
     {
@@ -344,7 +398,7 @@ public static class KnownLabels
         {
             Targets = Service,
             Level = 2,
-            Help = "Services that the tasks of a new service wait for",
+            Help = "Services that a new service waits for, and jobs that its updates wait for",
             MustBeInPlace = true,
             SetBy = "`depends_on`",
         },
@@ -358,6 +412,8 @@ public static class KnownLabels
             MustBeInPlace = true,
             SetBy = "`pre_stop`",
         },
+        HealthHttp,
+        HealthTcp,
         PullPolicy,
         FenceAfter,
         new BooleanLabel("swarmnet.privileged")
@@ -418,6 +474,10 @@ public static class KnownLabels
         },
         Internal("swarmnet.stack.replicas", Service, "The number of replicas in the Compose file at the last deployment"),
         StackProtections,
+        LocalImage,
+        ReplacedImage,
+        BuiltImage,
+        OneOffOf,
         Internal("swarmnet.version-of", Secret | Config, "The name that a superseded version had"),
         Internal("swarmnet.version", Secret | Config, "The number of a superseded version"),
         Internal("swarmnet.owner", Container, "The owner of a container in a Docker Engine"),

@@ -22,6 +22,9 @@ public abstract class LabelDefinition(string name)
     /// <summary>Whether a task's node must have <see cref="Level"/> too, and not only the managers.</summary>
     public bool IsReadByWorkers { get; internal init; }
 
+    /// <summary>Whether a task with it cannot run in a Docker Engine.</summary>
+    public bool NeedsOwnEngine { get; internal init; }
+
     /// <summary>Whether traffic or data is at risk without it. A slip in its name is an error, and a deployment does not drop it.</summary>
     public bool IsProtection { get; internal init; }
 

@@ -74,7 +74,7 @@ internal sealed class ServicePlanner(Func<string> newId)
 
         // Tasks that a service has left from its time as a job may be in slots of the other kind.
         Forget(serviceId);
-        var canSettle = service is { JobStatus: null, IsGated: false } && (isGlobal || service.Spec.Replicated is not null)
+        var canSettle = service is { JobStatus: null, IsGated: false, Hold: null } && (isGlobal || service.Spec.Replicated is not null)
             && !service.IsStopped() && view.TasksOfService(serviceId).All(task => task.Slot == 0 == isGlobal);
         var all = new ServicePlan(view, serviceId, newId) { Settled = canSettle ? known[serviceId] = new(service!) : null };
         ServiceReconciler.PlanService(view, serviceId, all, now);

@@ -155,9 +155,24 @@ internal sealed class ServiceReconciler : IReconciler
         _dirtyNodes.Clear();
     }
 
+    /// <summary>The planners see a held update as a paused one of the previous tasks. The copy is never stored.</summary>
+    private static Service? AsServed(Service? service)
+    {
+        if (service?.IsOnHold() != true)
+        {
+            return service;
+        }
+
+        var served = service.Clone();
+        (served.Spec.Task, served.Spec.Endpoint) = (served.PreviousSpec.Task, served.PreviousSpec.Endpoint);
+        served.SpecVersion = served.PreviousSpecVersion;
+        served.UpdateStatus.State = UpdateStatus.Types.UpdateState.UpdatePaused;
+        return served;
+    }
+
     public static void PlanService(StoreView view, string id, ServicePlan plan, DateTimeOffset now)
     {
-        switch (view.Services.Get(id))
+        switch (AsServed(view.Services.Get(id)))
         {
             case null:
                 foreach (var task in view.TasksOfService(id))

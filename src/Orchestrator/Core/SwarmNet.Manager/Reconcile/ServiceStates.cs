@@ -9,6 +9,11 @@ internal static class ServiceStates
     /// <summary>It is to have no tasks until it is started.</summary>
     public static bool IsStopped(this Service service) => KnownLabels.Stopped.TextIn(service.Spec.Annotations?.Labels) == "true";
 
+    /// <summary>Its update waits, and new tasks are made of its previous specification meanwhile.</summary>
+    public static bool IsOnHold(this Service service) => service is { Hold: { } hold, PreviousSpec: not null }
+        && hold.SpecVersion == service.SpecVersion?.Index
+        && (service.UpdateStatus?.State == UpdateStatus.Types.UpdateState.UpdateUpdating || service.IsStopped());
+
     /// <summary>It wants no tasks now: it is stopped, or between two runs.</summary>
     public static bool IsIdle(this Service service) => service.Runs is { Running: null } || service.IsStopped();
 

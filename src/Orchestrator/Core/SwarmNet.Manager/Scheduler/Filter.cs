@@ -12,6 +12,7 @@ namespace SwarmNet.Manager.Scheduler;
 internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Func<int, string> Explain, FilterKind Kind)
 {
     private static readonly LabelDefinition[] s_readByWorkers = [.. KnownLabels.All.Where(label => label.IsReadByWorkers)];
+    private static readonly LabelDefinition[] s_needOwnEngine = [.. KnownLabels.All.Where(label => label.NeedsOwnEngine)];
 
     /// <summary>All filters, in the order in which they are asked.</summary>
     public static IReadOnlyList<Filter> All { get; } =
@@ -33,6 +34,12 @@ internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Fu
             task => NewestLabel(task) is { } label ? node => Honours(label, node.Node) : null,
             count => $"version too old for the service's labels on {Nodes(count)}",
             FilterKind.Version),
+        new(
+            task => s_needOwnEngine.Any(label => label.TextIn(task.Spec.Container?.Labels) is not null)
+                ? node => node.Node.Description?.HasOwnEngine == true
+                : null,
+            count => $"images pinned by content and HTTP or TCP health checks not supported on {Nodes(count)}",
+            FilterKind.Feature),
         new(HostPorts, count => $"host-mode port already in use on {Nodes(count)}", FilterKind.Ports),
         new(task => task.Spec.Placement is { MaxReplicas: > 0 } ? node => IsBelowMaxReplicas(task, node) : null, _ => "max replicas per node limit exceed", FilterKind.Replicas),
         new(

@@ -19,6 +19,8 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
 
     public static ClusterFeature Grants { get; } = new("an access grant", FeatureLevel.Second, FeatureScope.Managers);
 
+    public static ClusterFeature GrantedSecrets { get; } = new("a grant with secrets", FeatureLevel.Deployments, FeatureScope.Managers);
+
     public static ClusterFeature Invitations { get; } = new("a join token with limits", FeatureLevel.Second, FeatureScope.Managers);
 
     public static ClusterFeature ExternalCa { get; } = new("an external CA", FeatureLevel.Second, FeatureScope.Managers);
@@ -47,11 +49,15 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
     public static ClusterFeature EgressLimit { get; } =
         new("a limit on the swarm's egress", FeatureLevel.PolicyLimits, FeatureScope.AllNodes);
 
+    /// <summary>An earlier leader would roll it out at once.</summary>
+    public static ClusterFeature HeldUpdate { get; } = new("an update that waits", FeatureLevel.Deployments, FeatureScope.Managers);
+
     /// <summary>The features that a stored object uses.</summary>
     public static IEnumerable<ClusterFeature> UsedBy(IMessage? value) => value switch
     {
         Cluster cluster => Of(cluster),
-        Service service => OfLabels(service.Spec?.Annotations?.Labels).Concat(OfLabels(service.Spec?.Task?.Container?.Labels)),
+        Service service => OfLabels(service.Spec?.Annotations?.Labels).Concat(OfLabels(service.Spec?.Task?.Container?.Labels))
+            .Concat(Reconcile.ServiceStates.IsOnHold(service) ? [HeldUpdate] : []),
         Node { Migration: not null } node => [Migration, .. OfLabels(node.Spec?.Annotations?.Labels)],
         Node node => OfLabels(node.Spec?.Annotations?.Labels),
         Network network when IngressGrowth.HasGrown(network) => [LargerIngress, .. OfIsolation(network)],
@@ -74,6 +80,7 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
         (bool IsUsed, ClusterFeature Feature)[] features =
         [
             (cluster.Grants.Count > 0, Grants),
+            (cluster.Grants.Any(grant => grant.Secrets.Count > 0), GrantedSecrets),
             (cluster.Invitations.Count > 0, Invitations),
             (cluster.Spec?.CaConfig?.ExternalCas.Count > 0, ExternalCa),
             (cluster.RootCa?.RootRotation is not null, RootRotation),

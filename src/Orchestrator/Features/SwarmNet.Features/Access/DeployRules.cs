@@ -84,9 +84,10 @@ public sealed partial class DeployRules(Grant grant)
 
         var container = spec.Task.Container;
         var files = container.Secrets.Select(secret => view.Secrets.Get(secret.SecretId)!).Concat<IMessage>(container.Configs.Select(config => view.Configs.Get(config.ConfigId)!));
-        if (files.FirstOrDefault(file => !IsOwn(file)) is { } hidden)
+        if (files.FirstOrDefault(file => !IsOwn(file) && !IsGranted(file)) is { } hidden)
         {
-            return $"{KindOf(hidden)} {StoreObject.UniqueName(hidden)} is not its stack's (label {StackLabel})";
+            return $"{KindOf(hidden)} {StoreObject.UniqueName(hidden)} is not its stack's (label {StackLabel})"
+                + (hidden is Secret ? $", which takes a grant with --secret {StoreObject.UniqueName(hidden)}" : "");
         }
 
         // A published port takes the place of whatever the hosts serve there: SSH, a registry, the swarm itself.
@@ -149,6 +150,10 @@ public sealed partial class DeployRules(Grant grant)
     private IEnumerable<Service> Others(StoreView view) => view.Services.All.Where(service => !IsOwn(service) || HostPowers.Of(view, service.Spec) is not null);
 
     private bool IsOwn(IMessage? value) => grant.Stacks.Contains(StackOf(value));
+
+    // A rollback needs the secret's earlier version.
+    private bool IsGranted(IMessage value) => value is Secret && StoredFile.Of(value) is { } file
+        && grant.Secrets.Contains(file.IsSuperseded ? file.Lineage.FormerName : file.Annotations.Name);
 
     // shop_eu_data is not of the stack shop where there is a stack shop_eu.
     private static bool IsNameOf(StoreView view, string stack, string name) => name.StartsWith(stack + "_", StringComparison.Ordinal)

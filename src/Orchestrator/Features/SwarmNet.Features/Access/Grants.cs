@@ -8,7 +8,7 @@ public static partial class Grants
     /// <summary>Most grants of a swarm, expired ones included.</summary>
     public const int MaxCount = 256;
 
-    /// <summary>Most stacks of one grant; and most networks, and ranges of ports.</summary>
+    /// <summary>Most stacks of one grant; and most networks, secrets, and ranges of ports.</summary>
     public const int MaxScopes = 16;
 
     /// <summary>Stores a grant, with the time of its creation.</summary>
@@ -51,17 +51,20 @@ public static partial class Grants
 
     private static void Check(Grant grant)
     {
-        if (grant.Stacks.Concat(grant.Networks).Prepend(grant.Name).FirstOrDefault(name => !Name().IsMatch(name)) is { } wrong)
+        if (grant.Stacks.Concat(grant.Networks).Concat(grant.Secrets).Prepend(grant.Name)
+            .FirstOrDefault(name => !Name().IsMatch(name)) is { } wrong)
         {
             throw Refuse.Invalid($"\"{wrong}\" is no name: that is a letter or digit, and up to 62 more of [a-zA-Z0-9_.@-]");
         }
 
-        var most = Math.Max(grant.Stacks.Count, Math.Max(grant.Networks.Count, grant.Ports.Count));
+        var most = new[] { grant.Stacks.Count, grant.Networks.Count, grant.Secrets.Count, grant.Ports.Count }.Max();
         var mistake = grant switch
         {
             { Role: AccessRole.Deploy, Stacks.Count: 0 } => "the role deploy needs the stacks that it is for: give --stack",
-            { Role: not AccessRole.Deploy } when most > 0 => "only the role deploy has stacks, networks and ports: the others hold for the whole swarm",
-            _ when most > MaxScopes => $"a grant has at most {MaxScopes} stacks, networks and ranges of ports each: make several grants",
+            { Role: not AccessRole.Deploy } when most > 0 =>
+                "only the role deploy has stacks, networks, secrets and ports: the others hold for the whole swarm",
+            _ when most > MaxScopes =>
+                $"a grant has at most {MaxScopes} stacks, networks, secrets and ranges of ports each: make several grants",
             _ when grant.Stacks.FirstOrDefault(stack => stack.Contains('_', StringComparison.Ordinal)) is { } stack =>
                 $"the volumes of a stack {stack} could not be told from those of a stack {stack.Split('_')[0]}: name it without an underscore",
             _ => null,

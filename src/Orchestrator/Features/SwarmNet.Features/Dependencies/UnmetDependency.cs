@@ -52,10 +52,13 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
             return Hopeless(dependency, ends.Count > completed ? "has failed for good" : "has ended for good");
         }
 
-        return needsAll && service.JobStatus is null && service.Spec.Task.Restart is null or { Condition: RestartPolicy.Types.Condition.RestartOnAny, MaxAttempts: 0 }
+        return needsAll && NeverEnds(service)
             ? Hopeless(dependency, "is restarted whenever it ends: its restart condition must be none or on-failure")
             : new UnmetDependency(dependency.Reason(), MetAt: startedAt);
     }
+
+    public static bool NeverEnds(Service service) => service.JobStatus is null
+        && service.Spec.Task.Restart is null or { Condition: RestartPolicy.Types.Condition.RestartOnAny, MaxAttempts: 0 };
 
     private static UnmetDependency? Hopeless(ServiceDependency dependency, string why) =>
         dependency.IsOptional ? null : new UnmetDependency($"{dependency.Reason()}, but it {why}", IsHopeless: true);
@@ -75,8 +78,11 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
             .Where(task => task.DesiredState != TaskState.Remove && task.JobIteration.Index() == (service.JobStatus?.JobIteration).Index())
             .GroupBy(task => new SlotKey(service.Id, task.Slot, isGlobal ? task.NodeId : string.Empty))
             .Select(slot => Slot.Of(slot.Key, slot).Newest)
-            .Where(task => task.IsFinished() && !RestartRules.ShouldRestart(task) && !DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId)) && IsWanted(task))
+            .Where(task => task.IsFinished() && !RestartRules.ShouldRestart(task) && IsCurrent(task) && IsWanted(task))
             .Select(task => task.Status.State)];
+
+        // A new version of a secret changes a job's specification, but does not run it again.
+        bool IsCurrent(SwarmTask task) => service.JobStatus is not null || !DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId));
 
         // The same nodes as ServiceTaskCounts counts.
         bool IsWanted(SwarmTask task) => !isGlobal || (service.JobStatus is not null && task.Status.State == TaskState.Complete)

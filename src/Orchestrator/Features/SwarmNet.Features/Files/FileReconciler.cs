@@ -62,7 +62,8 @@ internal sealed class FileReconciler : IReconciler
     private static List<StoredFile> Unused(StoreView view, IEnumerable<StoredFile> files)
     {
         var unused = files.Where(file => view.Get(file.Value) is not null).ToDictionary(file => file.Id);
-        var specs = view.Services.All.SelectMany(service => new[] { service.Spec.Task, service.PreviousSpec?.Task })
+        var specs = view.Services.All.SelectMany(
+            service => new[] { service.Spec.Task, service.PreviousSpec?.Task, service.Hold?.EarlierSpec?.Task })
             .Concat(view.Tasks.All.Where(task => !task.IsFinished()).Select(task => task.Spec));
         foreach (var id in specs.TakeWhile(_ => unused.Count > 0).SelectMany(StoredFile.IdsIn))
         {

@@ -6,21 +6,59 @@ using SwarmNet.Manager.Certificates;
 namespace SwarmNet.Features.ImageRelay;
 
 /// <summary>
-/// Relays images between nodes, for one term of leadership. A receiver names a task of its own, never an image. What is pinned by digest may come from any node, for
-/// the receiver verifies it; what a tag stands for only a manager may say.
+/// Relays images between nodes, for one term of leadership. A receiver names a task of its own, or a copy that it was ordered to
+/// fetch. What is pinned by digest or ID may come from any node, for the receiver verifies it; what a tag stands for only a manager may
+/// say.
 /// </summary>
 internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, CancellationToken ended) : ImageBroker.ImageBrokerBase
 {
     /// <summary>Most nodes that a task tries.</summary>
     public const int MaxSources = 5;
 
-    private const int DigestLength = 71;
+    public const int DigestLength = 71;
+
+    // One plan for many changes.
+    private static readonly TimeSpan s_gather = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<string, OfferingNode> _nodes = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, int> _fetches = new(StringComparer.Ordinal);
 
     // One item for each transfer that runs. No semaphore: a disposable service would be disposed after every call.
     private readonly Channel<bool> _running = Channel.CreateBounded<bool>(ImageSharing.MaxTransfers);
+
+    private readonly Channel<bool> _replan =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    /// <summary>Where the images without a registry are now.</summary>
+    public ImageCopies Copies => new(store.View, _nodes.Where(node => node.Value.HasOffered).ToDictionary());
+
+    public bool IsCopying(string imageId) => _nodes.Values.Any(node => node.IsOrderedToCopy(imageId));
+
+    /// <summary>Keeps the nodes' orders up to date until the term ends.</summary>
+    public async Task OrderCopiesAsync()
+    {
+        // The filter only wakes the loop, which reads the whole store.
+        using var watcher = store.Watch(change =>
+        {
+            _ = (change.Subject is Service || (change.Subject is Node && StateOf(change.Before) != StateOf(change.After)))
+                && _replan.Writer.TryWrite(true);
+            return false;
+        });
+        await foreach (var _ in _replan.Reader.ReadAllAsync(ended))
+        {
+            foreach (var (id, orders) in Copies.Plan())
+            {
+                if (_nodes.GetValueOrDefault(id)?.TryOrder(orders) == false)
+                {
+                    _replan.Writer.TryWrite(true);
+                }
+            }
+
+            await Task.Delay(s_gather, time, ended);
+        }
+
+        static (NodeState?, bool?) StateOf(object? node) => ((node as Node)?.Status?.State, (node as Node)?.Description?.HasOwnEngine);
+    }
 
     /// <inheritdoc/>
     public override async Task ListenImageRequests(ListenImageRequestsRequest request, IServerStreamWriter<ImageRequest> responseStream, ServerCallContext context)
@@ -44,6 +82,7 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
         {
             _nodes.TryRemove(KeyValuePair.Create(nodeId, node));
             node.Close();
+            _replan.Writer.TryWrite(true);
         }
     }
 
@@ -56,7 +95,8 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
         }
 
         var node = _nodes.GetValueOrDefault(context.CallerNode()) ?? throw Refusal(StatusCode.FailedPrecondition, "a node must listen for requests before it offers images");
-        node.Offer(request.Keys);
+        node.Offer(request);
+        _replan.Writer.TryWrite(true);
         return Task.FromResult(new OfferImagesResponse());
     }
 
@@ -70,20 +110,21 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
     public override Task<FindImageResponse> FindImage(FindImageRequest request, ServerCallContext context)
     {
         // In random order: the load spreads, and the next task does not meet the same bad ones.
-        var sources = SourcesOf(TaskOf(request.TaskId, context), _nodes).Shuffle().OrderByDescending(source => source.IsManager).Take(MaxSources);
+        var sources = SourcesOf(NeedOf(request.TaskId, request.OrderedImage, context), _nodes).Shuffle()
+            .OrderByDescending(source => source.IsManager).Take(MaxSources);
         return Task.FromResult(new FindImageResponse { Sources = { sources } });
     }
 
     /// <inheritdoc/>
     public override async Task FetchImage(FetchImageRequest request, IServerStreamWriter<ImageChunk> responseStream, ServerCallContext context)
     {
-        var task = TaskOf(request.TaskId, context);
+        var need = NeedOf(request.TaskId, request.OrderedImage, context);
         if (request.Part.Length is not (0 or DigestLength))
         {
             throw Refusal(StatusCode.InvalidArgument, "a part of an image is named by its sha256 digest");
         }
 
-        if (!_nodes.TryGetValue(request.NodeId, out var node) || !SourcesOf(task, [KeyValuePair.Create(request.NodeId, node)]).Any())
+        if (!_nodes.TryGetValue(request.NodeId, out var node) || !SourcesOf(need, [KeyValuePair.Create(request.NodeId, node)]).Any())
         {
             throw Refusal(StatusCode.NotFound, "it is no source of this image");
         }
@@ -91,17 +132,18 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, ended);
         try
         {
-            if (_fetches.AddOrUpdate(task.NodeId, 1, (_, count) => count + 1) > ImageSharing.MaxTransfersPerNode)
+            if (_fetches.AddOrUpdate(need.NodeId, 1, (_, count) => count + 1) > ImageSharing.MaxTransfersPerNode)
             {
                 throw Refusal(StatusCode.ResourceExhausted, $"a node may fetch at most {ImageSharing.MaxTransfersPerNode} parts of images at a time");
             }
 
-            await RelayInTurnAsync(node, new ImageRequest { Id = Identifiers.New(), Image = task.Spec.Container.Image, Part = request.Part }, responseStream, ending.Token);
+            await RelayInTurnAsync(
+                node, new ImageRequest { Id = Identifiers.New(), Image = need.Image, Part = request.Part }, responseStream, ending.Token);
         }
         finally
         {
-            _fetches.AddOrUpdate(task.NodeId, 0, (_, count) => count - 1);
-            _fetches.TryRemove(KeyValuePair.Create(task.NodeId, 0));
+            _fetches.AddOrUpdate(need.NodeId, 0, (_, count) => count - 1);
+            _fetches.TryRemove(KeyValuePair.Create(need.NodeId, 0));
         }
     }
 
@@ -118,6 +160,20 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
         }
     }
 
+    private Need NeedOf(string taskId, string orderedImage, ServerCallContext context)
+    {
+        var nodeId = context.CallerNode();
+        if (orderedImage.Length == 0)
+        {
+            var container = TaskOf(taskId, context).Spec.Container;
+            return new(nodeId, container.Image, LocalImage.Of(container)?.Id);
+        }
+
+        return Grammar.ImageParts.Split(orderedImage).Digest is { } id && _nodes.GetValueOrDefault(nodeId)?.IsOrderedToCopy(id) == true
+            ? new(nodeId, $"image@{id}", id)
+            : throw Refusal(StatusCode.PermissionDenied, "this node has no order to copy the image");
+    }
+
     // A global service's task has its node before the scheduler has agreed to it.
     private SwarmTask TaskOf(string id, ServerCallContext context) =>
         store.View.Tasks.Get(id) is { Spec.Container: not null, Status.State: >= TaskState.Assigned, DesiredState: <= TaskState.Complete } task
@@ -125,13 +181,16 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
             ? task
             : throw Refusal(StatusCode.PermissionDenied, "a node gets only the images of tasks that it is to run");
 
-    private IEnumerable<ImageSource> SourcesOf(SwarmTask task, IEnumerable<KeyValuePair<string, OfferingNode>> candidates)
+    private IEnumerable<ImageSource> SourcesOf(Need need, IEnumerable<KeyValuePair<string, OfferingNode>> candidates)
     {
-        var (view, image) = (store.View, task.Spec.Container.Image);
-        var (key, platform) = (ImageSharing.KeyOf(image), view.Nodes.Get(task.NodeId)?.Description?.Platform);
+        var (view, image) = (store.View, need.Image);
+        var key = need.Id is null ? ImageSharing.KeyOf(image) : ImageSharing.KeyOfId(need.Id);
+        var platform = view.Nodes.Get(need.NodeId)?.Description?.Platform;
         foreach (var (id, offering) in candidates)
         {
-            if (id != task.NodeId && offering.Offers(key) && view.Nodes.Get(id) is { } node && Equals(node.Description?.Platform, platform))
+            // A name can stand for another image on another platform, but an ID cannot.
+            if (id != need.NodeId && offering.Offers(key) && view.Nodes.Get(id) is { } node
+                && (need.Id is not null || Equals(node.Description?.Platform, platform)))
             {
                 // A demoted node still has its certificate.
                 var isManager = offering.HasManagerCertificate && node.Role == NodeRole.Manager;
@@ -144,4 +203,7 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
     }
 
     private static RpcException Refusal(StatusCode code, string sentence) => new(new Status(code, sentence));
+
+    /// <summary>An image that a node may fetch. <paramref name="Id"/> is set if it is pinned by its content.</summary>
+    private sealed record Need(string NodeId, string Image, string? Id);
 }

@@ -6,7 +6,7 @@ using SwarmNet.Engine.Registry;
 namespace SwarmNet.Features.ImageRelay;
 
 /// <summary>Offers this node's images for one session, and sends the parts that the manager asks for.</summary>
-internal sealed class ImagePublisher(ImageExchange images, ImageBrokerLink broker)
+internal sealed class ImagePublisher(ImageExchange images, ImageBrokerLink broker, ImageCopier copier)
 {
     /// <summary>Runs until the session ends.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -15,7 +15,8 @@ internal sealed class ImagePublisher(ImageExchange images, ImageBrokerLink broke
         using var listening = broker.Control.ListenImageRequests(new ListenImageRequestsRequest(), cancellationToken: ending.Token);
         await listening.ResponseStream.MoveNext(ending.Token);
         var atOnce = new ParallelOptions { MaxDegreeOfParallelism = ImageSharing.MaxTransfers, CancellationToken = ending.Token };
-        Task[] parts = [Parallel.ForEachAsync(listening.ResponseStream.ReadAllAsync(ending.Token), atOnce, AnswerAsync), OfferAsync(ending.Token)];
+        var requests = listening.ResponseStream.ReadAllAsync(ending.Token).Where(request => !copier.TryTake(request.Orders));
+        Task[] parts = [Parallel.ForEachAsync(requests, atOnce, AnswerAsync), OfferAsync(ending.Token), copier.RunAsync(ending.Token)];
         var ended = await Task.WhenAny(parts);
         await ending.CancelAsync();
         await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -26,8 +27,10 @@ internal sealed class ImagePublisher(ImageExchange images, ImageBrokerLink broke
     {
         while (true)
         {
-            var changed = images.Changed;
-            var offer = new OfferImagesRequest { Keys = { images.Names().Take(ImageSharing.MaxOffers).Select(ImageSharing.KeyOf) } };
+            var changed = Task.WhenAny(images.Changed, copier.Changed);
+            var keys = images.Ids().Take(ImageSharing.MaxOffers / 2).Select(ImageSharing.KeyOfId)
+                .Concat(images.Names().Select(ImageSharing.KeyOf));
+            var offer = new OfferImagesRequest { Keys = { keys.Take(ImageSharing.MaxOffers) }, Failures = { copier.Failures } };
             await broker.Control.OfferImagesAsync(offer, cancellationToken: cancellationToken);
             await changed.WaitAsync(cancellationToken);
         }

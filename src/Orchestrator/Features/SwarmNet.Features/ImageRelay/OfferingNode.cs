@@ -7,15 +7,43 @@ namespace SwarmNet.Features.ImageRelay;
 /// <summary>A node that listens for requests: which images it says it has, and what it is sending.</summary>
 internal sealed class OfferingNode(bool hasManagerCertificate)
 {
+    public const int MaxFailures = 32;
+
     private readonly Channel<ImageRequest> _requests = Channel.CreateBounded<ImageRequest>(ImageSharing.MaxTransfers);
     private readonly ConcurrentDictionary<string, ImageTransfer> _transfers = new(StringComparer.Ordinal);
     private volatile HashSet<ulong> _keys = [];
+    private volatile Dictionary<string, string> _failures = [];
+    private volatile ImageOrders? _orders;
 
     public bool HasManagerCertificate => hasManagerCertificate;
 
     public ChannelReader<ImageRequest> Requests => _requests.Reader;
 
-    public void Offer(IEnumerable<ulong> keys) => _keys = [.. keys];
+    public bool HasOffered { get; private set; }
+
+    public void Offer(OfferImagesRequest offer)
+    {
+        _keys = [.. offer.Keys];
+        _failures = offer.Failures.Where(failure => failure.Key.Length <= ImageBrokerService.DigestLength).Take(MaxFailures)
+            .ToDictionary(failure => failure.Key, failure => Printable.Of(TaskStatusLimits.Cut(failure.Value, NodeProblems.MaxText)));
+        HasOffered = true;
+    }
+
+    /// <summary>Why its last copy of an image has failed; null if it may try one.</summary>
+    public string? FailureOf(string imageId) => _failures.GetValueOrDefault(imageId);
+
+    public bool IsOrderedToCopy(string imageId) =>
+        _orders?.Copies.Any(copy => copy.Image.EndsWith("@" + imageId, StringComparison.Ordinal)) == true;
+
+    /// <summary>Sends orders that differ from the last ones. False if the node takes none now.</summary>
+    public bool TryOrder(ImageOrders orders)
+    {
+        var last = _orders;
+        _orders = orders;
+        var isSent = orders.Equals(last) || _requests.Writer.TryWrite(new ImageRequest { Orders = orders });
+        _orders = isSent ? orders : last;
+        return isSent;
+    }
 
     public bool Offers(ulong key) => _keys.Contains(key);
 

@@ -25,24 +25,31 @@ internal sealed class PeerImages(ImageExchange images) : ISessionFeature
         var broker = _broker = new ImageBrokerLink(new(control), new(bulk));
         try
         {
-            await new ImagePublisher(images, broker).RunAsync(cancellationToken);
+            await new ImagePublisher(images, broker, new ImageCopier(images, CopyAsync, TimeProvider.System)).RunAsync(cancellationToken);
         }
         finally
         {
             _broker = null;
+            images.Keep(null);
         }
     }
 
     /// <summary>Takes a task's image from the first node that delivers it; its id.</summary>
     /// <exception cref="ImageException">None does; the message says what came of each.</exception>
-    public async Task<string> TakeAsync(SwarmTask task, CancellationToken cancellationToken)
+    public Task<string> TakeAsync(SwarmTask task, CancellationToken cancellationToken) =>
+        TakeAsync(new() { TaskId = task.Id }, task.Spec.Container.Image, LocalImage.Of(task.Spec.Container)?.SizeBytes, cancellationToken);
+
+    private Task<string> CopyAsync(ImageCopy copy, CancellationToken cancellationToken) =>
+        TakeAsync(new() { OrderedImage = copy.Image }, copy.Image, copy.SizeBytes, cancellationToken);
+
+    private async Task<string> TakeAsync(FindImageRequest need, string image, long? sizeBytes, CancellationToken cancellationToken)
     {
-        if (!ImageReference.TryParse(task.Spec.Container.Image, out var name, out var error))
+        if (!ImageReference.TryParse(image, out var name, out var error))
         {
             throw new ImageException(ImageError.Invalid, error);
         }
 
-        var sources = await FindAsync(task.Id, cancellationToken);
+        var sources = await FindAsync(need, cancellationToken);
         if (sources.Count == 0)
         {
             throw new ImageException(ImageError.NotFound, name.Digest is null ? "no manager offers it, and workers are asked only for images with a digest" : "no other node offers it");
@@ -55,8 +62,9 @@ internal sealed class PeerImages(ImageExchange images) : ISessionFeature
         {
             try
             {
-                var peer = new ImagePeer(source.IsManager, (part, token) => ReadAsync(new FetchImageRequest { TaskId = task.Id, NodeId = source.NodeId, Part = part }, token));
-                return (await images.TakeAsync(name, peer, cancellationToken)).Id;
+                var peer = new ImagePeer(source.IsManager, (part, token) => ReadAsync(
+                    new() { TaskId = need.TaskId, OrderedImage = need.OrderedImage, NodeId = source.NodeId, Part = part }, token));
+                return (await images.TakeAsync(name, peer, sizeBytes, cancellationToken)).Id;
             }
             catch (Exception e) when (IsOfCall(e) || e is ImageException { Error: not ImageError.NoSpace })
             {
@@ -73,11 +81,12 @@ internal sealed class PeerImages(ImageExchange images) : ISessionFeature
     // A session that ends disposes its connections.
     private static bool IsOfCall(Exception failure) => failure is RpcException or ObjectDisposedException;
 
-    private async Task<IReadOnlyList<ImageSource>> FindAsync(string taskId, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ImageSource>> FindAsync(FindImageRequest need, CancellationToken cancellationToken)
     {
         try
         {
-            return (await Broker.Control.FindImageAsync(new FindImageRequest { TaskId = taskId }, deadline: DateTime.UtcNow + s_findTimeout, cancellationToken: cancellationToken)).Sources;
+            return (await Broker.Control.FindImageAsync(
+                need, deadline: DateTime.UtcNow + s_findTimeout, cancellationToken: cancellationToken)).Sources;
         }
         catch (Exception e) when (IsOfCall(e))
         {

@@ -25,6 +25,13 @@ internal sealed class NodeSwitchService(ClusterStore store) : NodeSwitch.NodeSwi
                     throw RpcError.Precondition("a Docker Engine cannot use WireGuard: first run `swarm update --wireguard=false`");
                 }
 
+                if (request.Target == Target.Docker && stored.Migration is null && NeedingOwnEngine(transaction.View, stored) is { } name)
+                {
+                    throw RpcError.Precondition(
+                        $"a Docker Engine cannot run service {name}, which has an image pinned by content, or an HTTP or TCP health check: "
+                        + "drain this node first, or update the service with `--no-resolve-image --image NAME:TAG` and a --health-cmd");
+                }
+
                 if (ObstacleTo(transaction.View, stored, request.Target) is { } obstacle)
                 {
                     throw RpcError.Precondition(obstacle);
@@ -48,6 +55,11 @@ internal sealed class NodeSwitchService(ClusterStore store) : NodeSwitch.NodeSwi
         var isContinued = begun != Target.None && (target == begun || target == Target.None);
         return isContinued ? null : FeatureGate.Obstacle(view, ClusterFeature.Migration);
     }
+
+    private static string? NeedingOwnEngine(StoreView view, Node node) => view.TasksOfNode(node.Id)
+        .FirstOrDefault(task => task.IsRunnable()
+            && Grammar.Labels.KnownLabels.All.Any(label => label.NeedsOwnEngine && label.TextIn(task.Spec.Container?.Labels) is not null))
+        ?.ServiceAnnotations.Name;
 
     public static Node Announced(Node node, Target target) => target switch
     {

@@ -198,7 +198,9 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
     private async Task UpdateAsync(PlanStep step, Service existing, ServiceSpec spec)
     {
         step.Changes = SpecDifference.Of(draft.View, existing.Spec, spec, format.WriteService);
-        if (step.Changes.Count == 0)
+
+        // Otherwise a deployment whose migration has failed could never be repeated.
+        if (step.Changes.Count == 0 && !Dependencies.AwaitedJobs.HasFailed(original, existing, draft.Now))
         {
             step.Action = "none";
             if (existing.UpdateStatus is { State: UpdateStatus.Types.UpdateState.UpdatePaused or UpdateStatus.Types.UpdateState.UpdateRollbackPaused } paused)

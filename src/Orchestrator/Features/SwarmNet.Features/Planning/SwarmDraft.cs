@@ -89,6 +89,12 @@ public sealed partial class SwarmDraft : IAsyncDisposable
     public async Task<Dictionary<string, TaskForecast>> ForecastAsync(IEnumerable<string> serviceIds, CancellationToken cancellationToken)
     {
         await StopAsync(View.Tasks.All.Where(task => task.DesiredState > TaskState.Complete), cancellationToken);
+
+        // A plan assumes that jobs succeed.
+        await _store.UpdateBatchAsync(
+            [.. serviceIds.Select(View.Services.Get).OfType<Service>().Where(service => service.Hold is not null)],
+            static (transaction, service) => transaction.Update(new Service(service) { Hold = null }),
+            cancellationToken);
         List<Rollout> rollouts = [.. serviceIds.Select(id => new Rollout(this, id))];
         var budget = Rollout.Budget;
         foreach (var rollout in rollouts)

@@ -1,4 +1,5 @@
 using SwarmNet.Agent.Network.Policy;
+using SwarmNet.Features.OneOffs;
 using SwarmNet.Overlay.Policy;
 using static SwarmNet.Features.Policy.ServicePolicies;
 
@@ -13,6 +14,8 @@ internal sealed class SwarmPolicy
     // By the service's id. A task's copy may be older than the last change of its service's rules.
     private readonly Dictionary<string, Annotations> _labels = [];
 
+    private readonly ILookup<string, string> _oneOffs = Array.Empty<string>().ToLookup(name => name);
+
     private SwarmPolicy()
     {
     }
@@ -21,14 +24,16 @@ internal sealed class SwarmPolicy
     /// <param name="previous">Its parts are used again where nothing has changed, so that streams compare references.</param>
     public SwarmPolicy(StoreView view, SwarmPolicy previous)
     {
-        Index = view.Index;
+        (Index, _oneOffs) = (view.Index, OneOffsFeature.ByService(view));
         List<Member> members = [.. MembersOf(view, previous)];
         List<Annotations> removed = [.. members.Where(member => view.Services.Get(member.Id) is null).Select(member => member.Labels)];
         members.ForEach(member => _labels[member.Id] = member.Labels);
         foreach (var network in view.PolicyHolders.Select(view.Networks.Get).OfType<Network>())
         {
             Mark(network, IsolationOf(network));
-            Networks[network.Id].AcceptFrom = ClientsOf(view, network, removed) is { Count: > 0 } clients ? PolicyText.Format(clients) : "";
+            Networks[network.Id].AcceptFrom = ClientsOf(view, network, removed) is { Count: > 0 } clients
+                ? OneOffsFeature.WithOneOffs(PolicyText.Format(clients), _oneOffs)
+                : "";
         }
 
         members.ForEach(member => member.Networks.ForEach(network => Mark(network, DefaultOn(member.Labels, network, member.Networks))));
@@ -86,6 +91,7 @@ internal sealed class SwarmPolicy
         if (!Services.TryGetValue(name, out var policy))
         {
             policy = Services[name] = Describe(view, member.Id, member.Labels, member.Networks, ports, removed);
+            policy.AcceptFrom = OneOffsFeature.WithOneOffs(policy.AcceptFrom, _oneOffs);
             var withoutResolver = member.Tasks.FindAll(task => task.Networks.Count == 0);
             policy.AsksNameServers = withoutResolver.Count > 0;
             policy.NameServers.Add(withoutResolver

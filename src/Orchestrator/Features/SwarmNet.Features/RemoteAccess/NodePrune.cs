@@ -79,6 +79,7 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
     /// <summary>Whether a specification's image may be this one: by id, by digest in whichever repository, or by tag.</summary>
     private static bool Means(string wanted, string id, List<string> names) =>
         id.StartsWith(wanted.StartsWith(Sha256, StringComparison.Ordinal) ? wanted : Sha256 + wanted, StringComparison.Ordinal)
+        || wanted.EndsWith("@" + id, StringComparison.Ordinal)
         || (ImageReference.TryParse(wanted, out var reference, out _) && names.Exists(name => ImageReference.TryParse(name, out var has, out _) && (has.Digest is null
             ? (has.Domain, has.Path, has.Tag) == (reference.Domain, reference.Path, reference.Tag ?? "latest")
             : has.Digest == reference.Digest)));

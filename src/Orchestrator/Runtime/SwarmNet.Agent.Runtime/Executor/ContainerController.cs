@@ -218,6 +218,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         await _network.RemoveSandboxAsync(_task.Id, cancellationToken);
         _sandbox = null;
         executor.Dependencies.Remove(_task.Id);
+        executor.ForgetImage(_task.Id);
     }
 
     private async Task DeleteAsync(CancellationToken cancellationToken)

@@ -54,6 +54,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
             MissingAddress = MissingAddress,
             DiskProblem = DiskProblem,
             ScopesPorts = true,
+            HasOwnEngine = Engine is ContainerEngine,
             FeatureLevel = FeatureLevel.Current,
             DaemonVersion = Options.DaemonVersion,
             Routes = { Options.Routes() },
@@ -118,31 +119,54 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
         }
     }
 
-    // A registry that says it has no such image is believed: it may have been withdrawn.
+    /// <summary>Ends the warning about a task's image, if there was one.</summary>
+    internal void ForgetImage(string taskId) => Options.Problems?.Set($"image:{taskId}");
+
+    // A registry that says it has no such tag is believed: it may have been withdrawn. A digest is what the service has asked for.
     private async Task<string> PullOrTakeAsync(SwarmTask task, CancellationToken cancellationToken)
     {
         var (image, policy) = (task.Spec.Container.Image, PullPolicyLabel.Of(task.Spec.Container));
+        var (isPinned, isLocal) = (ImageSharing.IsPinned(image), LocalImage.Of(task.Spec.Container) is not null);
         try
         {
-            return await Engine.EnsureImageAsync(image, task.Spec.Container.PullOptions?.RegistryAuth ?? "", policy, cancellationToken);
+            var auth = task.Spec.Container.PullOptions?.RegistryAuth ?? "";
+            return await Engine.EnsureImageAsync(image, auth, isLocal ? PullPolicy.Never : policy, cancellationToken);
         }
-        catch (ImageException e) when (policy == PullPolicy.Always && !image.Contains('@', StringComparison.Ordinal))
+        catch (ImageException e) when (policy == PullPolicy.Always && !isPinned)
         {
             // Only the registry knows what a tag means now.
             throw new TaskException($"the image {ImageStore.Familiar(image)} could not be pulled, which {PullPolicyLabel.Name}=always requires: {e.Message}");
         }
-        catch (ImageException registry) when (registry.Error is ImageError.Unreachable or ImageError.Unauthorized or ImageError.Refused && Options.ImageFallback is { } fallback)
+        catch (ImageException registry) when (policy != PullPolicy.Never && Options.ImageFallback is { } fallback
+            && ImageReference.TryParse(image, out _, out _) && registry.Error != ImageError.NoSpace
+            && (isPinned || registry.Error != ImageError.NotFound))
         {
             try
             {
-                return await fallback(task, cancellationToken);
+                var id = await fallback(task, cancellationToken);
+                if (!isLocal && registry.Error == ImageError.NotFound)
+                {
+                    WarnOfDeletedImage(task);
+                }
+
+                return id;
             }
-            catch (ImageException nodes)
+            catch (ImageException nodes) when (!isLocal)
             {
                 throw new ImageException(registry.Error, $"{registry.Message}; {nodes.Message}", nodes);
             }
         }
     }
+
+    private void WarnOfDeletedImage(SwarmTask task) => Options.Problems?.Set($"image:{task.Id}", new NodeProblem
+    {
+        Kind = NodeProblem.Types.Area.Container,
+        Subject = $"task {Protocol.Templates.TaskTemplate.NameOf(task)}",
+        Text = $"the registry no longer has the image {task.Spec.Container.Image}, so it came from another node",
+        Remedy = "push the image again, or update the service to one that the registry has",
+        ServiceIds = { task.ServiceId },
+        IsWarning = true,
+    });
 
     private static long MemoryBytes()
     {

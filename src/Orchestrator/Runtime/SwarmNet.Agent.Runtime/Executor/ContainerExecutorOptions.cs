@@ -23,6 +23,9 @@ public sealed record ContainerExecutorOptions
     /// <summary>Where images come from when their registry is away or refuses; null for nowhere. It returns the image's id.</summary>
     public Func<SwarmTask, CancellationToken, Task<string>>? ImageFallback { get; init; }
 
+    /// <summary>Where it reports warnings for the managers; null for nowhere.</summary>
+    public NodeProblems? Problems { get; init; }
+
     /// <summary>
     /// Takes the place of <see cref="DrainDelay"/>. It returns what went wrong, or an empty text, and throws only when cancelled.
     /// </summary>

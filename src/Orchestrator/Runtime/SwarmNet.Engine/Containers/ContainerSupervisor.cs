@@ -173,14 +173,16 @@ internal sealed partial class ContainerSupervisor(
     {
         var (config, image) = (container.File.Config, images.Find(container.File.ImageId)?.Config.Config);
         var shell = config.Host.Shell.Count > 0 ? config.Host.Shell : image?.Shell is [_, ..] own ? own : null;
+        var probe = NetworkProbe.Of(config.Spec.Labels);
 
         // A standalone container shows its health even if it has ended at once.
         if ((container.IsRunning || container.Owner.Length == 0)
-            && HealthSettings.Of(config.Spec.Healthcheck, image?.Healthcheck, shell) is { } settings)
+            && HealthSettings.Of(config.Spec.Healthcheck, image?.Healthcheck, shell, probe) is { } settings)
         {
             container.Health = new HealthMonitor(
                 settings,
-                (command, started, cancellation) => execs.ProbeAsync(container, command, started, cancellation),
+                (command, started, cancellation) => probe?.RunAsync($"/proc/{container.Process?.Pid}/ns/net", started, cancellation)
+                    ?? execs.ProbeAsync(container, command, started, cancellation),
                 status => containers.Publish($"health_status: {status}", container),
                 time);
         }

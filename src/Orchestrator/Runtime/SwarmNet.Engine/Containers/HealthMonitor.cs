@@ -15,12 +15,14 @@ namespace SwarmNet.Engine.Containers;
 internal sealed record HealthSettings(
     IReadOnlyList<string> Command, TimeSpan Interval, TimeSpan Timeout, TimeSpan StartPeriod, TimeSpan StartInterval, int Retries)
 {
-    /// <summary>The settings; null without a check.</summary>
-    public static HealthSettings? Of(HealthConfig? service, ImageHealthcheck? image, IReadOnlyList<string>? shell = null)
+    /// <summary>The settings; null without a check. A <see cref="NetworkProbe"/> replaces the command, and keeps the times.</summary>
+    public static HealthSettings? Of(
+        HealthConfig? service, ImageHealthcheck? image, IReadOnlyList<string>? shell = null, NetworkProbe? probe = null)
     {
         var test = service?.Test is { Count: > 0 } own ? own : image?.Test ?? (IReadOnlyList<string>)[];
         string[]? command = test switch
         {
+            _ when probe is not null && service?.Test is not ["NONE", ..] => [],
             ["CMD", _, ..] => [.. test.Skip(1)],
             ["CMD-SHELL", var line, ..] => [.. shell ?? ["/bin/sh", "-c"], line],
             _ => null,

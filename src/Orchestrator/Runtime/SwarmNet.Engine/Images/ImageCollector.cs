@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -28,6 +29,7 @@ public sealed partial class ImageCollector(
 
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private readonly KeyedLock _collecting = new();
+    private readonly ConcurrentDictionary<(string Group, string ImageId), ContainerRecord> _created = [];
     private Dictionary<string, DateTimeOffset> _lastUsed = [];
     private string[]? _history;
 
@@ -44,6 +46,15 @@ public sealed partial class ImageCollector(
 
     /// <summary>One line for each group: its name, the image of its latest container, and the image before that one.</summary>
     private string HistoryPath => Path.Combine(store.Folder, "rollback");
+
+    /// <summary>Takes note of a new container, which may be gone again before the next check. Does not block.</summary>
+    public void NoteCreated(ContainerRecord container)
+    {
+        if (HighPercent < 100 && container.Labels.TryGetValue(groupLabel, out var group))
+        {
+            _created[(group, container.ImageId)] = container;
+        }
+    }
 
     /// <summary>Checks the disk every 30 seconds, and returns when it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -82,24 +93,32 @@ public sealed partial class ImageCollector(
     {
         using var turn = await _collecting.EnterAsync("", cancellationToken);
         var (users, images) = (containers(), store.List());
-        var history = Remember(users, images);
-        var kept = users.Where(user => !HasEnded(user, now)).Select(user => user.ImageId).Concat(history[false]).ToHashSet();
+        var created = _created.Keys.Select(key => _created.TryRemove(key, out var container) ? container : null).OfType<ContainerRecord>();
+        var history = Remember([.. users.Concat(created)], images);
+        var kept = users.Where(user => !HasEnded(user)).Select(user => user.ImageId).Concat(history[false]).ToHashSet();
+
+        // The owner of a container that has just ended may not have read its exit status yet.
+        var used = users.Where(user => now - user.FinishedAt < s_minAge).Select(user => user.ImageId).Concat(kept).ToHashSet();
         _lastUsed = images.ToDictionary(
-            image => image.Id, image => kept.Contains(image.Id) ? now : _lastUsed.GetValueOrDefault(image.Id, now));
+            image => image.Id, image => used.Contains(image.Id) ? now : _lastUsed.GetValueOrDefault(image.Id, now));
         if (!isUrgent && UsedPercent(store.Folder) <= HighPercent)
         {
             return false;
         }
 
         var (idle, hasRemoved) = (history[true].ToHashSet(), false);
-        var candidates = images.Reverse().Where(one => one.CanBePulled && now - _lastUsed[one.Id] >= s_minAge && !store.IsProtected(one.Id))
+        var unused = images.Reverse().Where(one => one.CanBePulled && !kept.Contains(one.Id) && !store.IsProtected(one.Id)
+            && (store.KeptKeys is null ? !IsCopy(one) : !store.IsKept(one.Id))).ToLookup(one => now - _lastUsed[one.Id] >= s_minAge);
+        var hasOthersSoon = unused[false].Any(one => !idle.Contains(one.Id));
+        var candidates = unused[true]
             .OrderBy(one => idle.Contains(one.Id)).ThenBy(one => users.Any(user => user.ImageId == one.Id))
-                .ThenBy(one => _lastUsed[one.Id]);
+            .ThenBy(one => _lastUsed[one.Id]);
         foreach (var image in candidates)
         {
             // The image of an idle group goes only as a last resort: when the disk is still above the high mark, or a pull needs its room.
             if (isUrgent ? hasRemoved && idle.Contains(image.Id)
-                : UsedPercent(store.Folder) <= (idle.Contains(image.Id) ? HighPercent : LowPercent))
+                : idle.Contains(image.Id) ? hasOthersSoon || UsedPercent(store.Folder) <= HighPercent
+                : UsedPercent(store.Folder) <= LowPercent)
             {
                 break;
             }
@@ -120,10 +139,14 @@ public sealed partial class ImageCollector(
         return hasRemoved;
     }
 
-    /// <summary>An owner never starts a container twice. The delay lets it read the exit status first.</summary>
-    private bool HasEnded(ContainerRecord user, DateTimeOffset now) =>
-        RemoveContainer is not null && user is { Config.Owner.Length: > 0, State: ContainerState.Exited }
-            && now - user.FinishedAt >= s_minAge;
+    /// <summary>It came from another node by its ID, without a manifest. No registry has it, so only the leader can give it up.</summary>
+    private bool IsCopy(ImageRecord image) =>
+        image.RepoDigests.Any(name => name.EndsWith(image.Id, StringComparison.Ordinal))
+        && store.Manifests.Find(image.Id, image.Id) is null;
+
+    /// <summary>An owner never starts a container twice.</summary>
+    private bool HasEnded(ContainerRecord user) =>
+        RemoveContainer is not null && user is { Config.Owner.Length: > 0, State: ContainerState.Exited, FinishedAt: not null };
 
     private async Task RemoveEndedAsync(ContainerRecord user, CancellationToken cancellationToken)
     {

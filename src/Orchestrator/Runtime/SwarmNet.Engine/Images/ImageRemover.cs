@@ -6,7 +6,8 @@ internal sealed class ImageRemover(ImageStore store, ImageCatalog catalog)
     public PrunedImages Prune(Func<ImageRecord, bool> isUnwanted, CancellationToken cancellationToken)
     {
         var (removed, bytes) = (new List<RemovedImage>(), 0L);
-        foreach (var image in store.List().Where(image => isUnwanted(image) && !store.IsInUse(image.Id) && !store.IsProtected(image.Id)))
+        foreach (var image in store.List()
+            .Where(image => isUnwanted(image) && !store.IsInUse(image.Id) && !store.IsProtected(image.Id) && !store.IsKept(image.Id)))
         {
             cancellationToken.ThrowIfCancellationRequested();
             var parts = Remove(image.Id, force: true);

@@ -35,6 +35,12 @@ public sealed class ImageStore : IImageStore, IDisposable
     /// <summary>Whether a container with an unreadable record may use the image. Only a removal by name deletes it then.</summary>
     internal Func<string, bool> IsProtected { get; set; } = _ => false;
 
+    /// <summary>
+    /// <see cref="Protocol.ImageSharing.KeyOfId"/> of the images without a registry that the swarm needs, which no prune removes. Null
+    /// while no manager has said so.
+    /// </summary>
+    internal IReadOnlySet<ulong>? KeptKeys { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Configuration files of the images that are left out because a layer is missing or damaged.</summary>
     public IReadOnlyList<string> IncompleteImages => _catalog.Incomplete;
 
@@ -46,6 +52,8 @@ public sealed class ImageStore : IImageStore, IDisposable
 
     /// <summary>Completes at the next change of images or their names.</summary>
     internal Task Changed => _catalog.Changed;
+
+    internal bool IsKept(string id) => KeptKeys?.Contains(Protocol.ImageSharing.KeyOfId(id)) == true;
 
     /// <summary>Releases the writers' lock; the files need no closing.</summary>
     public void Dispose() => _writing.Dispose();
@@ -224,7 +232,8 @@ public sealed class ImageStore : IImageStore, IDisposable
     }
 
     /// <summary>Registers an image whose layers came one by one; null when one is not there any more.</summary>
-    /// <remarks><paramref name="manifests"/> lead from what the name stands for to the configuration. Without any the image gets no name.</remarks>
+    /// <remarks><paramref name="manifests"/> lead from what the name stands for to the configuration.
+    /// Without any the image gets no name, unless the name's digest is the image's own ID.</remarks>
     internal async Task<ImageRecord?> AddPulledAsync(byte[] configJson, ImageReference name, IReadOnlyList<byte[]> manifests, CancellationToken cancellationToken)
     {
         using var turn = await LockAsync(cancellationToken);
@@ -234,7 +243,8 @@ public sealed class ImageStore : IImageStore, IDisposable
         }
 
         Manifests.Add(Digest(configJson), manifests);
-        var image = manifests.Count == 0 ? _catalog.Add(configJson, [], null)
+        var image = manifests.Count == 0
+            ? _catalog.Add(configJson, [], name.Digest == Digest(configJson) ? $"{name.Repository}@{name.Digest}" : null)
             : _catalog.Add(configJson, name.Digest is null ? [name] : [], $"{name.Repository}@{Digest(manifests[0])}");
         Report(new ImageEvent("pull", name.ToString(), name.Repository));
         return image;

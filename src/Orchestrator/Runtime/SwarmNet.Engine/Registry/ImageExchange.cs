@@ -23,6 +23,12 @@ public sealed class ImageExchange(ImageStore store)
     public IEnumerable<string> Names() =>
         store.List().SelectMany(image => image.RepoDigests.Where(name => store.Manifests.Find(image.Id, name.Split('@')[^1]) is not null).Concat(image.RepoTags));
 
+    /// <summary>The IDs of all images, newest first.</summary>
+    internal IEnumerable<string> Ids() => store.List().Select(image => image.Id);
+
+    /// <summary>Sets <see cref="ImageStore.KeptKeys"/>.</summary>
+    internal void Keep(IReadOnlySet<ulong>? keys) => store.KeptKeys = keys;
+
     /// <summary>One part of an image; nothing of another image, whatever <paramref name="part"/> is.</summary>
     /// <param name="name">The image.</param>
     /// <param name="part">The digest of an index, a manifest, the configuration or an uncompressed layer; empty for the configuration.</param>
@@ -40,14 +46,18 @@ public sealed class ImageExchange(ImageStore store)
     /// layers stay, for the next try.
     /// </summary>
     /// <exception cref="ImageException">The peer sent something else or too much, it is not trusted with a tag, or the disk is full. What its reader throws passes.</exception>
-    public async Task<ImageRecord> TakeAsync(ImageReference name, ImagePeer peer, CancellationToken cancellationToken)
+    public Task<ImageRecord> TakeAsync(ImageReference name, ImagePeer peer, CancellationToken cancellationToken) =>
+        TakeAsync(name, peer, sizeBytes: null, cancellationToken);
+
+    /// <summary>With <paramref name="sizeBytes"/>, the name's digest is the ID of an image whose files have that size.</summary>
+    internal async Task<ImageRecord> TakeAsync(ImageReference name, ImagePeer peer, long? sizeBytes, CancellationToken cancellationToken)
     {
         if (name.Digest is not null && store.Find(name.ToString()) is { } here)
         {
             return here;
         }
 
-        var (config, manifest, chain) = await DescribeAsync(name, peer, cancellationToken);
+        var (config, manifest, chain) = await DescribeAsync(name, peer, isById: sizeBytes is not null, cancellationToken);
         var layers = ImageStore.ParseConfig(config).RootFs.DiffIds;
         var brought = new List<string>();
         try
@@ -57,7 +67,9 @@ public sealed class ImageExchange(ImageStore store)
                 foreach (var (index, diffId) in layers.Index().Where(layer => !store.Layers.Contains(layer.Item)))
                 {
                     await using var file = store.Layers.CreateTemporaryFile();
-                    await ReceiveAsync(peer, diffId, file, peer.IsTrusted ? MaxLayerBytes : LimitOf(manifest?.Layers?.ElementAtOrDefault(index)), cancellationToken);
+                    var limit = peer.IsTrusted ? MaxLayerBytes
+                        : LimitOf(sizeBytes ?? manifest?.Layers?.ElementAtOrDefault(index)?.Size ?? 0);
+                    await ReceiveAsync(peer, diffId, file, limit, cancellationToken);
                     file.Position = 0;
                     brought.Add(await ImageStore.OnThread(() => store.Layers.Add(file, diffId, cancellationToken)));
                 }
@@ -79,13 +91,19 @@ public sealed class ImageExchange(ImageStore store)
         }
     }
 
-    private static long LimitOf(OciDescriptor? blob) => Math.Min(MaxLayerBytes, SlackBytes + (MaxExpansion * Math.Clamp(blob?.Size ?? 0, 0, MaxLayerBytes)));
+    private static long LimitOf(long bytes) => Math.Min(MaxLayerBytes, SlackBytes + (MaxExpansion * Math.Clamp(bytes, 0, MaxLayerBytes)));
 
-    private static async Task<(byte[] Config, OciManifest? Manifest, List<byte[]> Chain)> DescribeAsync(ImageReference name, ImagePeer peer, CancellationToken cancellationToken)
+    private static async Task<(byte[] Config, OciManifest? Manifest, List<byte[]> Chain)> DescribeAsync(
+        ImageReference name, ImagePeer peer, bool isById, CancellationToken cancellationToken)
     {
         if (name.Digest is null)
         {
             return peer.IsTrusted ? ((await ReadAsync("")).Bytes, null, []) : throw new ImageException(ImageError.Invalid, $"{name} has no digest by which it could be verified");
+        }
+
+        if (isById)
+        {
+            return ((await ReadAsync(name.Digest)).Bytes, null, []);
         }
 
         // The peer has only the variant that it pulled, which may be a lower one than this machine prefers.

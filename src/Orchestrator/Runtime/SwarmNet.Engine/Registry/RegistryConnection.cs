@@ -135,7 +135,14 @@ internal sealed class RegistryConnection : IDisposable
 
             using (response)
             {
-                throw Refused(what, response.StatusCode, RegistryErrors.Describe(await ReadAsync(response, deadline.Token)));
+                var errors = RegistryErrors.Describe(await ReadAsync(response, deadline.Token));
+
+                // Any web server says 404, such as a service on port 80 of "localhost". Only a registry's own answer is final.
+                throw response.StatusCode == HttpStatusCode.NotFound && request.Method == HttpMethod.Get && errors is null
+                    && what.Contains("/manifests/", StringComparison.Ordinal)
+                    && !response.Headers.Contains("Docker-Distribution-Api-Version")
+                    ? new ImageException(ImageError.Refused, $"{what}: the server answered 404, and does not seem to be a registry")
+                    : Refused(what, response.StatusCode, errors);
             }
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

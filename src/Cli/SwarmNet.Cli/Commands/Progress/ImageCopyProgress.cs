@@ -1,0 +1,63 @@
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands.Progress;
+
+/// <summary>Waits until images without a registry are on two nodes. The leader has them copied in any case.</summary>
+internal static class ImageCopyProgress
+{
+    // Outlasts the election of a leader. A copy that is under way has its own timeouts.
+    private static readonly TimeSpan s_idleTimeout = TimeSpan.FromSeconds(20);
+
+    /// <param name="context">Engine and clock.</param>
+    /// <param name="specs">Specifications of services.</param>
+    /// <param name="timeout">Null: as long as a copy is under way.</param>
+    public static void Wait(CliContext context, IEnumerable<Json> specs, TimeSpan? timeout = null)
+    {
+        var pins = from spec in specs
+                   let container = spec.At("TaskTemplate", "ContainerSpec")
+                   let pin = LocalImage.Parse(container.Text("Labels", KnownLabels.LocalImage.Name))
+                   where pin is not null && container.Text("Labels", KnownLabels.PullPolicy.Name) != "never"
+                       && container.Text("Image").EndsWith(pin.Id, StringComparison.Ordinal)
+                   select (pin.Id, Name: ImageName.WithoutDigest(container.Text("Image")));
+        var start = context.Time.GetTimestamp();
+        foreach (var (id, name) in pins.DistinctBy(pin => pin.Id))
+        {
+            var busyAt = context.Time.GetTimestamp();
+            if (!Convergence.Wait(context, IsCopied))
+            {
+                throw new CliException($"Interrupted. The swarm goes on copying the image {name} to a second node.", 130);
+            }
+
+            bool IsCopied()
+            {
+                var copies = Ask(context.Client, id);
+                if (copies.Exists && copies.Items("NodeIDs").Count >= Math.Max(copies.Number("Wanted"), 1))
+                {
+                    return true;
+                }
+
+                busyAt = copies.IsTrue("Copying") ? context.Time.GetTimestamp() : busyAt;
+                var place = copies.Items("NodeIDs").Count == 0 ? "no node that is up" : "one node only";
+                return context.Time.GetElapsedTime(busyAt) < s_idleTimeout && !(context.Time.GetElapsedTime(start) >= timeout) ? false
+                    : throw new CliException(string.Join("\n  ", copies.Items("Errors").Select(error => error.Text()).Prepend(
+                        $"the image {name} has no registry and is on {place}, so new tasks may not get it. The swarm keeps trying.")));
+            }
+        }
+    }
+
+    private static Json Ask(EngineClient client, string id)
+    {
+        try
+        {
+            return client.Get($"/swarmnet/images/{id}/copies");
+        }
+        catch (Exception error) when (error is EngineException { Status: >= 500 } or EngineUnreachableException)
+        {
+            return Json.Absent;
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.History;
+using SwarmNet.Manager.Orchestrators;
+using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
+
+namespace SwarmNet.Features.Dependencies;
+
+/// <summary>Releases a held update when it has nothing left to wait for, and rolls it back when one of its jobs has failed.</summary>
+internal sealed class UpdateGate : QueueReconciler
+{
+    public const string Settling = "waiting for the rest of the deployment";
+
+    // Holds are few and short, so they are polled.
+    private static readonly TimeSpan s_pace = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>What a service with a hold waits for; null for nothing.</summary>
+    public static UnmetDependency? Obstacle(StoreView view, Service service, DateTimeOffset now)
+    {
+        var unmet = AwaitedJobs.Unmet(view, service, service.Hold.JobsAfter, now);
+
+        // A job that has failed may be about to be replaced, and one that has just started may belong to the service's next update.
+        var isSettled = now >= service.Hold.NotBefore.ToDateTimeOffset() && !(UpdateGateFeature.IsInStack(service)
+            && AwaitedJobs.Of(view, service).Any(job => (now - job.StartedAt).Duration() < UpdateGateFeature.SettleTime));
+        return unmet is { IsHopeless: false } || isSettled ? unmet : new(Settling);
+    }
+
+    public override bool Wants(in StoreEvent change) => change.After is Service { Hold: not null };
+
+    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(((Service)change.After!).Id, now);
+
+    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) =>
+        view.Services.All.Where(service => service.Hold is not null).Select(service => service.Id);
+
+    protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
+    {
+        if (view.Services.Get(id) is not { Hold: not null } service)
+        {
+            return;
+        }
+
+        Queue.Mark(id, now + s_pace);
+        if (Next(view, service, now) is { } next)
+        {
+            batch.Add(transaction => transaction.TryUpdate(next));
+        }
+    }
+
+    /// <summary>The service as it is to be stored; null if it stays as it is.</summary>
+    private static Service? Next(StoreView view, Service service, DateTimeOffset now)
+    {
+        if (!service.IsOnHold())
+        {
+            return new Service(service) { Hold = null };
+        }
+
+        // No further task may be made of a previous specification that the swarm no longer allows.
+        var obstacle = HostAccessPolicy.Allows(view, service.PreviousSpec) ? Obstacle(view, service, now) : null;
+        if (obstacle is { IsHopeless: false } && (service.IsStopped() || obstacle.Reason == service.UpdateStatus.Message))
+        {
+            return null;
+        }
+
+        var (next, time) = (service.Clone(), now.ToTimestamp());
+        if (obstacle is { IsHopeless: true })
+        {
+            Abandon(view, next, obstacle.Reason, time);
+            return next;
+        }
+
+        if (obstacle is null)
+        {
+            (next.Hold, next.AbandonedTask) = (null, null);
+        }
+
+        if (!service.IsStopped())
+        {
+            next.UpdateStatus.Message = obstacle?.Reason ?? "update in progress";
+            ServiceHistory.Follow(next, failure: null, time);
+        }
+
+        return next;
+    }
+
+    /// <summary>Leaves the service as if the update had never come, so that a rollback still leads to the version before.</summary>
+    private static void Abandon(StoreView view, Service service, string reason, Timestamp now)
+    {
+        var (wanted, hold) = (service.Spec, service.Hold);
+        service.UpdateStatus =
+            new() { State = State.UpdateRollbackStarted, Message = $"update rolled back: it was {reason}", StartedAt = now };
+        ServiceHistory.Follow(service, failure: null, now);
+        (service.Spec, service.SpecVersion) = (service.PreviousSpec, service.PreviousSpecVersion);
+        (service.PreviousSpec, service.PreviousSpecVersion) = (hold.EarlierSpec, hold.EarlierSpecVersion);
+        (service.Hold, service.AbandonedTask) = (null, wanted.Task);
+
+        // No rollback stops or starts a service.
+        service.PreviousSpec?.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+        if (KnownLabels.Stopped.TextIn(service.Spec.Annotations.Labels) is { } stopped)
+        {
+            service.PreviousSpec?.Annotations.Labels.Add(KnownLabels.Stopped.Name, stopped);
+        }
+
+        ServiceHistory.RolledBack(service, wanted, now);
+
+        // Only an earlier update that was still under way leaves tasks to replace.
+        if (!view.TasksOfService(service.Id)
+            .Any(task => task.IsRunnable() && DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId))))
+        {
+            (service.UpdateStatus.State, service.UpdateStatus.CompletedAt) = (State.UpdateRollbackCompleted, now);
+            ServiceHistory.Follow(service, failure: null, now);
+        }
+    }
+}
