@@ -10,6 +10,7 @@ list() {
     echo "  footprint       the same two: memory idle, in use and after it, size, start of the command line"
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
+    echo "  deploy          [MEGABYTES] [ROUNDS] a change in an image's last layer until three hosts serve it: deploy --build against Docker with a registry"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network and Docker's; in the guest also Docker's VIP, mesh and encryption"
     echo "  wireguard       [guest|idle] task to task over WireGuard against a plain WireGuard link; in the guest with the kernel's; or idle hosts with 1,000 peers against Docker's"
@@ -94,6 +95,13 @@ add_wireguard_peers() {
     done
     # The first peers were probed while the mesh was small, and WireGuard repeats an unanswered handshake for 90 s.
     [ -n "$smoke" ] || sleep 150
+}
+
+deploy() {
+    local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
+    packages crun buildah busybox-static docker.io docker-registry iproute2 curl procps jq
+    [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
+    perf/deploy.sh "$swarm" "$@"
 }
 
 dataplane() {
@@ -435,6 +443,7 @@ smoke() {
     fi
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
+    has deploy dockerd docker docker-registry buildah crun busybox curl jq && try deploy deploy 8 1
     has paths crun busybox jq nft && try paths paths host
     has wireguard crun busybox jq wg wireguard-go && try wireguard wireguard
     has "wireguard idle" dockerd docker crun busybox curl jq wg wireguard-go && try "wireguard idle" control_plane idle wireguard
@@ -449,6 +458,7 @@ case "${1:-}" in
     footprint) control_plane footprint ;;
     engine) control_plane engine ;;
     lossless) control_plane lossless ;;
+    deploy) shift; deploy "$@" ;;
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
