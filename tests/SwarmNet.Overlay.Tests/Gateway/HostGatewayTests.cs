@@ -42,6 +42,25 @@ public sealed class HostGatewayTests
         Assert.That(_net.Exec("host", $"ip route get {address}"), Does.Contain("dev swgwac120002 src 172.18.0.1"));
     }
 
+    // A new namespace inherits the settings of a real host, so the task has them too.
+    [TestCase("all.arp_ignore=1")]
+    [TestCase("all.arp_ignore=2")]
+    [TestCase("default.arp_ignore=2")]
+    [TestCase("all.arp_filter=1")]
+    [TestCase("all.arp_announce=2")]
+    [TestCase("all.rp_filter=1")]
+    [TestCase("default.forwarding=0")]
+    public void Host_and_task_reach_each_other_and_the_port_forwards_under(string setting)
+    {
+        _net.Exec("host", "ip addr add 192.0.2.1/32 dev lo");
+        using HostGateway gateway = Open();
+        _net.Exec("host", $"sysctl -w net.ipv4.conf.{setting}");
+        _net.Exec("task", $"sysctl -w net.ipv4.conf.{setting}");
+        IPAddress address = gateway.Attach(_net["task"], "eth1");
+        Assert.That(_net.Exec("host", $"busybox ping -c1 -W5 -I 192.0.2.1 {address}"), Does.Contain("1 packets received"));
+        Assert.That(_net["host"].TryGetSysctl("net.ipv4.conf.swgwac120002.forwarding"), Is.EqualTo("1"));
+    }
+
     [Test]
     public void Attaching_again_keeps_the_address_also_by_another_process()
     {

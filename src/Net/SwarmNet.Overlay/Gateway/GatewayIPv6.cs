@@ -19,6 +19,9 @@ internal sealed class GatewayIPv6
     // The host solicits neighbours for forwarded packets only from a link-local address (net/ipv6/ndisc.c, ndisc_send_ns).
     private static readonly IPAddress _linkLocal = IPAddress.Parse("fe80::1");
 
+    // RT_TABLE_DEFAULT, behind the rules by which a server answers the routing mesh's clients (see ReturnRoutes6).
+    private static readonly RuleEntry _lastResort = new() { IsIPv6 = true, Priority = 32_900, Table = 253 };
+
     private readonly NetworkNamespace? _host;
     private readonly IPNetwork _subnet;
     private readonly IPv4Prefix _subnet4;
@@ -26,6 +29,7 @@ internal sealed class GatewayIPv6
     private readonly NfTablesSocket _netfilter;
     private readonly ManagedNfTable _table;
     private readonly HashSet<IPAddress> _attached = [];
+    private readonly HashSet<IPAddress> _egressOnly = [];
     private List<GatewayPort> _ports = [];
 
     /// <exception cref="OverlayException">The subnet is too small, or the host has IPv6 turned off.</exception>
@@ -55,7 +59,10 @@ internal sealed class GatewayIPv6
     }
 
     /// <summary>Idempotent. The subnet is not on the link, where the target is alone: it reaches its neighbours through the host.</summary>
-    public void Attach(VethPair pair, Rtnetlink targetSide)
+    /// <param name="pair">The link.</param>
+    /// <param name="targetSide">A socket in the target's namespace.</param>
+    /// <param name="isEgressOnly">No published port leads to the address, so a server need not listen there.</param>
+    public void Attach(VethPair pair, Rtnetlink targetSide, bool isEgressOnly)
     {
         if (pair.Mtu < Networks.OverlayNetworkOptions.MinimumMtu6)
         {
@@ -65,14 +72,24 @@ internal sealed class GatewayIPv6
         RouteTo(pair.Address, pair.PortName);
         HostSysctl.Set(pair.Target, $"net/ipv6/conf/{pair.InterfaceName}/disable_ipv6", "0");
         (int link, IPAddress gateway) = (targetSide.GetLink(pair.InterfaceName).Index, AddressOf(_subnet4.First));
-        targetSide.Execute(new RtnetlinkBatch()
+        var route = new RouteEntry { Destination = new IPNetwork(IPAddress.IPv6Any, 0), Gateway = gateway, Link = link };
+        RtnetlinkBatch batch = new RtnetlinkBatch()
             .EnsureAddress(Unrouted(link, AddressOf(pair.Address), _subnet.PrefixLength))
-            .ReplaceRoute(new RouteEntry { Destination = new IPNetwork(gateway, 128), Link = link })
-            .ReplaceRoute(new RouteEntry { Destination = new IPNetwork(IPAddress.IPv6Any, 0), Gateway = gateway, Link = link }));
+            .ReplaceRoute(new RouteEntry { Destination = new IPNetwork(gateway, 128), Link = link });
+        targetSide.Execute(isEgressOnly
+            ? batch.ReplaceRoute(route with { Table = _lastResort.Table }).EnsureRule(_lastResort)
+            : batch.ReplaceRoute(route));
         _attached.Add(pair.Address);
+        _ = isEgressOnly && _egressOnly.Add(pair.Address);
     }
 
-    public void Detach(IPAddress address) => _attached.Remove(address);
+    public void Detach(IPAddress address)
+    {
+        _attached.Remove(address);
+        _egressOnly.Remove(address);
+    }
+
+    public bool IsEgressOnly(IPAddress address) => _egressOnly.Contains(address);
 
     /// <summary>The destination of the host's route to the namespace with this IPv4 address; null if that has no IPv6.</summary>
     public IPNetwork? RouteOf(IPAddress address) => _attached.Contains(address) ? new IPNetwork(AddressOf(address), 128) : null;
@@ -100,7 +117,7 @@ internal sealed class GatewayIPv6
             .. from port in ports
                where port is { HostIp: null, Scope: null, IsOnIngress: false, Backends.Count: 1 } && port.LastPort == port.Port
                let backend = port.Backends[0]
-               where _attached.Contains(backend.Ip)
+               where _attached.Contains(backend.Ip) && !IsEgressOnly(backend.Ip)
                select new GatewayPort(port.Protocol, port.Port, AddressOf(backend.Ip), backend.TargetPort),
         ];
         List<GatewayPort> changed = [.. before.Except(_ports), .. _ports.Except(before)];

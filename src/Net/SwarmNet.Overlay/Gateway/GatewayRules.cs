@@ -41,7 +41,7 @@ internal static class GatewayRules
         return batch;
     }
 
-    /// <summary>The same for IPv6, which only open namespaces have.</summary>
+    /// <summary>The same for IPv6.</summary>
     public static NfTablesBatch Define6(IPNetwork subnet, IReadOnlyList<GatewayPort> ports)
     {
         var batch = new NfTablesBatch();
@@ -63,12 +63,12 @@ internal static class GatewayRules
         }
 
         // The subnet may be routed to this host, and still only published ports are open.
-        batch.AddRule(Table6, "forward").InInterface(Open).Accept();
-        batch.AddRule(Table6, "forward").OutInterface(Open).ConntrackState(NfCtState.Established | NfCtState.Related).Accept();
-        batch.AddRule(Table6, "forward").OutInterface(Open).ConntrackStatus(ConntrackStatus.DestinationNat).Accept();
-        batch.AddRule(Table6, "forward").OutInterface(Open).Drop();
+        batch.AddRule(Table6, "forward").InInterface(Open).OutInterface(Open).Accept();
+        batch.AddRule(Table6, "forward").OutInterface(Attached).ConntrackState(NfCtState.Established | NfCtState.Related).Accept();
+        batch.AddRule(Table6, "forward").OutInterface(Attached).ConntrackStatus(ConntrackStatus.DestinationNat).Accept();
+        batch.AddRule(Table6, "forward").OutInterface(Attached).Drop();
 
-        batch.AddRule(Table6, "postrouting").Not.OutInterface(Open).SourceIn(subnet).Masquerade();
+        batch.AddRule(Table6, "postrouting").Not.OutInterface(Attached).SourceIn(subnet).Masquerade();
         batch.AddRule(Table6, "postrouting").OutInterface(Open).ConntrackStatus(ConntrackStatus.DestinationNat).SourceIn(subnet)
             .Masquerade();
         return batch;

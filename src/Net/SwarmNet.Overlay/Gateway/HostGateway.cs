@@ -200,7 +200,8 @@ public sealed partial class HostGateway : IDisposable
             if (!inspectOnly && repairs.Count > 0)
             {
                 AddHostRoute(address, isOpen);
-                (hasIPv6 ? _ipv6 : null)?.Attach(pair, targetSide);
+                AddGatewayNeighbour(pair, targetSide);
+                (hasIPv6 ? _ipv6 : null)?.Attach(pair, targetSide, _ipv6!.IsEgressOnly(address));
             }
 
             return repairs;
@@ -288,6 +289,8 @@ public sealed partial class HostGateway : IDisposable
             using Rtnetlink targetSide = Rtnetlink.Open(target);
             IReadOnlyList<LinkEntry> links = _links.GetLinks();
             IPAddress address = FindAddress(links, targetSide.FindLink(interfaceName)) ?? Allocate(links);
+            bool isEgressOnly = ipv6 is null && _options.HasIPv6Egress && IPv6Settings.IsOn(target, "lo");
+            ipv6 ??= isEgressOnly ? _ipv6 : null;
             VethPair pair = PairOf(target, interfaceName, address, isOpen) with
             {
                 Mac = mac ?? address.ToMac(),
@@ -296,8 +299,31 @@ public sealed partial class HostGateway : IDisposable
             _ipv6?.Detach(address); // an earlier holder of the address may have gone with its namespace
             pair.Ensure(_links, targetSide);
             AddHostRoute(address, isOpen);
-            ipv6?.Attach(pair, targetSide);
+            AddGatewayNeighbour(pair, targetSide);
+            ipv6?.Attach(pair, targetSide, isEgressOnly);
             return address;
+        }
+    }
+
+    /// <summary>
+    /// The gateway's address is not on the port, so a host with arp_ignore does not answer for it (net/ipv4/arp.c, arp_ignore). A new
+    /// namespace inherits that setting, and with the value 2 would ignore the host, which asks from an address of another subnet.
+    /// </summary>
+    private void AddGatewayNeighbour(VethPair pair, Rtnetlink targetSide)
+    {
+        targetSide.Execute(new RtnetlinkBatch().ReplaceNeighbour(new NeighbourEntry
+        {
+            Link = targetSide.GetLink(pair.InterfaceName).Index,
+            Address = Gateway,
+            LinkLayerAddress = _links.GetLink(pair.PortName).Address,
+        }));
+        foreach (string link in (ReadOnlySpan<string>)["all", pair.InterfaceName])
+        {
+            string setting = $"net/ipv4/conf/{link}/arp_ignore";
+            if (HostSysctl.TryGet(pair.Target, setting) == "2")
+            {
+                HostSysctl.TrySet(pair.Target, setting, "1");
+            }
         }
     }
 
@@ -365,6 +391,9 @@ public sealed partial class HostGateway : IDisposable
     {
         string port = PortOf(address, isOpen);
         HostSysctl.TrySet(_options.Namespace, $"net/ipv4/conf/{port}/route_localnet", "1");
+
+        // A new link has the value of conf/default, whatever ip_forward says.
+        HostSysctl.TrySet(_options.Namespace, $"net/ipv4/conf/{port}/forwarding", "1");
         if (isOpen)
         {
             // Each is alone on its link and takes the subnet for it: the host answers for the others, and at once.

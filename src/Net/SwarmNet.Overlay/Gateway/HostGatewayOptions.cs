@@ -21,6 +21,9 @@ public sealed record HostGatewayOptions
     /// <summary>IPv6 addresses for open namespaces that ask for one; null = none. It must not be smaller than the IPv4 subnet.</summary>
     public IPNetwork? IPv6Subnet { get; init; }
 
+    /// <summary>Whether every attached namespace reaches IPv6 servers too, from an address of <see cref="IPv6Subnet"/>.</summary>
+    public bool HasIPv6Egress { get; init; }
+
     /// <summary>Where a subnet is looked for.</summary>
     public IReadOnlyList<SubnetPool> Pools { get; init; } = SubnetPool.Defaults;
 

@@ -242,6 +242,8 @@ internal sealed class IngressLink(RoutingMeshOptions options, NfTablesSocket net
     private List<Repair> RepairSettings(State state, bool inspectOnly)
     {
         var repairs = new List<Repair>();
+        _ = inspectOnly || state.Link == 0
+            || HostSysctl.TrySet(options.Namespace, $"net/ipv4/conf/{options.IngressInterface}/forwarding", "1");
         foreach ((string setting, string value) in (ReadOnlySpan<(string, string)>)[("route_localnet", "1"), ("arp_ignore", "8")])
         {
             string name = $"net/ipv4/conf/{options.IngressInterface}/{setting}";

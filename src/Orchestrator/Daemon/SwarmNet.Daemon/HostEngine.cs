@@ -80,6 +80,7 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
                 Mtu = options.Mtu,
                 GatewaySubnet = options.BridgeSubnet,
                 GatewayIPv6Subnet = options.BridgeHasIPv6 ? options.BridgeIPv6Subnet ?? UniqueLocalSubnet() : null,
+                EgressIPv6Subnet = UniqueLocalSubnet(),
                 BridgeHostAddress = options.BridgeHostAddress,
                 Dns = options.Dns,
             },

@@ -22,12 +22,12 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     /// <summary>The mesh's own table limits what passes its link.</summary>
     private static readonly ForwardRule _wireGuard = new(PeerMeshOptions.DefaultLinkName, IsFrom: true) { IsAlsoInput = true };
 
-    private readonly IReadOnlyList<ForwardRule> _rules;
     private readonly Protocol.NodeProblems _problems;
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
     private readonly RefreshLoop _loop;
     private readonly Timer _poll;
+    private volatile IReadOnlyList<ForwardRule> _rules;
     private volatile bool _isEnabled;
     private List<string> _reported = [];
 
@@ -56,6 +56,9 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         new(options.IngressInterface, IsFrom: true) { HasIPv6 = true },
         new(options.IngressInterface, IsFrom: false) { HasIPv6 = true },
     ];
+
+    /// <summary>The options as the gateway has settled them.</summary>
+    public void UseGateway(HostEdgeOptions options) => _rules = RulesOf(options);
 
     /// <summary>Adds the rules in the background, and keeps them from now on.</summary>
     public void Enable()

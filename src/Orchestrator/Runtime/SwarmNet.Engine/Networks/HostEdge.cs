@@ -21,6 +21,9 @@ public sealed partial class HostEdge : IAsyncDisposable
     /// <summary>Among the names of changed tables: addresses, routes or routing rules were removed from the host.</summary>
     internal const string HostRouting = "host routing";
 
+    // RFC 8200 §5.
+    private const int MinimumIPv6Mtu = 1280;
+
     // user_namespaces(7): only the initial namespace maps all ids.
     internal static readonly bool IsInUserNamespace =
         File.Exists("/proc/self/uid_map") && !File.ReadAllText("/proc/self/uid_map").Contains("4294967295", StringComparison.Ordinal);
@@ -109,15 +112,19 @@ public sealed partial class HostEdge : IAsyncDisposable
                 Watch();
                 if (_gateway is null)
                 {
+                    _gatewayMtu = _options.Mtu ?? UplinkMtu();
+                    var egress6 = _gatewayMtu >= MinimumIPv6Mtu && HasOnlyIPv6Route() ? _options.EgressIPv6Subnet : null;
                     _gateway = HostGateway.Open(new HostGatewayOptions
                     {
                         Name = _options.GatewayBridge,
                         Subnet = _options.GatewaySubnet is not null && HasAttachedContainers() ? null : _options.GatewaySubnet,
-                        IPv6Subnet = IPv6Subnet,
-                        Mtu = _gatewayMtu = _options.Mtu ?? UplinkMtu(),
+                        IPv6Subnet = IPv6Subnet ?? egress6,
+                        HasIPv6Egress = egress6 is not null,
+                        Mtu = _gatewayMtu,
                         Pools = _options.AddressPools,
                         Taken = [.. TakenSubnets(), .. HostPeers.Read()],
                     });
+                    _firewall.UseGateway(_options with { GatewayIPv6Subnet = IPv6Subnet ?? egress6 });
                     _firewall.Enable();
                     if (_options.GatewaySubnet is { } wanted && wanted != _gateway.Subnet)
                     {
@@ -232,8 +239,19 @@ public sealed partial class HostEdge : IAsyncDisposable
     {
         const int Ethernet = 1500;
         using var links = Rtnetlink.Open();
-        var uplink = links.GetRoutes(0).FirstOrDefault(route => route.Destination is { PrefixLength: 0, BaseAddress.AddressFamily: AddressFamily.InterNetwork });
+        var uplink = DefaultRoutes(links).FirstOrDefault();
         return uplink?.Link is { } index && links.GetLinks().FirstOrDefault(link => link.Index == index) is { Mtu: <= ushort.MaxValue and var mtu } ? mtu : Ethernet;
+    }
+
+    /// <summary>Those of IPv4 come first. An IPv6 route over the loopback link, whose index is 1, only rejects.</summary>
+    private static IEnumerable<RouteEntry> DefaultRoutes(Rtnetlink links) => links.GetRoutes(0)
+        .Where(route => route.Destination.PrefixLength == 0)
+        .Where(route => route.Destination.BaseAddress.AddressFamily == AddressFamily.InterNetwork || route.Link != 1);
+
+    private static bool HasOnlyIPv6Route()
+    {
+        using var links = Rtnetlink.Open();
+        return DefaultRoutes(links).FirstOrDefault()?.Destination.BaseAddress.AddressFamily == AddressFamily.InterNetworkV6;
     }
 
     private static bool HasAttachedContainers() =>

@@ -39,6 +39,9 @@ public sealed record HostEdgeOptions
     /// <summary>The IPv6 subnet of the default bridge; null for IPv4 only.</summary>
     public IPNetwork? GatewayIPv6Subnet { get; init; }
 
+    /// <summary>Where containers get addresses for egress on a host whose only default route is IPv6; null for no such egress.</summary>
+    public IPNetwork? EgressIPv6Subnet { get; init; }
+
     /// <summary>The host address of the default bridge's published ports that name none; null for all addresses.</summary>
     public IPAddress? BridgeHostAddress { get; init; }
 

@@ -19,7 +19,7 @@ internal sealed class SandboxPorts(string namespacePath, string? service) : IDis
 
     public void Add(OverlayNetwork network, IPAddress address, IPAddress? address6) => _ports.Add(new(network, null, address, address6));
 
-    public void Add(HostGateway gateway, IPAddress address) => _ports.Add(new(null, gateway, address, null));
+    public void Add(HostGateway gateway, IPAddress address) => _ports.Add(new(null, gateway, address, gateway.IPv6Of(address)));
 
     public bool IsProtectedBy(AssignedPolicy assigned) =>
         _ports.Any(port => assigned.Protects(service, port.Network?.Options.Id, port.Network?.Options.IsIngress == true));
