@@ -7,11 +7,12 @@ namespace SwarmNet.Overlay.Mesh;
 
 /// <summary>
 /// Holds a socket on every published port, so that no other process takes the port and tools show who has it. Nothing ever
-/// arrives there: packets are translated or refused before. Not thread-safe.
+/// arrives there: packets are translated or refused before. So a port beyond the <see cref="DescriptorBudget"/> works without its socket.
+/// Not thread-safe.
 /// </summary>
 internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = AddressFamily.InterNetwork) : IDisposable
 {
-    // null where the kernel has no sockets of the protocol, so that nobody can take the port either.
+    // null beyond the budget, and where the kernel has no sockets of the protocol, so that nobody can take the port either.
     private readonly Dictionary<GuardedPort, FileDescriptor?> _sockets = [];
 
     /// <summary>
@@ -24,6 +25,7 @@ internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = Add
         var taken = new List<GuardedPort>();
         try
         {
+            HoldSkipped();
             foreach (GuardedPort port in ports)
             {
                 if (_sockets.ContainsKey(port))
@@ -65,6 +67,28 @@ internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = Add
 
     public void Dispose() => Release([.. _sockets.Keys]);
 
+    /// <summary>Binds the ports that were beyond the budget, while there is room. One that was taken meanwhile stays published.</summary>
+    private void HoldSkipped()
+    {
+        foreach (GuardedPort port in _sockets.Where(static held => held.Value is null && held.Key.Protocol != PublishedPort.Sctp)
+            .Select(static held => held.Key).ToList())
+        {
+            FileDescriptor socket = Open(port.Protocol);
+            bool hasRoom = DescriptorBudget.Allows(socket.Number);
+            if (hasRoom && Bind(socket, port) == Errno.None)
+            {
+                _sockets[port] = socket;
+                continue;
+            }
+
+            socket.Dispose();
+            if (!hasRoom)
+            {
+                return;
+            }
+        }
+    }
+
     private void Release(List<GuardedPort> ports)
     {
         foreach (GuardedPort port in ports)
@@ -89,7 +113,7 @@ internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = Add
         }
 
         Errno errno = Bind(socket, port);
-        if (errno == Errno.None)
+        if (errno == Errno.None && DescriptorBudget.Allows(socket.Number))
         {
             return true;
         }
@@ -98,6 +122,7 @@ internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = Add
         socket = null;
         return errno switch
         {
+            Errno.None => true,
             Errno.EADDRINUSE => false,
             Errno.EADDRNOTAVAIL => throw new OverlayException($"Port {port} cannot be published: {port.HostIp} is no address of this host."),
             _ => throw new LinuxException($"bind port {port}", errno),

@@ -105,7 +105,7 @@ public sealed class PortProxy : IAsyncDisposable
         _stop.Dispose();
     }
 
-    /// <summary>False where the kernel has no IPv6; no listener where the port is taken.</summary>
+    /// <summary>False without IPv6, and beyond the <see cref="DescriptorBudget"/>; no listener where the port is taken.</summary>
     private bool TryListen(ushort port, out Listener? listener)
     {
         listener = null;
@@ -116,6 +116,12 @@ public sealed class PortProxy : IAsyncDisposable
         }
         catch (LinuxException e) when (e.Errno == Errno.EAFNOSUPPORT)
         {
+            return false;
+        }
+
+        if (!DescriptorBudget.Allows((int)socket.Handle))
+        {
+            socket.Dispose();
             return false;
         }
 

@@ -135,6 +135,16 @@ internal sealed partial class HostPorts : IDisposable
         }
     }
 
+    /// <summary>Publishes all claims again, soon.</summary>
+    public void Republish()
+    {
+        lock (_lock)
+        {
+            _isDirty |= _claims.Count > 0;
+            RetrySoon();
+        }
+    }
+
     /// <summary>Runs <paramref name="delete"/> if no owner that this process knows claims a port.</summary>
     public void IfUnused(Action delete)
     {
