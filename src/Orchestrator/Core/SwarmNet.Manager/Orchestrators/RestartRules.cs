@@ -1,3 +1,4 @@
+using SwarmNet.Manager.History;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Protocol;
 
@@ -31,13 +32,19 @@ internal static class RestartRules
         {
             RestartPolicy.Types.Condition.RestartOnNone => false,
             RestartPolicy.Types.Condition.RestartOnFailure when ended.Status.State == TaskState.Complete => false,
-            _ => policy is null || policy.MaxAttempts == 0 || CountRestarts(ended) < policy.MaxAttempts,
+            _ => policy is null || policy.MaxAttempts == 0 || !IsAttempt(ended) || CountRestarts(ended) < policy.MaxAttempts,
         };
     }
 
     /// <summary>Adds a restart to what the replacement inherits from the task that ended. Another revision starts from nothing.</summary>
     public static void Record(SwarmTask ended, SwarmTask replacement, DateTimeOffset now)
     {
+        if (!IsAttempt(ended))
+        {
+            Inherit(ended, replacement);
+            return;
+        }
+
         if (replacement.Spec.Restart is not { MaxAttempts: > 0 } policy || ended.SpecVersion.Index() != replacement.SpecVersion.Index())
         {
             return;
@@ -60,6 +67,9 @@ internal static class RestartRules
             successor.Lineage.RestartedAt.AddRange(lineage.RestartedAt);
         }
     }
+
+    /// <summary>Only a task's own end uses up an attempt. One that is stopped or lost with its node has not failed.</summary>
+    private static bool IsAttempt(SwarmTask ended) => ended.HasEndedByItself() && !ConstraintEnforcer.HasRejected(ended);
 
     private static ulong CountRestarts(SwarmTask ended)
     {
