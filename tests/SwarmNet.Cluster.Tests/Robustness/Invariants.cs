@@ -99,6 +99,7 @@ internal sealed class Invariants(Workload workload)
     private void AssertNeverViolated()
     {
         Assert.That(workload.Writer.Violations, Is.Empty);
+        Assert.That(workload.Blindness.Longest, Is.LessThan(BlindSpell.Limit), "requests failed while why and doctor were content");
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "overlaps")), Is.Empty, "second writers of a volume");
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "losses")), Is.Empty, "acknowledged records that are missing");
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "breaches")), Is.Empty, "connections that the policy denies");

@@ -55,6 +55,9 @@ internal sealed class Requests(LabHarness lab) : IDisposable
         .Where(failure => failure.Tick > since && hosts.Contains(failure.Host) && (path ?? failure.Path) == failure.Path)
         .DistinctBy(failure => failure.Tick).Count();
 
+    /// <summary>How many requests of the loop have failed so far.</summary>
+    public int Failures => _failures.Count;
+
     public void Dispose() => _outside.Dispose();
 
     /// <summary>Empty when the connection is refused or reset.</summary>

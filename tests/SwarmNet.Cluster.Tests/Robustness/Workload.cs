@@ -86,8 +86,10 @@ internal sealed class Workload : IAsyncDisposable
         }
     }
 
-    public void StartLoad(int seed) =>
-        _running = Task.WhenAll(Requests.LoopAsync(Hosts, _stop.Token), Writer.RunAsync("w", seed, _stop.Token));
+    public BlindSpell Blindness { get; } = new();
+
+    public void StartLoad(int seed) => _running = Task.WhenAll(
+        Requests.LoopAsync(Hosts, _stop.Token), Writer.RunAsync("w", seed, _stop.Token), WatchDiagnosesAsync(_stop.Token));
 
     public async Task StopLoadAsync()
     {
@@ -121,6 +123,39 @@ internal sealed class Workload : IAsyncDisposable
     /// <summary>The host names of the containers whose process lives, which are the first 12 digits of their ids.</summary>
     public List<string> LiveTasks() =>
         [.. new DirectoryInfo(Path.Combine(Shared, "alive")).GetFiles().Where(IsLocked).Select(file => file.Name)];
+
+    private async Task WatchDiagnosesAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5));
+        using var ending = stop.Register(timer.Dispose);
+        var (clock, seen) = (System.Diagnostics.Stopwatch.StartNew(), Requests.Failures);
+        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+        {
+            (var before, seen) = (seen, Requests.Failures);
+            await Blindness.LookAsync(clock.Elapsed, seen > before, AreContentAsync);
+        }
+    }
+
+    /// <summary>By the first manager that answers. No answer at all is no claim that all is well.</summary>
+    private async Task<bool> AreContentAsync()
+    {
+        foreach (var manager in Managers)
+        {
+            if (await ReadAsync(manager, "/swarmnet/why") is { } why)
+            {
+                try
+                {
+                    return (bool)why["Healthy"]! && (await Lab.SwarmAsync(manager.Name, "doctor")).ExitCode == 0;
+                }
+                catch (TimeoutException)
+                {
+                    return false;
+                }
+            }
+        }
+
+        return false;
+    }
 
     public async ValueTask DisposeAsync()
     {
