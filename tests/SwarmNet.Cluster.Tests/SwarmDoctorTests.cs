@@ -40,7 +40,7 @@ public sealed class SwarmDoctorTests
         TestContext.Out.WriteLine(sick.Output + sick.Error);
         Assert.That(sick.ExitCode, Is.EqualTo(1));
         Assert.That(sick.Text, Does.Contain("error [checksum] no overlay frames with an offloaded checksum get from node2 to node1 and node3")
-            .And.Contain("remedy: on node2: 'ethtool -K eth0 ")
+            .And.Contain("remedy: on node2: `ethtool -K eth0 ")
             .And.Contain("error [port] no gossip pings succeed from node3 to node2, or back")
             .And.Contain("error [route] node1: the subnet 10.9.0.0/24 of network unused overlaps the route 10.9.0.128/25 dev eth0")
             .And.Not.Contain("network ingress overlaps")
@@ -60,7 +60,8 @@ public sealed class SwarmDoctorTests
             "a worker is repaired from the manager");
         var well = JsonNode.Parse((await lab.SwarmAsync("node1", "doctor", "--format", "json")).Ok().Text)!;
         Assert.That(((int)well["Nodes"]!, (int)well["Pairs"]!), Is.EqualTo((3, 3)));
-        Assert.That(well["Findings"]!.AsArray().Select(finding => (string?)finding!["Check"]), Is.All.EqualTo("disk"), "this machine's disk is what it is");
+        Assert.That(well["Findings"]!.AsArray().Select(finding => (string?)finding!["Check"]), Is.All.AnyOf("disk", "upstream"),
+            "this machine's disk is what it is, and a lab has no DNS server");
 
         async Task DropAsync(string node, string hook, params string[] rules) => (await lab.OnAsync(
             node, "nft", $"add table inet fault; add chain inet fault c {{ type filter hook {hook} priority 0; }}{string.Concat(rules.Select(rule => $"; add rule inet fault c {rule} drop"))}")).Ok();

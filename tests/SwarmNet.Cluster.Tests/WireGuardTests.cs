@@ -133,7 +133,7 @@ public sealed class WireGuardTests
             async () => await InTaskAsync("node3", "client", "cat /sys/class/net/eth0/mtu") == $"{mtu}", $"the MTU is {mtu}");
         await LabHarness.UntilAsync(
             async () => !(await _lab.SwarmAsync("node1", "doctor")).Lines.Any(
-                line => line.Contains(" [", StringComparison.Ordinal) && line.Split('[', ']')[1] is not ("disk" or "kernel")),
+                line => line.Contains(" [", StringComparison.Ordinal) && line.Split('[', ']')[1] is not ("disk" or "kernel" or "upstream")),
             "the doctor finds nothing");
     }
 }

@@ -40,6 +40,9 @@ internal sealed class SimulatedSwarm(int count)
 
     public Func<PortTarget, bool> IsOpen { get; init; } = _ => true;
 
+    /// <summary>Null from an earlier release.</summary>
+    public Func<int, TaskOutcomes?> Outcomes { get; init; } = _ => new() { Gateway = true };
+
     /// <summary>Sees each answer that is an object, with its node and method, and may change it or throw.</summary>
     public Action<int, string, JsonObject> Edit { get; init; } = (_, _, _) => { };
 
@@ -75,6 +78,11 @@ internal sealed class SimulatedSwarm(int count)
             ("DELETE", [_, var survey]) when heard.TryRemove((survey, n), out var last) => new ProbeResult(DateTimeOffset.UtcNow, [.. last.Values]),
             _ => throw new ApiException(404, "page not found"),
         });
+        if (answer is JsonObject facts && target.EndsWith("/facts", StringComparison.Ordinal))
+        {
+            facts["Outcomes"] = JsonSerializer.SerializeToNode(Outcomes(n));
+        }
+
         Edit(n, method, answer as JsonObject ?? []);
         return Task.FromResult(answer);
     }

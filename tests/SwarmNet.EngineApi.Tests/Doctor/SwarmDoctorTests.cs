@@ -140,6 +140,50 @@ internal sealed class SwarmDoctorTests
     }
 
     [Test]
+    public async Task What_a_task_cannot_reach_is_a_finding_and_an_older_node_is_named_as_not_checked()
+    {
+        var well = new TaskOutcomes { Gateway = true, Egress = true, HostPort = true, Resolver = DnsOutcome.Answered, MeshFailures = [] };
+        var report = await new SimulatedSwarm(9)
+        {
+            Outcomes = n => n switch
+            {
+                1 => well with { Gateway = false, Egress = false, HostPort = false, MeshFailures = ["port 80/tcp of service web"] },
+                2 => well with { Egress = false, EgressTargets = ["192.0.2.53"], NotForwarding = ["a;reboot"] },
+                3 => well with { HostPort = false, Resolver = DnsOutcome.Silent },
+                4 => well with { Resolver = DnsOutcome.Failed, HostDns = DnsOutcome.Answered, Servers = ["192.0.2.53"] },
+                5 => well with { Resolver = DnsOutcome.Failed, HostDns = DnsOutcome.Silent, Servers = ["192.0.2.53"] },
+                6 => well with { MeshFailures = ["port 80/tcp of service web"], VipFailures = ["the VIP of web stop"] },
+                7 => new() { SetupError = "no veth" },
+                8 => null,
+                _ => well,
+            },
+        }.ExamineAsync();
+        Expect(
+            report,
+            "error gateway n1: n1: a task's packets stop at its link",
+            "error egress n2: n2: a task does not reach 192.0.2.53, although the host does: its packets stop",
+            "error host-port n3",
+            "error dns n3: n3: a task's DNS queries stop before its resolver",
+            "error dns n4: n4: a task's DNS queries stop between its resolver and 192.0.2.53",
+            "error vip n6",
+            "error mesh n6",
+            "error task n7: n7: no task's sandbox can be made: no veth",
+            "warning upstream n5",
+            "warning task n8: n8: what a task can reach was not checked");
+        Assert.That(report.Probes!.Select(probe => probe.Nodes), Is.EqualTo([7, 7, 7, 7, 7, 1]));
+    }
+
+    [Test]
+    public async Task A_known_cause_explains_the_probes_that_it_breaks() => Expect(
+        await new SimulatedSwarm(2)
+        {
+            Mtu = (_, to) => to == 2 ? 0 : 1500,
+            Outcomes = n => new() { Gateway = true, HostPort = n == 1, VipFailures = ["the VIP of web stop"] },
+        }.ExamineAsync(),
+        "error overlay",
+        "error host-port n2");
+
+    [Test]
     public void A_slow_answer_is_no_wrong_clock()
     {
         var nodes = new SimulatedSwarm(3).Store.Nodes.Select((node, i) => new ExaminedNode(node, i) { Clock = (TimeSpan.FromSeconds(i / 2 * 5), TimeSpan.FromSeconds(i / 2 * 5)) });

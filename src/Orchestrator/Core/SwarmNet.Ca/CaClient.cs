@@ -42,19 +42,33 @@ public sealed class CaClient(TimeProvider time, Random random)
         return await RequestAsync(managers, SwarmRoles.CA, root, own: null, request, message, cancellationToken);
     }
 
-    /// <summary>Renews: a new key and certificate for the same node. No token; the present certificate is the proof, once it has expired as an <see cref="ExpiredProof"/>.</summary>
-    public Task<NodeCertificate> RenewAsync(NodeCertificate current, IReadOnlyList<string> managers, CancellationToken cancellationToken)
+    /// <summary>
+    /// Renews: a new key and certificate for the same node. No token; the present certificate is the proof, outside its period as an
+    /// <see cref="ExpiredProof"/>.
+    /// </summary>
+    public async Task<NodeCertificate> RenewAsync(
+        NodeCertificate current, IReadOnlyList<string> managers, CancellationToken cancellationToken)
     {
         var request = CertificateSigningRequest.Create();
         var message = new IssueNodeCertificateRequest { Csr = UnsafeByteOperations.UnsafeWrap(request.Pem) };
-        var isExpired = current.NotAfter < time.GetUtcNow();
+        var (root, now) = (current.Root, time.GetUtcNow());
+        var isExpired = current.NotAfter < now || current.NotBefore > now;
+
+        // A root that was made while the clock was ahead may have been backdated since. Anybody may answer, but only with the same key.
+        if (root.NotBefore > now && await DownloadRootAsync(managers, token: null, cancellationToken) is var backdated
+            && backdated.HasOnlyKeysOf(root))
+        {
+            root = backdated;
+        }
+
         if (isExpired)
         {
             message.ExpiredCertificate = ByteString.CopyFrom(current.Pem.Span);
             message.ExpiredSignature = ByteString.CopyFrom(ExpiredProof.Sign(current, request.Pem.Span));
         }
 
-        return RequestAsync(managers, SwarmRoles.Manager, current.Root, isExpired ? null : current, request, message, cancellationToken);
+        var own = isExpired ? null : current;
+        return await RequestAsync(managers, SwarmRoles.Manager, root, own, request, message, cancellationToken);
     }
 
     /// <summary>The root of whatever swarm answers; with a token only the root that the token is for.</summary>

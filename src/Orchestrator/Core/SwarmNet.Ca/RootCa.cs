@@ -96,6 +96,21 @@ public sealed class RootCa : IDisposable
         return NodeCertificate.Create(pem, certificate.KeyPem.Span, certificate.Root, requireValidNow: false);
     }
 
+    /// <summary>
+    /// This root with an earlier beginning, as PEM. Key, name and end stay, so whatever it has signed stays valid under the new one.
+    /// </summary>
+    public byte[] Backdate(DateTimeOffset now)
+    {
+        var request = new CertificateRequest(_certificate.SubjectName, _certificate.PublicKey, HashAlgorithmName.SHA256);
+        foreach (var extension in _certificate.Extensions.Where(extension => extension is not X509AuthorityKeyIdentifierExtension))
+        {
+            request.CertificateExtensions.Add(extension);
+        }
+
+        using var certificate = Issue(request, now - s_nodeBackdate, _certificate.NotAfter);
+        return Encoding.ASCII.GetBytes(certificate.ExportCertificatePem() + "\n");
+    }
+
     /// <summary>Another root as an intermediate of this one, as PEM: whoever trusts this one then takes what that one signs.</summary>
     public byte[] CrossSign(X509Certificate2 other)
     {

@@ -19,6 +19,9 @@ public sealed class TrustRoot
     /// <summary>The certificates of the bundle; a swarm of ours has one.</summary>
     public X509Certificate2Collection Certificates { get; }
 
+    /// <summary>When the first of the roots becomes valid.</summary>
+    public DateTimeOffset NotBefore => Certificates.Min(certificate => new DateTimeOffset(certificate.NotBefore));
+
     /// <summary>Reads a bundle. Throws <see cref="CaException"/> unless it holds at least one certificate and all are self-signed.</summary>
     public static TrustRoot Parse(ReadOnlySpan<byte> pem)
     {
@@ -51,6 +54,10 @@ public sealed class TrustRoot
 
         return root;
     }
+
+    /// <summary>Whether the key of each of these roots is that of one in <paramref name="other"/>.</summary>
+    public bool HasOnlyKeysOf(TrustRoot other) => Certificates.All(own => other.Certificates.Any(known =>
+        known.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(own.PublicKey.ExportSubjectPublicKeyInfo())));
 
     /// <summary>How TLS verifies peers: these roots and no others, no revocation, no downloads.</summary>
     public X509ChainPolicy CreatePolicy()

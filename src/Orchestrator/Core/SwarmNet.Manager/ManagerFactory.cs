@@ -137,13 +137,51 @@ public static partial class ManagerFactory
 
             // Nobody else could renew it. Beyond the grace period not unasked: it may be the clock that is wrong.
             var now = options.TimeProvider.GetUtcNow();
-            if (options.ForceNewCluster && store.View.Cluster is { } cluster && (security.Certificate.NotAfter < now || security.Certificate.NotBefore > now))
+            if (options.ForceNewCluster)
             {
-                security.Replace(await IssueOwnAsync(options, cluster, identity, cancellationToken));
+                await BackdateRootAsync(store, raft, now, cancellationToken);
+            }
+
+            var own = security.Certificate;
+            if (options.ForceNewCluster && store.View.Cluster is { } cluster
+                && (own.NotAfter < now || own.NotBefore > now || own.Root.NotBefore > now))
+            {
+                var (certificate, issued) = await IssueOwnAsync(options, cluster, identity, cancellationToken);
+                security.Replace(certificate);
+                if (store.View.Nodes.Get(identity.NodeId) is { } node)
+                {
+                    var renewed = new Node(node) { Certificate = issued };
+                    await WriteAsync(store, raft, transaction => transaction.Update(renewed), cancellationToken);
+                }
             }
 
             return security;
         }
+    }
+
+    /// <summary>
+    /// Makes a root valid that was created while the clock was ahead. Only on an operator's command: a clock that is behind looks the same.
+    /// </summary>
+    private static async Task BackdateRootAsync(ClusterStore store, RaftNode raft, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        if (store.View.Cluster is not { RootCa.CaKey.IsEmpty: false } stored || TrustRoot.Parse(stored.RootCa.CaCert.Span).NotBefore <= now)
+        {
+            return;
+        }
+
+        var cluster = stored.Clone();
+        using var root = RootCa.Load(cluster.RootCa.CaCert.Span, cluster.RootCa.CaKey.Span);
+        RootChange.Trust(cluster.RootCa, Google.Protobuf.ByteString.CopyFrom(root.Backdate(now)), cluster.RootCa.CaKey);
+        cluster.RootCa.RootRotation = stored.RootCa.RootRotation;
+        await WriteAsync(store, raft, transaction => transaction.Update(cluster), cancellationToken);
+    }
+
+    /// <summary>Changes the store of an only manager before it takes office.</summary>
+    private static async Task WriteAsync(ClusterStore store, RaftNode raft, Action<StoreTransaction> change, CancellationToken token)
+    {
+        store.Start(new RaftProposer(raft, raft.Status.Term));
+        await store.UpdateAsync(change, token);
+        await store.StopAsync();
     }
 
     /// <summary>Opens the store on Raft, lets <paramref name="prepare"/> finish it and find the certificate, and starts the manager.</summary>
@@ -254,12 +292,15 @@ public static partial class ManagerFactory
             return NodeSecurity.Load(options.StateDirectory, keys.CertificateKey);
         }
 
-        return NodeSecurity.Create(options.StateDirectory, await IssueOwnAsync(options, cluster, identity, cancellationToken), keys.CertificateKey);
+        var (certificate, _) = await IssueOwnAsync(options, cluster, identity, cancellationToken);
+        return NodeSecurity.Create(options.StateDirectory, certificate, keys.CertificateKey);
     }
 
-    private static async Task<NodeCertificate> IssueOwnAsync(SwarmManagerOptions options, Cluster cluster, ManagerIdentity identity, CancellationToken cancellationToken) =>
-        (await OwnCertificate.IssueAsync(
-            cluster.RootCa, cluster.Spec.CaConfig, new PeerIdentity(cluster.Id, SwarmRoles.Manager, identity.NodeId), options.TimeProvider.GetUtcNow(), cancellationToken)).Certificate;
+    private static Task<(NodeCertificate Certificate, Certificate Stored)> IssueOwnAsync(
+        SwarmManagerOptions options, Cluster cluster, ManagerIdentity identity, CancellationToken cancellationToken) =>
+        OwnCertificate.IssueAsync(
+            cluster.RootCa, cluster.Spec.CaConfig, new PeerIdentity(cluster.Id, SwarmRoles.Manager, identity.NodeId),
+            options.TimeProvider.GetUtcNow(), cancellationToken);
 
     [LoggerMessage(2005, LogLevel.Error, "The manager's log is set aside, and what it had comes from the other managers: {Reason}")]
     private static partial void LogDamaged(ILogger logger, string reason);

@@ -20,7 +20,14 @@ internal static partial class Wording
     public static string NodeName(StoreView view, string id) => view.Nodes.Get(id) is { } node ? Name(node) : $"the removed node {id}";
 
     public static string Name(StoreView view, SwarmTask task) => task.ServiceId.Length == 0 ? task.Id
-        : $"{ServiceOf(task)}.{(task.Slot != 0 ? $"{task.Slot}" : view.Nodes.Get(task.NodeId) is { } node ? Name(node) : task.NodeId)}";
+        : IsNamedBySlot(task) ? $"{ServiceOf(task)}.{task.Slot}"
+        : $"{ServiceOf(task)}.{(view.Nodes.Get(task.NodeId) is { } node ? Name(node) : task.NodeId)}";
+
+    /// <summary>A task of slot 0 is named after its node. The first task of a replicated job has that slot before it has a node.</summary>
+    public static bool IsNamedBySlot(SwarmTask task) => task.Slot != 0 || task.NodeId.Length == 0;
+
+    /// <summary>One word for a shell.</summary>
+    public static string Quoted(string text) => $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     public static string ServiceOf(SwarmTask task) => task.ServiceAnnotations?.Name ?? task.ServiceId;
 

@@ -22,6 +22,8 @@ public static class TaskStatusLimits
         LogLines = { details.LogLines.TakeLast(MaxLines).Select(line => Cut(line, MaxLine)) },
         HealthLines = { details.HealthLines.TakeLast(MaxLines).Select(line => Cut(line, MaxLine)) },
         Obstacle = Cut(details.Obstacle),
+        Step = details.Step,
+        StepPath = Cut(details.StepPath),
     };
 
     /// <summary>The status itself when it keeps to the limits; else a copy that does, without its ports when the texts are not what is too long.</summary>

@@ -4,6 +4,7 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
+using SwarmNet.Features.Hosts;
 using SwarmNet.Features.Metrics;
 using SwarmNet.Features.Sockets;
 using SwarmNet.Linux;
@@ -26,6 +27,8 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
     public NodeProblems? Problems { get; private set; }
 
     private DaemonOptions Options => current.AtStart;
+
+    private bool WantsDockerSocket => Options is { HasDockerSocket: true, Engine: not EngineKind.Docker };
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
@@ -54,6 +57,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         var events = new EventLog();
         await engine.ResumeAsync(events, cancellationToken);
         await engine.ContainerNetworks.Local.ReleaseUnadoptedPortsAsync();
+        Own(HostChecks.Start(ChecksOf(engine), TimeProvider.System));
         var node = Node = Own(new SwarmNode(current, engine, events, loggers));
         var description = Describe();
         current.Reloaded += () =>
@@ -123,9 +127,16 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         return part;
     }
 
+    private Action[] ChecksOf(HostEngine engine) =>
+    [
+        new ResolvConfCopies("/etc/resolv.conf", engine.Edge, engine.Containers.List).Follow,
+        new DescriptorUse(engine.Edge).Check,
+        .. WantsDockerSocket ? [new DockerSocketFolder(DockerSocket.DefaultPath, Options.Socket, engine.Problems).Check] : (Action[])[],
+    ];
+
     private bool LinkDockerSocket()
     {
-        if (Options is { HasDockerSocket: true, Engine: not EngineKind.Docker })
+        if (WantsDockerSocket)
         {
             return DockerSocket.TryClaim(DockerSocket.DefaultPath, Options.Socket);
         }

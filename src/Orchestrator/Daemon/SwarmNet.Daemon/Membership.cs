@@ -49,6 +49,7 @@ internal sealed class Membership : IAsyncDisposable
             AdvertisedTunnelAddress = IPAddress.Parse(file.DataPathAddr),
             GossipFault = () => gossip.Fault,
             WireGuard = () => WireGuard,
+            TryAsTask = token => TaskProbe.RunAsync(network, session.Managers.Select(peer => peer.Addr), token),
         };
     }
 

@@ -42,7 +42,8 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
             if (_place.Member is { } member)
             {
                 var certificate = member.Security.Certificate;
-                var problem = MembershipProblem.Of(member.File, certificate.NotAfter, TimeProvider.System.GetUtcNow()) ?? _place.Manager.Problem;
+                var problem = MembershipProblem.Of(member.File, certificate, TimeProvider.System.GetUtcNow())
+                    ?? member.Session.Refusal ?? _place.Manager.Problem;
                 return new SwarmNodeStatus(LocalNodeState.Active, certificate.Identity.NodeId, AddressOf(member.File), problem, member.Session.Managers);
             }
 

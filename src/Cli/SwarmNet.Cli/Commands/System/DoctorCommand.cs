@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Specs;
 
@@ -18,6 +19,7 @@ internal static class DoctorCommand
             + "Between every two nodes: small, full-size and checksum-offloaded overlay frames, the MTU, and the ports of\n"
             + "gossip and managers. On each node: clock, version, disk, certificate, kernel, routes, and all that\n"
             + "\"network doctor\" compares. Of the swarm: quorum, root certificate, addresses and subnets left.\n"
+            + "From a task's sandbox on each node: the gateway, egress, DNS, a host-mode port, mesh ports and VIPs.\n"
             + "On a host that is in no swarm, it checks that host: kernel, disk, routes, firewall and free ports.\n"
             + "The exit code is 1 when an error is left; warnings do not count.",
         Example = "{0} doctor\n{0} doctor --repair\n{0} doctor --format json",
@@ -35,6 +37,7 @@ internal static class DoctorCommand
         if (!finding.IsTrue("Repaired"))
         {
             output.WriteLine($"  remedy: {finding.Text("Cure")}");
+            ReasonText.Losses(finding).ToList().ForEach(output.WriteLine);
         }
     }
 
@@ -69,7 +72,10 @@ internal static class DoctorCommand
 
         var scope = report.IsTrue("HostOnly") ? "This host is in no swarm, and only it was"
             : $"{Count(report.Number("Nodes"), "node")} and {Count(report.Number("Pairs"), "pair")}";
-        invocation.Out.WriteLine($"{scope} examined: {string.Join(", ", counts)}");
+        var probes = report.Items("Probes").GroupBy(probe => probe.Number("Nodes"), probe => probe.Text("Name"))
+            .Select(same => $"{string.Join(", ", same)} on {(same.Key == 0 ? "no node" : Count(same.Key, "node"))}").ToList();
+        var tried = probes.Count == 0 ? "" : $" (tried as a task: {string.Join("; ", probes)})";
+        invocation.Out.WriteLine($"{scope} examined{tried}: {string.Join(", ", counts)}");
         return exitCode;
     }
 

@@ -45,8 +45,12 @@ internal static class ReasonText
     {
         var evidence = client is not null && reason.Text("LogOf") is { Length: > 0 } task ? Log(client, task) : reason.Items("Lines").Select(line => line.Text());
         List<string> lines = [$"{reason.Text("Subject")}: {reason.Text("Text")}", .. evidence.Select(line => "  | " + line)];
-        return reason.Text("Cure") is { Length: > 0 } cure ? [.. lines, "  -> " + cure] : lines;
+        return reason.Text("Cure") is { Length: > 0 } cure ? [.. lines, "  -> " + cure, .. Losses(reason)] : lines;
     }
+
+    /// <summary>A line for each command of a reason or a finding that can lose something.</summary>
+    public static IEnumerable<string> Losses(Json reason) => reason.Items("Remedies").Where(remedy => remedy.Text("Loses").Length > 0)
+        .Select(remedy => $"  !  `{remedy.Text("Command")}` loses {remedy.Text("Loses")}");
 
     private static IEnumerable<string> Log(EngineClient client, string taskId)
     {

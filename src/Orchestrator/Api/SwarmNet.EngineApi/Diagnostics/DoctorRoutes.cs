@@ -62,10 +62,12 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             throw new ApiException(400, $"a question names at most {FactsQuestion.MaxPorts} ports");
         }
 
+        var outcomes = question.WantsOutcomes && probes.TryAsTask is { } probe ? await probe(request.Aborted) : null;
         var facts = HostFacts.Read(engine.Version, engine.StateFolder, subnets, question.HasEncrypted ? probes.TunnelAddress.AddressFamily : null);
         facts = facts.WithFirewall(question.Ports ?? [], probes.TunnelAddress);
         var empty = node.Manager is { } manager ? EmptyFiles.In(manager.Store.View).Take(UpgradeFindings.MaxFiles).ToList() : null;
-        await WriteAsync(request, facts with { EmptyFiles = empty, FastPath = node.FastPath }, DoctorJson.Default.HostFacts);
+        facts = facts with { EmptyFiles = empty, FastPath = node.FastPath, Outcomes = outcomes };
+        await WriteAsync(request, facts, DoctorJson.Default.HostFacts);
     }
 
     private ApiRoute OfNode(string method, string pattern, Func<ApiRequest, NodeProbes, Task> handler) => new(method, pattern, async request =>

@@ -61,6 +61,13 @@ internal sealed class WhyRoutes(ISwarmNode node, Func<ClusterAccess> cluster, Ti
             json.WriteString("Subject", reason.Subject);
             json.WriteString("Text", reason.Text);
             json.WriteString("Cure", reason.Remedy);
+            json.List("Remedies", reason.Remedies, static (json, remedy) =>
+            {
+                json.WriteStartObject();
+                json.WriteString("Command", remedy.Command);
+                json.WriteString("Loses", remedy.Loses);
+                json.WriteEndObject();
+            });
             json.StringList("Lines", reason.Lines);
             json.WriteBoolean("Note", reason.IsNote);
             json.StringIfAny("LogOf", reason.LogOf);

@@ -67,6 +67,9 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     /// <summary>Whether there is a session now.</summary>
     public bool IsConnected => _isConnected;
 
+    /// <summary>Why the leader takes this host for a copy of another; null unless it does.</summary>
+    public string? Refusal { get; private set; }
+
     /// <summary>When a leader last answered.</summary>
     public ManagerContact Contact { get; }
 
@@ -244,7 +247,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         {
             if (!_isConnected)
             {
-                _isConnected = true;
+                (_isConnected, Refusal) = (true, null);
                 began = _options.Time.GetTimestamp();
                 _managers.ObserveIfKnown(peer, RemoteManagers.Observation);
                 SessionBegan(_logger, peer.Addr, message.SessionId);
@@ -313,6 +316,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
     {
         _managers.ObserveIfKnown(peer, -RemoteManagers.Observation);
         SessionEnded(_logger, peer.Addr, failure.Reason());
+        Refusal = failure is RpcException { StatusCode: StatusCode.AlreadyExists } copy ? copy.Status.Detail : Refusal;
         _renewer.LookAtClock();
         if (_options.IsJoining && !_established.Task.IsCompleted && IsTlsFailure(failure))
         {

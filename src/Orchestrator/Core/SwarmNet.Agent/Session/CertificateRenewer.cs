@@ -21,14 +21,19 @@ internal sealed partial class CertificateRenewer(
     private readonly CaClient _client = new(time, random);
     private readonly Channel<bool> _asked = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
+    private bool IsEarly => security.Certificate.NotBefore > time.GetUtcNow() || security.Certificate.Root.NotBefore > time.GetUtcNow();
+
     /// <summary>A manager wants this node to renew now.</summary>
     public void Ask() => _asked.Writer.TryWrite(true);
 
-    /// <summary>Renews now if the certificate is in its last tenth or has expired: timers stand still while a host is suspended.</summary>
+    /// <summary>
+    /// Renews now if the certificate is in its last tenth or has expired: timers stand still while a host is suspended. Also if it was
+    /// issued by a clock that was ahead.
+    /// </summary>
     public void LookAtClock()
     {
         var certificate = security.Certificate;
-        if (certificate.NotAfter - time.GetUtcNow() < (certificate.NotAfter - certificate.NotBefore) / 10)
+        if (certificate.NotAfter - time.GetUtcNow() < (certificate.NotAfter - certificate.NotBefore) / 10 || IsEarly)
         {
             Ask();
         }
@@ -97,9 +102,9 @@ internal sealed partial class CertificateRenewer(
         gate?.BeginRenewal();
         try
         {
-            var addresses = managers();
+            var (addresses, current) = (managers(), security.Certificate);
             var renewed = addresses.Count > 0
-                ? await _client.RenewAsync(security.Certificate, addresses, either.Token)
+                ? await _client.RenewAsync(current, addresses, either.Token)
                 : throw new CaException("no manager is known");
             if (gate?.Accept(renewed.Identity.NodeRole) == false)
             {
@@ -111,7 +116,7 @@ internal sealed partial class CertificateRenewer(
             _asked.Reader.TryRead(out _);
 
             // The root may have changed meanwhile.
-            security.Update(latest => latest.Root == renewed.Root ? renewed : renewed.WithRoot(latest.Root));
+            security.Update(latest => latest.Root == current.Root ? renewed : renewed.WithRoot(latest.Root));
             Renewed(logger, renewed.NotAfter);
         }
         finally
@@ -123,7 +128,8 @@ internal sealed partial class CertificateRenewer(
     private TimeSpan RetryPause(int failures)
     {
         // The less time is left, the more often; with none the node is cut off until it succeeds.
-        var most = Math.Clamp((security.Certificate.NotAfter - time.GetUtcNow()).Ticks / 100, s_retryBase.Ticks, s_retryMax.Ticks);
+        var left = IsEarly ? TimeSpan.Zero : security.Certificate.NotAfter - time.GetUtcNow();
+        var most = Math.Clamp(left.Ticks / 100, s_retryBase.Ticks, s_retryMax.Ticks);
         var limit = TimeSpan.FromTicks(Math.Min(s_retryBase.Ticks << Math.Min(failures, 16), most));
         lock (random)
         {

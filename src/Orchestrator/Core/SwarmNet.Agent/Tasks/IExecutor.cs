@@ -60,6 +60,9 @@ public interface ITaskController : IAsyncDisposable
     /// <summary>What is known of the end of its process; null when there was none. Returns within seconds and never throws.</summary>
     Task<TaskDetails?> DescribeEndAsync() => Task.FromResult<TaskDetails?>(null);
 
+    /// <summary>The part of <see cref="PrepareAsync"/> or <see cref="StartAsync"/> that is under way; null if it does not tell.</summary>
+    TaskDetails? Progress => null;
+
     /// <summary>Whether its process runs. No final status is reported while it does.</summary>
     bool IsAlive => false;
 

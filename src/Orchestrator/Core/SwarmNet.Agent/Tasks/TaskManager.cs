@@ -12,6 +12,7 @@ namespace SwarmNet.Agent.Tasks;
 internal sealed partial class TaskManager : IAsyncDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProgressPeriod = TimeSpan.FromSeconds(10);
 
     private readonly ITaskController _controller;
     private readonly Func<string, TaskStatus, Task> _publish;
@@ -285,10 +286,10 @@ internal sealed partial class TaskManager : IAsyncDisposable
         switch (step)
         {
             case TaskStep.Prepare:
-                await _controller.PrepareAsync(cancellationToken);
+                await WithProgressAsync(_controller.PrepareAsync, cancellationToken);
                 break;
             case TaskStep.Start:
-                await _controller.StartAsync(cancellationToken);
+                await WithProgressAsync(_controller.StartAsync, cancellationToken);
                 break;
             case TaskStep.Wait when await _controller.WaitAsync(cancellationToken) is var exitCode and not 0:
                 return TaskStateMachine.Failed(_status, TaskStateMachine.NonZeroExit(exitCode));
@@ -300,6 +301,36 @@ internal sealed partial class TaskManager : IAsyncDisposable
         }
 
         return TaskStateMachine.Succeeded(_status, step);
+    }
+
+    /// <summary>Tells the managers where a slow step is. The reports begin first, because a step may block its thread.</summary>
+    private async Task WithProgressAsync(Func<CancellationToken, Task> step, CancellationToken cancellationToken)
+    {
+        using var done = new CancellationTokenSource();
+        var reporting = ReportProgressAsync(done.Token);
+        try
+        {
+            await step(cancellationToken);
+        }
+        finally
+        {
+            done.Cancel();
+            await reporting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task ReportProgressAsync(CancellationToken done)
+    {
+        using var timer = new PeriodicTimer(ProgressPeriod, _time);
+        using var ending = done.Register(timer.Dispose);
+        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+        {
+            if (_controller.Progress?.Limited() is { } progress && !progress.Equals(_status.Details))
+            {
+                _status = new TaskStatus(_status) { Details = progress };
+                await _publish(Assignment.Id, _status);
+            }
+        }
     }
 
     private async Task PublishAsync(string taskId, TaskStatus next)

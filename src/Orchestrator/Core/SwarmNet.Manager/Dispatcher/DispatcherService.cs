@@ -30,6 +30,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     private readonly ReportLimiter _resumptions;
     private readonly StreamSignals _signals;
     private readonly NodeLiveness _liveness;
+    private readonly NodeCopies _copies;
     private readonly CancellationToken _ended;
     private Task _loops = Task.CompletedTask;
 
@@ -52,6 +53,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         (_problems, _resumptions) = (new(time), new(time));
         var lostHosts = witness is null ? null : new LostHosts(witness, _sessions, _signals.Sessions);
         _liveness = new NodeLiveness(store, _sessions, lostHosts, time, logger);
+        _copies = new NodeCopies(_sessions, _signals.Sessions, _liveness, time);
     }
 
     /// <summary>Begins a term of leadership; see <see cref="NodeLiveness.StartAsync"/>.</summary>
@@ -73,8 +75,35 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     public override async Task Session(SessionRequest request, IServerStreamWriter<SessionMessage> messages, ServerCallContext call)
     {
         var nodeId = call.CallerNode();
+        await RefuseCopyAsync(nodeId, call);
         using var signal = _signals.Sessions.Subscribe(nodeId);
         var session = await OpenAsync(nodeId, request, call);
+        session.CountStream(1);
+        try
+        {
+            await SendMessagesAsync(session, signal, messages, call);
+        }
+        finally
+        {
+            session.CountStream(-1);
+        }
+    }
+
+    private async Task RefuseCopyAsync(string nodeId, ServerCallContext call)
+    {
+        var address = call.CallerAddress().Address.ToString();
+        if (_store.View.Nodes.Get(nodeId) is { } node && await _copies.FindAsync(node, address, call.CancellationToken) is { } copy)
+        {
+            await _liveness.SetCopyAsync(nodeId, copy, call.CancellationToken);
+            throw new RpcException(new Status(
+                StatusCode.AlreadyExists, $"Node {nodeId} has {copy.Subject}: {copy.Text}. Remedy: {copy.Remedy}."));
+        }
+    }
+
+    private async Task SendMessagesAsync(
+        NodeSession session, NodeSignals.Signal signal, IServerStreamWriter<SessionMessage> messages, ServerCallContext call)
+    {
+        var nodeId = session.NodeId;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, session.Ended, _ended);
         SessionMessage? sent = null;
         while (true)
@@ -165,6 +194,11 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
             {
                 response.NetworkDigests[networkId] = digests.GetValueOrDefault(networkId);
             }
+        }
+
+        if (_copies.HasEnded(_store.View.Nodes.Get(session.NodeId)))
+        {
+            await _liveness.SetCopyAsync(session.NodeId, null, call.CancellationToken);
         }
 
         if (request.Problems is { } reported)

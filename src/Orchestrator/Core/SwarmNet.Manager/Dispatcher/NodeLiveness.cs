@@ -10,6 +10,8 @@ namespace SwarmNet.Manager.Dispatcher;
 /// <summary>Decides from sessions and heartbeats which nodes are ready and which are down, and stores that.</summary>
 internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sessions, LostHosts? lostHosts, TimeProvider time, ILogger logger)
 {
+    private const int MaxCopies = 8;
+
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(250);
 
     // A tick that comes this late shows that the leader was not running: stopped, swapped out, or on a frozen virtual machine.
@@ -246,7 +248,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             var node = stored.Clone();
             node.Description = description ?? node.Description;
             NodeRoutes.Bound(node.Description);
-            SetProblems(node, node.Description?.Problems ?? []);
+            SetProblems(node, stored.Status?.Addr == address ? CopiesOf(stored) : [], node.Description?.Problems ?? []);
             node.Admission = AdmissionRules.AtSession(transaction.View, stored, node.Description, address);
             node.Status = new NodeStatus { State = NodeState.Ready, Addr = address, Message = NodeConditions.Message(node) };
             node.Certificate?.PreviousDigest = Google.Protobuf.ByteString.Empty;
@@ -258,13 +260,24 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
         },
         cancellationToken);
 
-    public Task SetProblemsAsync(string nodeId, IReadOnlyList<NodeProblem> problems, CancellationToken token) => store.UpdateAsync(
+    public Task SetProblemsAsync(string nodeId, IReadOnlyList<NodeProblem> problems, CancellationToken token) =>
+        ChangeAsync(nodeId, node => SetProblems(node, CopiesOf(node), problems), token);
+
+    /// <summary>Adds the problem of a refused copy to those that the node reports; null ends all such.</summary>
+    public Task SetCopyAsync(string nodeId, NodeProblem? copy, CancellationToken token) => ChangeAsync(
+        nodeId,
+        node => SetProblems(node, copy is null ? [] : CopiesOf(node).Union([copy]).Take(MaxCopies), node.Description?.Problems ?? []),
+        token);
+
+    private static IEnumerable<NodeProblem> CopiesOf(Node node) => node.Description?.Problems.Where(NodeCopies.IsCopy) ?? [];
+
+    private Task ChangeAsync(string nodeId, Action<Node> change, CancellationToken token) => store.UpdateAsync(
         transaction =>
         {
             if (transaction.View.Nodes.Get(nodeId) is { } stored)
             {
                 var node = stored.Clone();
-                SetProblems(node, problems);
+                change(node);
                 if (!node.Equals(stored))
                 {
                     transaction.Update(node);
@@ -273,9 +286,9 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
         },
         token);
 
-    private static void SetProblems(Node node, IEnumerable<NodeProblem> problems)
+    private static void SetProblems(Node node, IEnumerable<NodeProblem> copies, IEnumerable<NodeProblem> reported)
     {
-        var limited = NodeProblems.Limit(problems);
+        var limited = NodeProblems.Limit(copies.Concat(reported.Where(problem => !NodeCopies.IsCopy(problem))));
         node.Description?.Problems.Clear();
         node.Description?.Problems.Add(limited);
     }

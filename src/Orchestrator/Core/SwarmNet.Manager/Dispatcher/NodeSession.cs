@@ -9,6 +9,10 @@ internal sealed class NodeSession(string nodeId, string sessionId, TimeSpan expi
 {
 
     private readonly CancellationTokenSource _ended = new();
+    private int _streams;
+
+    /// <summary>How many calls of Session are open for it.</summary>
+    public int Streams => Volatile.Read(ref _streams);
 
     public string NodeId { get; } = nodeId;
 
@@ -43,6 +47,8 @@ internal sealed class NodeSession(string nodeId, string sessionId, TimeSpan expi
 
     /// <summary>Cancelled when the session is replaced, expired or removed.</summary>
     public CancellationToken Ended => _ended.Token;
+
+    public void CountStream(int change) => Interlocked.Add(ref _streams, change);
 
     public void End() => _ended.Cancel();
 }

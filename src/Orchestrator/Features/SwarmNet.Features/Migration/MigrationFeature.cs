@@ -19,11 +19,11 @@ internal sealed class MigrationFeature : ExplainingFeature
         var name = Wording.Name(node);
         if (node.Migration is { Target: not NodeMigration.Types.Target.None and var target })
         {
-            var command = target == NodeMigration.Types.Target.Docker ? "swarm migrate --back" : "swarm migrate";
+            var back = target == NodeMigration.Types.Target.Docker ? " --back" : "";
             yield return new(
                 name,
                 "is being migrated, so its tasks wait for it even if it is down",
-                $"run `{command}` on it again, or if it is gone for good, `swarm node rm --force {node.Id}`");
+                $"run `swarm migrate{back}` on it again, or if it is gone for good, `swarm node rm --force {node.Id}`");
         }
         else if (node.Migration is { WasManager: true })
         {

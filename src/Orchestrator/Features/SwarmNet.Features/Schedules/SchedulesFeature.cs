@@ -75,12 +75,14 @@ internal sealed class SchedulesFeature : ExplainingFeature
             yield return new(name, $"its schedule is not followed: {runs.Problem}");
         }
 
+        var runNow = $"`swarm service run {name}`";
+
         // What did not take place is trouble until a later run has begun.
         var begun = runs.Past.Append(runs.Running).Where(run => run?.StartedAt is not null).Max(run => run.DueAt);
         foreach (var run in runs.Past.Where(run => run.State is State.Missed or State.Skipped).GroupBy(run => run.State).Select(kind => kind.Last()))
         {
             var isOver = begun is not null && begun > run.DueAt;
-            var remedy = run.State == State.Missed ? $"`swarm service run {name}` runs it now" : $"see `swarm service runs {name}`, and --schedule-overlap";
+            var remedy = run.State == State.Missed ? $"{runNow} runs it now" : $"see `swarm service runs {name}`, and --schedule-overlap";
             yield return new(name,
                 $"{Wording.Count((long)run.More + 1, "run")} {Wording.Of(run.State)}, from {Wording.Span(now - run.DueAt.ToDateTimeOffset())} ago: {run.Message}", isOver ? "" : remedy)
             { IsNote = isOver };
@@ -88,7 +90,7 @@ internal sealed class SchedulesFeature : ExplainingFeature
 
         if (runs.Past.LastOrDefault(run => run.StartedAt is not null) is { State: State.Failed } failed && runs.Running is null)
         {
-            yield return new(name, $"run {failed.Iteration} failed: {failed.Message}", $"once the cause is fixed, `swarm service run {name}`");
+            yield return new(name, $"run {failed.Iteration} failed: {failed.Message}", $"once the cause is fixed, {runNow}");
         }
 
         if (runs.Problem.Length == 0 && !service.IsStopped())

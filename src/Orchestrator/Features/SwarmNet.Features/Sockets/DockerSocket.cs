@@ -10,10 +10,10 @@ internal static class DockerSocket
 {
     public const string DefaultPath = "/var/run/docker.sock";
 
-    /// <summary>Makes the link; false when another engine answers there, or the place cannot be written.</summary>
+    /// <summary>Makes the link; false when another engine answers there, a folder is there, or the place cannot be written.</summary>
     public static bool TryClaim(string path, string socket)
     {
-        if (ListeningSocket.IsServed(path) && !LeadsTo(path, socket))
+        if (Directory.Exists(path) || (ListeningSocket.IsServed(path) && !LeadsTo(path, socket)))
         {
             return false;
         }

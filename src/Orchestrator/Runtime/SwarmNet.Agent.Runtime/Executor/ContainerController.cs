@@ -5,6 +5,7 @@ using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
+using Step = SwarmNet.Protocol.TaskDetails.Types.Activity;
 
 namespace SwarmNet.Agent.Executor;
 
@@ -30,6 +31,8 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
     public string ShutdownTrouble { get; private set; } = "";
 
+    public TaskDetails? Progress { get; private set; }
+
     private ContainerRecord? Current => _id is { } id ? _engine.Find(id) : null;
 
     public Task UpdateAsync(SwarmTask task, CancellationToken cancellationToken)
@@ -49,8 +52,12 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         {
             // What an earlier try left.
             await DeleteAsync(cancellationToken);
+            Begin(Step.Pull);
             var image = await executor.ImageAsync(_task, cancellationToken);
+            await AwaitBindSourcesAsync(cancellationToken);
+            Begin(Step.Create);
             _id = (await _engine.CreateAsync(TaskContainer.ConfigOf(_task, executor.Describe(), executor.Dependencies), image, cancellationToken)).Id;
+            Begin(Step.Network);
             await JoinNetworkAsync(_id, cancellationToken);
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -71,12 +78,15 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
         try
         {
+            Begin(Step.Network);
             if (_sandbox is null)
             {
                 await JoinNetworkAsync(container.Id, cancellationToken);
             }
 
             await _network.ProtectAsync(_task.Id, cancellationToken);
+            await AwaitBindSourcesAsync(cancellationToken);
+            Begin(Step.Start);
             executor.Dependencies.Write(_task, executor.Describe(), dependencies);
             await _engine.StartAsync(container.Id, cancellationToken);
         }
@@ -86,6 +96,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
             Throw(e);
         }
 
+        Begin(Step.Health);
         var isChecked = _task.Spec.Container.Healthcheck is not null || Current is { Health.Length: > 0 };
         if (!await _engine.WaitUntilHealthyAsync(container.Id, cancellationToken))
         {
@@ -156,6 +167,22 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
     }
 
     private ContainerRecord Prepared() => Current ?? throw new TaskException("the task's container is gone");
+
+    private void Begin(Step step, string path = "") => Progress = new TaskDetails { Step = step, StepPath = path };
+
+    /// <summary>
+    /// A share whose server is gone blocks whoever touches it. Here that costs one thread, holds no lock of the engine, and the task can
+    /// still be stopped.
+    /// </summary>
+    private async Task AwaitBindSourcesAsync(CancellationToken cancellationToken)
+    {
+        foreach (var path in _task.Spec.Container.Mounts.Where(mount => mount.Type == Mount.Types.MountType.Bind).Select(m => m.Source))
+        {
+            Begin(Step.BindSource, path);
+            await Task.Factory.StartNew(() => Path.Exists(path), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .WaitAsync(cancellationToken);
+        }
+    }
 
     [DoesNotReturn]
     private static void Throw(Exception e) => throw (e as TaskException ?? new TaskException(e.Message, isTemporary: e is ContainerException { Error: ContainerError.Unavailable }, e));

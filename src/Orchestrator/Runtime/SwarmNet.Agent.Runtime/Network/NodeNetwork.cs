@@ -272,6 +272,13 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         return report with { Findings = [.. report.Findings, .. await new NameExamination(_gate, _overlays, _sandboxes).RunAsync(cancellationToken).ConfigureAwait(false)] };
     }
 
+    /// <summary>What the doctor may try from a task's sandbox.</summary>
+    internal async Task<ProbeTargets> ListProbeTargetsAsync(CancellationToken cancellationToken)
+    {
+        using var held = await _gate.EnterAsync(cancellationToken).ConfigureAwait(false);
+        return ProbeTargets.Read(_options, _edge, _overlays, _sandboxes);
+    }
+
     /// <summary>Who talks to whom, as far as this node counts it. Read from the kernel as often as 0.2 % of the machine's processor time allow, and only when asked.</summary>
     public async Task<NodeTraffic> ReadTrafficAsync(CancellationToken cancellationToken)
     {

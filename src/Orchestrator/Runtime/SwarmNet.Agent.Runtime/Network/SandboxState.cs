@@ -23,6 +23,9 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Likewise.</summary>
     public string ServiceName { get; init; } = "";
 
+    /// <summary>Whether its container may have firewall rules of its own.</summary>
+    public bool MayFilter { get; init; }
+
     /// <summary>Its interface's address on the gateway; null for one on internal networks only.</summary>
     public IPAddress? GatewayAddress { get; set; }
 
@@ -40,7 +43,7 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Null for a sandbox without overlay networks: it has no services to reach by virtual address. One by BPF is shared, and <see cref="TaskBalancers"/>'.</summary>
     public IServiceBalancer? Balancer { get; set; }
 
-    /// <summary>Null for one without any networks: it asks the host's name servers.</summary>
+    /// <summary>Null for an attachment, whose container has one of its own.</summary>
     public SandboxResolver? Resolver { get; set; }
 
     /// <summary>Null for a task that is not on the ingress network.</summary>

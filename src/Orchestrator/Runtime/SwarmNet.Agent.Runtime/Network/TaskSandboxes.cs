@@ -39,6 +39,7 @@ internal sealed class TaskSandboxes(
         {
             NetworkIds = [.. task.Networks.Select(a => a.Network?.Id).OfType<string>()],
             ServiceId = task.ServiceId,
+            MayFilter = !TaskBalancers.HasOnlySockets(task.Spec?.Container),
             ServiceName = task.ServiceAnnotations?.Name ?? "",
         };
         var result = Add(sandbox, task, isAdopted, () => Equip(sandbox, task));
@@ -274,20 +275,17 @@ internal sealed class TaskSandboxes(
         var published = ports.PublishHostPorts(task, sandbox, PathOf(task.Id));
         sandbox.Targets = TaskPorts.TargetsOf(task, IngressOf(sandbox)?.Address, gateway);
         var resolvConf = ContainerResolver.ReadHost(options.ResolvConfPath).With((task.Spec?.Container?.DnsConfig).Or(edge.Dns));
-        var hooks = hasNetworks ? balancers.HooksFor(task) : null;
+        var hooks = balancers.HooksFor(task);
         if (endpoints.Count > 0)
         {
             sandbox.Balancer = hooks is null ? balancers.OpenOwn(ns) : balancers.OpenShared(ns, overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Parameters.Id));
         }
 
-        if (hasNetworks)
-        {
-            // The host's name servers are asked from the host: for a task without a way out that would be one (CVE-2024-29018).
-            var isInternal = gateway is null && onLans.TrueForAll(a => a.Network.Spec.Internal);
-            sandbox.Resolver = new SandboxResolver(edge.Resolver, ns, hooks);
-            sandbox.Resolver.ShowSwarm(ViewsOf(sandbox));
-            sandbox.Resolver.Open([], isInternal ? null : options.ResolvConfPath, (task.Spec?.Container?.DnsConfig).Or(edge.Dns));
-        }
+        // The host's name servers are asked from the host: for a task without a way out that would be one (CVE-2024-29018).
+        var isInternal = gateway is null && onLans.TrueForAll(a => a.Network.Spec.Internal);
+        sandbox.Resolver = new SandboxResolver(edge.Resolver, ns, hooks);
+        sandbox.Resolver.ShowSwarm(ViewsOf(sandbox));
+        sandbox.Resolver.Open([], isInternal ? null : options.ResolvConfPath, (task.Spec?.Container?.DnsConfig).Or(edge.Dns));
 
         var members = lans.Of(sandbox).Select(lan => lan.Members[task.Id]).ToList();
 
@@ -298,7 +296,8 @@ internal sealed class TaskSandboxes(
             ? [IngressOf(sandbox)?.Address ?? gateway]
             : [.. own.Select(e => e.Address), .. members.Select(m => m.Address), .. own.Select(e => e.Address6?.Address),
                 .. members.Select(m => m.Address6)];
-        return new TaskSandbox(PathOf(task.Id), [.. addresses.OfType<IPAddress>()], hasNetworks ? resolvConf.ForNamespace(ContainerResolver.Address) : resolvConf.ToText(), published)
+        return new TaskSandbox(
+            PathOf(task.Id), [.. addresses.OfType<IPAddress>()], resolvConf.ForNamespace(ContainerResolver.Address), published)
         {
             HostAddress = gateway is null ? null : edge.Gateway.Gateway,
         };

@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using Google.Protobuf;
 using SwarmNet.Manager.Certificates;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
@@ -10,11 +7,11 @@ internal static class CertificateFindings
 {
     public static IEnumerable<Finding> OfRoot(StoreView view, DateTimeOffset now)
     {
-        if (Validity(view.Cluster?.RootCa?.CaCert) is var (_, end) && end - now < TimeSpan.FromDays(90))
+        if (CertificateAdvice.Validity(view.Cluster?.RootCa?.CaCert) is var (_, end) && end - now < TimeSpan.FromDays(90))
         {
             yield return end > now
                 ? new(Finding.Warning, "certificate", "", $"the root certificate {Left(end - now)}",
-                    "replace it with 'swarm ca --rotate': after it expires, no node is trusted")
+                    "replace it with `swarm ca --rotate`: after it expires, no node is trusted")
                 : new(Finding.Error, "certificate", "", $"the root certificate {Left(end - now)}", "move the services to a new swarm: no node is trusted any more");
         }
 
@@ -23,35 +20,26 @@ internal static class CertificateFindings
             yield return new(
                 Finding.Warning, "certificate", "",
                 $"the root certificate rotation is waiting for nodes that are unavailable ({away}), and the old root is still trusted",
-                "bring them back, or remove them with 'swarm node rm'");
+                "bring them back, or remove them with `swarm node rm NODE`");
         }
     }
 
     /// <summary>A node renews when a fifth of the time is left, at the latest.</summary>
     public static IEnumerable<Finding> OfNode(ExaminedNode node, DateTimeOffset now)
     {
-        if (Validity(node.Node.Certificate?.Certificate_) is var (start, end) && end - now < (end - start) / 6)
+        if (node.CertificateFault is var (text, remedy))
+        {
+            yield return new(Finding.Error, "certificate", node.Name, text, remedy);
+        }
+        else if (CertificateAdvice.Validity(node.Node.Certificate?.Certificate_) is var (start, end) && end - now < (end - start) / 6)
         {
             yield return end > now
                 ? new(Finding.Warning, "certificate", node.Name, $"its certificate {Left(end - now)} and was not renewed",
                     "it is renewed automatically once the node reaches the leader; the node's log shows the error")
                 : new(Finding.Error, "certificate", node.Name, $"its certificate {Left(end - now)}",
-                    "check the clock, and start the daemon: it renews within --cert-grace. After that, the node must join again; if there is no leader, first run 'swarm init --force-new-cluster' on one manager");
+                    CertificateAdvice.ForExpired(end, now));
         }
     }
 
     private static string Left(TimeSpan left) => left <= TimeSpan.Zero ? "has expired" : left.Days < 2 ? $"expires in {(int)left.TotalHours} h" : $"expires in {left.Days} days";
-
-    private static (DateTimeOffset Start, DateTimeOffset End)? Validity(ByteString? pem)
-    {
-        try
-        {
-            using var certificate = pem is { IsEmpty: false } ? X509Certificate2.CreateFromPem(pem.ToStringUtf8()) : null;
-            return certificate is null ? null : (new DateTimeOffset(certificate.NotBefore), new DateTimeOffset(certificate.NotAfter));
-        }
-        catch (CryptographicException)
-        {
-            return null;
-        }
-    }
 }

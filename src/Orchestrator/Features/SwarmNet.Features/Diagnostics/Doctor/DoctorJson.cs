@@ -12,9 +12,14 @@ internal sealed record DoctorReport(int Nodes, int Pairs, IReadOnlyList<Finding>
     /// <summary>Each node's paths to the others; absent without WireGuard.</summary>
     public IReadOnlyList<NodeWireGuardPaths>? WireGuard { get; init; }
 
+    /// <summary>On how many nodes each probe from a task's sandbox was made; absent outside a swarm.</summary>
+    public IReadOnlyList<ProbeCount>? Probes { get; init; }
+
     /// <summary>True when the host is in no swarm and was examined alone; otherwise absent.</summary>
     public bool? HostOnly { get; init; }
 }
+
+internal sealed record ProbeCount(string Name, int Nodes);
 
 internal sealed record NodeWireGuardPaths(string Node, IReadOnlyList<WireGuardPath> Paths);
 
@@ -24,6 +29,9 @@ internal sealed record FactsQuestion(IReadOnlyList<string> Subnets, bool HasEncr
 
     /// <summary>What the node's firewall must let in; null from an earlier release.</summary>
     public IReadOnlyList<string>? Ports { get; init; }
+
+    /// <summary>Whether the node is to try what a task needs.</summary>
+    public bool WantsOutcomes { get; init; }
 }
 
 /// <summary>Of the answer of <c>/swarmnet/network/doctor</c>.</summary>

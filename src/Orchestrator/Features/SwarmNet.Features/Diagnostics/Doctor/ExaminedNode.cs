@@ -19,6 +19,9 @@ internal sealed class ExaminedNode(Node node, int number)
     /// <summary>A manager that the leader has lost and that does not answer either. The quorum finding alone reports that.</summary>
     public bool IsDeadManager { get; set; }
 
+    /// <summary>Why its certificate keeps it from connecting. The certificate finding alone reports that.</summary>
+    public (string Text, string Remedy)? CertificateFault { get; set; }
+
     public ProbeEnd? End { get; set; }
 
     public HostFacts? Facts { get; set; }

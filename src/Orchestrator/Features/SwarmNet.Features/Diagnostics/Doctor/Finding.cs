@@ -5,7 +5,7 @@ namespace SwarmNet.Features.Diagnostics.Doctor;
 /// <param name="Check">One word for its kind.</param>
 /// <param name="Node">Host name; empty when it is no single node's.</param>
 /// <param name="Text">What was seen.</param>
-/// <param name="Cure">What to do.</param>
+/// <param name="Cure">What to do, with commands in backquotes.</param>
 /// <param name="Peer">The other node, where there is just one.</param>
 /// <param name="Repaired">Whether it was put right.</param>
 internal sealed record Finding(string Severity, string Check, string Node, string Text, string Cure, string? Peer = null, bool Repaired = false)
@@ -18,6 +18,13 @@ internal sealed record Finding(string Severity, string Check, string Node, strin
 
     private const int MaxLength = 600;
     private const int MaxNames = 4;
+
+    /// <summary>Whether <see cref="Cure"/> is nothing but a shell command that adds rules to a firewall.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public bool IsFirewallCommand { get; init; }
+
+    /// <summary>The commands of <see cref="Cure"/>, the least destructive first.</summary>
+    public IReadOnlyList<Remedy> Remedies => IsFirewallCommand ? [new Remedy(Cure)] : Diagnostics.Remedies.In(Cure);
 
     /// <summary>Short and without control characters: workers have chosen parts of it.</summary>
     public Finding Printable() => this with { Node = Clean(Node), Peer = Peer is null ? null : Clean(Peer), Text = Clean(Text), Cure = Clean(Cure) };

@@ -21,10 +21,7 @@ internal static class FirewallFindings
     ];
 
     /// <summary>Nodes with the same chain and the same remedy share one finding.</summary>
-    public static IEnumerable<Finding> Of(Survey survey) => survey.Nodes
-        .SelectMany(node => OfNode(survey, node))
-        .GroupBy(finding => finding with { Node = "" }, finding => finding.Node)
-        .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Finding.Names(same)}: {same.Key.Text}" });
+    public static IEnumerable<Finding> Of(Survey survey) => NodeFindings.Merge(survey.Nodes.SelectMany(node => OfNode(survey, node)));
 
     /// <summary>Of one host. <paramref name="matters"/> chooses among the blocked ports.</summary>
     public static IEnumerable<Finding> OfHost(string name, HostFacts? facts, Func<FirewallBlock, bool> matters, bool hasPeers)
@@ -42,7 +39,10 @@ internal static class FirewallFindings
                 name,
                 $"the {chain.Key.Chain} {verb} {Finding.Names(chain.Select(block => block.Traffic))}"
                     + (chain.Key.IsForwarded ? "" : " from other nodes"),
-                string.Join("; ", chain.Select(block => block.Command).Distinct()));
+                string.Join("; ", chain.Select(block => block.Command).Distinct()))
+            {
+                IsFirewallCommand = true,
+            };
         }
 
         foreach (var error in (facts?.FirewallErrors ?? []).OfType<string>().Take(MaxItems))

@@ -40,7 +40,7 @@ internal static class HostDoctor
                 "port",
                 name,
                 $"another program uses {port}, which a swarm needs",
-                "stop that program, which 'ss -tulpn' names; a Docker Engine must leave its swarm")),
+                "stop that program, which `ss -tulpn` names; a Docker Engine must leave its swarm")),
         ];
         var ordered = findings.OrderBy(finding => finding.Severity != Finding.Error);
         return new DoctorReport(1, 0, [.. ordered.Select(finding => (finding with { Text = $"{name}: {finding.Text}" }).Printable())])

@@ -34,6 +34,10 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     /// <summary>Whether its overlay networks use the fast path; null from an earlier release.</summary>
     public FastPathStatus? FastPath { get; init; }
 
+    /// <summary>What a task's sandbox can reach; null from an earlier release.</summary>
+    [System.Text.Json.Serialization.JsonInclude]
+    internal TaskOutcomes? Outcomes { get; init; }
+
     /// <summary>Looks at this host. Kernel features are tried in a scratch namespace.</summary>
     /// <param name="version">Of the daemon.</param>
     /// <param name="folder">The state folder.</param>
@@ -88,7 +92,7 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     }
 
     internal static KernelLack Lack(KernelFeature feature) =>
-        new($"its kernel has no {feature.Name} support ({feature.Config})", $"'modprobe {feature.Module}', or use a kernel that has it");
+        new($"its kernel has no {feature.Name} support ({feature.Config})", $"`modprobe {feature.Module}`, or use a kernel that has it");
 
     private static bool HasReadOnlySysctls()
     {

@@ -14,16 +14,20 @@ internal static class NodeFindings
     /// <param name="subnets">By subnet, the name of its network; null for those that are handed out next.</param>
     /// <param name="repair">Whether repairs were asked for.</param>
     /// <param name="now">This manager's time.</param>
-    public static IEnumerable<Finding> Of(IReadOnlyList<ExaminedNode> nodes, IReadOnlyDictionary<string, string?> subnets, bool repair, DateTimeOffset now) => nodes
-        .SelectMany(node => State(node).Concat(Host(node.Name, node.Facts, subnets)).Concat(Networks(node, repair))
-            .Concat(CertificateFindings.OfNode(node, now)).Distinct())
-        .GroupBy(finding => finding with { Node = "" }, finding => finding.Node)
-        .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Finding.Names(same)}: {same.Key.Text}" })
+    public static IEnumerable<Finding> Of(
+        IReadOnlyList<ExaminedNode> nodes, IReadOnlyDictionary<string, string?> subnets, bool repair, DateTimeOffset now) =>
+        Merge(nodes.SelectMany(node => State(node).Concat(Host(node.Name, node.Facts, subnets)).Concat(Networks(node, repair))
+            .Concat(CertificateFindings.OfNode(node, now)).Distinct()))
         .Concat(Clocks(nodes));
+
+    /// <summary>Makes one finding of those that differ only in their node, and puts the nodes' names before its text.</summary>
+    public static IEnumerable<Finding> Merge(IEnumerable<Finding> findings) => findings
+        .GroupBy(finding => finding with { Node = "" }, finding => finding.Node)
+        .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Finding.Names(same)}: {same.Key.Text}" });
 
     private static IEnumerable<Finding> State(ExaminedNode node)
     {
-        if (node.IsDeadManager)
+        if (node.IsDeadManager || node.CertificateFault is not null)
         {
             yield break;
         }
@@ -31,7 +35,7 @@ internal static class NodeFindings
         if (node.Node.Status is { State: NodeState.Down } status)
         {
             yield return new(Finding.Error, "node", node.Name, $"down ({status.Message})",
-                "start its host and daemon; if it is lost permanently, run: swarm node rm NODE");
+                "start its host and daemon; if it is lost permanently, run `swarm node rm NODE`");
             yield break;
         }
 
@@ -61,7 +65,8 @@ internal static class NodeFindings
                 "admission",
                 node.Name,
                 "failed the overlay network check after joining or changing its address, and gets no tasks that need overlay networks",
-                $"it is admitted automatically once the fault is fixed; to admit it anyway, run: swarm node update --label-add {AdmissionRules.Label}=true NODE");
+                "it is admitted automatically once the fault is fixed; to admit it anyway, "
+                    + $"run `swarm node update --label-add {AdmissionRules.Label}=true NODE`");
         }
 
         if (node.End is { Fault.Length: > 0 } end && node.Facts?.Lacks.Contains(new KernelLack(end.Fault, end.Cure)) != true)
@@ -73,7 +78,7 @@ internal static class NodeFindings
         {
             yield return new(
                 Finding.Warning, "overlay", node.Name, $"its overlay traffic was not checked: {cause}",
-                "run one daemon per host; 'ip -d link show type vxlan' lists the devices of other programs");
+                "run one daemon per host; `ip -d link show type vxlan` lists the devices of other programs");
         }
 
         if (node.End is { Device: "" } && node.Node.Admission is not { LacksAddress: true })
@@ -100,7 +105,7 @@ internal static class NodeFindings
                 "disk",
                 name,
                 $"{facts.FreeBytes / MiB} MiB of {facts.TotalBytes / MiB} MiB are free for {facts.Folder}",
-                "free disk space; on that node 'swarm system df' shows what uses it, and 'swarm system prune' removes what is not used");
+                "free disk space; on that node `swarm system df` shows what uses it, and `swarm system prune` removes what is not used");
         }
 
         foreach (var lack in facts.Lacks.OfType<KernelLack>().Take(MaxItems))
@@ -133,7 +138,9 @@ internal static class NodeFindings
             "network",
             node.Name,
             index < MaxItems ? $"{difference.Scope}: {difference.Object} {difference.Difference}" : $"{all.Count - MaxItems} more differences",
-            difference.Repaired ? "" : repair ? "fix the other findings first; if the difference remains, replace the tasks: swarm service update --force SERVICE" : "swarm doctor --repair",
+            difference.Repaired ? ""
+                : !repair ? "`swarm doctor --repair`"
+                : "fix the other findings first; if the difference remains, replace the tasks: `swarm service update --force SERVICE`",
             Repaired: difference.Repaired));
     }
 
@@ -153,7 +160,7 @@ internal static class NodeFindings
                     "clock",
                     clock.Name,
                     $"{clock.Name}: its clock is {Math.Abs(seconds):0.0} s {(seconds > 0 ? "ahead of" : "behind")} the others",
-                    "synchronize the hosts' clocks: timedatectl set-ntp true");
+                    "synchronize the hosts' clocks: `timedatectl set-ntp true`");
             }
         }
     }

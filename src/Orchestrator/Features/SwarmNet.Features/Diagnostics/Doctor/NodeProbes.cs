@@ -51,6 +51,9 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
     /// <summary>The node's part of a swarm over WireGuard.</summary>
     internal Func<WireGuardNode?> WireGuard { get; init; } = static () => null;
 
+    /// <summary>Tries what a task needs; null on a node without a network.</summary>
+    internal Func<CancellationToken, Task<TaskOutcomes>>? TryAsTask { get; init; }
+
     /// <summary>Begins to listen at the swarm's data path port. Throws <see cref="InvalidOperationException"/> when 64 surveys are under way.</summary>
     public ProbeEnd Open(ulong token, ushort port) => Open(token, port, isBrief: false);
 
@@ -88,7 +91,7 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
             }
             catch (NetlinkException e) when (e.Errno == Errno.EADDRINUSE)
             {
-                end = end with { Fault = $"another program has the data path port {port}/udp", Cure = $"stop it; 'ss -ulpn sport = {port}' and 'ip -d link show type vxlan' find it" };
+                end = end with { Fault = $"another program has the data path port {port}/udp", Cure = $"stop it; `ss -ulpn sport = {port}` and `ip -d link show type vxlan` find it" };
             }
             catch (NetlinkException e) when (e.Errno == Errno.EOPNOTSUPP)
             {

@@ -15,7 +15,7 @@ internal static class PathFindings
             Finding.Error,
             "checksum",
             $"no overlay frames with an offloaded checksum get {group.Way}: ping works and TCP does not",
-            $"on {group.Names(path => path.From.Name)}: 'ethtool -K {Device(group)} tx-checksum-ip-generic off tx-udp_tnl-csum-segmentation off', also at each boot")),
+            $"on {group.Names(path => path.From.Name)}: `ethtool -K {Device(group)} tx-checksum-ip-generic off tx-udp_tnl-csum-segmentation off`, also at each boot")),
         .. Ports(paths, PortKind.Manager, "connections to the managers' port"),
         .. Ports(paths, PortKind.GossipTcp, "gossip connections"),
         .. Ports(paths, PortKind.GossipUdp, "gossip pings"),

@@ -19,6 +19,11 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
                 : node.Node is { Status.State: NodeState.Ready, Description.AnswersProbes: true } ? null : "it has no session";
         }
 
+        foreach (var node in survey.Nodes)
+        {
+            node.CertificateFault = CertificateAdvice.Of(view, node.Node, time.GetUtcNow());
+        }
+
         var overlays = AddressSupply.Overlays(view).ToList();
 
         // The ingress network may overlap anything that a host has.
@@ -29,16 +34,19 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
 
         foreach (var node in survey.Nodes.Where(node => hasLeader && node is { Silence: not null, Node.ManagerStatus: not null }))
         {
-            node.IsDeadManager = node.Node is { Status.State: NodeState.Down } or { ManagerStatus.Reachability: Reachability.Unreachable };
+            node.IsDeadManager = node.CertificateFault is null
+                && node.Node is { Status.State: NodeState.Down } or { ManagerStatus.Reachability: Reachability.Unreachable };
         }
 
         // Now: a node whose broken paths make its later answers late has still shown them.
         var paths = PathFindings.Of([.. survey.Paths.Where(path => !path.To.IsDeadManager)], survey.DataPort);
         var pairs = survey.Paths.Where(path => path.HasFrames).DistinctBy(path => (Math.Min(path.From.Number, path.To.Number), Math.Max(path.From.Number, path.To.Number))).Count();
         var hasEncrypted = !survey.IsWireGuardOnly && overlays.Exists(network => network.DriverState.Options.ContainsKey("encrypted"));
-        var question = new FactsQuestion([.. subnets.Keys], hasEncrypted) { Ports = FirewallFindings.Ports(survey, hasEncrypted) };
-        await survey.ReadFactsAsync(question, cancellationToken);
+        var ports = FirewallFindings.Ports(survey, hasEncrypted);
+
+        // In this order, so that the probes show what a repair has achieved.
         await survey.ExamineNetworksAsync(repair, cancellationToken);
+        await survey.ReadFactsAsync(new([.. subnets.Keys], hasEncrypted) { Ports = ports, WantsOutcomes = true }, cancellationToken);
         var now = time.GetUtcNow();
         Finding[] findings =
         [
@@ -46,10 +54,12 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
             .. SwarmFindings.Pools(view), .. CertificateFindings.OfRoot(view, now), .. UpgradeFindings.Of(view, survey.Nodes, ownId),
             .. FirewallFindings.Of(survey), .. WireGuardFindings.OfSwitch(view),
         ];
+        findings = [.. findings, .. OutcomeFindings.Of(survey.Nodes, findings)];
         return new DoctorReport(
             survey.Nodes.Count(node => node.Silence is null), pairs, [.. findings.OrderBy(finding => (finding.Repaired, finding.Severity != Finding.Error)).Select(finding => finding.Printable())])
         {
             FastPathNodes = survey.Nodes.Count(node => node.Facts?.FastPath?.IsOn == true),
+            Probes = OutcomeFindings.Counts(survey.Nodes),
             WireGuard = WireGuardFindings.PathsOf(survey.Nodes),
         };
     }

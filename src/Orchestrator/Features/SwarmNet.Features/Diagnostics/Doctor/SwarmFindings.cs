@@ -19,7 +19,7 @@ internal static class SwarmFindings
                 "quorum",
                 "",
                 $"there is no leader: {majority} of the {managers.Count} managers must reach each other; other nodes were not examined",
-                "restart the missing managers; if they are lost permanently, run this on a remaining one: swarm init --force-new-cluster");
+                "restart the missing managers; if they are lost permanently, run this on a remaining one: `swarm init --force-new-cluster`");
         }
         else if (lost.Count > 0)
         {
@@ -33,7 +33,7 @@ internal static class SwarmFindings
                 lost.Count == 1 ? lost[0] : "",
                 $"{cause}: the swarm can lose {(spare > 0 ? $"{spare}" : "no")} more of its {managers.Count} managers",
                 dead < lost.Count ? "bring them back, or demote them and promote other nodes"
-                    : "start its host and daemon; if it is lost permanently, run 'swarm node demote NODE' and 'swarm node rm NODE', "
+                    : "start its host and daemon; if it is lost permanently, run `swarm node demote NODE` and `swarm node rm NODE`, "
                         + "and promote another node");
         }
         else if (managers.Count > 0 && managers.Count % 2 == 0)

@@ -91,7 +91,7 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
                 ? $"{_client} is on the host's network, which has no service discovery: use a published port of {name}"
             : (match?.Network ?? its.FirstOrDefault()) is { } theirs ? Wording.Update(_client, $"--network-add {NameOf(theirs)}")
             : _networks.Count > 0 ? Wording.Update(name, $"--network-add {NameOf(_networks[0])}")
-            : "`swarm network create -d overlay NAME`, then `swarm service update --network-add NAME` for both";
+            : "`swarm network create -d overlay NAME`, then `swarm service update --network-add NAME SERVICE` for both";
         return new(name,
             $"shares no network with {_client}", match is null && !Same(name, _name) ? $"{remedy}, and ask for {name}" : remedy)
         { Lines = [On(_client, _networks), On(name, its)] };

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.History;
 using Evidence = SwarmNet.Protocol.NodeOutage.Types.Evidence;
@@ -17,16 +15,11 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
     {
         var (name, status) = (Wording.Name(node), node.Status ?? new NodeStatus());
 
-        // One that is ready has a valid certificate: a manager may have signed its own, which the store does not have.
-        if (status.State != NodeState.Ready && Expiry(node) is { } expiry && expiry < now)
+        if (CertificateAdvice.Of(view, node, now) is var (text, remedy))
         {
-            var demote = node.Role == NodeRole.Manager ? $"`swarm node demote {node.Id}` and " : "";
-            yield return new(
-                name,
-                $"its certificate expired {Wording.Span(now - expiry)} ago ({expiry:u}), so managers refuse its connections",
-                CertificateGrace.Covers(view.Cluster?.Spec, expiry, now)
-                    ? $"start its daemon before {expiry + CertificateGrace.Of(view.Cluster?.Spec):u}, and the certificate is renewed automatically; a Docker Engine has to join again"
-                    : $"check the clocks; if they are right, run {demote}`swarm node rm --force {node.Id}` here, then `swarm leave --force` and `swarm join` there");
+            // It explains the silence, whose own advice would be to start a daemon that may be running.
+            yield return new(name, text, remedy);
+            yield break;
         }
 
         if (status.State != NodeState.Ready && RotationProgress.Of(view.Cluster)?.HasMoved(node) == false)
@@ -46,7 +39,10 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
         }
         else if (status.Message.Length > 0)
         {
-            yield return new(name, status.Message, "see `swarm doctor`");
+            // The node's own report of its disk ends with the remedy.
+            yield return node.Description?.DiskProblem.Split("; ", 2) is [_, var advice]
+                ? new(name, status.Message.Replace($"; {advice}", "", StringComparison.Ordinal), advice)
+                : new(name, status.Message, "see `swarm doctor`");
         }
 
         if (node.ManagerStatus is { Reachability: Reachability.Unreachable } manager)
@@ -88,7 +84,8 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
 
     private Reason Past(Node node, string name)
     {
-        var recent = node.Outages.Count(outage => now - outage.DownAt.ToDateTimeOffset() <= TimeSpan.FromHours(1));
+        var recent = node.Outages
+            .Count(outage => outage.Evidence != Evidence.ShutDown && now - outage.DownAt.ToDateTimeOffset() <= TimeSpan.FromHours(1));
         var reason = recent < Flaps ? new Reason(name, "has been down before") { IsNote = true } : new Reason(
             name,
             $"flaps: down {(recent == NodeOutages.Kept ? "at least " : "")}{recent} times in the last hour",
@@ -118,18 +115,5 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
             _ => ($"{silence}, and it was not a gossip member at that time",
                 $"start the daemon on {host}; if it runs, check that it reaches the managers' port (2377/tcp)"),
         };
-    }
-
-    private static DateTimeOffset? Expiry(Node node)
-    {
-        try
-        {
-            using var certificate = node.Certificate?.Certificate_ is { IsEmpty: false } pem ? X509Certificate2.CreateFromPem(pem.ToStringUtf8()) : null;
-            return certificate?.NotAfter.ToUniversalTime();
-        }
-        catch (CryptographicException)
-        {
-            return null;
-        }
     }
 }

@@ -81,7 +81,7 @@ internal sealed record NodeRefusal(string Need, string Fact, string Remedy)
     {
         foreach (var text in task.Spec.Placement.Constraints)
         {
-            var drop = $"drop the constraint ({Wording.Update(task, $"--constraint-rm '{text}'")})";
+            var drop = $"drop the constraint ({Wording.Update(task, $"--constraint-rm {Wording.Quoted(text)}")})";
             if (!Constraint.TryParse([text], out var parsed, out var error) || parsed[0].ValueAt(node.Node) is not { } actual)
             {
                 yield return new(text, error ?? "no such key", $"{drop}; keys are node.id, .hostname, .ip, .role, .platform.os, .platform.arch, .labels.NAME and engine.labels.NAME");

@@ -1,5 +1,6 @@
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.Orchestrators;
+using Activity = SwarmNet.Protocol.TaskDetails.Types.Activity;
 
 namespace SwarmNet.Features.Diagnostics.Why;
 
@@ -24,7 +25,8 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             .. tasks.Where(task => task.DesiredState == TaskState.Shutdown && task.Status.State != TaskState.Complete && !RestartRules.ShouldRestart(task) && IsLastOfSlot(task))
                 .GroupBy(task => task.Spec.Restart).Select(group => GivenUp([.. group])),
             .. open.Union(unstoppable).Where(task => task.Status.State >= TaskState.Assigned).OrderBy(task => task.StateTime())
-                .GroupBy(task => (task.Status.State, task.Status.Details?.Obstacle, IsHeard(task))).Select(group => UnderWay([.. group])).OfType<Reason>(),
+                .GroupBy(task => (task.Status.State, task.Status.Details?.Obstacle, task.Status.Details?.Step, IsHeard(task)))
+                .Select(group => UnderWay([.. group])).OfType<Reason>(),
         ];
     }
 
@@ -126,6 +128,8 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
     private Reason? UnderWay(List<SwarmTask> tasks)
     {
         var (task, node, age) = (tasks[0], Wording.NodeName(view, tasks[0].NodeId), now - tasks[0].StateTime());
+        var volumes = $"check the disks of {node}, and the servers and plugins behind the task's volumes";
+        var health = $"see `swarm service logs {task.Id}`, and the health check's interval and start period";
         return task.Status switch
         {
             _ when !IsHeard(task) => new(Subject(tasks), $"was {Wording.Of(task.Status.State)} when {node} last reported", $"see `swarm why {node}`"),
@@ -139,8 +143,17 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
                 Subject(tasks),
                 task.Lineage?.StartAfter?.ToDateTimeOffset() is { } due && due > now ? $"starts in {Wording.Span(due - now)}, after its restart delay" : "starts when the task before it has stopped")
             { IsNote = true },
-            { State: TaskState.Preparing } => Step("pulls the image and sets up the networks", $"try to pull the image on {node}"),
-            { State: TaskState.Starting } => Step("starts the container, or waits for its health check to pass", $"see `swarm service logs {task.Id}`, and the health check's interval and start period"),
+            { Details: { Step: Activity.BindSource, StepPath: var path } } => new(
+                Subject(tasks),
+                $"{Wording.Of(task.Status.State)} for {Wording.Span(age)}: {node} gets no answer from the bind mount's source {path}",
+                $"bring back the disk or the server behind that path{WithoutMount(task, path)}"),
+            { Details.Step: Activity.Pull } => Step("pulls the image", $"try to pull the image on {node}"),
+            { Details.Step: Activity.Create } => Step("creates the container and fills its volumes", volumes),
+            { Details.Step: Activity.Network } => Step("sets up its networks and their policy", "see `swarm doctor`"),
+            { Details.Step: Activity.Start } => Step("mounts its volumes and starts the container", volumes),
+            { Details.Step: Activity.Health } => Step("waits for its health check to pass", health),
+            { State: TaskState.Preparing } => Step("prepares its image, mounts and networks", $"see the daemon's log on {node}"),
+            { State: TaskState.Starting } => Step("starts the container, or waits for its health check to pass", health),
             _ => Step("has yet to take the next step", $"check the daemon and the free disk space on {node}"),
         };
 
@@ -149,6 +162,11 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
                 $"{Wording.Of(task.Status.State)} for {Wording.Span(age)}: {node} {what}", age < s_slow ? "" : remedy)
             { IsNote = age < s_slow };
     }
+
+    private static string WithoutMount(SwarmTask task, string source) =>
+        task.Spec.Container?.Mounts.FirstOrDefault(mount => mount.Source == source) is { } mount
+            ? $", or start without it ({Wording.Update(task, $"--mount-rm {Wording.Quoted(mount.Target)}")})"
+            : "";
 
     private bool IsHeard(SwarmTask task) => view.Nodes.Get(task.NodeId)?.Status?.State == NodeState.Ready;
 

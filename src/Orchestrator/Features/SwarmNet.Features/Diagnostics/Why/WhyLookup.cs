@@ -65,7 +65,7 @@ internal static class WhyLookup
 
     /// <summary>What the newest task of a slot is called too: <c>web.1</c>, <c>agent.node2</c>.</summary>
     private static string[] SlotNames(StoreView view, SwarmTask task) => task.ServiceAnnotations?.Name is not { Length: > 0 } service ? []
-        : task.Slot != 0 ? [$"{service}.{task.Slot}"]
+        : Wording.IsNamedBySlot(task) ? [$"{service}.{task.Slot}"]
         : [$"{service}.{view.Nodes.Get(task.NodeId)?.Description?.Hostname}", $"{service}.{task.NodeId}"];
 
     private sealed record Candidate(string Type, string Id, string[] Names, Func<Explanation> Explain, string ContainerId = "");
