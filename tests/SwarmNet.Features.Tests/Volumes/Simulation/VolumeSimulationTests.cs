@@ -25,6 +25,8 @@ public sealed class VolumeSimulationTests
     [TestCase(326744025, TestName = "Why_does_not_offer_to_go_back_when_that_would_be_refused")]
     [TestCase(326759752, TestName = "A_copy_can_be_adopted_when_the_lost_one_has_no_slots")]
     [TestCase(1030298936, TestName = "A_copy_that_a_move_never_activated_can_be_used_when_its_source_is_gone")]
+    [TestCase(33492488, TestName = "Why_offers_an_unused_copy_when_the_host_has_come_back_without_the_volume")]
+    [TestCase(33496515, TestName = "Two_copies_that_a_restored_store_does_not_know_have_diverged")]
     public async Task A_rare_order_of_steps_passes(int seed) =>
         Assert.That(await PlayAsync(seed, FeatureLevel.VolumeGenerations), Is.Null);
 

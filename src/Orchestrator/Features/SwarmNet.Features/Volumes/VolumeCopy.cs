@@ -76,13 +76,14 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
 
     /// <summary>
     /// The copies that have diverged from this one: other branches of its volume, and, for a slot that has the name to itself,
-    /// copies that the swarm made and has forgotten.
+    /// copies that the swarm made and has forgotten. A node's word for such a copy is enough only if this one is unexpected too.
     /// </summary>
     public List<VolumeCopy> Rivals(StoreView view, bool isAlone)
     {
         var all = Named(view, Name);
         return all.FindAll(other => other.NodeId != NodeId && other is { Stamp: not null, Volume: { IsReleased: false, LeftBy.Count: 0 } }
-            && (IsRelatedTo(other) || (isAlone && other is { Volume.IsUnexpected: true, IsOwned: false } && other.IsTrusted(all))));
+            && (IsRelatedTo(other) || (isAlone && other is { Volume.IsUnexpected: true, IsOwned: false }
+                && (Volume.IsUnexpected || other.IsTrusted(all)))));
     }
 
     public VolumeOrder? OpenOrder(StoreView view) => view.Nodes.Get(NodeId)?.VolumeOrders.FirstOrDefault(order => order.Volume == Name);

@@ -80,7 +80,8 @@ internal static class VolumeRemedies
         if (homes.Find(copy => Reach(view, copy) is not null) is { } away)
         {
             var lost = homes.FindAll(copy => copy.NodeId == away.NodeId);
-            return [Reach(view, away)!, .. GoBack(view, away), StartEmpty(view, lost)];
+            var find = Reach(view, away)!;
+            return [find, .. find == JoinAll ? GoOn(view, away) : [], .. GoBack(view, away), StartEmpty(view, lost)];
         }
 
         var group = VolumeGroup.Of(view, homes);
@@ -127,16 +128,19 @@ internal static class VolumeRemedies
                     ? $"correct this on {arriving.NodeName}: {failure}" : null)
                 .FirstOrDefault()
             ?? JoinAll;
-        var unused = VolumeCopy.Named(view, copy.Name).Where(other => other is { IsUsable: true, IsOwned: false }
-                && other.Volume is { IsReleased: false, IsBlank: false, IsRemote: false } && Reach(view, other) is null)
-            .OrderBy(other => other.Stamp is null).Where(other => CanGoOnWith(view, other)).Take(3)
-            .Select(other => $"go on with the volume on {other.NodeName} if it is newer ({Move(view, other, NodeOf(view, other))})");
         var arrived = VolumeCopy.Where(view, volume => volume.Stamp?.State == VolumeStamp.Types.State.Arriving).Where(copy.IsRelatedTo)
             .Select(other => other with { Volume = new NodeVolume { Name = copy.Name } })
             .Where(other => Reach(view, other.NodeId, other.NodeName) is null && CanGoOnWith(view, other)).Take(1)
             .Select(other => $"go on with the copy that a move has left on {other.NodeName} ({Move(view, other, NodeOf(view, other))})");
-        return [find, .. unused, .. arrived, .. GoBack(view, copy), StartEmpty(view, [copy])];
+        return [find, .. GoOn(view, copy), .. arrived, .. GoBack(view, copy), StartEmpty(view, [copy])];
     }
+
+    /// <summary>The volumes of that name that no slot uses. The store cannot tell whether one has taken the lost copy's place.</summary>
+    private static IEnumerable<string> GoOn(StoreView view, VolumeCopy lost) => VolumeCopy.Named(view, lost.Name)
+        .Where(other => other is { IsUsable: true, IsOwned: false, Volume: { IsReleased: false, IsBlank: false, IsRemote: false } }
+            && Reach(view, other) is null)
+        .OrderBy(other => other.Stamp is null).Where(other => CanGoOnWith(view, other)).Take(3)
+        .Select(other => $"go on with the volume on {other.NodeName} if it is newer ({Move(view, other, NodeOf(view, other))})");
 
     /// <summary>The latest old copy that is within reach.</summary>
     private static IEnumerable<string> GoBack(StoreView view, VolumeCopy lost) => VolumeCopy.Named(view, lost.Name)
