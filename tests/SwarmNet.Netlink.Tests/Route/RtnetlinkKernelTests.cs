@@ -208,6 +208,20 @@ public sealed class RtnetlinkKernelTests
     }
 
     [Test]
+    public void A_rule_without_a_priority_goes_where_ip_rule_puts_it()
+    {
+        RuleEntry ensured = new() { Table = 101 }, added = new() { Table = 102 };
+        Execute(batch => batch.EnsureRule(ensured).EnsureRule(ensured).AddRule(added));
+        _host.Exec("ip", "rule add table 103");
+        Execute(batch => batch.AddRule(new RuleEntry { Priority = 0, Table = 104 }));
+        Assert.That(
+            _rtnetlink.GetRules().Where(rule => rule.Table < 200).Select(rule => $"{rule.Priority} {rule.Table}"),
+            Is.EqualTo(["0 104", "32763 103", "32764 102", "32765 101"]));
+        Execute(batch => batch.DeleteRule(added).DeleteRule(ensured));
+        Assert.That(_rtnetlink.GetRules().Select(rule => rule.Table), Has.None.InRange(101u, 102u));
+    }
+
+    [Test]
     public void Routes_and_rules_are_set_listed_and_removed()
     {
         Execute(batch => batch.AddLink(Veth("a", 11, "b", 12)).SetUp("a").SetUp("b")

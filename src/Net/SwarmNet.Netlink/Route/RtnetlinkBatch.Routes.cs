@@ -45,7 +45,10 @@ public sealed partial class RtnetlinkBatch
     public RtnetlinkBatch AddRule(RuleEntry rule) => WriteRule(RTM_NEWRULE, NetlinkFlags.Create | NetlinkFlags.Exclusive, "add rule", rule, Errno.None);
 
     /// <summary>Adds a rule, or leaves it when it is there. The kernel takes one that differs only in <see cref="RuleEntry.IsInverted"/> for the same.</summary>
-    public RtnetlinkBatch EnsureRule(RuleEntry rule) => WriteRule(RTM_NEWRULE, NetlinkFlags.Create | NetlinkFlags.Exclusive, "add rule", rule, Errno.EEXIST);
+    /// <remarks>Without a priority it gets 32765, just before the main table: the kernel would choose another one each time.</remarks>
+    public RtnetlinkBatch EnsureRule(RuleEntry rule) => WriteRule(
+        RTM_NEWRULE, NetlinkFlags.Create | NetlinkFlags.Exclusive, "add rule", rule.HasPriority ? rule : rule with { Priority = 32_765 },
+        Errno.EEXIST);
 
     /// <summary>Removes the first rule that has all that <paramref name="rule"/> says, also when it has more.</summary>
     public RtnetlinkBatch DeleteRule(RuleEntry rule, bool ignoreMissing = false) =>

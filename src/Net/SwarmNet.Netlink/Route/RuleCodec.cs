@@ -76,7 +76,7 @@ internal static class RuleCodec
         });
         writer.PutNetwork(FRA_SRC, rule.From);
         writer.PutNetwork(FRA_DST, rule.To);
-        writer.Put(FRA_PRIORITY, rule.Priority);
+        writer.PutOptional<uint>(FRA_PRIORITY, rule.HasPriority ? rule.Priority : null);
         writer.PutUnlessZero(FRA_TABLE, rule.Table > byte.MaxValue ? rule.Table : 0);
         writer.PutOptional<bool>(FRA_L3MDEV, rule.UsesVrfTable ? true : null);
         writer.PutUnlessZero(FRA_GOTO, rule.GotoPriority);

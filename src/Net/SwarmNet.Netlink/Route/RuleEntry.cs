@@ -7,11 +7,16 @@ namespace SwarmNet.Netlink.Route;
 /// <summary>A routing rule (ip-rule(8)), to be set or as listed; what is listed can be set again and is then the same rule.</summary>
 public sealed record RuleEntry
 {
+    private readonly Observed<bool> _hasPriority;
+
     /// <summary>True = IPv6.</summary>
     public bool IsIPv6 { get; init; }
 
-    /// <summary>Rules are tried in rising order.</summary>
-    public uint Priority { get; init; }
+    /// <summary>
+    /// Rules are tried in rising order. If it is not given, it reads as 0, and as with ip-rule(8) the kernel puts a new rule just before
+    /// the second one, and deletes a rule of any priority.
+    /// </summary>
+    public uint Priority { get; init => (field, _hasPriority) = (value, new(true)); }
 
     /// <summary>What it does.</summary>
     public RuleAction Action { get; init; } = RuleAction.Lookup;
@@ -75,6 +80,8 @@ public sealed record RuleEntry
 
     /// <summary>FRA_* attributes without a property: realms, tunnel id, flow label, masks of ports, those of later kernels. They narrow the rule as the others do.</summary>
     public ValueList<RawAttribute> Other { get; init; }
+
+    internal bool HasPriority => _hasPriority.Value;
 
     /// <summary>Reads an RTM_NEWRULE message; false when it is none or broken.</summary>
     public static bool TryParse(in NetlinkMessage message, [MaybeNullWhen(false)] out RuleEntry entry)

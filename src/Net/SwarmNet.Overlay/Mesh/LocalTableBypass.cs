@@ -17,7 +17,7 @@ internal static class LocalTableBypass
     /// <summary>The two rules, for the server's address of either family.</summary>
     public static RuleEntry[] Rules(IPAddress address)
     {
-        var local = new RuleEntry { IsIPv6 = address.AddressFamily == AddressFamily.InterNetworkV6, Table = RoutingEntry.LocalTable };
+        RuleEntry local = KernelRule(address.AddressFamily == AddressFamily.InterNetworkV6) with { Protocol = 0 };
         return
         [
             local with { IsInverted = true, From = new IPNetwork(address, local.IsIPv6 ? 128 : 32), InInterface = "lo" },
@@ -27,5 +27,5 @@ internal static class LocalTableBypass
 
     /// <summary>The rule that they replace.</summary>
     public static RuleEntry KernelRule(bool isIPv6) =>
-        new() { IsIPv6 = isIPv6, Table = RoutingEntry.LocalTable, Protocol = RoutingEntry.KernelProtocol };
+        new() { IsIPv6 = isIPv6, Priority = 0, Table = RoutingEntry.LocalTable, Protocol = RoutingEntry.KernelProtocol };
 }
