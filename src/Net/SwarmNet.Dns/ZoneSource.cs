@@ -1,3 +1,6 @@
+using System.Buffers;
+using System.Text;
+
 namespace SwarmNet.Dns;
 
 /// <summary>A zone file that was read from disk, and the limits of what it includes.</summary>
@@ -11,7 +14,7 @@ internal sealed class ZoneSource
     private int _includes;
 
     private ZoneSource(string name, ZoneSource? parent) =>
-        (Name, Text, _first, _depth) = (name, File.ReadAllText(name), parent?._first ?? this, (parent?._depth + 1) ?? 0);
+        (Name, Text, _first, _depth) = (name, Decode(File.ReadAllBytes(name)), parent?._first ?? this, (parent?._depth + 1) ?? 0);
 
     public string Name { get; }
 
@@ -35,5 +38,38 @@ internal sealed class ZoneSource
         {
             throw new FormatException($"{path} cannot be included: {error.Message}", error);
         }
+    }
+
+    /// <summary>
+    /// A master file is a sequence of octets (RFC 1035 §5.1). One that is no UTF-8, as in a Latin-1 file, becomes the escape of itself, so
+    /// that it is served as it is. Only a byte order mark says that the file has another encoding.
+    /// </summary>
+    private static string Decode(byte[] bytes)
+    {
+        if (bytes is [0xff, 0xfe, ..] or [0xfe, 0xff, ..] or [0, 0, 0xfe, 0xff, ..])
+        {
+            using var reader = new StreamReader(new MemoryStream(bytes));
+            return reader.ReadToEnd();
+        }
+
+        var text = new StringBuilder(bytes.Length);
+        Span<char> units = stackalloc char[2];
+        var isEscaped = false;
+        for (int at = 0, length; at < bytes.Length; at += length)
+        {
+            if (Rune.DecodeFromUtf8(bytes.AsSpan(at), out var rune, out length) == OperationStatus.Done)
+            {
+                text.Append(units[..rune.EncodeToUtf16(units)]);
+            }
+            else
+            {
+                length = 1;
+                text.Append(isEscaped ? "" : "\\").Append(bytes[at]);
+            }
+
+            isEscaped = !isEscaped && bytes[at] == '\\';
+        }
+
+        return text.ToString();
     }
 }

@@ -51,6 +51,16 @@ public class ZoneReloadTests
             "other.lab.a. 7 IN DS 60485 5 1 2BB183AF5F22588179A53B0A98631FAD1A292118"]));
     }
 
+    [TestCase("iso-8859-1", "\\233")]
+    [TestCase("utf-8", "\\195\\169")]
+    [TestCase("utf-16", "\\195\\169")]
+    public void The_octets_of_a_file_are_served_as_they_are(string encoding, string octets)
+    {
+        var path = Path.Combine(_folder, "zone");
+        File.WriteAllText(path, "; é\né 7 TXT \"é \\é \\\\é\"", System.Text.Encoding.GetEncoding(encoding));
+        Assert.That($"{ZoneFile.Load(path, "a").Single()}", Is.EqualTo($"{octets}.a. 7 IN TXT \"{octets} {octets} \\\\{octets}\""));
+    }
+
     [TestCase("$INCLUDE zone", "does zone include itself")]
     [TestCase("\n$INCLUDE none", "zone, line 2: none cannot be included")]
     public void A_wrong_include_is_refused(string text, string expected) =>
