@@ -136,7 +136,10 @@ public sealed unsafe class BpfProgram : BpfObject
         string? reason = lines.Length == 0 ? null : lines[Math.Min(last + 1, lines.Length - 1)];
         if (last >= 0 && int.TryParse(lines[last].Split(':')[0], CultureInfo.InvariantCulture, out int instruction))
         {
-            reason += $", at instruction {lines[last].Split(';')[0].TrimEnd()}" + (code.LabelBefore(instruction) is { } label ? $" behind the label \"{label}\"" : "");
+            reason += $", at instruction {lines[last].Split(';')[0].TrimEnd()}" + (
+                code.SourceOf(instruction) is { } source ? $" in {source}"
+                : code.LabelBefore(instruction) is { } label ? $" behind the label \"{label}\""
+                : "");
         }
 
         return new BpfException($"load program {name}", errno, reason, log);

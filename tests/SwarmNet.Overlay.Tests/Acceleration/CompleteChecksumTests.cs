@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using SwarmNet.Bpf;
+using SwarmNet.Bpf.Programs;
 using SwarmNet.Linux;
-using SwarmNet.Overlay.Programs;
 using Tmds.Linux;
 
 namespace SwarmNet.Overlay.Acceleration;

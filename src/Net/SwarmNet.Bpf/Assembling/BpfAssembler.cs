@@ -16,6 +16,7 @@ public sealed class BpfAssembler
     private readonly Dictionary<string, int> _labels = [];
     private readonly List<(int At, string Label)> _jumps = [];
     private readonly List<BpfObject> _maps = [];
+    private readonly List<(int At, string File, int Line)> _sources = [];
 
     /// <summary>The maps whose descriptors stand in the code: they must be open when it is loaded.</summary>
     internal IReadOnlyList<BpfObject> Maps => _maps;
@@ -126,6 +127,14 @@ public sealed class BpfAssembler
 
     /// <summary>The last label at or before an instruction; null = none.</summary>
     internal string? LabelBefore(int instruction) => _labels.Where(label => label.Value <= instruction).OrderBy(static label => label.Value).LastOrDefault().Key;
+
+    /// <summary>The instructions that follow come from this line of C#.</summary>
+    internal void NoteSource(string file, int line) => _sources.Add((_code.Count, file, line));
+
+    /// <summary>The line of C# that an instruction comes from, such as <c>Program.cs:line 7</c>; null for register code.</summary>
+    internal string? SourceOf(int instruction) => _sources.FindLast(source => source.At <= instruction) is (_, { } file, var line)
+        ? $"{file[(file.LastIndexOfAny(['/', '\\']) + 1)..]}:line {line}"
+        : null;
 
     private BpfAssembler Aim(string label)
     {

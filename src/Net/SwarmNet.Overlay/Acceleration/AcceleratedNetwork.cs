@@ -1,8 +1,8 @@
 using SwarmNet.Bpf;
+using SwarmNet.Bpf.Programs;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Networks;
-using SwarmNet.Overlay.Programs;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Acceleration;

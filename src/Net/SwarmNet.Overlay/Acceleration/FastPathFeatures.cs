@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Bpf;
+using SwarmNet.Bpf.Programs;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
-using SwarmNet.Overlay.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 

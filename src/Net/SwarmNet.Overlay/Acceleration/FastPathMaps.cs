@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using SwarmNet.Bpf;
 using SwarmNet.Netlink.Route;
-using SwarmNet.Overlay.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -70,7 +69,7 @@ internal sealed class FastPathMaps : IDisposable
     /// <summary>Removes the leases that end before a time, in nanoseconds.</summary>
     public void RemoveLeases(ulong limit)
     {
-        foreach ((Key key, _) in Routes.ToList().Where(entry => entry.Value[0] < limit))
+        foreach ((Key key, _) in Routes.ToList().Where(entry => entry.Value.LeaseEnd < limit))
         {
             Routes.Remove(key);
         }
@@ -105,47 +104,16 @@ internal sealed class FastPathMaps : IDisposable
     /// <param name="Transit">Index of the network's transit link in the host's namespace; 0 if the kernel must decapsulate.</param>
     internal readonly record struct Endpoint(int Port, int Transit);
 
-    /// <summary>The bytes of a <see cref="RouteLayout"/>. The first word is the end of its lease.</summary>
-    [InlineArray(RouteLayout.Length / sizeof(ulong))]
-    internal struct Route
+    /// <param name="LeaseEnd">CLOCK_MONOTONIC, in nanoseconds.</param>
+    /// <param name="LargestFrame">The size of the frame that the kernel sent in one piece.</param>
+    /// <param name="Headers">Their identification is that of the next packet.</param>
+    /// <param name="Uplink">The index of the link that the kernel sent it by.</param>
+    internal readonly record struct Route(ulong LeaseEnd, ushort LargestFrame, OuterHeaders Headers, int Uplink);
+
+    /// <summary>The start of a <see cref="TunnelFrame"/>.</summary>
+    [InlineArray(TunnelFrame.Overhead)]
+    internal struct OuterHeaders
     {
-        private ulong _word;
-    }
-
-    /// <summary>A <see cref="Key"/> as programs see it.</summary>
-    internal sealed class KeyLayout(Value address) : Layout(address)
-    {
-        public const int Length = 12;
-
-        public Field Vni => U32(0);
-
-        public Field First => U32(4);
-
-        public Field Rest => U32(8);
-    }
-
-    /// <summary>An <see cref="Endpoint"/> as programs see it.</summary>
-    internal sealed class EndpointLayout(Value address) : Layout(address)
-    {
-        public Field Port => U32(0);
-
-        public Field Transit => U32(4);
-    }
-
-    internal sealed class RouteLayout(Value address) : Layout(address)
-    {
-        public const int Length = 64;
-
-        /// <summary>CLOCK_MONOTONIC, in nanoseconds.</summary>
-        public Field LeaseEnd => U64(0);
-
-        /// <summary>The size of the frame that the kernel sent in one piece.</summary>
-        public Field LargestFrame => U16(8);
-
-        /// <summary>Only the outer headers. Their identification is that of the next packet.</summary>
-        public TunnelFrame Headers => new(Address + 10);
-
-        /// <summary>The index of the link that the kernel sent it by.</summary>
-        public Field Uplink => U32(60);
+        private byte _byte;
     }
 }

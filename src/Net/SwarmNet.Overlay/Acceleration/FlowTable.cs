@@ -1,6 +1,4 @@
-using System.Runtime.InteropServices;
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -40,54 +38,22 @@ internal sealed class FlowTable : IDisposable
     /// <summary>A packet as it reaches the host.</summary>
     internal readonly record struct Key(uint Source, uint Destination, ushort SourcePort, ushort DestinationPort, uint IsReply);
 
-    /// <summary>The part of a <see cref="FlowLayout"/> that the process reads and writes.</summary>
-    [StructLayout(LayoutKind.Sequential, Size = 56)]
+    /// <param name="LeaseEnd">CLOCK_MONOTONIC, in nanoseconds.</param>
+    /// <param name="NewAddress">The destination of a request, or the source of a reply.</param>
+    /// <param name="NewPort">Likewise.</param>
+    /// <param name="LargestPacket">That has passed the kernel's path.</param>
+    /// <param name="InLink">The link by which the packet must reach the host.</param>
+    /// <param name="OutLink">The link by which it leaves.</param>
+    /// <param name="SenderMacEnd">Of a request: the last four bytes of the MAC address of <paramref name="OutLink"/>.</param>
+    /// <param name="MacAddresses">Only programs write this and what follows.</param>
+    /// <param name="Mark">What the kernel's path has given the packet.</param>
+    /// <param name="Priority">Likewise.</param>
+    /// <param name="ReportedSequence">The sequence number at the last report.</param>
+    /// <param name="Dscp">Of the packets that the lease is for.</param>
     internal readonly record struct Flow(
-        ulong LeaseEnd, uint NewAddress, ushort NewPort, ushort LargestPacket, int InLink, int OutLink, uint SenderMacEnd);
+        ulong LeaseEnd, uint NewAddress, ushort NewPort, ushort LargestPacket, int InLink, int OutLink, uint SenderMacEnd,
+        MacAddresses MacAddresses = default, uint Mark = 0, uint Priority = 0, uint ReportedSequence = 0, uint Dscp = 0);
 
-    internal sealed class KeyLayout(Value address) : Layout(address)
-    {
-        public const int Length = 16;
-
-        public Field Source => U32(0);
-
-        public Field Destination => U32(4);
-
-        public Field SourcePort => U16(8);
-
-        public Field DestinationPort => U16(10);
-
-        public Field IsReply => U32(12);
-    }
-
-    internal sealed class FlowLayout(Value address) : Layout(address)
-    {
-        public Field LeaseEnd => U64(0);
-
-        /// <summary>The destination of a request, or the source of a reply.</summary>
-        public Field NewAddress => U32(8);
-
-        public Field NewPort => U16(12);
-
-        public Field LargestPacket => U16(14);
-
-        /// <summary>The link by which the packet must reach the host.</summary>
-        public Field InLink => U32(16);
-
-        public Field OutLink => U32(20);
-
-        /// <summary>Of a request: the last four bytes of the MAC address of <see cref="OutLink"/>.</summary>
-        public Field SenderMacEnd => U32(24);
-
-        public Value MacAddresses => Address + 28;
-
-        public Field Mark => U32(40);
-
-        public Field Priority => U32(44);
-
-        public Field ReportedSequence => U32(48);
-
-        /// <summary>Of the packets that the lease is for.</summary>
-        public Field Dscp => U32(52);
-    }
+    /// <summary>The first 12 bytes of an Ethernet header.</summary>
+    internal readonly record struct MacAddresses(uint First, uint Second, uint Third);
 }

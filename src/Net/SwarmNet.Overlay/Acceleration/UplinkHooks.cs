@@ -1,10 +1,10 @@
 using SwarmNet.Bpf;
+using SwarmNet.Bpf.Programs;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Netlink.Route.TrafficControl;
 using SwarmNet.Overlay.Networks;
-using SwarmNet.Overlay.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 

@@ -1,11 +1,12 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using SwarmNet.Bpf;
 
 namespace SwarmNet.Overlay.Policy;
 
-/// <summary>The pinned tables of a <see cref="NetworkPolicy"/>. Programs see their entries through <see cref="PolicyLayouts"/>.</summary>
+/// <summary>The pinned tables of a <see cref="NetworkPolicy"/>. Their keys and values are the structs below.</summary>
 internal sealed class PolicyMaps : IDisposable
 {
     /// <summary>Identities that no name has: an unknown endpoint, a host or what lies behind it, and a rule's wildcard.</summary>
@@ -35,7 +36,7 @@ internal sealed class PolicyMaps : IDisposable
             Connections = Open<FlowKey, Flow>(BpfMapType.LruHash, MaxConnections, "policy_tcp");
             OtherFlows = Open<FlowKey, Flow>(BpfMapType.LruHash, MaxOtherFlows, "policy_flows");
             Denials = Open<DenialKey, long>(BpfMapType.LruHash, MaxDenials, "policy_denials");
-            _owned.Add(RecentFlows = BpfProcessorArray.Create(1 << RecentFlowBits, PolicyLayouts.RecentFlow.Length, "policy_recent"));
+            _owned.Add(RecentFlows = BpfProcessorArray.Create(1 << RecentFlowBits, Unsafe.SizeOf<RecentFlow>(), "policy_recent"));
         }
         catch
         {
@@ -159,6 +160,13 @@ internal sealed class PolicyMaps : IDisposable
     /// <param name="Verdict">The last <see cref="PolicyMode"/>.</param>
     /// <param name="Closed">Which FIN and RST segments were seen.</param>
     internal readonly record struct Flow(long LeaseEnd, ushort IsOutbound, ushort IsCertain, ushort Verdict = 0, ushort Closed = 0);
+
+    /// <summary>An entry of <see cref="RecentFlows"/>. Only programs know it.</summary>
+    /// <param name="Port">The bytes of a <see cref="PortKey"/>.</param>
+    /// <param name="Addresses">The local one, and then the remote one.</param>
+    /// <param name="PortsAndPeer">Both TCP ports, and on an ingress network the end of the peer's MAC address.</param>
+    /// <param name="LeaseEnd">That of its flow.</param>
+    internal readonly record struct RecentFlow(ulong Port, ulong Addresses, ulong PortsAndPeer, long LeaseEnd);
 
     internal readonly record struct DenialKey(long Client, long Server, Address Address, ushort Protocol, ushort Port, uint Verdict);
 }

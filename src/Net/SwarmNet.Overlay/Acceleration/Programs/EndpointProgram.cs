@@ -1,5 +1,5 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -31,26 +31,26 @@ internal sealed class EndpointProgram : FastPathProgram
         ReadInnerFrame();
 
         // The sender guard's rule: the source address is that of this port's endpoint.
-        FastPathMaps.EndpointLayout sender = FindEndpoint(vni, Frame.Inner.Source);
-        Require(sender.Exists && sender.Port == Skb.Ifindex);
+        Struct<FastPathMaps.Endpoint> sender = FindEndpoint(vni, Frame.Inner.Source);
+        Require(sender.Exists && sender[e => e.Port] == Skb.Ifindex);
 
         // The lease of a published port's requests starts here, behind the queue of the host's veth pair, so that none overtakes another.
         If(stamp == FlowStamp, () => Learn(isReply: false, path.Options.Lease));
 
-        Value destination = KeyOfMac(vni, Frame.Inner.Destination);
-        var local = new FastPathMaps.EndpointLayout(Lookup(Maps.Endpoints, destination));
+        Struct<FastPathMaps.Key> destination = KeyOfMac(vni, Frame.Inner.Destination);
+        Struct<FastPathMaps.Endpoint> local = Lookup(Maps.Endpoints, destination);
         If(local.Exists, () =>
         {
-            Require(MaySkipBridge && local.Port != Skb.Ifindex);
-            Deliver(local.Port, path.Features, policy);
+            Require(MaySkipBridge && local[e => e.Port] != Skb.Ifindex);
+            Deliver(local[e => e.Port], path.Features, policy);
         });
 
         Value sourcePort = ChooseSourcePort();
         Require(Frame.IsIPv4 || Frame.InnerIPv6.NextHeader != Icmp6);
         RequireSupported(MaySkipBridge && Skb.Len <= MaxFrameBytes);
         Value size = LargestSegment();
-        var route = new FastPathMaps.RouteLayout(Lookup(Maps.Routes, destination));
-        If(!route.Exists || Now >= route.LeaseEnd || size > route.LargestFrame, () =>
+        Struct<FastPathMaps.Route> route = Lookup(Maps.Routes, destination);
+        If(!route.Exists || Now >= route[r => r.LeaseEnd] || size > route[r => r.LargestFrame], () =>
         {
             Set(Skb.TcIndex, size);
             Count(Maps.Counters, FastPathMaps.Stamped);
@@ -60,7 +60,7 @@ internal sealed class EndpointProgram : FastPathProgram
         BuildHeaders(route, sourcePort);
         RequireSupported(Call(BpfHelper.SkbAdjustRoom, Context, TunnelFrame.Overhead, RoomBehindMac, FixedGso | EthernetInUdp) == 0);
         Write(0, Frame.Address, TunnelFrame.Overhead + EthernetHeader.Length);
-        Set(Skb.Mark, route.Uplink);
+        Set(Skb.Mark, route[r => r.Uplink]);
         Count(counters, AcceleratedNetwork.Sent);
         Return(Call(BpfHelper.RedirectPeer, transit, 0));
     }
@@ -101,10 +101,10 @@ internal sealed class EndpointProgram : FastPathProgram
         return index + FirstSourcePort;
     }
 
-    private void BuildHeaders(FastPathMaps.RouteLayout route, Value sourcePort)
+    private void BuildHeaders(Struct<FastPathMaps.Route> route, Value sourcePort)
     {
         IPv4Header ip = Frame.OuterIp;
-        Copy(Frame.Address, route.Headers.Address, TunnelFrame.Overhead);
+        Copy(Frame.Address, route.Part(r => r.Headers).Address, TunnelFrame.Overhead);
         Set(ip.TotalLength, Skb.Len + (TunnelFrame.Overhead - EthernetHeader.Length));
         Set(Frame.Udp.SourcePort, sourcePort);
         Set(Frame.Udp.DatagramLength, Skb.Len + (UdpHeader.Length + VxlanHeader.Length));
@@ -113,7 +113,7 @@ internal sealed class EndpointProgram : FastPathProgram
         // Each segment takes the next identification. The receiver merges only packets that count up (inet_gro_flush).
         Field segments = Let(Skb.GsoSegs);
         If(segments == 0, () => Set(segments, 1));
-        Set(route.Headers.OuterIp.Identification, ip.Identification + segments);
+        Set(new TunnelFrame(route.Part(r => r.Headers).Address).OuterIp.Identification, ip.Identification + segments);
 
         // INET_ECN_encapsulate of net/inet_ecn.h.
         Field ecn = Let(Frame.InnerIPv4.Ecn);

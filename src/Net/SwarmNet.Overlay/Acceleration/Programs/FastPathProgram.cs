@@ -1,5 +1,5 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -15,14 +15,14 @@ internal abstract class FastPathProgram : FlowProgram
     // BPF_ADJ_ROOM_MAC and BPF_F_ADJ_ROOM_FIXED_GSO of linux/bpf.h.
     protected const int RoomBehindMac = 1, FixedGso = 1;
 
-    private readonly FastPathMaps.KeyLayout _key;
+    private readonly Struct<FastPathMaps.Key> _key;
 
     protected FastPathProgram(FastPathMaps maps)
         : base(maps.Flows)
     {
         Maps = maps;
         Frame = new TunnelFrame(Allocate(2 + TunnelFrame.Length) + 2);
-        _key = new FastPathMaps.KeyLayout(Allocate(FastPathMaps.KeyLayout.Length));
+        _key = Allocate<FastPathMaps.Key>();
     }
 
     protected FastPathMaps Maps { get; }
@@ -39,22 +39,22 @@ internal abstract class FastPathProgram : FlowProgram
         (Frame.IsIPv4 && Frame.InnerIPv4.Protocol == Tcp) || (Frame.IsIPv6 && Frame.InnerIPv6.NextHeader == Tcp);
 
     /// <summary>The next call of this or of <see cref="KeyOfAddress"/> overwrites the key.</summary>
-    protected Value KeyOfMac(Value vni, Value mac)
+    protected Struct<FastPathMaps.Key> KeyOfMac(Value vni, Value mac)
     {
         KeyOfAddress(vni, 0);
-        Copy(_key.First.Address, mac, 6);
-        return _key.Address;
+        Copy(_key[k => k.First].Address, mac, 6);
+        return _key;
     }
 
-    protected Value KeyOfAddress(Value vni, Value address)
+    protected Struct<FastPathMaps.Key> KeyOfAddress(Value vni, Value address)
     {
-        Set(_key.Vni, vni);
-        Set(_key.First, address);
-        Set(_key.Rest, 0);
-        return _key.Address;
+        Set(_key[k => k.Vni], vni);
+        Set(_key[k => k.First], address);
+        Set(_key[k => k.Rest], 0);
+        return _key;
     }
 
-    protected FastPathMaps.EndpointLayout FindEndpoint(Value vni, Value mac) => new(Lookup(Maps.Endpoints, KeyOfMac(vni, mac)));
+    protected Struct<FastPathMaps.Endpoint> FindEndpoint(Value vni, Value mac) => Lookup(Maps.Endpoints, KeyOfMac(vni, mac));
 
     /// <summary>Reads a frame of the overlay, and requires that it is untagged unicast IP.</summary>
     protected void ReadInnerFrame()

@@ -1,5 +1,5 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -18,38 +18,40 @@ internal abstract class FlowProgram(FlowTable table) : PacketProgram
     protected void Learn(bool isReply, TimeSpan lease)
     {
         (EthernetHeader frame, IPv4Header ip, TcpHeader tcp) = ReadHeaders();
-        Value reverse = NewKey(ip.Destination, tcp.DestinationPort, ip.Source, tcp.SourcePort, !isReply);
-        FlowTable.FlowLayout other = FindFlow(reverse);
+        Struct<FlowTable.Key> reverse = NewKey(ip.Destination, tcp.DestinationPort, ip.Source, tcp.SourcePort, !isReply);
+        Struct<FlowTable.Flow> other = FindFlow(reverse);
         If(other.Exists, () =>
         {
-            Value key = isReply
-                ? NewKey(other.NewAddress, other.NewPort, ip.Destination, tcp.DestinationPort, isReply)
-                : NewKey(ip.Source, tcp.SourcePort, other.NewAddress, other.NewPort, isReply);
-            FlowTable.FlowLayout flow = FindFlow(key);
+            Struct<FlowTable.Key> key = isReply
+                ? NewKey(other[f => f.NewAddress], other[f => f.NewPort], ip.Destination, tcp.DestinationPort, isReply)
+                : NewKey(ip.Source, tcp.SourcePort, other[f => f.NewAddress], other[f => f.NewPort], isReply);
+            Struct<FlowTable.Flow> flow = FindFlow(key);
 
             // A request is seen at a port of the overlay, where only the host's own port may speak for the host.
             Condition isExpected = isReply
-                ? flow.NewAddress == ip.Source && flow.NewPort == tcp.SourcePort && Skb.IngressIfindex == flow.InLink
-                : flow.NewAddress == ip.Destination && flow.NewPort == tcp.DestinationPort && frame.SourceEnd == flow.SenderMacEnd;
+                ? flow[f => f.NewAddress] == ip.Source && flow[f => f.NewPort] == tcp.SourcePort
+                    && Skb.IngressIfindex == flow[f => f.InLink]
+                : flow[f => f.NewAddress] == ip.Destination && flow[f => f.NewPort] == tcp.DestinationPort
+                    && frame.SourceEnd == flow[f => f.SenderMacEnd];
 
             // A rule that changes the DSCP prevents a lease.
-            If(flow.Exists && isExpected && flow.Dscp == ip.Dscp, () =>
+            If(flow.Exists && isExpected && flow[f => f.Dscp] == ip.Dscp, () =>
             {
-                Copy(flow.MacAddresses, frame.Address, 12);
-                Set(flow.LargestPacket, SegmentSize(ip, tcp));
-                Set(flow.Priority, Skb.Priority);
+                Copy(flow.Part(f => f.MacAddresses).Address, frame.Address, 12);
+                Set(flow[f => f.LargestPacket], SegmentSize(ip, tcp));
+                Set(flow[f => f.Priority], Skb.Priority);
                 if (isReply)
                 {
-                    Set(flow.OutLink, Skb.Ifindex);
-                    Set(flow.Mark, Skb.Mark);
+                    Set(flow[f => f.OutLink], Skb.Ifindex);
+                    Set(flow[f => f.Mark], Skb.Mark);
                 }
 
-                Set(flow.LeaseEnd, Now + (long)lease.TotalNanoseconds);
+                Set(flow[f => f.LeaseEnd], Now + (long)lease.TotalNanoseconds);
 
                 // Connection tracking refuses a reset that is more than half of the sequence space ahead of what it last saw.
-                If(((tcp.Sequence - flow.ReportedSequence) & uint.MaxValue) >= 1 << 29, () =>
+                If(((tcp.Sequence - flow[f => f.ReportedSequence]) & uint.MaxValue) >= 1 << 29, () =>
                 {
-                    Set(flow.ReportedSequence, tcp.Sequence);
+                    Set(flow[f => f.ReportedSequence], tcp.Sequence);
                     Report(isReply ? key : reverse);
                 });
             });
@@ -75,20 +77,21 @@ internal abstract class FlowProgram(FlowTable table) : PacketProgram
         return size;
     }
 
-    protected Value NewKey(Value source, Value sourcePort, Value destination, Value destinationPort, bool isReply)
+    protected Struct<FlowTable.Key> NewKey(Value source, Value sourcePort, Value destination, Value destinationPort, bool isReply)
     {
-        var key = new FlowTable.KeyLayout(Allocate(FlowTable.KeyLayout.Length));
-        Set(key.Source, source);
-        Set(key.Destination, destination);
-        Set(key.SourcePort, sourcePort);
-        Set(key.DestinationPort, destinationPort);
-        Set(key.IsReply, isReply ? 1 : 0);
-        return key.Address;
+        Struct<FlowTable.Key> key = Allocate<FlowTable.Key>();
+        Set(key[k => k.Source], source);
+        Set(key[k => k.Destination], destination);
+        Set(key[k => k.SourcePort], sourcePort);
+        Set(key[k => k.DestinationPort], destinationPort);
+        Set(key[k => k.IsReply], isReply ? 1 : 0);
+        return key;
     }
 
-    protected FlowTable.FlowLayout FindFlow(Value key) => new(Lookup(table.Flows, key));
+    protected Struct<FlowTable.Flow> FindFlow(Struct<FlowTable.Key> key) => Lookup(table.Flows, key);
 
-    protected void RemoveFlow(Value key) => Do(Call(BpfHelper.MapDeleteElem, table.Flows, key));
+    protected void RemoveFlow(Struct<FlowTable.Key> key) => Remove(table.Flows, key);
 
-    protected void Report(Value replyKey) => Do(Call(BpfHelper.RingbufOutput, table.Reports, replyKey, FlowTable.KeyLayout.Length, 0));
+    protected void Report(Struct<FlowTable.Key> replyKey) =>
+        Do(Call(BpfHelper.RingbufOutput, table.Reports, replyKey.Address, replyKey.Length, 0));
 }

@@ -1,5 +1,5 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -34,23 +34,23 @@ internal sealed class LearnProgram : FastPathProgram
         // The kernel goes on with its own sequence of identifications, which ours must not repeat.
         Set(Frame.OuterIp.Identification, Call(BpfHelper.GetPrandomU32));
 
-        Value key = KeyOfMac(Frame.Vxlan.Vni, Frame.Inner.Destination);
-        var known = new FastPathMaps.RouteLayout(Lookup(Maps.Routes, key));
+        Struct<FastPathMaps.Key> key = KeyOfMac(Frame.Vxlan.Vni, Frame.Inner.Destination);
+        Struct<FastPathMaps.Route> known = Lookup(Maps.Routes, key);
         If(known.Exists, () => Fill(known), otherwise: () =>
         {
-            var route = new FastPathMaps.RouteLayout(Allocate(FastPathMaps.RouteLayout.Length));
+            Struct<FastPathMaps.Route> route = Allocate<FastPathMaps.Route>();
             Fill(route);
-            Update(Maps.Routes, key, route.Address);
+            Update(Maps.Routes, key, route);
         });
         Return(Next);
 
         // A known route is renewed in place, and its lease last: the memory of a replaced entry may be reused while a program reads it.
-        void Fill(FastPathMaps.RouteLayout route)
+        void Fill(Struct<FastPathMaps.Route> route)
         {
-            Copy(route.Headers.Address, Frame.Address, TunnelFrame.Overhead);
-            Set(route.LargestFrame, size);
-            Set(route.Uplink, Skb.Ifindex);
-            Set(route.LeaseEnd, Now + (long)path.Options.Lease.TotalNanoseconds);
+            Copy(route.Part(r => r.Headers).Address, Frame.Address, TunnelFrame.Overhead);
+            Set(route[r => r.LargestFrame], size);
+            Set(route[r => r.Uplink], Skb.Ifindex);
+            Set(route[r => r.LeaseEnd], Now + (long)path.Options.Lease.TotalNanoseconds);
         }
     }
 }

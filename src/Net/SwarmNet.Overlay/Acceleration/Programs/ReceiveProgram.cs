@@ -1,5 +1,5 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -16,8 +16,8 @@ internal sealed class ReceiveProgram : FastPathProgram
 
     private const int MaxChecksumLevel = 3; // SKB_MAX_CSUM_LEVEL
 
-    // In the table of senders. Its address is 0 for a sender that never had a lease.
-    private readonly Field _leaseEnd;
+    // In the table of senders. It does not exist for a sender that never had a lease.
+    private readonly Struct<ulong> _lease;
 
     /// <param name="path">The host's fast path.</param>
     /// <param name="linkHeader">The length of the uplink's Ethernet header; 0 if it has none.</param>
@@ -31,11 +31,11 @@ internal sealed class ReceiveProgram : FastPathProgram
         ReadTunnelPacket(linkHeader, path.Options.Port);
         IPv4Header ip = Frame.OuterIp;
         Require(Skb.PktType == PacketHost && ip.Destination == BitConverter.ToUInt32(path.UplinkAddress.GetAddressBytes()));
-        FastPathMaps.EndpointLayout endpoint = FindEndpoint(Frame.Vxlan.Vni, Frame.Inner.Destination);
+        Struct<FastPathMaps.Endpoint> endpoint = FindEndpoint(Frame.Vxlan.Vni, Frame.Inner.Destination);
         Require(endpoint.Exists && Frame.Inner.IsUnicast);
-        Field port = Let(endpoint.Port), transit = Let(endpoint.Transit);
+        Field port = Let(endpoint[e => e.Port]), transit = Let(endpoint[e => e.Transit]);
         If(transit == 0, () => Stamp(FastPathMiss.Forwarding));
-        _leaseEnd = new Field(Lookup(Maps.Senders, KeyOfAddress(Frame.Vxlan.Vni, ip.Source)), sizeof(ulong));
+        _lease = Lookup(Maps.Senders, KeyOfAddress(Frame.Vxlan.Vni, ip.Source));
         Require(MaySkipBridge && (Skb.GsoSize == 0 || IsInnerTcp), FastPathMiss.Protocol);
         RequireOnePacket(linkHeader);
         Require(Fold(ip.Sum) == 0xffff, FastPathMiss.Checksum);
@@ -46,7 +46,7 @@ internal sealed class ReceiveProgram : FastPathProgram
         If(Frame.IsIPv6, () => Set(innerEcn, Frame.InnerIPv6.Ecn));
         Require(ip.Ecn != CongestionExperienced || innerEcn != NotEct, FastPathMiss.Protocol);
 
-        If(_leaseEnd.Address == 0 || Now >= _leaseEnd, AskForLease);
+        If(!_lease.Exists || Now >= _lease[end => end], AskForLease);
         Decapsulate(linkHeader);
         If((ip.Ecn == CongestionExperienced && innerEcn != CongestionExperienced) || (ip.Ecn == Ect1 && innerEcn == Ect0), CopyEcn);
         Set(Skb.Mark, port);
@@ -59,7 +59,7 @@ internal sealed class ReceiveProgram : FastPathProgram
     /// <summary>Also ends the sender's lease, so that its next packets queue behind this one and do not overtake it.</summary>
     private void Miss(FastPathMiss reason)
     {
-        If(_leaseEnd.Address != 0, () => Set(_leaseEnd, 0));
+        If(_lease.Exists, () => Set(_lease[end => end], 0));
         Stamp(reason);
     }
 

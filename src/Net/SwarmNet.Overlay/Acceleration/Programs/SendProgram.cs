@@ -1,5 +1,5 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 

@@ -1,5 +1,5 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -25,8 +25,8 @@ internal sealed class TranslateProgram : FlowProgram
             () => Require(new IPv4Header(data + EthernetHeader.Length).Protocol == Tcp));
 
         (EthernetHeader frame, IPv4Header ip, TcpHeader tcp) = ReadHeaders();
-        Value key = NewKey(ip.Source, tcp.SourcePort, ip.Destination, tcp.DestinationPort, isReply);
-        FlowTable.FlowLayout flow = FindFlow(key);
+        Struct<FlowTable.Key> key = NewKey(ip.Source, tcp.SourcePort, ip.Destination, tcp.DestinationPort, isReply);
+        Struct<FlowTable.Flow> flow = FindFlow(key);
         Condition opensOrCloses = (tcp.Flags & (TcpHeader.Syn | TcpHeader.Fin | TcpHeader.Rst)) != 0;
         If(!flow.Exists, () =>
         {
@@ -38,13 +38,13 @@ internal sealed class TranslateProgram : FlowProgram
             Return(Next);
         });
 
-        Require(Skb.Ifindex == flow.InLink && Skb.PktType == PacketHost);
+        Require(Skb.Ifindex == flow[f => f.InLink] && Skb.PktType == PacketHost);
         If(opensOrCloses, () =>
         {
             // Connection tracking sees the end of a connection, and decides anew for the next one with these ports.
             RemoveFlow(isReply
-                ? NewKey(ip.Destination, tcp.DestinationPort, flow.NewAddress, flow.NewPort, isReply: false)
-                : NewKey(flow.NewAddress, flow.NewPort, ip.Source, tcp.SourcePort, isReply: true));
+                ? NewKey(ip.Destination, tcp.DestinationPort, flow[f => f.NewAddress], flow[f => f.NewPort], isReply: false)
+                : NewKey(flow[f => f.NewAddress], flow[f => f.NewPort], ip.Source, tcp.SourcePort, isReply: true));
             RemoveFlow(key);
             Return(Next);
         });
@@ -53,11 +53,11 @@ internal sealed class TranslateProgram : FlowProgram
         Require(ip.TimeToLive > 1 && Fold(ip.Sum) == 0xffff);
         Field size = SegmentSize(ip, tcp);
         Condition isWhole = Skb.Len == length || (Skb.Len > length && Skb.Len <= MinFrameBytes);
-        If(!isWhole || Now >= flow.LeaseEnd || size > flow.LargestPacket || ip.Dscp != flow.Dscp, () =>
+        If(!isWhole || Now >= flow[f => f.LeaseEnd] || size > flow[f => f.LargestPacket] || ip.Dscp != flow[f => f.Dscp], () =>
         {
             // The packets that follow must queue behind this one. The time of the last packet stays known.
-            Set(flow.LeaseEnd, Now);
-            Set(flow.Dscp, ip.Dscp);
+            Set(flow[f => f.LeaseEnd], Now);
+            Set(flow[f => f.Dscp], ip.Dscp);
 
             // A packet that the host's own IPsec has decrypted must not vouch for clear text.
             Value state = Allocate(XfrmStateLength);
@@ -66,23 +66,23 @@ internal sealed class TranslateProgram : FlowProgram
             Return(Next);
         });
 
-        Field link = Let(flow.OutLink);
+        Field link = Let(flow[f => f.OutLink]);
         Translate(flow, frame, ip, isReply ? (ip.Source, tcp.SourcePort) : (ip.Destination, tcp.DestinationPort));
         Return(Call(isReply || !path.Features.DeliversToPeer ? BpfHelper.Redirect : BpfHelper.RedirectPeer, link, 0));
     }
 
-    private void Translate(FlowTable.FlowLayout flow, EthernetHeader frame, IPv4Header ip, (Field Address, Field Port) end)
+    private void Translate(Struct<FlowTable.Flow> flow, EthernetHeader frame, IPv4Header ip, (Field Address, Field Port) end)
     {
         const int Transport = EthernetHeader.Length + IPv4Header.Length, Checksum = Transport + TcpHeader.ChecksumOffset;
         Field oldAddress = Let(end.Address), oldPort = Let(end.Port);
-        Copy(frame.Address, flow.MacAddresses, 12);
-        Set(end.Address, flow.NewAddress);
-        Set(end.Port, flow.NewPort);
+        Copy(frame.Address, flow.Part(f => f.MacAddresses).Address, 12);
+        Set(end.Address, flow[f => f.NewAddress]);
+        Set(end.Port, flow[f => f.NewPort]);
         Set(ip.TimeToLive, ip.TimeToLive - 1);
         Set(ip.Checksum, 0);
         Set(ip.Checksum, Fold(ip.Sum) ^ 0xffff);
-        Set(Skb.Mark, flow.Mark);
-        Set(Skb.Priority, flow.Priority);
+        Set(Skb.Mark, flow[f => f.Mark]);
+        Set(Skb.Priority, flow[f => f.Priority]);
         Set(Skb.TcIndex, 0);
 
         // Up to the end of the ports.

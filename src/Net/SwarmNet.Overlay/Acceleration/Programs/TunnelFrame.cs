@@ -1,4 +1,4 @@
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 

@@ -1,5 +1,5 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 
 namespace SwarmNet.Overlay.Acceleration;
 
@@ -19,18 +19,19 @@ internal sealed class TunnelProgram : FastPathProgram
         Set(Skb.TcIndex, 0);
         If(miss == (int)FastPathMiss.Lease, () =>
         {
-            Update(Maps.Senders, KeyOfAddress(vni, Skb.Priority), Let(Now + (long)path.Options.Lease.TotalNanoseconds).Address);
+            Struct<FastPathMaps.Key> sender = KeyOfAddress(vni, Skb.Priority);
+            Update(Maps.Senders, sender, new Struct<ulong>(Let(Now + (long)path.Options.Lease.TotalNanoseconds).Address));
             Set(Skb.Priority, 0);
         });
 
         ReadInnerFrame();
-        FastPathMaps.EndpointLayout endpoint = FindEndpoint(vni, Frame.Inner.Destination);
+        Struct<FastPathMaps.Endpoint> endpoint = FindEndpoint(vni, Frame.Inner.Destination);
         Require(endpoint.Exists && (Frame.IsIPv4 || Frame.InnerIPv6.NextHeader != Icmp6));
 
         // A sender on the same machine may have left a stamp of its own.
         If(miss > LastMiss, () => Set(miss, (int)FastPathMiss.OtherLink));
         Count(Maps.Counters, miss);
         Require(MaySkipBridge);
-        Deliver(endpoint.Port, path.Features, policy);
+        Deliver(endpoint[e => e.Port], path.Features, policy);
     }
 }

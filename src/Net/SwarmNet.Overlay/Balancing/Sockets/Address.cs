@@ -12,6 +12,9 @@ internal readonly record struct Address(uint Word0, uint Word1, uint Word2, uint
     /// <summary><see cref="Word2"/> of an IPv4 address.</summary>
     public const uint Mapped = 0xffff_0000;
 
+    /// <summary>The first two words.</summary>
+    public ulong Head => Word0 | ((ulong)Word1 << 32);
+
     public static Address Of(IPAddress address)
     {
         Span<byte> bytes = stackalloc byte[16];

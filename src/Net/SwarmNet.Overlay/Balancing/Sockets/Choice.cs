@@ -1,7 +1,4 @@
 namespace SwarmNet.Overlay.Balancing.Sockets;
 
 /// <summary>Kept with a socket: what it asked to be connected to, and what it got. All zeros on one that has only sent datagrams to a virtual address.</summary>
-internal readonly record struct Choice(Peer Asked, Peer Chosen)
-{
-    public const int AskedAt = 0, ChosenAt = 20;
-}
+internal readonly record struct Choice(Peer Asked, Peer Chosen);

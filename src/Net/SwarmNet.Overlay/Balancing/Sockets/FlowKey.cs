@@ -7,6 +7,5 @@ namespace SwarmNet.Overlay.Balancing.Sockets;
 /// here.</param>
 internal readonly record struct FlowKey(ulong Owner, Peer Peer, uint Way)
 {
-    public const int PeerAt = 8, WayAt = 28;
     public const int Back = 0, Forth = 1, Direct = 2;
 }

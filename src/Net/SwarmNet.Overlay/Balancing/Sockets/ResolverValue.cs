@@ -1,7 +1,4 @@
 namespace SwarmNet.Overlay.Balancing.Sockets;
 
 /// <summary>Where port 53 of an address leads in a namespace; ports as in <see cref="Peer"/>, 0 = to itself.</summary>
-internal readonly record struct ResolverValue(Address Server, uint UdpPort, uint TcpPort)
-{
-    public const int UdpPortAt = 16, TcpPortAt = 20;
-}
+internal readonly record struct ResolverValue(Address Server, uint UdpPort, uint TcpPort);

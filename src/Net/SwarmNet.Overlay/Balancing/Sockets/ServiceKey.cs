@@ -10,7 +10,6 @@ namespace SwarmNet.Overlay.Balancing.Sockets;
 [StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal readonly record struct ServiceKey(ulong Scope, Address Vip, int Slot, Address Backend = default)
 {
-    public const int VipAt = 8, SlotAt = 24, BackendAt = 28;
     public const int Header = -1, Member = -2;
 
     /// <summary>What the values of this service begin with.</summary>

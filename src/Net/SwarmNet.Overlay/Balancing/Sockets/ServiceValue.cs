@@ -9,7 +9,6 @@ namespace SwarmNet.Overlay.Balancing.Sockets;
 /// <param name="Scratch">Of a header the turn; of a member whether it was chosen, a byte for TCP and one for UDP.</param>
 internal readonly record struct ServiceValue(uint Check, Address Data, uint Scratch = 0)
 {
-    public const int DataAt = 4, SlotsAt = 4, AffinityAt = 8, UdpSecondsAt = 12, WeightAt = 4, TurnAt = 20, UsedByTcpAt = 20, UsedByUdpAt = 21;
     public const uint UsedByTcp = 0xff, UsedByUdp = 0xff00;
 
     /// <summary>Of a header.</summary>
@@ -23,4 +22,10 @@ internal readonly record struct ServiceValue(uint Check, Address Data, uint Scra
 
     /// <summary>Of a member.</summary>
     public uint Weight => Data.Word0;
+
+    /// <summary>Of a member: the byte of <see cref="UsedByTcp"/>.</summary>
+    public byte TcpUse => (byte)Scratch;
+
+    /// <summary>Of a member: the byte of <see cref="UsedByUdp"/>.</summary>
+    public byte UdpUse => (byte)(Scratch >> 8);
 }

@@ -180,20 +180,20 @@ public sealed class SocketHooks : IDisposable
     private void Attach()
     {
         // What leads back first: no socket gets a backend that it would then see.
-        Load(BpfAttachType.CgroupInetSockRelease, SocketProgram.Release(Maps), BpfProgramType.CgroupSock);
-        Load(BpfAttachType.CgroupInet4Getpeername, SocketProgram.Back(Maps, isIPv6: false, isDatagram: false));
-        Load(BpfAttachType.CgroupInet6Getpeername, SocketProgram.Back(Maps, isIPv6: true, isDatagram: false));
-        Load(BpfAttachType.CgroupUdp4Recvmsg, SocketProgram.Back(Maps, isIPv6: false, isDatagram: true));
-        Load(BpfAttachType.CgroupUdp6Recvmsg, SocketProgram.Back(Maps, isIPv6: true, isDatagram: true));
-        Load(BpfAttachType.CgroupInet4Connect, new ChoosingProgram(Maps, isIPv6: false, isDatagram: false).Write());
-        Load(BpfAttachType.CgroupInet6Connect, new ChoosingProgram(Maps, isIPv6: true, isDatagram: false).Write());
-        Load(BpfAttachType.CgroupUdp4Sendmsg, new ChoosingProgram(Maps, isIPv6: false, isDatagram: true).Write());
-        Load(BpfAttachType.CgroupUdp6Sendmsg, new ChoosingProgram(Maps, isIPv6: true, isDatagram: true).Write());
-        Load(BpfAttachType.CgroupInetSockCreate, SocketProgram.Create(Maps), BpfProgramType.CgroupSock);
+        Load(BpfAttachType.CgroupInetSockRelease, new ReleasingProgram(Maps), BpfProgramType.CgroupSock);
+        Load(BpfAttachType.CgroupInet4Getpeername, new ReturningProgram(Maps, isIPv6: false, isDatagram: false));
+        Load(BpfAttachType.CgroupInet6Getpeername, new ReturningProgram(Maps, isIPv6: true, isDatagram: false));
+        Load(BpfAttachType.CgroupUdp4Recvmsg, new ReturningProgram(Maps, isIPv6: false, isDatagram: true));
+        Load(BpfAttachType.CgroupUdp6Recvmsg, new ReturningProgram(Maps, isIPv6: true, isDatagram: true));
+        Load(BpfAttachType.CgroupInet4Connect, new ChoosingProgram(Maps, isIPv6: false, isDatagram: false));
+        Load(BpfAttachType.CgroupInet6Connect, new ChoosingProgram(Maps, isIPv6: true, isDatagram: false));
+        Load(BpfAttachType.CgroupUdp4Sendmsg, new ChoosingProgram(Maps, isIPv6: false, isDatagram: true));
+        Load(BpfAttachType.CgroupUdp6Sendmsg, new ChoosingProgram(Maps, isIPv6: true, isDatagram: true));
+        Load(BpfAttachType.CgroupInetSockCreate, new CreatingProgram(Maps), BpfProgramType.CgroupSock);
         PutInPlace();
 
-        void Load(BpfAttachType hook, BpfAssembler code, BpfProgramType type = BpfProgramType.CgroupSockAddr) =>
-            _hooks.Add(hook, (BpfProgram.Load(type, code, hook, "swarm_balancer"), _folder is null ? null : BpfLink.Find(Path.Combine(_folder, $"{hook}"))));
+        void Load(BpfAttachType hook, SocketProgram program, BpfProgramType type = BpfProgramType.CgroupSockAddr) =>
+            _hooks.Add(hook, (BpfProgram.Load(type, program.Code, hook, "swarm_balancer"), _folder is null ? null : BpfLink.Find(Path.Combine(_folder, $"{hook}"))));
     }
 
     private void PutInPlace()

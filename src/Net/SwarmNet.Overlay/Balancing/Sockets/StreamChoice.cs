@@ -8,8 +8,6 @@ namespace SwarmNet.Overlay.Balancing.Sockets;
 /// <param name="Choice">What it asked for and got.</param>
 internal readonly record struct StreamChoice(ulong Owner, Choice Choice)
 {
-    public const int ChoiceAt = 8;
-
     /// <summary>A power of two.</summary>
     public const int Places = 16_384;
 

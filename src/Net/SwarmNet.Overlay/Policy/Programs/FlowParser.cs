@@ -1,5 +1,6 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
+using static SwarmNet.Overlay.Policy.PolicyMaps;
 
 namespace SwarmNet.Overlay.Policy;
 
@@ -24,12 +25,12 @@ internal abstract class FlowParser : PacketProgram
         Ethernet = new EthernetHeader(Allocate(2 + EthernetHeader.Length + IPv6Header.Length) + 2);
         _ip = Ethernet.Address + EthernetHeader.Length;
         Transport = new TransportHeader(Allocate(TransportHeader.Length));
-        Key = new PolicyLayouts.FlowKey(Allocate(PolicyLayouts.FlowKey.Length));
+        Key = Allocate<FlowKey>();
         (_offset, _data, Flags, Found) = (Let(EthernetHeader.Length), Let(0), Let(0), Let(0));
-        Set(Key.Namespace, scope.Namespace);
-        Set(Key.Link, hook == PolicyHook.Delivery ? Skb.Cb : Skb.Ifindex);
-        Set(Key.Peer, 0);
-        Set(Key.Padding, 0);
+        Set(Key[k => k.Port.Namespace], scope.Namespace);
+        Set(Key[k => k.Port.Link], hook == PolicyHook.Delivery ? Skb.Cb : Skb.Ifindex);
+        Set(Key[k => k.Peer], 0);
+        Set(Key[k => k.Padding], 0);
     }
 
     protected PolicyMaps Maps { get; }
@@ -42,7 +43,13 @@ internal abstract class FlowParser : PacketProgram
 
     protected EthernetHeader Ethernet { get; }
 
-    protected PolicyLayouts.FlowKey Key { get; }
+    protected Struct<FlowKey> Key { get; }
+
+    protected Struct<Address> Local => Key.Part(k => k.Local);
+
+    protected Struct<Address> Remote => Key.Part(k => k.Remote);
+
+    protected Field Protocol => Key[k => k.Protocol];
 
     /// <summary>Those of a TCP segment; else 0.</summary>
     protected Field Flags { get; }
@@ -52,13 +59,13 @@ internal abstract class FlowParser : PacketProgram
 
     protected Condition IsIPv6 => Ethernet.Type == EthernetHeader.IPv6;
 
-    protected Condition IsIcmp => (Key.Protocol == Icmp && !IsIPv6) || (Key.Protocol == Icmp6 && IsIPv6);
+    protected Condition IsIcmp => (Protocol == Icmp && !IsIPv6) || (Protocol == Icmp6 && IsIPv6);
 
     /// <summary>Destination unreachable, time exceeded, parameter problem and packet too big (RFC 792, RFC 4443).</summary>
     protected Condition IsIcmpError => IsIcmp
         && ((IsIPv6 && Transport.Type < 128) || (!IsIPv6 && (Transport.Type == 3 || Transport.Type == 11 || Transport.Type == 12)));
 
-    protected Condition IsNeighbourDiscovery => IsIPv6 && Key.Protocol == Icmp6 && (Transport.Type == 135 || Transport.Type == 136);
+    protected Condition IsNeighbourDiscovery => IsIPv6 && Protocol == Icmp6 && (Transport.Type == 135 || Transport.Type == 136);
 
     protected Condition IsEchoRequest => IsIcmp && ((IsIPv6 && Transport.Type == 128) || (!IsIPv6 && Transport.Type == 8));
 
@@ -66,7 +73,7 @@ internal abstract class FlowParser : PacketProgram
 
     protected void Find(BpfObject map, Value key) => Set(Found, Call(BpfHelper.MapLookupElem, map, key));
 
-    protected void Pass() => Return(Hook == PolicyHook.Delivery ? Call(BpfHelper.RedirectPeer, Key.Link, 0) : Next);
+    protected void Pass() => Return(Hook == PolicyHook.Delivery ? Call(BpfHelper.RedirectPeer, Key[k => k.Port.Link], 0) : Next);
 
     /// <summary>Finds the port's entry. The fast path also delivers to ports that are not guarded.</summary>
     protected void FindPort()
@@ -79,7 +86,7 @@ internal abstract class FlowParser : PacketProgram
     protected void Refuse()
     {
         FindPort();
-        If(new PolicyLayouts.Port(Found).IsAudit != 0, Pass);
+        If(new Struct<Port>(Found)[p => p.IsAudit] != 0, Pass);
         Return(Drop);
     }
 
@@ -108,10 +115,10 @@ internal abstract class FlowParser : PacketProgram
     /// </summary>
     /// <param name="key">Takes the segment's key.</param>
     /// <param name="use">Is given the slot and the segment's header.</param>
-    protected void FindRecent(PolicyLayouts.RecentFlow key, Action<PolicyLayouts.RecentFlow, TcpHeader> use)
+    protected void FindRecent(Struct<RecentFlow> key, Action<Struct<RecentFlow>, TcpHeader> use)
     {
         // The slot's index is needed only for the lookup, so it borrows the part of the key that is never compared.
-        (Field data, Field index) = (_data, key.LeaseEnd);
+        (Field data, Field index) = (_data, key[k => k.LeaseEnd]);
         var (frame, ip) = (new EthernetHeader(data), new IPv4Header(data + EthernetHeader.Length));
         var tcp = new TcpHeader(ip.Address + IPv4Header.Length);
         Set(data, Skb.Data);
@@ -119,43 +126,43 @@ internal abstract class FlowParser : PacketProgram
             && !ip.IsFragment && ip.Protocol == Tcp, () =>
         {
             Value ports = IsOutgoing ? tcp.SourcePort | (tcp.DestinationPort << 16) : tcp.DestinationPort | (tcp.SourcePort << 16);
-            Set(key.Port, new Field(Key.Address, sizeof(long)));
-            Set(key.Addresses, IsOutgoing ? ip.Source | (ip.Destination << 32) : ip.Destination | (ip.Source << 32));
-            Set(key.PortsAndPeer, Scope.IsIngress ? ports | ((IsOutgoing ? frame.DestinationEnd : frame.SourceEnd) << 32) : ports);
-            Set(index, ((key.Port ^ key.Addresses ^ key.PortsAndPeer) * FibonacciHash) >> (64 - PolicyMaps.RecentFlowBits));
+            Set(key[k => k.Port], new Field(Key.Address, sizeof(long)));
+            Set(key[k => k.Addresses], IsOutgoing ? ip.Source | (ip.Destination << 32) : ip.Destination | (ip.Source << 32));
+            Set(key[k => k.PortsAndPeer], Scope.IsIngress ? ports | ((IsOutgoing ? frame.DestinationEnd : frame.SourceEnd) << 32) : ports);
+            Set(index, ((key[k => k.Port] ^ key[k => k.Addresses] ^ key[k => k.PortsAndPeer]) * FibonacciHash) >> (64 - RecentFlowBits));
             Find(Maps.RecentFlows, index.Address);
-            If(Found != 0, () => use(new PolicyLayouts.RecentFlow(Found), tcp));
+            If(Found != 0, () => use(new Struct<RecentFlow>(Found), tcp));
         });
     }
 
-    protected void SetIPv4(PolicyLayouts.Address address, Value from)
+    protected void SetIPv4(Struct<Address> address, Value from)
     {
-        Set(address.Head, 0);
-        Set(address.Tail, (from << 32) | 0xffff0000L);
+        Set(address[a => a.Head], 0);
+        Set(address[a => a.Tail], (from << 32) | 0xffff0000L);
     }
 
     private static Value Load(Value to, Value offset, int length) => Call(BpfHelper.SkbLoadBytes, Context, offset, to, length);
 
     private void ParsePacket(bool isOutgoing, bool isQuoted, Action laterFragment)
     {
-        (PolicyLayouts.Address source, PolicyLayouts.Address destination) = isOutgoing ? (Key.Local, Key.Remote) : (Key.Remote, Key.Local);
+        (Struct<Address> source, Struct<Address> destination) = isOutgoing ? (Local, Remote) : (Remote, Local);
         If(IsIPv6, () =>
         {
             var header = new IPv6Header(_ip);
             If(Load(_ip, _offset, IPv6Header.Length) != 0, Refuse);
-            Copy(source.Address, _ip + 8, PolicyLayouts.Address.Length);
-            Copy(destination.Address, _ip + 24, PolicyLayouts.Address.Length);
-            Set(Key.Protocol, header.NextHeader);
+            Copy(source.Address, _ip + 8, source.Length);
+            Copy(destination.Address, _ip + 24, destination.Length);
+            Set(Protocol, header.NextHeader);
             Set(_offset, _offset + IPv6Header.Length);
-            If(Key.Protocol == Fragment, () =>
+            If(Protocol == Fragment, () =>
             {
                 // The next header, a reserved byte, and the offset in the upper 13 bits (RFC 8200 §4.5).
                 If(Load(Transport.Address, _offset, TransportHeader.ShortLength) != 0, Refuse);
                 If((Transport.DestinationPort >> 3) != 0, laterFragment);
-                Set(Key.Protocol, Transport.Type);
+                Set(Protocol, Transport.Type);
                 Set(_offset, _offset + TransportHeader.ShortLength);
             });
-            Field next = Key.Protocol;
+            Field next = Protocol;
             If(next == HopByHop || next == Routing || next == Fragment || next == DestinationOptions, Refuse);
         }, otherwise: () =>
         {
@@ -164,11 +171,12 @@ internal abstract class FlowParser : PacketProgram
             If(!header.HasNoOptions, Refuse);
             SetIPv4(source, header.Source);
             SetIPv4(destination, header.Destination);
-            Set(Key.Protocol, header.Protocol);
+            Set(Protocol, header.Protocol);
             Set(_offset, _offset + IPv4Header.Length);
             If(header.FragmentOffset != 0, laterFragment);
         });
-        ParsePorts(isOutgoing ? Key.LocalPort : Key.RemotePort, isOutgoing ? Key.RemotePort : Key.LocalPort, isQuoted);
+        (Field localPort, Field remotePort) = (Key[k => k.LocalPort], Key[k => k.RemotePort]);
+        ParsePorts(isOutgoing ? localPort : remotePort, isOutgoing ? remotePort : localPort, isQuoted);
     }
 
     private void ParsePorts(Field source, Field destination, bool isQuoted)
@@ -182,14 +190,14 @@ internal abstract class FlowParser : PacketProgram
             return;
         }
 
-        If(Key.Protocol == Tcp, () =>
+        If(Protocol == Tcp, () =>
         {
             If(Load(Transport.Address, _offset, TransportHeader.Length) != 0, Refuse);
             Set(Flags, Transport.Flags);
             CopyPorts();
         }, otherwise: ParseShortHeader);
 
-        void ParseShortHeader() => If(Key.Protocol == Tcp || Key.Protocol == Udp || Key.Protocol == Sctp || IsIcmp, () =>
+        void ParseShortHeader() => If(Protocol == Tcp || Protocol == Udp || Protocol == Sctp || IsIcmp, () =>
         {
             If(Load(Transport.Address, _offset, TransportHeader.ShortLength) != 0, Refuse);
 

@@ -1,5 +1,5 @@
 using SwarmNet.Bpf;
-using SwarmNet.Overlay.Programs;
+using SwarmNet.Bpf.Programs;
 using static SwarmNet.Overlay.Policy.PolicyMaps;
 
 namespace SwarmNet.Overlay.Policy;
@@ -16,8 +16,8 @@ internal sealed class PolicyProgram : FlowParser
     // The bits of Flow.Closed.
     private const int LocalFin = 1, RemoteFin = 2, BothFins = 3, Reset = 4;
 
-    private readonly PolicyLayouts.Flow _flow;
-    private readonly PolicyLayouts.RuleKey _rule;
+    private readonly Struct<Flow> _flow;
+    private readonly Struct<RuleKey> _rule;
     private readonly Field _flowAddress, _own, _peer, _isOutbound, _verdict;
 
     // Keys and values that are needed for one call.
@@ -26,9 +26,9 @@ internal sealed class PolicyProgram : FlowParser
     public PolicyProgram(PolicyMaps maps, PolicyScope scope, PolicyHook hook)
         : base(maps, scope, hook)
     {
-        _flow = new PolicyLayouts.Flow(_flowAddress = Let(0));
-        _rule = new PolicyLayouts.RuleKey(Allocate(PolicyLayouts.RuleKey.Length));
-        _scratch = Allocate(PolicyLayouts.DenialKey.Length);
+        _flow = new Struct<Flow>(_flowAddress = Let(0));
+        _rule = Allocate<RuleKey>();
+        _scratch = Allocate<DenialKey>().Address;
         (_own, _peer, _isOutbound, _verdict) = (Let(0), Let(scope.IsGateway ? Outside : Unknown), Let(IsOutgoing ? 1 : 0), Let(Allow));
 
         PassIfRecent();
@@ -43,65 +43,70 @@ internal sealed class PolicyProgram : FlowParser
         if (scope.IsIngress)
         {
             FindPeer();
-            Set(Key.Peer, _peer);
+            Set(Key[k => k.Peer], _peer);
         }
 
         If(IsIcmpError, PassIfRelated);
         If(!Opens, FindFlow);
-        If(!_flow.Exists || Now >= _flow.LeaseEnd, Decide);
+        If(!_flow.Exists || Now >= _flow[f => f.LeaseEnd], Decide);
 
         // One reset gets through a revoked connection, so that closing either end closes both.
-        If(_flow.Verdict == Deny && ((Flags & Rst) == 0 || (_flow.Closed & Reset) != 0), () => Return(Drop));
-        If((Flags & (Fin | Rst)) != 0, Close, otherwise: () => Remember(_flow.LeaseEnd));
+        If(_flow[f => f.Verdict] == Deny && ((Flags & Rst) == 0 || (_flow[f => f.Closed] & Reset) != 0), () => Return(Drop));
+        If((Flags & (Fin | Rst)) != 0, Close, otherwise: () => Remember(_flow[f => f.LeaseEnd]));
         Pass();
     }
 
     private Condition Opens => (Flags & (Syn | Ack)) == Syn;
 
+    private Field RulePort => _rule[r => r.Port].BigEndian;
+
     /// <summary>A host would forward a packet for a global address. Link-local and multicast addresses start with fe and ff.</summary>
-    private Condition StaysOnLink => Scope.IsGateway && IsOutgoing ? new Field(Key.Remote.Address, 1) >= 0xfe : IsIPv6;
+    private Condition StaysOnLink => Scope.IsGateway && IsOutgoing ? new Field(Remote.Address, 1) >= 0xfe : IsIPv6;
+
+    private Condition HasLocalAddress(Struct<Port> port) =>
+        Same(Local, port.Part(p => p.IPv4)) || Same(Local, port.Part(p => p.IPv6)) || Same(Local, port.Part(p => p.Mesh));
 
     /// <summary>An entry is a copy of a flow's lease, so a change of the rules reaches it as soon as it reaches the flow.</summary>
     private void PassIfRecent()
     {
-        var key = new PolicyLayouts.RecentFlow(_scratch);
+        var key = new Struct<RecentFlow>(_scratch);
         FindRecent(key, (slot, tcp) => If(
-            (tcp.Flags & (Ack | Fin | Rst)) == Ack && slot.PortsAndPeer == key.PortsAndPeer && slot.Addresses == key.Addresses
-                && slot.Port == key.Port && Now < slot.LeaseEnd,
+            (tcp.Flags & (Ack | Fin | Rst)) == Ack && slot[k => k.PortsAndPeer] == key[k => k.PortsAndPeer]
+                && slot[k => k.Addresses] == key[k => k.Addresses] && slot[k => k.Port] == key[k => k.Port] && Now < slot[k => k.LeaseEnd],
             Pass));
     }
 
     private void Remember(Value leaseEnd)
     {
-        var key = new PolicyLayouts.RecentFlow(_scratch);
+        var key = new Struct<RecentFlow>(_scratch);
         FindRecent(key, (slot, _) =>
         {
-            Set(key.LeaseEnd, leaseEnd);
-            Copy(slot.Address, key.Address, PolicyLayouts.RecentFlow.Length);
+            Set(key[k => k.LeaseEnd], leaseEnd);
+            Copy(slot, key);
         });
     }
 
     private void FindFlow()
     {
-        If(Key.Protocol == Tcp, () => Set(_flowAddress, Call(BpfHelper.MapLookupElem, Maps.Connections, Key.Address)));
+        If(Protocol == Tcp, () => Set(_flowAddress, Call(BpfHelper.MapLookupElem, Maps.Connections, Key.Address)));
         If(!_flow.Exists, () =>
         {
             Set(_flowAddress, Call(BpfHelper.MapLookupElem, Maps.OtherFlows, Key.Address));
-            If(_flow.Exists && Now > _flow.LeaseEnd + IdleTimeout, () => Set(_flowAddress, 0));
+            If(_flow.Exists && Now > _flow[f => f.LeaseEnd] + IdleTimeout, () => Set(_flowAddress, 0));
         });
     }
 
     /// <summary>An ICMP error passes if it is about a flow. The endpoint's own must go to that flow's peer, and follow a packet.</summary>
     private void PassIfRelated()
     {
-        PolicyLayouts.Address local = new(_scratch), remote = new(_scratch + PolicyLayouts.Address.Length);
-        Copy(_scratch, Key.Local.Address, 2 * PolicyLayouts.Address.Length);
+        Struct<Address> local = new(_scratch), remote = new(_scratch + Local.Length);
+        Copy(_scratch, Local.Address, 2 * Local.Length);
         ParseQuotedPacket();
         FindFlow();
-        If(!_flow.Exists || _flow.Verdict == Deny, Refuse);
+        If(!_flow.Exists || _flow[f => f.Verdict] == Deny, Refuse);
         if (IsOutgoing)
         {
-            If(!local.Is(Key.Local) || !remote.Is(Key.Remote) || Now > _flow.LeaseEnd + Second, Refuse);
+            If(!Same(local, Local) || !Same(remote, Remote) || Now > _flow[f => f.LeaseEnd] + Second, Refuse);
         }
 
         Pass();
@@ -111,15 +116,15 @@ internal sealed class PolicyProgram : FlowParser
     private void CheckPort()
     {
         FindPort();
-        var port = new PolicyLayouts.Port(Found);
-        Set(_own, port.Workload);
+        var port = new Struct<Port>(Found);
+        Set(_own, port[p => p.Workload]);
         if (IsOutgoing)
         {
-            If(!port.Has(Key.Local), () =>
+            If(!HasLocalAddress(port), () =>
             {
                 Set(_verdict, Deny);
-                If(port.IsAudit != 0, () => Set(_verdict, Audit));
-                Count(_own, Outside, Key.Local, protocol: 0, port: 0);
+                If(port[p => p.IsAudit] != 0, () => Set(_verdict, Audit));
+                Count(_own, Outside, Local, protocol: 0, port: 0);
                 Refuse();
             });
         }
@@ -127,18 +132,18 @@ internal sealed class PolicyProgram : FlowParser
 
     private void FindPeer()
     {
-        var key = new PolicyLayouts.PeerKey(_scratch);
-        Set(key.Network, Scope.Network);
+        var key = new Struct<PeerKey>(_scratch);
+        Set(key[k => k.Network], Scope.Network);
         if (Scope.IsIngress)
         {
             // An endpoint's MAC address ends with its IPv4 address.
             Copy(_rule.Address, (IsOutgoing ? Ethernet.Destination : Ethernet.Source) + 2, 4);
-            SetIPv4(key.Peer, new Field(_rule.Address, 4));
+            SetIPv4(key.Part(k => k.Address), new Field(_rule.Address, 4));
             Set(_peer, Outside);
         }
         else
         {
-            Copy(key.Peer.Address, Key.Remote.Address, PolicyLayouts.Address.Length);
+            Copy(key.Part(k => k.Address), Remote);
         }
 
         Find(Maps.Peers.Map, _scratch);
@@ -152,17 +157,17 @@ internal sealed class PolicyProgram : FlowParser
 
         // A flow vouches for its local address, so one with a broadcast or foreign address is not kept.
         Field isKept = Let(0);
-        If(new PolicyLayouts.Port(Found).Has(Key.Local) && (Flags & (Fin | Rst)) == 0, () => Set(isKept, 1));
-        If(_flow.Exists, () => Set(_isOutbound, _flow.IsOutbound));
+        If(HasLocalAddress(new(Found)) && (Flags & (Fin | Rst)) == 0, () => Set(isKept, 1));
+        If(_flow.Exists, () => Set(_isOutbound, _flow[f => f.IsOutbound]));
         if (Scope is { IsGateway: false, IsIngress: false })
         {
             FindPeer();
         }
 
-        Set(_rule.Bits, RuleKey.OnePort);
-        Set(_rule.Protocol, Key.Protocol);
-        Set(_rule.Padding, 0);
-        If(_isOutbound != 0, () => Set(_rule.Port, Key.RemotePort), otherwise: () => Set(_rule.Port, Key.LocalPort));
+        Set(_rule[r => r.Bits], RuleKey.OnePort);
+        Set(_rule[r => r.Protocol], Protocol);
+        Set(_rule[r => r.Padding], 0);
+        If(_isOutbound != 0, () => Set(RulePort, Key[k => k.RemotePort]), otherwise: () => Set(RulePort, Key[k => k.LocalPort]));
         Field client = Let(_peer), server = Let(_own);
         If(_isOutbound != 0, () =>
         {
@@ -172,11 +177,11 @@ internal sealed class PolicyProgram : FlowParser
         If(server == Outside, DecideEgress, otherwise: Scope.IsGateway ? () => KeepOnlyIfServed(isKept) : () => DecideAccept(client, server));
 
         // Each denial is counted once: by the first port that drops it, and under audit by the port of the workload that has the rules.
-        Condition isNews = (_flow.Exists && _flow.Verdict != _verdict) || (!_flow.Exists && (Key.Protocol != Tcp || Opens));
+        Condition isNews = (_flow.Exists && _flow[f => f.Verdict] != _verdict) || (!_flow.Exists && (Protocol != Tcp || Opens));
         If(_verdict != Allow && isNews && (_verdict == Deny || _isOutbound == 0 || server == Outside), () =>
         {
-            If(IsIcmp, () => Set(_rule.Port, 0));
-            Count(client, server, Key.Remote, Key.Protocol, _rule.Port);
+            If(IsIcmp, () => Set(RulePort, 0));
+            Count(client, server, Remote, Protocol, RulePort);
         });
         If(!_flow.Exists, () =>
         {
@@ -186,20 +191,20 @@ internal sealed class PolicyProgram : FlowParser
         });
 
         // Revoked egress must not expire while its server keeps sending, or it would come back as an inbound flow.
-        Set(_flow.Verdict, _verdict);
-        If(Scope.IsGateway ? _flow.Exists : _verdict != Deny, () => Set(_flow.LeaseEnd, Now + Lease));
+        Set(_flow[f => f.Verdict], _verdict);
+        If(Scope.IsGateway ? _flow.Exists : _verdict != Deny, () => Set(_flow[f => f.LeaseEnd], Now + Lease));
     }
 
     /// <summary>Everything may come in through a gateway. A packet that opens nothing may be the answer to forbidden egress, though.</summary>
     private void KeepOnlyIfServed(Field isKept)
     {
-        Set(_rule.Workload, _own);
+        Set(_rule[r => r.Workload], _own);
         If(!Opens && !IsEchoRequest, () => UnlessAllowed(Outside, () => Set(isKept, 0)));
     }
 
     private void DecideAccept(Field client, Field server)
     {
-        var subject = new PolicyLayouts.Subject(Found);
+        var subject = new Struct<Subject>(Found);
         if (!Scope.IsIngress)
         {
             Set(new Field(_scratch, sizeof(long)), Scope.Network);
@@ -214,30 +219,30 @@ internal sealed class PolicyProgram : FlowParser
         {
             if (Scope.IsIngress)
             {
-                Set(_verdict, subject.IngressIsolation);
+                Set(_verdict, subject[s => s.IngressIsolation]);
             }
 
-            If(subject.HasAccept != 0, () => Set(_verdict, Deny));
-            If(subject.IsAudit != 0 && _verdict == Deny, () => Set(_verdict, Audit));
+            If(subject[s => s.HasAccept] != 0, () => Set(_verdict, Deny));
+            If(subject[s => s.IsAudit] != 0 && _verdict == Deny, () => Set(_verdict, Audit));
         });
         If(client == server && server != Unknown, () => Set(_verdict, Allow));
-        Set(_rule.Workload, server);
+        Set(_rule[r => r.Workload], server);
         AllowClient(client);
         if (!Scope.IsIngress)
         {
-            Set(_rule.Workload, CompanionOf(Scope.Network));
+            Set(_rule[r => r.Workload], CompanionOf(Scope.Network));
             AllowClient(client);
         }
     }
 
     private void AllowClient(Field client)
     {
-        var subject = new PolicyLayouts.Subject(Found);
+        var subject = new Struct<Subject>(Found);
         AllowBy(client);
         If(_verdict != Allow, () =>
         {
             Find(Maps.Subjects.Map, client.Address);
-            If(subject.Exists, () => AllowBy(subject.Group));
+            If(subject.Exists, () => AllowBy(subject[s => s.Group]));
         });
         AllowBy(Anyone);
     }
@@ -245,29 +250,29 @@ internal sealed class PolicyProgram : FlowParser
     /// <summary>The limit comes first, under <see cref="CompanionOf"/> the workload.</summary>
     private void DecideEgress()
     {
-        Set(_rule.Workload, _own ^ -1);
+        Set(_rule[r => r.Workload], _own ^ -1);
         ApplyEgressRules();
         If(_verdict == Allow, () =>
         {
-            Set(_rule.Workload, _own);
+            Set(_rule[r => r.Workload], _own);
             ApplyEgressRules();
         });
     }
 
     private void ApplyEgressRules()
     {
-        var subject = new PolicyLayouts.Subject(Found);
-        Find(Maps.Subjects.Map, _rule.Workload.Address);
-        If(subject.Exists && subject.HasEgress != 0, () =>
+        var subject = new Struct<Subject>(Found);
+        Find(Maps.Subjects.Map, _rule[r => r.Workload].Address);
+        If(subject.Exists && subject[s => s.HasEgress] != 0, () =>
         {
             Set(_verdict, Deny);
-            If(subject.IsAudit != 0, () => Set(_verdict, Audit));
-            var prefix = new PolicyLayouts.PrefixKey(_scratch);
-            Set(prefix.Bits, PrefixKey.AllAddresses + 128);
-            Set(prefix.IsIPv6, 0);
-            If(IsIPv6, () => Set(prefix.IsIPv6, 1));
-            Set(prefix.Workload, _rule.Workload);
-            Copy(prefix.Destination.Address, Key.Remote.Address, PolicyLayouts.Address.Length);
+            If(subject[s => s.IsAudit] != 0, () => Set(_verdict, Audit));
+            var prefix = new Struct<PrefixKey>(_scratch);
+            Set(prefix[p => p.Bits], PrefixKey.AllAddresses + 128);
+            Set(prefix[p => p.IsIPv6], 0);
+            If(IsIPv6, () => Set(prefix[p => p.IsIPv6], 1));
+            Set(prefix[p => p.Workload], _rule[r => r.Workload]);
+            Copy(prefix.Part(p => p.Address), Remote);
             Find(Maps.Prefixes.Map, _scratch);
             If(Found != 0, () => AllowBy(new Field(Found, sizeof(long))));
         });
@@ -287,50 +292,50 @@ internal sealed class PolicyProgram : FlowParser
 
     private void FindRule(Value peer)
     {
-        Set(_rule.Peer, peer);
+        Set(_rule[r => r.Peer], peer);
         Find(Maps.Rules.Map, _rule.Address);
     }
 
     private void AddFlow()
     {
-        var flow = new PolicyLayouts.Flow(_scratch);
-        Set(flow.LeaseEnd, Now + Lease);
-        Set(flow.IsOutbound, _isOutbound);
-        Set(flow.IsCertain, 0);
-        If(Opens, () => Set(flow.IsCertain, 1));
-        Set(flow.Verdict, _verdict);
-        Set(flow.Closed, 0);
-        If(Key.Protocol == Tcp, () => Update(Maps.Connections, Key.Address, _scratch),
-            otherwise: () => Update(Maps.OtherFlows, Key.Address, _scratch));
+        var flow = new Struct<Flow>(_scratch);
+        Set(flow[f => f.LeaseEnd], Now + Lease);
+        Set(flow[f => f.IsOutbound], _isOutbound);
+        Set(flow[f => f.IsCertain], 0);
+        If(Opens, () => Set(flow[f => f.IsCertain], 1));
+        Set(flow[f => f.Verdict], _verdict);
+        Set(flow[f => f.Closed], 0);
+        If(Protocol == Tcp, () => Update(Maps.Connections, Key, flow),
+            otherwise: () => Update(Maps.OtherFlows, Key, flow));
         Remember(Now + Lease);
     }
 
     /// <summary>A closed connection moves to the table whose entries expire. Its last segments still find it there.</summary>
     private void Close()
     {
-        Field before = Let(_flow.Closed);
-        Set(_flow.Closed, before | (IsOutgoing ? LocalFin : RemoteFin));
-        If((Flags & Rst) != 0, () => Set(_flow.Closed, BothFins | Reset));
-        If((before & BothFins) != BothFins && (_flow.Closed & BothFins) == BothFins, () =>
+        Field before = Let(_flow[f => f.Closed]);
+        Set(_flow[f => f.Closed], before | (IsOutgoing ? LocalFin : RemoteFin));
+        If((Flags & Rst) != 0, () => Set(_flow[f => f.Closed], BothFins | Reset));
+        If((before & BothFins) != BothFins && (_flow[f => f.Closed] & BothFins) == BothFins, () =>
         {
-            Update(Maps.OtherFlows, Key.Address, _flow.Address);
-            Do(Call(BpfHelper.MapDeleteElem, Maps.Connections, Key.Address));
+            Update(Maps.OtherFlows, Key, _flow);
+            Remove(Maps.Connections, Key);
         });
     }
 
-    private void Count(Value client, Value server, PolicyLayouts.Address outside, Value protocol, Value port)
+    private void Count(Value client, Value server, Struct<Address> outside, Value protocol, Value port)
     {
-        var key = new PolicyLayouts.DenialKey(_scratch);
-        Set(key.Client, client);
-        Set(key.Server, server);
-        Set(key.Subject.Head, 0);
-        Set(key.Subject.Tail, 0);
-        If(key.Server == Outside, () => Copy(key.Subject.Address, outside.Address, PolicyLayouts.Address.Length));
-        Set(key.Protocol, protocol);
-        Set(key.Port, port);
-        Set(key.Verdict, _verdict);
+        var key = new Struct<DenialKey>(_scratch);
+        Set(key[k => k.Client], client);
+        Set(key[k => k.Server], server);
+        Set(key[k => k.Address.Head], 0);
+        Set(key[k => k.Address.Tail], 0);
+        If(key[k => k.Server] == Outside, () => Copy(key.Part(k => k.Address), outside));
+        Set(key[k => k.Protocol], protocol);
+        Set(key[k => k.Port], port);
+        Set(key[k => k.Verdict], _verdict);
         Find(Maps.Denials, _scratch);
         var count = new Field(Found, sizeof(long));
-        If(Found != 0, () => Set(count, count + 1), otherwise: () => Update(Maps.Denials, _scratch, Let(1).Address));
+        If(Found != 0, () => Set(count, count + 1), otherwise: () => Update(Maps.Denials, key, new Struct<long>(Let(1).Address)));
     }
 }

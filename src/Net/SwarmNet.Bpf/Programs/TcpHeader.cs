@@ -1,10 +1,15 @@
-namespace SwarmNet.Overlay.Programs;
+namespace SwarmNet.Bpf.Programs;
 
 /// <summary>The fixed part of a TCP header (RFC 9293 §3.1).</summary>
-internal sealed class TcpHeader(Value address) : Layout(address)
+public sealed class TcpHeader(Value address) : Layout(address)
 {
+    /// <summary>In bytes.</summary>
     public const int Length = 20;
+
+    /// <summary>In bytes.</summary>
     public const int ChecksumOffset = 16;
+
+    /// <summary>A bit of <see cref="Flags"/>.</summary>
     public const int Fin = 1, Syn = 2, Rst = 4;
 
     /// <summary>As on the wire.</summary>
@@ -13,8 +18,10 @@ internal sealed class TcpHeader(Value address) : Layout(address)
     /// <summary>As on the wire.</summary>
     public Field DestinationPort => U16(2);
 
+    /// <summary>The sequence number.</summary>
     public Field Sequence => BigEndian32(4);
 
+    /// <summary>The control bits.</summary>
     public Field Flags => U8(13);
 
     /// <summary>In bytes, with the options.</summary>

@@ -1,29 +1,71 @@
 using System.Buffers.Binary;
 using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
-using SwarmNet.Bpf;
 using SwarmNet.Linux;
 
-namespace SwarmNet.Overlay.Programs;
+namespace SwarmNet.Bpf.Programs;
 
 [Category("Kernel")]
 public sealed partial class ProgramWriterTests
 {
     [Test]
-    public void The_fields_of_the_context_agree_with_the_header()
+    public void The_fields_of_the_contexts_agree_with_the_header()
     {
         var abi = new CHeaderAssertions("linux/bpf.h");
-        var context = new SkBuff(new Value.Register(BpfRegister.R1));
-        foreach (PropertyInfo property in typeof(SkBuff).GetProperties().Where(static property => property.PropertyType == typeof(Field)))
+        var start = new Value.Register(BpfRegister.R1);
+        (Layout Layout, string Name)[] contexts =
+            [(new SkBuff(start), "__sk_buff"), (new SockAddr(start), "bpf_sock_addr"), (new Sock(start), "bpf_sock")];
+        foreach ((Layout context, string name) in contexts)
         {
-            var address = (Value.Binary)((Field)property.GetValue(context)!).Address;
-            string member = WordStart().Replace(property.Name, "_").ToLowerInvariant();
-            abi.Equal($"offsetof(struct __sk_buff, {member})", ((Value.Constant)address.Right).Number);
+            foreach (PropertyInfo property in context.GetType().GetProperties().Where(static one => one.PropertyType == typeof(Field)))
+            {
+                string member = WordStart().Replace(property.Name, "_").ToLowerInvariant();
+                abi.Equal($"offsetof(struct {name}, {member})", PlaceOf((Field)property.GetValue(context)!).Offset);
+            }
         }
 
-        Assert.That(abi.Count, Is.GreaterThan(10));
+        abi.Equal("offsetof(struct bpf_sock_addr, user_ip6[3])", PlaceOf(new SockAddr(start).UserIp6(3)).Offset);
+        abi.Equal("offsetof(struct bpf_sock, src_ip6[3])", PlaceOf(new Sock(start).SrcIp6(3)).Offset);
+        Assert.That(abi.Count, Is.GreaterThan(20));
         abi.Verify();
     }
+
+    [Test]
+    public void A_lambda_finds_a_member_where_the_runtime_has_put_it()
+    {
+        var entry = new Struct<Entry>(new Value.Register(BpfRegister.R1));
+        Assert.That(
+            new[] { entry[e => e.Kind], entry[e => e.Bytes], entry.Part(e => e.Inner)[i => i.Port], entry[e => e.Last] }.Select(PlaceOf),
+            Is.EqualTo([(0, 1), (8, 8), (20, 2), (316, 4)]));
+        Assert.That(() => entry[e => e.Bytes + 1], Throws.ArgumentException.With.Message.Contains("a member of Entry"));
+        Assert.That(() => entry[e => (long)e.Last], Throws.ArgumentException);
+    }
+
+    [Test]
+    public void A_program_and_its_loader_share_a_struct()
+    {
+        using var map = BpfMap.Create<uint, Entry>(BpfMapType.Hash, 1);
+        map[64] = new Entry(1, 100, new(0, 0), 0);
+        using var program = BpfProgram.Load(BpfProgramType.SchedCls, new Accounting(map).Code);
+        Assert.That(new[] { program.Run(new byte[64], out _), program.Run(new byte[64], out _) }, Is.EqualTo([0, 7]));
+        Assert.That(map[64], Is.EqualTo(new Entry(1, 228, new(0, 0x5000), 7)));
+    }
+
+    [Test]
+    public void A_refusal_names_the_line_of_CSharp()
+    {
+        using var map = BpfMap.Create<int, int>(BpfMapType.Hash, 1);
+        var careless = new Careless(map);
+        Assert.That(
+            () => BpfProgram.Load(BpfProgramType.SchedCls, careless.Code),
+            Throws.TypeOf<BpfException>().With.Message.Contains($"in ProgramWriterTests.cs:line {careless.Line} "));
+    }
+
+    [Test]
+    public void What_Peek_has_found_cannot_be_used_after_another_call() =>
+        Assert.That(static () => new LatePeek(), Throws.InvalidOperationException.With.Message.Contains("after another call"));
 
     [Test]
     public void Generated_programs_compute_what_CSharp_computes()
@@ -46,6 +88,53 @@ public sealed partial class ProgramWriterTests
     [GeneratedRegex("(?<=.)(?=[A-Z])")]
     private static partial Regex WordStart();
 
+    private static (int Offset, int Length) PlaceOf(Field field) => (ExpressionCompiler.Split(field.Address).Offset, field.Length);
+
+    [StructLayout(LayoutKind.Sequential, Size = 300)]
+    private readonly record struct Inner(uint Address, ushort Port);
+
+    private readonly record struct Entry(byte Kind, long Bytes, Inner Inner, int Last);
+
+    private sealed class Accounting : PacketProgram
+    {
+        public Accounting(BpfMap<uint, Entry> map)
+        {
+            Struct<uint> key = Allocate<uint>();
+            Set(key[k => k], Skb.Len);
+            Struct<Entry> entry = Lookup(map, key);
+            Require(entry.Exists);
+            Do(FetchAdd(entry[e => e.Bytes], Skb.Len));
+            Set(entry[e => e.Inner.Port].BigEndian, 80);
+            Return(CompareExchange(entry[e => e.Last], 0, 7));
+        }
+    }
+
+    private sealed class Careless : PacketProgram
+    {
+        public Careless(BpfMap<int, int> map)
+        {
+            Struct<int> key = Allocate<int>();
+            Clear(key);
+            Struct<int> found = Lookup(map, key);
+            Require(found[value => value] == (Line = Here()));
+            Return(Drop);
+        }
+
+        public int Line { get; }
+
+        private static int Here([CallerLineNumber] int line = 0) => line;
+    }
+
+    private sealed class LatePeek : PacketProgram
+    {
+        public LatePeek()
+        {
+            Value time = Peek(Now);
+            Do(Now);
+            Return(time);
+        }
+    }
+
     private sealed class LateCall : PacketProgram
     {
         public LateCall() => Return(Skb.Len + Now);
@@ -57,6 +146,8 @@ public sealed partial class ProgramWriterTests
         private readonly Random _random;
         private readonly byte[] _packet;
         private readonly Value _copy;
+        private readonly Variable _variable;
+        private ulong _inVariable;
 
         public Generated(Random random, byte[] packet)
         {
@@ -65,9 +156,13 @@ public sealed partial class ProgramWriterTests
             Read(shifted, 0, packet.Length);
             Copy(_copy, shifted, packet.Length);
             Field result = Let(0);
+            Set(_variable = NewVariable(), 0);
             ulong expected = 0;
             for (int statement = 0; statement < 4; statement++)
             {
+                (Value next, ulong inVariable) = NewValue(3);
+                Set(_variable, next);
+                _inVariable = inVariable;
                 ((Condition condition, bool holds), var first, var second) = (NewCondition(2), NewValue(3), NewValue(3));
                 If(condition, () => Set(result, result + first.Code), otherwise: () => Set(result, result ^ second.Code));
                 expected = holds ? expected + first.Model : expected ^ second.Model;
@@ -111,8 +206,9 @@ public sealed partial class ProgramWriterTests
             long constant = _random.NextInt64(long.MinValue, long.MaxValue) >> bits;
             if (depth == 0)
             {
-                return _random.Next(4) switch
+                return _random.Next(5) switch
                 {
+                    3 => (_variable, _inVariable),
                     0 => (new Field(_copy + at, 1), _packet[at]),
                     1 => (new Field(_copy + at, 2, isBigEndian: true), BinaryPrimitives.ReadUInt16BigEndian(_packet.AsSpan(at))),
                     2 => (new Field(_copy + at, 4), BitConverter.ToUInt32(_packet, at)),
@@ -121,8 +217,9 @@ public sealed partial class ProgramWriterTests
             }
 
             var (a, b) = (NewValue(_random.Next(depth)), NewValue(depth - 1));
-            return _random.Next(9) switch
+            return _random.Next(10) switch
             {
+                8 => (a.Code % (b.Code | 1), a.Model % (b.Model | 1)),
                 0 => (a.Code + b.Code, a.Model + b.Model),
                 1 => (a.Code - b.Code, a.Model - b.Model),
                 2 => (a.Code * b.Code, a.Model * b.Model),

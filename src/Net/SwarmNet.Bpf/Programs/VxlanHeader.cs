@@ -1,8 +1,9 @@
-namespace SwarmNet.Overlay.Programs;
+namespace SwarmNet.Bpf.Programs;
 
 /// <summary>A VXLAN header (RFC 7348 §5).</summary>
-internal sealed class VxlanHeader(Value address) : Layout(address)
+public sealed class VxlanHeader(Value address) : Layout(address)
 {
+    /// <summary>In bytes.</summary>
     public const int Length = 8;
 
     /// <summary>It has the I flag, and no other bit of its first word.</summary>

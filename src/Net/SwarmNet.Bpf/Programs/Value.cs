@@ -1,70 +1,94 @@
-using SwarmNet.Bpf;
-
-namespace SwarmNet.Overlay.Programs;
+namespace SwarmNet.Bpf.Programs;
 
 /// <summary>
 /// An unsigned 64-bit expression or a pointer in a BPF program. It is only a description: the program computes it anew wherever a
 /// statement of <see cref="ProgramWriter"/> uses it.
 /// </summary>
-internal abstract class Value
+public abstract class Value
 {
+    private protected Value()
+    {
+    }
+
+    /// <summary>A constant.</summary>
     public static implicit operator Value(long number) => new Constant(number);
 
+    /// <summary>A map, as a helper's argument.</summary>
     public static implicit operator Value(BpfObject map) => new Map(map);
 
+    /// <summary>The sum.</summary>
     public static Value operator +(Value left, Value right) =>
         (left, right) is (Binary { Operation: BpfOperation.Add, Right: Constant first } sum, Constant second)
             ? sum.Left + (first.Number + second.Number)
             : new Binary(BpfOperation.Add, left, right);
 
+    /// <summary>The difference.</summary>
     public static Value operator -(Value left, Value right) => new Binary(BpfOperation.Subtract, left, right);
 
+    /// <summary>The product.</summary>
     public static Value operator *(Value left, Value right) => new Binary(BpfOperation.Multiply, left, right);
 
+    /// <summary>The quotient; 0 if the divisor is 0.</summary>
     public static Value operator /(Value left, Value right) => new Binary(BpfOperation.Divide, left, right);
 
+    /// <summary>The remainder; the dividend if the divisor is 0.</summary>
+    public static Value operator %(Value left, Value right) => new Binary(BpfOperation.Modulo, left, right);
+
+    /// <summary>Bitwise and.</summary>
     public static Value operator &(Value left, Value right) => new Binary(BpfOperation.And, left, right);
 
+    /// <summary>Bitwise or.</summary>
     public static Value operator |(Value left, Value right) => new Binary(BpfOperation.Or, left, right);
 
+    /// <summary>Bitwise exclusive or.</summary>
     public static Value operator ^(Value left, Value right) => new Binary(BpfOperation.Xor, left, right);
 
+    /// <summary>Shifted left.</summary>
     public static Value operator <<(Value left, int bits) => new Binary(BpfOperation.ShiftLeft, left, bits);
 
+    /// <summary>Shifted right, with zeros.</summary>
     public static Value operator >>(Value left, int bits) => new Binary(BpfOperation.ShiftRight, left, bits);
 
+    /// <summary>A comparison without sign.</summary>
     public static Condition operator ==(Value left, Value right) => new Condition.Comparison(BpfCondition.Equal, left, right);
 
+    /// <summary>A comparison without sign.</summary>
     public static Condition operator !=(Value left, Value right) => !(left == right);
 
+    /// <summary>A comparison without sign.</summary>
     public static Condition operator <(Value left, Value right) => new Condition.Comparison(BpfCondition.Less, left, right);
 
+    /// <summary>A comparison without sign.</summary>
     public static Condition operator >(Value left, Value right) => new Condition.Comparison(BpfCondition.Greater, left, right);
 
+    /// <summary>A comparison without sign.</summary>
     public static Condition operator <=(Value left, Value right) => !(left > right);
 
+    /// <summary>A comparison without sign.</summary>
     public static Condition operator >=(Value left, Value right) => !(left < right);
 
+    /// <inheritdoc/>
     public override bool Equals(object? obj) => ReferenceEquals(this, obj);
 
+    /// <inheritdoc/>
     public override int GetHashCode() => base.GetHashCode();
 
-    public sealed class Constant(long number) : Value
+    internal sealed class Constant(long number) : Value
     {
         public long Number => number;
     }
 
-    public sealed class Register(BpfRegister name) : Value
+    internal sealed class Register(BpfRegister name) : Value
     {
         public BpfRegister Name => name;
     }
 
-    public sealed class Map(BpfObject target) : Value
+    internal sealed class Map(BpfObject target) : Value
     {
         public BpfObject Target => target;
     }
 
-    public sealed class Binary(BpfOperation operation, Value left, Value right) : Value
+    internal sealed class Binary(BpfOperation operation, Value left, Value right) : Value
     {
         public BpfOperation Operation => operation;
 
@@ -73,8 +97,29 @@ internal abstract class Value
         public Value Right => right;
     }
 
-    /// <summary>The result of a helper. It must be the leftmost part of its expression, because a call destroys partial results.</summary>
-    public sealed class Call(BpfHelper helper, params Value[] arguments) : Value
+    /// <summary>What R0 holds after so many calls.</summary>
+    internal sealed class Result(int calls) : Value
+    {
+        public int Calls => calls;
+    }
+
+    internal sealed class Addition(Field target, Value amount) : Value
+    {
+        public Field Target => target;
+
+        public Value Amount => amount;
+    }
+
+    internal sealed class Exchange(Field target, Value expected, Value replacement) : Value
+    {
+        public Field Target => target;
+
+        public Value Expected => expected;
+
+        public Value Replacement => replacement;
+    }
+
+    internal sealed class Call(BpfHelper helper, params Value[] arguments) : Value
     {
         public BpfHelper Helper => helper;
 
