@@ -185,7 +185,7 @@ for project in tests/*.Tests; do
         [ $wanted = 1 ] || continue
     fi
     case $name in
-        *.Netlink.Tests | *.Overlay.Tests) guests=("$name" "${guests[@]}") ;;
+        *.Netlink.Tests | *.Overlay.Tests | *.WireGuard.Tests) guests=("$name" "${guests[@]}") ;;
         *.Agent.Tests) guests+=("$name") ;; # last: its containers wait for the native file
         *.Cluster.Tests) [ $mode = quick ] || swarms+=("$name") ;;
         *.Bpf.Tests | *.Compatibility.Tests | *.Dns.Tests | *.Docs.Tests | *.EngineApi.Tests | *.Linux.Tests) kernel+=("$name") ;;

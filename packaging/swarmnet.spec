@@ -14,6 +14,7 @@ AutoReqProv: no
 Requires: glibc >= 2.34, libssl.so.3()(64bit), (crun or runc), util-linux, systemd, tzdata
 Requires(pre): /usr/sbin/groupadd
 Recommends: ca-certificates
+Suggests: wireguard-go
 
 %description
 One program that turns hosts into a swarm which runs your services: replicas,

@@ -82,7 +82,7 @@ Maintainer: $maintainer
 Installed-Size: $(du -sk "$tree/usr" | cut -f1)
 Depends: libc6 (>= 2.34), libssl3 | libssl3t64, crun | runc, mount, adduser, systemd, tzdata
 Recommends: ca-certificates, dbus, tini
-Suggests: openssh-client, rsync
+Suggests: openssh-client, rsync, wireguard-go
 Section: admin
 Priority: optional
 Description: Docker's swarm mode without the Docker engine
@@ -108,7 +108,7 @@ Architecture: all
 Maintainer: $maintainer
 Depends: swarmnet (>= $version)
 Conflicts: docker.io, docker-cli, docker-ce, docker-ce-cli, moby-cli, moby-engine, podman-docker
-Suggests: buildah, docker-buildx, docker-compose, openssh-client, wireguard-go
+Suggests: buildah, docker-buildx, docker-compose, openssh-client
 Section: admin
 Priority: optional
 Description: docker command for SwarmNet hosts

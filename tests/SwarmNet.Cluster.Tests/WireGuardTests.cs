@@ -132,7 +132,8 @@ public sealed class WireGuardTests
         await LabHarness.UntilAsync(
             async () => await InTaskAsync("node3", "client", "cat /sys/class/net/eth0/mtu") == $"{mtu}", $"the MTU is {mtu}");
         await LabHarness.UntilAsync(
-            async () => !(await _lab.SwarmAsync("node1", "doctor")).Lines.Any(
+            async () => !(await _lab.SwarmAsync("node1", "doctor")).Lines
+                .Where(line => !line.StartsWith("WireGuard from", StringComparison.Ordinal)).Any(
                 line => line.Contains(" [", StringComparison.Ordinal) && line.Split('[', ']')[1] is not ("disk" or "kernel" or "upstream")),
             "the doctor finds nothing");
     }

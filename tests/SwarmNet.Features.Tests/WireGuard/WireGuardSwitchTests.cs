@@ -1,5 +1,7 @@
+using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
+using SwarmNet.Features.DeadNodes;
 using SwarmNet.Features.WireGuard;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Tests.Simulation;
@@ -19,6 +21,8 @@ internal sealed class WireGuardSwitchTests
     private SimCluster _cluster = null!;
 
     private WireGuardPhase Phase => _cluster.View.Cluster!.WireguardPhase;
+
+    private string Slots => string.Concat(s_nodes.Select(id => _cluster.View.Nodes.Get(id)!.Wireguard?.Host.RelaySlot ?? 0));
 
     [SetUp]
     public void SetUp()
@@ -69,15 +73,86 @@ internal sealed class WireGuardSwitchTests
     }
 
     [Test]
-    public void Reachable_nodes_relay_and_one_that_is_down_is_replaced()
+    public void Nodes_relay_once_a_manager_has_reached_them_and_one_that_is_down_is_replaced()
     {
         Report("a", host => host.IsBehindNat = true);
-        Array.ForEach(s_nodes[1..], id => Report(id));
-        Assert.That(Slots(), Is.EqualTo("012340"));
+        Array.ForEach(s_nodes[1..], id => Report(id, host => host.IsReached = true, reached: [1, 2, 3, 4, 5, 6]));
+        Assert.That(Slots, Is.EqualTo("000000"), "no worker is believed");
+        ReachAllFrom("b");
+        Assert.That(Slots, Is.EqualTo("012340"));
         SetDown("c");
-        Assert.That(Slots(), Is.EqualTo("010342"));
+        Assert.That(Slots, Is.EqualTo("010342"));
+        Report("d", host => host.GossipAddr = host.DataPathAddr = "203.0.113.44");
+        Assert.That(HostOf("d").RelaySlot, Is.Zero, "it has not been reached at its new address");
+    }
 
-        string Slots() => string.Concat(s_nodes.Select(id => HostOf(id).RelaySlot));
+    [Test]
+    public void A_node_with_only_IPv6_gives_the_lowest_slot_to_a_relay_with_both_families()
+    {
+        Array.ForEach(s_nodes[..5], id => Report(id, host => host.Ipv6Addr = id == "e" ? "2001:db8::e" : ""));
+        ReachAllFrom("a");
+        Assert.That(Slots[..5], Is.EqualTo("12340"));
+        Report("f", host => (host.GossipAddr, host.IsIpv6Only, host.Ipv6Addr) = ("", true, "2001:db8::f"));
+        Assert.That((Slots, HostOf("f").LocalAddr), Is.EqualTo(("423010", "247.0.0.6")));
+        Assert.That(
+            FeatureGate.RefusalOfJoin(_cluster.View, FeatureLevel.PolicyLimits, NodeRole.Manager), Does.Contain("a node with only IPv6"));
+    }
+
+    [Test]
+    public void A_node_with_only_IPv6_waits_for_older_managers()
+    {
+        _cluster.UpdateNode("a", node => (node.ManagerStatus, node.Description.FeatureLevel) = (new(), FeatureLevel.PolicyLimits));
+        Assert.That(
+            () => Report("b", host => (host.GossipAddr, host.IsIpv6Only) = ("", true)),
+            Throws.TypeOf<RpcException>().With.Message.Contains("upgrade them"));
+    }
+
+    [Test]
+    public void Nobody_takes_the_address_at_which_the_managers_see_another_node()
+    {
+        _cluster.UpdateNode("a", node => node.Status.Addr = "203.0.113.1");
+        Assert.That(Report("b", host => host.GossipAddr = "203.0.113.1").Conflict, Is.Not.Empty, "before it has reported");
+        Report("a");
+        SetDown("a");
+        Assert.That(Report("b", host => host.GossipAddr = "203.0.113.1").Conflict, Is.Not.Empty, "while it is down");
+
+        // A claim that nothing contradicted yields to the node that comes from there.
+        Assert.That(Report("b", host => host.DataPathAddr = "203.0.113.3").Conflict, Is.Empty);
+        Assert.That(Report("c", seenAt: "203.0.113.3").Conflict, Is.Empty);
+        Assert.That((HostOf("b").DataPathAddr, HostOf("c").DataPathAddr), Is.EqualTo(("", "203.0.113.3")));
+    }
+
+    [TestCase("192.168.1.10", "192.168.1.10", "203.0.113.1", false)]
+    [TestCase("192.168.1.10", "198.19.0.1", "203.0.113.1", true)]
+    [TestCase("192.168.1.10", "2001:db8::10", "203.0.113.1", true)]
+    [TestCase("192.168.1.10", "2001:db8::10", "192.168.1.11", false)]
+    [TestCase("203.0.113.2", "2001:db8::10", "203.0.113.1", false)]
+    public void A_connection_over_IPv6_does_not_make_a_home_reachable(string own, string seenAt, string manager, bool isBehindNat)
+    {
+        var address = IPAddress.Parse(own);
+        var host = new HostAddresses(address, address, address, IPAddress.Any, other => $"{other}" == own || $"{other}" == "2001:db8::10");
+        var plan = new WireGuardPlan { ObservedAddr = seenAt, Members = { new WireGuardMember { Host = new() { GossipAddr = manager } } } };
+        Assert.That(host.IsBehindNat(plan), Is.EqualTo(isBehindNat));
+    }
+
+    [Test]
+    public void A_worker_behind_NAT_that_has_kept_its_address_is_not_promoted()
+    {
+        Report("a", host => host.IsBehindNat = true);
+        var (worker, manager) = (_cluster.View.Nodes.Get("a")!, _cluster.View.Nodes.Get("a")!.Clone());
+        manager.Spec.DesiredRole = NodeRole.Manager;
+        Assert.That(
+            () => new WireGuardFeature().CheckChange(_cluster.View, worker, manager),
+            Throws.TypeOf<ControlException>().With.Message.Contains("is behind NAT"));
+    }
+
+    [Test]
+    public void Only_a_node_that_has_never_had_a_session_can_withdraw_its_join()
+    {
+        _cluster.UpdateNode("a", node => (node.Description, node.Status) = (null, new()));
+        _cluster.Commit(transaction => FailedJoinService.Apply(transaction, "a"));
+        Assert.That(() => _cluster.Commit(transaction => FailedJoinService.Apply(transaction, "b")), Throws.TypeOf<RpcException>());
+        Assert.That(_cluster.View.Nodes.All.Select(node => node.Id), Is.EquivalentTo(s_nodes[1..]));
     }
 
     [Test]
@@ -103,6 +178,8 @@ internal sealed class WireGuardSwitchTests
             host => host.DataPathAddr = "247.1.0.2",
             host => host.DataPathAddr = "",
             host => host.LocalAddr = "fd00::1",
+            host => host.Ipv6Addr = "ff02::1",
+            host => host.IsIpv6Only = true,
         ];
         Assert.Multiple(() => Array.ForEach(faults, fault => Assert.That(() => Report("b", fault), Throws.TypeOf<RpcException>())));
         Report("b", host => (host.Number, host.RelaySlot, host.IsBehindNat) = (1, 1, true));
@@ -124,6 +201,12 @@ internal sealed class WireGuardSwitchTests
 
     private WireGuardHost HostOf(string id) => _cluster.View.Nodes.Get(id)!.Wireguard.Host;
 
+    private void ReachAllFrom(string manager)
+    {
+        _cluster.UpdateNode(manager, node => node.Role = NodeRole.Manager);
+        Report(manager, reached: [1, 2, 3, 4, 5, 6]);
+    }
+
     private void SetDown(string id)
     {
         _cluster.UpdateNode(id, node => node.Status.State = NodeState.Down);
@@ -143,7 +226,8 @@ internal sealed class WireGuardSwitchTests
     }
 
     private ReportWireGuardResponse Report(
-        string id, Action<WireGuardHost>? change = null, WireGuardPhase phase = Accept, bool reachesAll = true)
+        string id, Action<WireGuardHost>? change = null, WireGuardPhase phase = Accept, bool reachesAll = true,
+        uint[]? reached = null, string seenAt = "198.51.100.1")
     {
         var address = $"203.0.113.{Array.IndexOf(s_nodes, id) + 1}";
         var host = new WireGuardHost
@@ -155,8 +239,8 @@ internal sealed class WireGuardSwitchTests
         };
         change?.Invoke(host);
         ReportWireGuardResponse response = null!;
-        _cluster.Commit(transaction =>
-            response = WireGuardReports.Apply(transaction, id, new NodeWireGuard { Host = host, Phase = phase, ReachesAll = reachesAll }));
+        var report = new NodeWireGuard { Host = host, Phase = phase, ReachesAll = reachesAll, Reached = { reached ?? [] } };
+        _cluster.Commit(transaction => response = WireGuardReports.Apply(transaction, id, report, seenAt));
         _cluster.Advance(TimeSpan.FromMilliseconds(100));
         return response;
     }

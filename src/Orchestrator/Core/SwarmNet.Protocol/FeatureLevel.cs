@@ -45,11 +45,14 @@ public static class FeatureLevel
     /// <summary>Shares images by their IDs and makes HTTP and TCP health checks. As a leader, it holds an update for a job.</summary>
     public const uint Deployments = 12;
 
+    /// <summary>Distributes and uses the IPv6 addresses of WireGuard's endpoints.</summary>
+    public const uint WireGuardOverIPv6 = 13;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => Deployments;
+    public static uint Current => WireGuardOverIPv6;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

@@ -85,7 +85,7 @@ internal sealed class Founding(NodePlace place)
         var addresses = Resolve(request);
         if (WireGuardFeature.IsWanted(request.Spec))
         {
-            WireGuardEnrolment.CheckHost(addresses.Advertise);
+            WireGuardEnrolment.CheckHost(addresses.Advertise, isManager: true);
         }
 
         return addresses;

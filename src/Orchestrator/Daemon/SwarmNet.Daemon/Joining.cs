@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.DeadNodes;
 using SwarmNet.Features.WireGuard;
 using SwarmNet.Protocol;
 
@@ -81,14 +82,19 @@ internal sealed partial class Joining(NodePlace place)
 
     private async Task JoinAsync(SwarmJoin request, NodeAddresses addresses, JoinToken token, CancellationToken cancellationToken)
     {
+        NodeCertificate? certificate = null;
         try
         {
-            var certificate = await new CaClient(TimeProvider.System, new Random()).JoinAsync(request.RemoteAddrs, token, request.Availability, cancellationToken);
+            certificate = await new CaClient(TimeProvider.System, new Random())
+                .JoinAsync(request.RemoteAddrs, token, request.Availability, cancellationToken);
             var security = NodeSecurity.Create(place.Options.SwarmState, certificate);
             var file = addresses.ToFile(certificate.Identity.NodeRole == NodeRole.Manager) with { JoinAddrs = request.RemoteAddrs };
             var folder = place.Options.SwarmState;
             if (await WireGuardEnrolment.RunAsync(request.RemoteAddrs, certificate, file.Addresses, folder, cancellationToken) is { } alias)
             {
+                // Overlays and gossip use IPv4 in the tunnel, so a host with only IPv6 sends from the alias too.
+                file = !file.Addresses.IsIPv6Only ? file
+                    : file with { ListenAddr = $"{IPAddress.Any}:{addresses.ListenPort}", LocalAddr = $"{alias}", OwnAddresses = [] };
                 file = file with { AdvertiseAddr = $"{new IPEndPoint(alias, addresses.AdvertisePort)}", DataPathAddr = $"{alias}" };
             }
 
@@ -104,6 +110,11 @@ internal sealed partial class Joining(NodePlace place)
         {
             LogFailed(e.Reason());
             await place.ForgetAsync();
+            if (certificate is not null)
+            {
+                await FailedJoinService.WithdrawAsync(request.RemoteAddrs, certificate);
+            }
+
             throw;
         }
     }

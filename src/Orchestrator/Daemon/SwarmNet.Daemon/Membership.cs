@@ -154,6 +154,7 @@ internal sealed class Membership : IAsyncDisposable
                 Host = worker,
                 Managers = managers,
                 OwnManager = (file.AdvertiseAddr, file.LocalManagerAddr),
+                OtherAddressOf = wireGuard.IPv6AddressOf,
                 JoinAddresses = file.JoinAddrs ?? [],
                 NewHosts = () => gossip.NewHosts,
                 LostHosts = new GossipWitness(() => gossip).Lost,

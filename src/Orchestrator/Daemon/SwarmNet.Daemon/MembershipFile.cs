@@ -60,7 +60,10 @@ internal sealed record MembershipFile
 
     internal HostAddresses Addresses => new(
         AdvertiseAddress, IPAddress.Parse(DataPathAddr), IPAddress.Parse(LocalAddr), IPEndPoint.Parse(ListenAddr).Address,
-            HostAddress.IsOwn);
+            HostAddress.IsOwn)
+    {
+        SourceToward = HostAddress.Toward,
+    };
 
     public static string PathIn(string swarmState) => Path.Combine(swarmState, "membership.json");
 

@@ -32,6 +32,9 @@ public sealed class AgentSessionOptions
     /// </summary>
     public (string Advertised, string Local)? OwnManager { get; init; }
 
+    /// <summary>Another address of a manager, for a host that cannot use the advertised one; null if it has none or needs none.</summary>
+    public Func<Peer, string?>? OtherAddressOf { get; init; }
+
     /// <summary>
     /// The addresses or DNS names that the node joined with, <c>host:port</c>. They are tried while no known manager answers.
     /// </summary>
@@ -74,5 +77,6 @@ public sealed class AgentSessionOptions
     /// </summary>
     public string AddressOf(Peer manager) =>
         OwnManager is var (advertised, local) && Security.Certificate.Identity is { NodeRole: NodeRole.Manager } own
-        && (manager.NodeId.Length > 0 ? manager.NodeId == own.NodeId : manager.Addr == advertised) ? local : manager.Addr;
+        && (manager.NodeId.Length > 0 ? manager.NodeId == own.NodeId : manager.Addr == advertised) ? local
+        : OtherAddressOf?.Invoke(manager) ?? manager.Addr;
 }

@@ -36,6 +36,7 @@ internal static class CallRoles
         ["/swarmnet.v1.VolumeCatalog/ReportVolumes"] = s_nodes,
         ["/swarmnet.v1.WireGuardDirectory/WatchWireGuard"] = s_nodes,
         ["/swarmnet.v1.WireGuardDirectory/ReportWireGuard"] = s_nodes,
+        ["/swarmnet.v1.FailedJoins/WithdrawJoin"] = s_nodes,
         ["/swarmnet.v1.NodeSwitch/AnnounceSwitch"] = s_nodes,
         ["/docker.swarmkit.v1.Health/Check"] = s_managers,
         ["/docker.swarmkit.v1.RaftMembership/Join"] = s_managers,

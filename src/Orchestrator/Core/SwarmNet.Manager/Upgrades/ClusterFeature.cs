@@ -34,6 +34,10 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
 
     public static ClusterFeature WireGuard { get; } = new("WireGuard", FeatureLevel.WireGuard, FeatureScope.AllNodes);
 
+    /// <summary>An earlier leader would drop the addresses by which such a node reaches all others.</summary>
+    public static ClusterFeature WireGuardOverIPv6 { get; } =
+        new("WireGuard to a node with only IPv6", FeatureLevel.WireGuardOverIPv6, FeatureScope.Managers);
+
     /// <summary>An earlier leader would declare the node down meanwhile, and start its tasks without their data.</summary>
     public static ClusterFeature Migration { get; } = new("a migration of a node", FeatureLevel.Migration, FeatureScope.Managers);
 
@@ -59,6 +63,7 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
         Service service => OfLabels(service.Spec?.Annotations?.Labels).Concat(OfLabels(service.Spec?.Task?.Container?.Labels))
             .Concat(Reconcile.ServiceStates.IsOnHold(service) ? [HeldUpdate] : []),
         Node { Migration: not null } node => [Migration, .. OfLabels(node.Spec?.Annotations?.Labels)],
+        Node { Wireguard.Host.IsIpv6Only: true } node => [WireGuardOverIPv6, .. OfLabels(node.Spec?.Annotations?.Labels)],
         Node node => OfLabels(node.Spec?.Annotations?.Labels),
         Network network when IngressGrowth.HasGrown(network) => [LargerIngress, .. OfIsolation(network)],
         Network { Spec.DriverConfig.Name: "bridge" } network when !Control.NetworkRules.IsPredefined(network) => [Bridges],

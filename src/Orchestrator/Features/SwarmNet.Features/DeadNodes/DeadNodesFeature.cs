@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using SwarmNet.Features.Diagnostics.Why;
 
 namespace SwarmNet.Features.DeadNodes;
@@ -6,6 +8,11 @@ namespace SwarmNet.Features.DeadNodes;
 internal sealed class DeadNodesFeature : ExplainingFeature
 {
     public override IEnumerable<IReconciler> Reconcilers() => [new DeadNodeRemover()];
+
+    public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>
+        services.AddTransient(_ => port.Term.Get(_ => new FailedJoinService(port.Options.Store)));
+
+    public override void MapServices(WebApplication app) => app.MapGrpcService<FailedJoinService>();
 
     public override IEnumerable<Reason> Explain(StoreView view, Node node, DateTimeOffset now)
     {

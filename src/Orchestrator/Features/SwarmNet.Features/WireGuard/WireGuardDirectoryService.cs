@@ -30,7 +30,9 @@ internal sealed class WireGuardDirectoryService : WireGuardDirectory.WireGuardDi
     {
         var nodeId = context.CallerNode();
         await _limiter.WaitAsync(nodeId, context.CancellationToken);
-        return await _store.UpdateAsync(transaction => WireGuardReports.Apply(transaction, nodeId, request), context.CancellationToken);
+        var seenAt = context.CallerAddress().Address.ToString();
+        return await _store.UpdateAsync(
+            transaction => WireGuardReports.Apply(transaction, nodeId, request, seenAt), context.CancellationToken);
     }
 
     public override async Task WatchWireGuard(

@@ -2,13 +2,14 @@ using System.Net;
 using System.Net.Sockets;
 using Grpc.Core;
 using SwarmNet.Ca;
-using SwarmNet.Overlay.WireGuard;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.WireGuard;
 
 /// <summary>
 /// A joining node's first exchange, between its certificate and its first session. It so never sends clear text, and learns in time that
-/// it is behind NAT. It then gets an address in the tunnel as its own, because two homes may use the same private address.
+/// it is behind NAT. It then gets an address in the tunnel as its own, because two homes may use the same private address. So does a host
+/// that joins with an IPv6 address.
 /// </summary>
 internal static class WireGuardEnrolment
 {
@@ -18,9 +19,12 @@ internal static class WireGuardEnrolment
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     /// <summary>Throws <see cref="ApiException"/> unless this host can take part with this address.</summary>
-    public static void CheckHost(IPAddress address)
+    public static void CheckHost(IPAddress address, bool isManager)
     {
-        if ((address.AddressFamily == AddressFamily.InterNetwork ? PeerMesh.WhyNot : $"{address} is not an IPv4 address") is { } reason)
+        var reason = isManager && address.AddressFamily != AddressFamily.InterNetwork
+            ? $"a manager must advertise an IPv4 address, and {address} is none"
+            : PeerMesh.WhyNot;
+        if (reason is not null)
         {
             throw new ApiException(400, $"this host cannot use WireGuard: {reason}");
         }
@@ -63,12 +67,13 @@ internal static class WireGuardEnrolment
             return null;
         }
 
-        CheckHost(addresses.Gossip);
+        var isManager = certificate.Identity.NodeRole == NodeRole.Manager;
+        CheckHost(addresses.Gossip, isManager);
         var state = WireGuardStates.Next(null, plan, certificate, inUse: null);
         var host = WireGuardStates.HostOf(state, addresses);
 
         // Who announces an address that the host does not have has set up a forwarded port.
-        var needsAlias = host.IsBehindNat && addresses.IsOwn(addresses.Gossip) && certificate.Identity.NodeRole == NodeRole.Worker;
+        var needsAlias = host.IsBehindNat && !isManager && (host.IsIpv6Only || addresses.IsOwn(addresses.Gossip));
         host.GossipAddr = needsAlias ? "" : host.GossipAddr;
         if ((await client.ReportWireGuardAsync(new NodeWireGuard { Host = host }, options)).Host is not { } stored)
         {

@@ -3,7 +3,7 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using SwarmNet.Grammar.Labels;
-using SwarmNet.Overlay.WireGuard;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.WireGuard;
 
@@ -57,12 +57,15 @@ internal sealed class WireGuardFeature : ManagerFeature
             case (Cluster old, Cluster cluster) when IsWanted(old.Spec) && !IsWanted(cluster.Spec):
                 RefuseFor(
                     view.Nodes.All.Where(HasAlias),
-                    names => $"WireGuard cannot be turned off while nodes that joined from behind NAT depend on it: remove {names} first");
+                    names => $"WireGuard cannot be turned off while nodes that joined from behind NAT or over IPv6 depend on it: "
+                        + $"remove {names} first");
                 break;
-            case (Node { Spec.DesiredRole: NodeRole.Worker }, Node { Spec.DesiredRole: NodeRole.Manager } node) when HasAlias(node):
-                throw Refuse.Precondition(
-                    $"node {Wording.Name(node)} is behind NAT, and a manager must be reachable: forward 2377/tcp and "
-                    + $"{PeerMeshOptions.DefaultPort}/udp to it, and join it again with its public address as --advertise-addr");
+            case (Node { Spec.DesiredRole: NodeRole.Worker }, Node { Spec.DesiredRole: NodeRole.Manager } node)
+                when HasAlias(node) || node.Wireguard?.Host.IsBehindNat == true:
+                throw Refuse.Precondition(node.Wireguard.Host.IsIpv6Only
+                    ? $"node {Wording.Name(node)} has joined with an IPv6 address, and a manager needs an IPv4 address"
+                    : $"node {Wording.Name(node)} is behind NAT, and a manager must be reachable: forward 2377/tcp and "
+                        + $"{PeerMeshOptions.DefaultPort}/udp to it, and join it again with its public address as --advertise-addr");
             case (_, Service service) when IsInUse(view.Cluster) && TakesPort(service):
                 throw PortConflict(service);
         }

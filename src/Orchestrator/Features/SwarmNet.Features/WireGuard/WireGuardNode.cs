@@ -1,9 +1,11 @@
+using System.Net;
 using System.Threading.Channels;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
+using SwarmNet.Features.Diagnostics.Doctor;
 
 namespace SwarmNet.Features.WireGuard;
 
@@ -21,7 +23,7 @@ internal sealed partial class WireGuardNode(
     private static readonly TimeSpan s_joinTimeout = TimeSpan.FromSeconds(7);
 
     private readonly string _nodeId = security.Certificate.Identity.NodeId;
-    private readonly WireGuardTunnel _tunnel = new(addresses, network);
+    private readonly WireGuardTunnel _tunnel = new(addresses, network, logger);
     private readonly WireGuardProblems _problems = new(network.Problems, TimeProvider.System);
     private readonly Channel<bool> _due = Channel.CreateBounded<bool>(1);
     private readonly Channel<bool> _reportDue = Channel.CreateBounded<bool>(1);
@@ -30,11 +32,17 @@ internal sealed partial class WireGuardNode(
     private WireGuardPlan? _inForce;
     private volatile WireGuardPlan? _plan;
     private volatile NodeWireGuard? _report;
+    private volatile string? _fault;
 
     /// <summary>For <c>swarm info</c>; empty while WireGuard is off.</summary>
     public string Status => _plan is not { Phase: not WireGuardPhase.Off } plan ? ""
         : !plan.IsWanted ? "being turned off"
+        : (_fault ?? _tunnel.Mesh?.Fault) is { } fault ? $"not working: {fault.TrimEnd('.')}"
         : plan.Phase != WireGuardPhase.Strict ? "being turned on"
+        : _tunnel.Mesh is null ? "starting"
+        : WireGuardProblems.Unreached(plan, _tunnel.Mesh).Select(member => member.Hostname).ToList() is [_, ..] names
+            ? $"no tunnel to {Printable.Of(Finding.Names(names))}"
+        : addresses.IsIPv6Only ? "on, over IPv6"
         : _report?.Host.IsBehindNat == true ? "on, behind NAT" : "on";
 
     /// <summary>Null while WireGuard is off.</summary>
@@ -43,6 +51,13 @@ internal sealed partial class WireGuardNode(
 
     /// <inheritdoc cref="NodeNetwork.TunnelMtu"/>
     public int? Mtu => network.TunnelMtu;
+
+    /// <summary>Where a host without an IPv4 route reaches a manager; null if it has a route, or that manager has no IPv6.</summary>
+    public string? IPv6AddressOf(Peer manager) =>
+        addresses.HasAlias && IPEndPoint.TryParse(manager.Addr, out var advertised) && addresses.SourceToward(manager.Addr) is null
+        && _plan?.Members.FirstOrDefault(member => member.Host?.GossipAddr == $"{advertised.Address}")?.Host.Ipv6Addr is [_, ..] address
+            ? $"[{address}]:{advertised.Port}"
+            : null;
 
     /// <summary>Puts the stored plan into force. Call it before the node's networks are adopted.</summary>
     /// <param name="isJoining">Waits for the first path, so that the node passes its overlay check.</param>
@@ -142,6 +157,18 @@ internal sealed partial class WireGuardNode(
             fault = e.Message;
         }
 
+        _fault = fault;
+        if (_report is { } report && plan is not null && security.Certificate.Identity.NodeRole == NodeRole.Manager)
+        {
+            _report = new NodeWireGuard
+            {
+                Host = report.Host,
+                Phase = report.Phase,
+                ReachesAll = report.ReachesAll,
+                Reached = { WireGuardPath.NewlyReached(plan, _tunnel.Mesh, _nodeId) },
+            };
+        }
+
         _reportDue.Writer.TryWrite(true);
         if (_problems.Update(fault, plan, _tunnel.Mesh))
         {
@@ -152,7 +179,8 @@ internal sealed partial class WireGuardNode(
     /// <summary>Spares an idle node with many peers the comparison of all of them.</summary>
     private bool IsInForce(WireGuardPlan plan) => ReferenceEquals(plan, _inForce) && plan.Phase != WireGuardPhase.Accept
         && _tunnel.Mesh is { Fault: null } && _state is { NextPrivateKey.IsEmpty: true }
-        && _state.CertificateSerial == security.Certificate.Certificate.SerialNumber;
+        && _state.CertificateSerial == security.Certificate.Certificate.SerialNumber
+        && _report?.Host.Ipv6Addr == (addresses.IPv6?.ToString() ?? "");
 
     private async Task TurnOffAsync(CancellationToken cancellationToken)
     {

@@ -1,6 +1,6 @@
 using SwarmNet.Agent.Network;
 using SwarmNet.Features.Diagnostics.Doctor;
-using SwarmNet.Overlay.WireGuard;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.WireGuard;
 
@@ -33,8 +33,7 @@ internal sealed class WireGuardProblems(NodeProblems problems, TimeProvider time
         problems.Report(
             "WireGuard paths",
             names.Count == 0 ? null : $"there is none to {Finding.Names(names)}",
-            $"allow {PeerMeshOptions.DefaultPort}/udp to the nodes that are not behind NAT, and ping (ICMP echo) on the link "
-                + PeerMeshOptions.DefaultLinkName);
+            $"{WireGuardFindings.OpenPort}, and ping (ICMP echo) on the link {PeerMeshOptions.DefaultLinkName}");
         var isNew = fault is not null && fault != _fault;
         _fault = fault;
         return isNew;

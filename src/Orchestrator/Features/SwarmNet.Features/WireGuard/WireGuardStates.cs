@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.WireGuard;
-using SwarmNet.Overlay.WireGuard;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.WireGuard;
 
@@ -86,6 +86,8 @@ internal static class WireGuardStates
         DataPathAddr = addresses.DataPath.ToString(),
         LocalAddr = addresses.Local.ToString(),
         IsBehindNat = addresses.IsBehindNat(state.Plan),
+        Ipv6Addr = addresses.IPv6?.ToString() ?? "",
+        IsIpv6Only = addresses.IsIPv6Only,
     };
 
     /// <summary>Null until the managers have given the node its number.</summary>
@@ -95,7 +97,7 @@ internal static class WireGuardStates
             Number = (ushort)own.Number,
             PrivateKey = new WireGuardSecret(state.PrivateKey.Span),
             NextPrivateKey = state.NextPrivateKey.IsEmpty ? null : new WireGuardSecret(state.NextPrivateKey.Span),
-            Members = [.. state.Plan.Members.Select(member => member.Host).OfType<WireGuardHost>().Select(MemberOf)],
+            Members = [.. state.Plan.Members.Where(member => member.Host is not null).Select(MemberOf)],
             Mode = state.Plan.Phase switch
             {
                 WireGuardPhase.Accept => PeerMeshMode.Accept,
@@ -104,17 +106,23 @@ internal static class WireGuardStates
             },
         };
 
-    private static PeerMeshMember MemberOf(WireGuardHost host)
+    private static PeerMeshMember MemberOf(WireGuardMember member)
     {
+        var host = member.Host;
         var addresses = WireGuardReports.AddressesOf(host).Select(IPAddress.Parse).ToList();
         return new PeerMeshMember
         {
             Number = (ushort)host.Number,
+            Name = Printable.Of(member.Hostname),
             Key = new WireGuardKey(host.PublicKey.Span),
             NextKey = host.NextPublicKey.IsEmpty ? null : new WireGuardKey(host.NextPublicKey.Span),
             Addresses = [.. addresses],
-            Endpoints = [.. addresses.Select(address => new IPEndPoint(address, PeerMeshOptions.DefaultPort))],
-            LanEndpoint = host.IsBehindNat || host.LocalAddr != host.DataPathAddr
+            Endpoints =
+            [
+                .. addresses.Concat(host.Ipv6Addr.Length > 0 ? [IPAddress.Parse(host.Ipv6Addr)] : [])
+                    .Select(address => new IPEndPoint(address, PeerMeshOptions.DefaultPort)),
+            ],
+            LanEndpoint = !host.IsIpv6Only && (host.IsBehindNat || host.LocalAddr != host.DataPathAddr)
                 ? new IPEndPoint(IPAddress.Parse(host.LocalAddr), PeerMeshOptions.DefaultPort)
                 : null,
             IsBehindNat = host.IsBehindNat,

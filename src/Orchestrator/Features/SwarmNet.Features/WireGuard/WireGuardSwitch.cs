@@ -1,14 +1,8 @@
-using System.Net;
-using SwarmNet.Overlay.WireGuard;
-
 namespace SwarmNet.Features.WireGuard;
 
 /// <summary>Moves the swarm one phase at a time towards what its label says, and keeps the relay slots filled.</summary>
 internal sealed class WireGuardSwitch : IReconciler
 {
-    private static readonly IPNetwork[] s_private =
-        [.. new[] { "10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16" }.Select(text => IPNetwork.Parse(text))];
-
     private bool _isInUse;
 
     public DateTimeOffset? Due { get; private set; }
@@ -44,7 +38,7 @@ internal sealed class WireGuardSwitch : IReconciler
                 batch.Add(transaction => Forget(transaction, id));
             }
         }
-        else if (NextPhase(view) is not null || NewSlots(view).Count > 0)
+        else if (NextPhase(view) is not null || RelaySlots.Changes(view).Count > 0)
         {
             batch.Add(Step);
         }
@@ -59,31 +53,9 @@ internal sealed class WireGuardSwitch : IReconciler
         return next is >= WireGuardPhase.Off and <= WireGuardPhase.Strict && !Lagging(view).Any() ? next : null;
     }
 
-    /// <summary>The nodes whose relay slot must change. A relay keeps its slot until a better node needs it.</summary>
-    private static List<(Node Node, uint Slot)> NewSlots(StoreView view)
-    {
-        var members = view.Nodes.All.Where(node => node.Wireguard is not null).ToList();
-        var relays = members.Where(node => node.Wireguard.Host is { IsBehindNat: false, GossipAddr.Length: > 0 })
-            .OrderBy(node => (
-                node.Status?.State == NodeState.Down,
-                IPAddress.TryParse(node.Wireguard.Host.GossipAddr, out var address) && s_private.Any(range => range.Contains(address)),
-                node.Role != NodeRole.Manager,
-                SlotOf(node) == 0,
-                node.Wireguard.Host.Number))
-            .Take(PeerMeshMember.MaxRelays).ToList();
-        var free = Enumerable.Range(1, PeerMeshMember.MaxRelays).Select(slot => (uint)slot).Except(relays.Select(SlotOf));
-        return
-        [
-            .. members.Where(node => SlotOf(node) > 0 && !relays.Exists(relay => relay.Id == node.Id)).Select(node => (node, 0u)),
-            .. relays.Where(node => SlotOf(node) == 0).Zip(free),
-        ];
-
-        static uint SlotOf(Node node) => node.Wireguard.Host.RelaySlot;
-    }
-
     private static bool Step(StoreTransaction transaction)
     {
-        foreach (var (stored, slot) in NewSlots(transaction.View))
+        foreach (var (stored, slot) in RelaySlots.Changes(transaction.View))
         {
             var node = stored.Clone();
             node.Wireguard.Host.RelaySlot = slot;

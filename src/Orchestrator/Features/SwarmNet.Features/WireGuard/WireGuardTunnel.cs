@@ -1,12 +1,14 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Network;
 using SwarmNet.Netlink.Route;
-using SwarmNet.Overlay;
-using SwarmNet.Overlay.WireGuard;
+using SwarmNet.Overlay.Gateway;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.WireGuard;
 
 /// <summary>The node's peer mesh, and the order in which it and the overlay networks change. One call at a time.</summary>
-internal sealed class WireGuardTunnel(HostAddresses addresses, NodeNetwork network) : IAsyncDisposable
+internal sealed class WireGuardTunnel(HostAddresses addresses, NodeNetwork network, ILogger logger) : IAsyncDisposable
 {
     /// <summary>Paths between providers are no wider, whatever the uplink is.</summary>
     private const int InternetMtu = 1500;
@@ -14,7 +16,7 @@ internal sealed class WireGuardTunnel(HostAddresses addresses, NodeNetwork netwo
     private volatile PeerMesh? _mesh;
     private PeerMeshPlan? _applied;
 
-    /// <inheritdoc cref="PeerMesh.Changed"/>
+    /// <summary>The mesh's key, fault or paths have changed.</summary>
     public event Action? Changed;
 
     public PeerMesh? Mesh => _mesh;
@@ -36,13 +38,19 @@ internal sealed class WireGuardTunnel(HostAddresses addresses, NodeNetwork netwo
         }
     }
 
-    /// <exception cref="OverlayException">The mesh, or the encryption that must replace it, cannot be put into force.</exception>
+    /// <summary>Throws if the mesh, or the encryption that must replace it, cannot be put into force.</summary>
     public async Task ApplyAsync(PeerMeshPlan plan, ushort dataPathPort, CancellationToken cancellationToken)
     {
         if (_mesh is null)
         {
-            _mesh =
-                PeerMesh.Open(new PeerMeshOptions { Ports = addresses.Ports(dataPathPort), UnderlayMtu = network.HostMtu(InternetMtu) });
+            _mesh = PeerMesh.Open(new PeerMeshOptions
+            {
+                Ports = addresses.Ports(dataPathPort),
+                UnderlayMtu = network.HostMtu(InternetMtu, addresses.IsIPv6Only ? addresses.IPv6 ?? IPAddress.IPv6None : addresses.Local),
+                ContainerLinks = HostGateway.PortPrefix + "*",
+                Logger = logger,
+            });
+            _mesh.PathsChanged += () => Changed?.Invoke();
             _mesh.Changed += () => Changed?.Invoke();
         }
 

@@ -160,7 +160,8 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     }
 
     /// <summary>The MTU of the network between the nodes: the configured one, or else the uplink's up to a limit.</summary>
-    internal int HostMtu(int limit) => _options.UnderlayMtu ?? Math.Min(limit, _overlays.UnderlayMtu());
+    internal int HostMtu(int limit, System.Net.IPAddress uplink) =>
+        _options.UnderlayMtu ?? Math.Min(limit, _overlays.UnderlayMtu(uplink));
 
     /// <summary>The MTU that the overlay networks count on, if a tunnel lowers it.</summary>
     internal int? TunnelMtu => _overlays.TunnelMtu;

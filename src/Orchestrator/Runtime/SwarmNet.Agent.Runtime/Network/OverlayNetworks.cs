@@ -531,7 +531,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     }
 
     /// <summary>The MTU of the link that has the tunnel's address; Ethernet's where no link has it.</summary>
-    public int UnderlayMtu()
+    public int UnderlayMtu(IPAddress? uplink = null)
     {
         const int Ethernet = 1500;
         if (_options.UnderlayMtu is { } given)
@@ -540,7 +540,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         }
 
         using var links = Rtnetlink.Open();
-        var link = links.GetAddresses().FirstOrDefault(a => a.Address.Equals(_options.TunnelAddress))?.Link;
+        var link = links.GetAddresses().FirstOrDefault(a => a.Address.Equals(uplink ?? _options.TunnelAddress))?.Link;
         // Loopback's 65536 is no MTU of a network.
         return link is { } index && links.FindLink(index) is { Mtu: <= ushort.MaxValue and var mtu } ? mtu : Ethernet;
     }

@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using NetworkMessage = SwarmNet.Protocol.Network;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Networks;
-using SwarmNet.Overlay.WireGuard;
 using SwarmNet.Protocol;
-using NetworkMessage = SwarmNet.Protocol.Network;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Agent.Network;
 

@@ -70,7 +70,8 @@ internal sealed class FirewallSnapshot : IDisposable
         }
 
         var chains = _socket.GetChains(entry.Table);
-        var hooked = chains.Where(chain => chain.Base is { Type: NfChainType.Filter, Hook: NfHook.Input or NfHook.Forward }).ToList();
+        var hooked = chains
+            .Where(chain => chain.Base is { Type: NfChainType.Filter, Hook: NfHook.Input or NfHook.Forward or NfHook.Output }).ToList();
         if (hooked.Count == 0)
         {
             return;
@@ -78,7 +79,7 @@ internal sealed class FirewallSnapshot : IDisposable
 
         // A table can have the names that iptables uses and yet hold native rules, which iptables calls incompatible.
         if (entry.Table is { Name: HostWatch.FilterTable, Family: not NfFamily.Inet }
-            && hooked.All(chain => chain.Name is "INPUT" or "FORWARD"))
+            && hooked.All(chain => chain.Name is "INPUT" or "FORWARD" or "OUTPUT"))
         {
             var error = TryIptables(entry.Table.Family == NfFamily.Ip6, isLegacy: false, known);
             if (error is null)

@@ -11,6 +11,9 @@ internal sealed record ForwardRule(string Interface, bool IsFrom)
     /// <summary>Whether the host itself must receive that traffic too.</summary>
     public bool IsAlsoInput { get; init; }
 
+    /// <summary>Whether it is for what the host itself sends, and not for what it forwards.</summary>
+    public bool IsOutput { get; init; }
+
     /// <summary>Whether the link carries IPv6 too.</summary>
     public bool HasIPv6 { get; init; }
 }

@@ -3,8 +3,8 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
-using SwarmNet.Overlay.WireGuard;
 using SwarmNet.Protocol;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Engine.Firewall;
 
@@ -20,7 +20,11 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     private static readonly TimeSpan _pollPeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>The mesh's own table limits what passes its link.</summary>
-    private static readonly ForwardRule _wireGuard = new(PeerMeshOptions.DefaultLinkName, IsFrom: true) { IsAlsoInput = true };
+    private static readonly ForwardRule[] _wireGuard =
+    [
+        new(PeerMeshOptions.DefaultLinkName, IsFrom: true) { IsAlsoInput = true },
+        new(PeerMeshOptions.DefaultLinkName, IsFrom: false) { IsOutput = true },
+    ];
 
     private readonly Protocol.NodeProblems _problems;
     private readonly ILogger _logger;
@@ -95,7 +99,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         {
             if (_isEnabled && (reason != Poll || _reported.Count > 0 || FirewallSnapshot.HasLegacy))
             {
-                Apply(HasWireGuard ? [.. _rules, _wireGuard] : _rules);
+                Apply(HasWireGuard ? [.. _rules, .. _wireGuard] : _rules);
             }
         }
 
@@ -108,7 +112,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         List<string> errors = [];
         Try(() =>
         {
-            using var snapshot = FirewallSnapshot.Read([.. _rules, _wireGuard]);
+            using var snapshot = FirewallSnapshot.Read([.. _rules, .. _wireGuard]);
             errors.AddRange(snapshot.Errors);
             foreach (var firewall in snapshot.Firewalls)
             {

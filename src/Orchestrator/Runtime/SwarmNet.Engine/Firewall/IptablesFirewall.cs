@@ -51,12 +51,13 @@ internal sealed class IptablesFirewall : IFirewall
     {
         // What Docker's own rules have not accepted before ours is a port that its containers have not published.
         string[] docker = _isIPv6 || rules.Count == 0 ? [] : Table.HasChain(DockerBridges) ? [ToDockerBridges, ToDocker0] : [ToDocker0];
-        string[] wanted = [.. docker, .. rules.Where(rule => rule.HasIPv6 || !_isIPv6).Select(Accept)];
-        var input = Table.Place(InputChains[0]);
+        string[] wanted = [.. docker, .. rules.Where(rule => !rule.IsOutput && (rule.HasIPv6 || !_isIPv6)).Select(Accept)];
+        var (input, output) = (Table.Place(InputChains[0]), Table.Place("OUTPUT"));
         (Placement Place, IReadOnlyList<string> Texts)[] all =
         [
             (Table.Place(Forward), wanted),
             (input, [.. rules.Where(rule => rule.IsAlsoInput && input.DeniesByDefault && !_isIPv6).Select(Accept)]),
+            (output, [.. rules.Where(rule => rule.IsOutput && output.DeniesByDefault && !_isIPv6).Select(Accept)]),
         ];
         if (Table.HasInPlace(all))
         {

@@ -15,6 +15,7 @@ internal sealed class NftFirewall : IFirewall
     private readonly NfTablesSocket _socket;
     private readonly NfTable _table;
     private readonly bool _mayEdit;
+    private readonly List<string> _outputChains;
     private readonly Dictionary<string, IReadOnlyList<NfElement>> _elements = [];
     private readonly Dictionary<string, bool> _intervals = [];
 
@@ -30,10 +31,13 @@ internal sealed class NftFirewall : IFirewall
             chains.Where(chain => chain.Base?.Policy == NfVerdict.Drop).Select(chain => chain.Name).ToHashSet());
         InputChains = [.. chains.Where(chain => chain.Base?.Hook == NfHook.Input).Select(chain => chain.Name)];
         ForwardChains = [.. chains.Where(chain => chain.Base?.Hook == NfHook.Forward).Select(chain => chain.Name)];
+        _outputChains =
+            [.. chains.Where(chain => chain.Base is { Hook: NfHook.Output, Type: NfChainType.Filter }).Select(chain => chain.Name)];
 
         // iptables refuses to work with a table that has native conntrack expressions, as our rules do.
         var isOfIptables = entries.Any(rule => rule.Expressions.Any(part => part is NfExpression.Unknown { Name: "match" or "target" }))
-            || (_table is { Family: not NfFamily.Inet, Name: "mangle" or "security" } && ForwardChains.Contains("FORWARD"));
+            || (_table is { Family: not NfFamily.Inet, Name: "mangle" or "security" }
+                && (ForwardChains.Contains("FORWARD") || _outputChains.Contains("OUTPUT")));
         _mayEdit = !isOfIptables && !IsFirewalld && !entry.Flags.HasFlag(NfTableFlags.Owner);
 
         IEnumerable<FilterRule> Read(NfRuleEntry rule) => reader.Read(rule).Select(read => read with
@@ -61,7 +65,8 @@ internal sealed class NftFirewall : IFirewall
     public bool SetRules(IReadOnlyList<ForwardRule> rules)
     {
         var wanted = rules.Where(rule => rule.HasIPv6 || Filters(ipv6: false)).SelectMany(Expand).ToList();
-        var places = ForwardChains.Select(chain => (Place: Table.Place(chain), Rules: wanted))
+        var places = ForwardChains.Select(chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => !one.Rule.IsOutput)))
+            .Concat(_outputChains.Select(chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => one.Rule.IsOutput))))
             .Concat(InputChains.Select(chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => one.Rule.IsAlsoInput))))
             .Where(one => _mayEdit && one.Place.DeniesByDefault).ToList();
         if (Table.HasInPlace([.. places.Select(one => (one.Place, (IReadOnlyList<string>)one.Rules.ConvertAll(rule => rule.Comment)))]))

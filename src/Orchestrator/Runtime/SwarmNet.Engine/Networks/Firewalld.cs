@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Repairs;
-using SwarmNet.Overlay.WireGuard;
 using SwarmNet.Protocol;
+using SwarmNet.WireGuard;
 using Tmds.DBus.Protocol;
 
 namespace SwarmNet.Engine.Networks;

@@ -1,7 +1,7 @@
 using System.Net;
 using SwarmNet.Engine.Firewall;
 using SwarmNet.Gossip;
-using SwarmNet.Overlay.WireGuard;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 

@@ -107,7 +107,8 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
             PathFindings.Of([.. survey.Paths.Where(path => path.From == node || path.To == node)], survey.DataPort), isHeld: survey.Nodes.Any(witness => Works(survey, witness)));
         if (node.End?.GossipFault is { } fault)
         {
-            var remedy = $"allow {GossipOptions.DefaultPort}/tcp and /udp between the nodes, and stop other programs on that port";
+            var remedy = (hasPassed ? null : WireGuardFindings.GossipRemedyFor(survey.Nodes))
+                ?? $"allow {GossipOptions.DefaultPort}/tcp and /udp between the nodes, and stop other programs on that port";
             var gossip = Fail([new Finding(Finding.Error, "gossip", node.Name, fault, remedy)], isHeld: false).Fault;
             var hasPaths = verdict.Fault.Length == 0;
             verdict.Fault = hasPaths ? gossip : $"{verdict.Fault}; {gossip}";

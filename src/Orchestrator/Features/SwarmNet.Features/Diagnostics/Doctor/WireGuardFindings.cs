@@ -1,12 +1,15 @@
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.WireGuard;
-using SwarmNet.Overlay.WireGuard;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
 /// <summary>What the doctor says of WireGuard. Pure.</summary>
 internal static class WireGuardFindings
 {
+    public static string OpenPort { get; } = $"allow {PeerMeshOptions.DefaultPort}/udp into the nodes that are not behind NAT and out of "
+        + "all nodes, in their own firewalls and in those of their providers";
+
     public static IEnumerable<Finding> OfSwitch(StoreView view)
     {
         var isWanted = WireGuardFeature.IsWanted(view.Cluster?.Spec);
@@ -21,11 +24,12 @@ internal static class WireGuardFindings
         }
     }
 
-    /// <summary>Null unless these paths lead through the tunnel.</summary>
-    public static string? RemedyFor(PathGroup group) => group.Paths.All(path => path.From.Node.Wireguard?.Phase >= WireGuardPhase.Send)
-        ? $"allow {PeerMeshOptions.DefaultPort}/udp to the nodes that are not behind NAT, and on every node all input from the link "
-            + PeerMeshOptions.DefaultLinkName
-        : null;
+    /// <summary>Null unless these paths lead through the tunnel. A node that has just joined may not have told its phase yet.</summary>
+    public static string? RemedyFor(PathGroup group) =>
+        group.Paths.All(path => SendsThroughTunnel(path.From) || SendsThroughTunnel(path.To)) ? OpenPort : null;
+
+    /// <summary>Null unless the gossip of these nodes leads through the tunnel.</summary>
+    public static string? GossipRemedyFor(IEnumerable<ExaminedNode> nodes) => nodes.Any(SendsThroughTunnel) ? OpenPort : null;
 
     /// <summary>Workers have chosen these texts.</summary>
     public static List<NodeWireGuardPaths>? PathsOf(IEnumerable<ExaminedNode> nodes) => nodes
@@ -42,4 +46,6 @@ internal static class WireGuardFindings
                 }),
             ]))
         .ToList() is [_, ..] all ? all : null;
+
+    private static bool SendsThroughTunnel(ExaminedNode node) => node.Node.Wireguard?.Phase >= WireGuardPhase.Send;
 }
