@@ -21,6 +21,13 @@ public sealed partial class RtnetlinkBatch
         return this;
     }
 
+    /// <summary>Adds an address, or gives the one that the link has these lifetimes.</summary>
+    public RtnetlinkBatch ReplaceAddress(AddressEntry address)
+    {
+        WriteAddress(RTM_NEWADDR, NetlinkFlags.Create | NetlinkFlags.Replace, "replace address", address, Errno.None);
+        return this;
+    }
+
     /// <summary>Removes an address.</summary>
     public RtnetlinkBatch DeleteAddress(AddressEntry address, bool ignoreMissing = false)
     {
