@@ -23,6 +23,7 @@ list() {
     echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
     echo "  gossip          pools of 50 and 100 processes, ours beside serf agent: one table"
     echo "  failover        [TRIALS] the leader's host is lost: how long requests fail, and when its tasks run elsewhere"
+    echo "  floating        [TRIALS] a floating address's holder loses power or is shut down: how long it is unreachable, beside keepalived"
     echo "  scale           [nodes=N] [tasks=N] [managers=3] [docker] the shipped daemon, or dockerd, as the manager of hollow workers: processor time and memory per step"
     echo "  gossip-sim      [members=N] [loss=SHARE] [latency=MILLISECONDS] [seed=N] a simulated pool: updates, deaths, bytes, false accusations"
     echo "  gossip-sim tables   the shared tables of a simulated pool with up to 150,000 endpoints: idle bytes, and the time to join (needs 6 GB)"
@@ -272,6 +273,14 @@ failover() {
     perf/failover.sh "$swarm" "$lab" "${1:-5}"
 }
 
+floating() {
+    packages crun busybox-static iproute2 iputils-ping util-linux procps curl jq
+    scripts/unpack-packages.sh keepalived keepalived || exit 1
+    prepare_lab v
+    hosts up --nodes 3 >&2
+    perf/floating.sh "$swarm" "$lab" "${1:-3}"
+}
+
 scale() { # scale [nodes=N] [tasks=N] [idle=SECONDS] [managers=3] [docker]
     local word n nodes=300 tasks='' idle=30 managers=1 docker='' switch disrupt sockets=()
     for word; do
@@ -462,6 +471,7 @@ case "${1:-}" in
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
+    floating) shift; floating "$@" ;;
     failover) shift; failover "$@" ;;
     scale) shift; scale "$@" ;;
     calibration) shift; calibration "$@" ;;

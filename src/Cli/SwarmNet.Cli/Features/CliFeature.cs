@@ -11,6 +11,7 @@ internal abstract class CliFeature
         new Draining.DrainingFeature(), new Schedules.ScheduleCommands(), new Rebalancing.RebalancingFeature(),
         new Stopping.StoppingCommands(), new Invitations.InvitationsFeature(), new PortScopes.PortScopesFeature(),
         new Volumes.ClusterVolumeCommands(), new Provisioning.ProvisioningFeature(), new Policy.PolicyCommands(),
+        new FloatingAddresses.FloatingCommands(),
     ];
 
     /// <summary>Whether <see cref="Complete"/> keeps the address of a <c>--publish</c>, which is refused otherwise.</summary>

@@ -196,6 +196,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services, traffic).All),
             .. new EventRoutes(options.Events, options.Time).All,
             .. new ScheduleRoutes(cluster).All,
+            .. ApiRoute.OfSwarm(new FloatingRoutes(cluster, options.Time).All),
             .. ApiRoute.OfSwarm(new RebalanceRoutes(cluster, options.Time).All),
             .. ApiRoute.OfSwarm(new ClusterVolumeRoutes(cluster, askNode).All),
             .. ApiRoute.OfSwarm(new InvitationRoutes(cluster, options.Time).All),

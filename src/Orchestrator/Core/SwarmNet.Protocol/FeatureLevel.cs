@@ -48,11 +48,14 @@ public static class FeatureLevel
     /// <summary>Distributes and uses the IPv6 addresses of WireGuard's endpoints.</summary>
     public const uint WireGuardOverIPv6 = 13;
 
+    /// <summary>Can hold a floating address, and as a leader chooses its candidates.</summary>
+    public const uint FloatingAddresses = 14;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => WireGuardOverIPv6;
+    public static uint Current => FloatingAddresses;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

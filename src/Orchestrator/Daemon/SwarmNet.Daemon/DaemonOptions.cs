@@ -51,6 +51,9 @@ public sealed record DaemonOptions
     /// <summary>Where the API answers beside its own socket: <c>unix://PATH</c> or <c>tcp://ADDRESS:PORT</c>.</summary>
     public IReadOnlyList<ApiAddress> Hosts { get; init; } = [];
 
+    /// <summary>The program that a node runs when it takes a floating address; null if ARP is enough.</summary>
+    public string? FloatingAddressCommand { get; init; }
+
     /// <summary>Where a manager answers those who have a grant; null = nowhere.</summary>
     public IPEndPoint? AccessAddr { get; init; }
 

@@ -61,6 +61,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Text("exec-root", "string", "Directory for swarm.sock and network namespaces (default \"/run/swarmnet\")", (o, v) => o with { ExecRoot = Folder(v) }),
         Text("fixed-cidr-v6", "string", "IPv6 subnet of the default bridge, with --ipv6 (default: a unique local /64)",
             (o, v) => o with { BridgeIPv6Subnet = SettingValues.IPv6Subnet(v) }),
+        Text("floating-address-command", "string", "Program that gets a floating address as its argument when this node takes it",
+            (o, v) => o with { FloatingAddressCommand = v.Length == 0 ? null : Folder(v) }),
         Text("group", "string", "Group that may use the sockets (default \"swarmnet\" where there is one)", (o, v) => o with { Group = v }) with { Shorthand = "G" },
         List("host-gateway-ips", "list", "Addresses that host-gateway stands for in extra hosts (default: that of the default bridge)",
             (o, v) => o with { HostGatewayAddresses = [.. o.HostGatewayAddresses, SettingValues.Address(v)] })

@@ -4,6 +4,7 @@ using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Draining;
 using SwarmNet.Features.Fencing;
 using SwarmNet.Features.Files;
+using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Features.HealthChecks;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Invitations;
@@ -48,5 +49,6 @@ internal static class FeatureList
         new VolumesFeature(),
         new MigrationFeature(),
         new WireGuardFeature(),
+        new FloatingFeature(),
     ];
 }

@@ -17,10 +17,20 @@ internal readonly record struct HostAddress(string Interface, IPAddress Address)
     // Kept open: every ping of the API asks, and a new socket allocates 64 KiB.
     private static Rtnetlink? _routes;
 
-    /// <summary>All that this host has now.</summary>
-    public static List<HostAddress> All() =>
-        [.. NetworkInterface.GetAllNetworkInterfaces()
-            .SelectMany(i => i.GetIPProperties().UnicastAddresses.Select(a => new HostAddress(i.Name, a.Address)))];
+    /// <summary>All that this host has now, except floating addresses, which are deprecated and have a full prefix.</summary>
+    public static List<HostAddress> All()
+    {
+        using var routes = Rtnetlink.Open();
+        var floating = routes.GetAddresses()
+            .Where(entry => entry.LifetimeSeconds is (0, _) && entry.PrefixLength == 8 * entry.Address.GetAddressBytes().Length)
+            .Select(entry => entry.Address).ToHashSet();
+        return
+        [
+            .. NetworkInterface.GetAllNetworkInterfaces()
+                .SelectMany(i => i.GetIPProperties().UnicastAddresses.Select(a => new HostAddress(i.Name, a.Address)))
+                .Where(one => !floating.Contains(one.Address)),
+        ];
+    }
 
     /// <summary>The name of the interface that has an address; empty when none has it.</summary>
     public static string InterfaceOf(IPAddress address, IEnumerable<HostAddress> host) =>

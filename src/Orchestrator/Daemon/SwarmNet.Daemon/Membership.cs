@@ -13,6 +13,7 @@ using SwarmNet.Features.Conditions;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Draining;
 using SwarmNet.Features.Fencing;
+using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
@@ -65,6 +66,8 @@ internal sealed class Membership : IAsyncDisposable
 
     public required WireGuardNode WireGuard { get; init; }
 
+    public required FloatingNode Floating { get; init; }
+
     public NodeGossip Gossip => _gossip;
 
     public AgentSession Session => _session;
@@ -108,6 +111,10 @@ internal sealed class Membership : IAsyncDisposable
 
         try
         {
+            // First, because the kernel keeps a held address only for a few more seconds.
+            var floating = Own(new FloatingNode(
+                current.AtStart.SwarmState, security.Certificate.Identity.NodeId, current.AtStart.FloatingAddressCommand, engine.Problems,
+                loggers.CreateLogger<FloatingNode>()));
             var listen = file.ListenEndPoint;
             var advertise = file.AdvertiseAddress;
             var network =
@@ -131,6 +138,7 @@ internal sealed class Membership : IAsyncDisposable
                 AssignmentsHandler = network.UseAssignments,
                 SessionMessageHandler = async (message, token) =>
                 {
+                    floating.UsePlan(message.Node);
                     reporter?.UseOrders(message.Node);
                     await network.UseKeysAsync(message.NetworkBootstrapKeys, token);
                     if (message.Node is not null)
@@ -160,13 +168,15 @@ internal sealed class Membership : IAsyncDisposable
                 LostHosts = new GossipWitness(() => gossip).Lost,
                 LostHostsChanged = () => gossip.MembersChanged,
                 Logs = new TaskLogs(engine.Containers),
-                Features = images is null ? [wireGuard, tunnels, .. volumes] : [wireGuard, images, tunnels, .. volumes],
+                Features = images is null ? [wireGuard, tunnels, floating, .. volumes]
+                    : [wireGuard, images, tunnels, floating, .. volumes],
                 Digests = gossip.Digests,
                 Problems = engine.Problems,
                 IsJoining = isJoining,
                 Loggers = loggers,
             }));
             worker.Reporter = session;
+            floating.Links = (gossip, session.Contact);
             executor.Attachments!.Session = session;
             var disk = new DiskWatch(current.AtStart.DataRoot, () => database.IsBehind, problem =>
             {
@@ -176,6 +186,7 @@ internal sealed class Membership : IAsyncDisposable
             return new Membership(engine, file, security, network, gossip, executor, database, worker, session)
             {
                 Bench = bench,
+                Floating = floating,
                 WireGuard = wireGuard,
                 Watches = [Own(disk.Start(TimeProvider.System)), Own(TaskFence.Start(worker, session.Contact, TimeProvider.System))],
             };
@@ -277,6 +288,7 @@ internal sealed class Membership : IAsyncDisposable
     /// <summary>Removes every task and all that the node's network made; the parts go on until disposed.</summary>
     public async Task WithdrawAsync(CancellationToken cancellationToken)
     {
+        await Floating.HandOverAsync();
         await _session.DisposeAsync();
         _executor.IsGoing = true;
         await _worker.RemoveAllAsync(cancellationToken);
@@ -300,6 +312,7 @@ internal sealed class Membership : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _engine.ContainerNetworks.Swarm = null;
+        await Floating.DisposeAsync();
         foreach (var watch in Watches)
         {
             await watch.DisposeAsync();

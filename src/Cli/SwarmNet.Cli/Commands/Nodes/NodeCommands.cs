@@ -105,13 +105,15 @@ internal static class NodeCommands
             root = info.At("Cluster", "TLSInfo").Exists ? info.At("Cluster", "TLSInfo").Raw() : "";
         }
 
-        // The table is Docker's, unless the nodes run different versions of SwarmNet or have conditions.
+        // The table is Docker's, unless the nodes run different versions of SwarmNet, or have conditions or floating addresses.
         var hasSkew = nodes.Select(node => node.Text("SwarmNet", "Version")).Where(version => version.Length > 0).Distinct().Count() > 1;
         var hasConditions = nodes.Exists(node => node.Text("SwarmNet", "Conditions").Length > 0);
+        var hasFloating = nodes.Exists(node => node.Text("SwarmNet", "FloatingAddresses").Length > 0);
         ListFormat.Write(
             invocation,
             ListFormat.Asked(invocation.Flags),
-            Table + (hasSkew ? "\t{{.SwarmNetVersion}}" : "") + (hasConditions ? "\t{{.Conditions}}" : ""),
+            Table + (hasSkew ? "\t{{.SwarmNetVersion}}" : "") + (hasConditions ? "\t{{.Conditions}}" : "")
+                + (hasFloating ? "\t{{.FloatingAddresses}}" : ""),
             new Dictionary<string, string>
             {
                 ["ID"] = "ID",
@@ -124,6 +126,7 @@ internal static class NodeCommands
                 ["TLSStatus"] = "TLS STATUS",
                 ["SwarmNetVersion"] = "SWARMNET VERSION",
                 ["Conditions"] = "CONDITIONS",
+                ["FloatingAddresses"] = "FLOATING ADDRESSES",
             },
             nodes.Select(node => Row(node, self, root)));
         return 0;
@@ -145,7 +148,8 @@ internal static class NodeCommands
             ["TLSStatus"] = root.Length == 0 || !tls.Exists ? "Unknown" : tls.Raw() == root ? "Ready" : "Needs Rotation",
             ["SwarmNetVersion"] = node.Text("SwarmNet", "Version"),
             ["Conditions"] = node.Text("SwarmNet", "Conditions"),
-            NotInJson = { "SwarmNetVersion", "Conditions" },
+            ["FloatingAddresses"] = node.Text("SwarmNet", "FloatingAddresses"),
+            NotInJson = { "SwarmNetVersion", "Conditions", "FloatingAddresses" },
         };
     }
 

@@ -35,7 +35,7 @@ export function drawMap() {
 function card(node, hasNames, element = h('article', {}, h('div', {}), h('div', { class: 'marks' }))) {
   const own = tasksOn(node).sort(troublesFirst);
   if (own.length > marksPerNode) own.sort((a, b) => isChosen(b) - isChosen(a));
-  const tags = [node.Role, node.State, node.Availability].filter(word => word && !['worker', 'ready', 'active'].includes(word));
+  const tags = [node.Role, node.State, node.Availability, ...node.Floating ?? []].filter(word => word && !['worker', 'ready', 'active'].includes(word));
   const name = h('b', { class: 'name' }, nameOf(node));
   const size = h('span', { class: 'dim', title: count(own.length, 'task') }, number(own.length));
   const [head, marks] = element.children;

@@ -15,6 +15,7 @@ const factsOf = {
     Role: node.Role,
     State: `${node.State}, ${node.Availability}`,
     Address: node.Addr,
+    Floating: node.Floating?.join(', '),
     Resources: `${count(node.NanoCPUs / 1e9, 'CPU')}, ${(node.MemoryBytes / 2 ** 30).toFixed(1)} GiB`,
   }),
   service: service => ({

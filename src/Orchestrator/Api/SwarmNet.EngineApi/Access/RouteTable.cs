@@ -55,6 +55,7 @@ internal static class RouteTable
         .. For(Everybody | Quiet, "GET /swarmnet/nodes/{id}/drain-moves", "GET /swarmnet/cluster/stats"),
         .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes/{name}", "GET /swarmnet/cluster/volumes/{name}/move"),
         .. For(Everybody | Quiet, "GET /swarmnet/images/{id}/copies"),
+        .. For(Everybody | Quiet, "GET /swarmnet/floating"),
         .. For(Admin | Quiet, "GET /swarmnet/invitations"),
         .. For(Admin | Quiet, "GET /plugins/{name*}/json"),
         .. For(Admin | Quiet, "OPTIONS /", "OPTIONS /{path*}"),

@@ -31,12 +31,12 @@ internal sealed class StoreEventPump(Func<ClusterStore?> store, Func<Task> store
             await foreach (var change in watcher.Events.ReadAllAsync(cancellationToken))
             {
                 var now = time.GetUtcNow();
-                foreach (var ofVolume in VolumeEvents.Of(change, now))
+                foreach (var own in VolumeEvents.Of(change, now).Concat(FloatingEvents.Of(change, now)))
                 {
-                    log.Add(ofVolume);
+                    log.Add(own);
                 }
 
-                if (!VolumeEvents.IsOnlyChange(change)
+                if (!VolumeEvents.IsOnlyChange(change) && !FloatingEvents.IsOnlyChange(change)
                     && troubles.Explain(SwarmEvents.Of(change, now), change, current.View, now) is { } happened)
                 {
                     log.Add(happened);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Control;
@@ -27,6 +28,7 @@ internal static class LiveRows
         json.WriteString("Addr", node.Status?.Addr ?? "");
         json.WriteNumber("NanoCPUs", node.Description?.Resources?.NanoCpus ?? 0);
         json.WriteNumber("MemoryBytes", node.Description?.Resources?.MemoryBytes ?? 0);
+        json.StringList("Floating", FloatingOutcome.HeldBy(node));
         json.WriteBoolean("WireGuard", node.Wireguard?.Host is not null);
         json.WriteString("Trouble", TroubleOf(why));
         json.WriteEndObject();

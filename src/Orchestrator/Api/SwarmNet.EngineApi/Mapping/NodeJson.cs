@@ -1,5 +1,6 @@
 using System.Text.Json;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Protocol;
 
@@ -44,6 +45,7 @@ internal static class NodeJson
         { "FeatureLevel!", FeatureLevel.Of },
         { "OwnEngine", n => n.Description?.HasOwnEngine == true },
         { "Conditions", n => string.Join(',', NodeConditions.Of(n)) },
+        { "FloatingAddresses", n => string.Join(',', FloatingOutcome.HeldBy(n)) },
     };
 
     private static readonly JsonTable<Node> s_node = new()

@@ -5,8 +5,9 @@ namespace SwarmNet.Grammar.Labels;
 /// <summary>The definitions of all <c>swarmnet.*</c> labels. Those that code reads through their definition have a property.</summary>
 public static class KnownLabels
 {
-    // FeatureLevel.Deployments, which this project cannot refer to.
+    // Values of FeatureLevel, which this project cannot refer to.
     private const uint DeploymentsLevel = 12;
+    private const uint FloatingLevel = 14;
 
     private const string EgressList = "none, or a list of [PORT=]ADDRESS[/LENGTH], [PORT=]internet and except:ADDRESS[/LENGTH]";
 
@@ -281,6 +282,25 @@ public static class KnownLabels
         HasFlag = true,
     };
 
+    /// <summary><c>swarmnet.floating-address</c>.</summary>
+    public static LabelDefinition FloatingAddress { get; } = new TextLabel("swarmnet.floating-address", "a list of IP addresses", "ips")
+    {
+        Targets = Swarm,
+        Level = FloatingLevel,
+        Help = "Addresses that one node holds and another takes over, separated by commas",
+        HasFlag = true,
+    };
+
+    /// <summary><c>swarmnet.floating-constraint</c>.</summary>
+    public static LabelDefinition FloatingConstraint { get; } =
+        new TextLabel("swarmnet.floating-constraint", "a list of placement constraints", "constraints")
+        {
+            Targets = Swarm,
+            Level = FloatingLevel,
+            Help = "Constraints on the nodes that hold floating addresses, separated by commas",
+            HasFlag = true,
+        };
+
     /// <summary><c>swarmnet.stopped</c>.</summary>
     public static BooleanLabel Stopped { get; } = new("swarmnet.stopped")
     {
@@ -459,6 +479,8 @@ public static class KnownLabels
             Default = "false",
             SetBy = "`--allow-privileged`",
         },
+        FloatingAddress,
+        FloatingConstraint,
         new TextLabel("swarmnet.default-addr-pool-add", "a list of subnets", "cidrs")
         {
             Targets = Swarm,

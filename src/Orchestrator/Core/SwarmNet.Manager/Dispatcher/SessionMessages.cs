@@ -42,6 +42,7 @@ internal static class SessionMessages
         stable.Status = null;
         stable.Description = null;
         stable.Wireguard = null;
+        stable.FloatingReport = null;
         stable.Outages.Clear();
         stable.Volumes.Clear();
         stable.VolumeMoves.Clear();

@@ -65,6 +65,7 @@ internal sealed partial class ShutdownService(EngineService engine, IHostApplica
     private async Task GoAsync(Membership member)
     {
         LogGoing();
+        await member.Floating.HandOverAsync();
         member.Executor.IsGoing = true;
         member.Session.DescribeAgain();
         if (await UntilAsync(() => member.Session.Node?.Description?.IsShuttingDown == true, s_hearing))

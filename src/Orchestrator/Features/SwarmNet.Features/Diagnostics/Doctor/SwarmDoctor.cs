@@ -52,6 +52,7 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         [
             .. SwarmFindings.Quorum(survey.Nodes, hasLeader), .. paths, .. NodeFindings.Of(survey.Nodes, subnets, repair, now),
             .. SwarmFindings.Pools(view), .. CertificateFindings.OfRoot(view, now), .. UpgradeFindings.Of(view, survey.Nodes, ownId),
+            .. FloatingAddresses.FloatingFeature.Findings(view, now),
             .. FirewallFindings.Of(survey), .. WireGuardFindings.OfSwitch(view),
         ];
         findings = [.. findings, .. OutcomeFindings.Of(survey.Nodes, findings)];

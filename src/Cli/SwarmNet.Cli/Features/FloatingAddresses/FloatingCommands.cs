@@ -1,0 +1,101 @@
+using Docker.DotNet.Models;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Cli.Features.FloatingAddresses;
+
+/// <summary>Makes <c>update</c> and a drain wait for the floating addresses, and <c>doctor</c> name their holders.</summary>
+internal sealed class FloatingCommands : CliFeature
+{
+    // A claim may take 30 s.
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan s_drainPatience = TimeSpan.FromSeconds(15);
+
+    protected override Command Amend(string path, Command command) => path switch
+    {
+        "update" => command with { Run = invocation => Update(invocation, command.Run!) },
+        "node update" => command with { Run = invocation => Drain(invocation, command.Run!) },
+        "doctor" => command with { Run = invocation => Examine(invocation, command.Run!) },
+        _ => command,
+    };
+
+    private static List<Json> List(CliContext context) => context.Client.Get("/swarmnet/floating").Items();
+
+    private static void WriteHolders(Invocation invocation, List<Json> addresses) => addresses.FindAll(one => one.Text("Node").Length > 0)
+        .ForEach(one => invocation.Out.WriteLine($"The floating address {one.Text("Address")} is held by {one.Text("Node")}."));
+
+    private static int Update(Invocation invocation, Func<Invocation, int> update)
+    {
+        var (context, label) = (invocation.Context, KnownLabels.FloatingAddress);
+        if (!invocation.Flags.Changed(label.Flag!) && !invocation.Flags.Changed(KnownLabels.FloatingConstraint.Flag!))
+        {
+            return update(invocation);
+        }
+
+        var before = context.Client.Get("/swarm").Text("Spec", "Labels", label.Name);
+        var (exitCode, start, addresses) = (update(invocation), context.Time.GetTimestamp(), new List<Json>());
+        Convergence.Wait(context, () => (addresses = List(context)).TrueForAll(one => one.Text("Node").Length > 0 || one.IsTrue("Refused"))
+            || context.Time.GetElapsedTime(start) > s_patience);
+        var failed = addresses.Where(one => one.Text("Node").Length == 0).OrderBy(one => !one.IsTrue("Refused")).FirstOrDefault();
+        if (failed is null)
+        {
+            WriteHolders(invocation, addresses);
+            return exitCode;
+        }
+
+        // It would be taken as soon as its owner is switched off.
+        if (failed.IsTrue("Refused") && invocation.Flags.Changed(label.Flag!))
+        {
+            var swarm = context.Client.Get("/swarm");
+            context.Client.Post(
+                $"/swarm/update?version={swarm.Number("Version", "Index")}",
+                SpecEdit.Change(swarm.At("Spec").ToNode(), EngineJson.Default.Spec, spec => Restore(spec, before)));
+            throw new CliException($"the floating address {failed.Text("Problem")}. The swarm has its earlier addresses again.");
+        }
+
+        throw new CliException($"the floating address {failed.Text("Problem")}");
+    }
+
+    private static void Restore(Spec spec, string addresses)
+    {
+        spec.Labels?.Remove(KnownLabels.FloatingAddress.Name);
+        if (addresses.Length > 0)
+        {
+            (spec.Labels ??= new Dictionary<string, string>())[KnownLabels.FloatingAddress.Name] = addresses;
+        }
+    }
+
+    private static int Drain(Invocation invocation, Func<Invocation, int> update)
+    {
+        var (context, exitCode) = (invocation.Context, update(invocation));
+        if (invocation.Flags.Text("availability").Equals("drain", StringComparison.OrdinalIgnoreCase) && !invocation.Flags.IsSet("detach"))
+        {
+            var (start, node, held) = (context.Time.GetTimestamp(), invocation.Args[0], "");
+            Convergence.Wait(context, () => context.Time.GetElapsedTime(start) > s_drainPatience
+                || (held = context.Client.Get($"/nodes/{Uri.EscapeDataString(node)}").Text("SwarmNet", "FloatingAddresses")) == "");
+            if (held.Length > 0)
+            {
+                context.Error.WriteLine($"warning: {node} still holds {held}, because no other node is fitter: see `swarm why`");
+            }
+        }
+
+        return exitCode;
+    }
+
+    private static int Examine(Invocation invocation, Func<Invocation, int> doctor)
+    {
+        try
+        {
+            WriteHolders(invocation, invocation.Flags.Text("format") == "json" ? [] : List(invocation.Context));
+        }
+        catch (Exception e) when (e is EngineException or EngineUnreachableException)
+        {
+            // A worker, an earlier release, or a swarm without a leader. The examination says what is wrong.
+        }
+
+        return doctor(invocation);
+    }
+}

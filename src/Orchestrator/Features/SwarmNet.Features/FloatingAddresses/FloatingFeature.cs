@@ -1,0 +1,80 @@
+using System.Security.Cryptography;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using SwarmNet.Features.Diagnostics.Doctor;
+using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Floating;
+
+namespace SwarmNet.Features.FloatingAddresses;
+
+/// <summary>The managers' part of floating addresses: they name the candidates, and record what those report.</summary>
+internal sealed class FloatingFeature : ExplainingFeature
+{
+    private const string Subject = "floating address";
+
+    public static IEnumerable<Finding> Findings(StoreView view, DateTimeOffset now) =>
+        from outcome in FloatingOutcome.All(view, now)
+        from trouble in outcome.Troubles
+        let name = trouble.Node is null ? "" : Wording.Name(trouble.Node)
+        select new Finding(
+            trouble.Node is null ? Finding.Error : Finding.Warning, "floating", name,
+            (name.Length > 0 ? $"{name}: " : "") + $"{Subject} {trouble.Text}", trouble.Remedy);
+
+    public override IEnumerable<IReconciler> Reconcilers() => [new FloatingPlanner()];
+
+    public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>
+        services.AddTransient(_ => port.Term.Get(_ => new FloatingReportService(port.Options.Store)));
+
+    public override void MapServices(WebApplication app) => app.MapGrpcService<FloatingReportService>();
+
+    public override void Prepare(Cluster cluster)
+    {
+        _ = FloatingLabels.Constraints(cluster);
+        if (FloatingLabels.Addresses(cluster).Count > 0 && cluster.FloatingKey.IsEmpty)
+        {
+            cluster.FloatingKey = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(32));
+        }
+    }
+
+    public override void CheckChange(StoreView view, IMessage? before, IMessage? after)
+    {
+        var added =
+            after is Cluster cluster ? FloatingLabels.Addresses(cluster).Except(FloatingLabels.Addresses(before as Cluster)).ToList() : [];
+        if (added.Count > 0 && view.Nodes.All.FirstOrDefault(node => added.Contains(FloatingPlanner.AddressOf(node) ?? "")) is { } owner)
+        {
+            throw Refuse.Precondition(
+                $"{FloatingPlanner.AddressOf(owner)} is the address of node {Wording.Name(owner)}: choose a free address");
+        }
+
+        var services = added.Count > 0 ? view.Services.All
+            : after is Service service && IsInUse(view) ? [service] : Enumerable.Empty<Service>();
+        if (services.FirstOrDefault(one => one.Spec.Endpoint?.Ports
+            .Any(port => port is { PublishedPort: FloatingHostOptions.DefaultPort, Protocol: PortProtocol.Udp }) == true) is { } taker)
+        {
+            throw Refuse.Precondition($"service {taker.Spec.Annotations.Name} publishes {FloatingHostOptions.DefaultPort}/udp, "
+                + "which floating addresses need: publish another port");
+        }
+    }
+
+    /// <summary>What is wrong with an address as a whole is the leader's trouble, since the swarm has no page of its own.</summary>
+    public override IEnumerable<Reason> Explain(StoreView view, Node node, DateTimeOffset now) =>
+        !IsInUse(view) || node is { FloatingPlan: null, FloatingReport: null, ManagerStatus: not { Leader: true } } ? [] :
+        [
+            .. from outcome in FloatingOutcome.All(view, now)
+               from trouble in outcome.Troubles
+               where trouble.Node is null ? node.ManagerStatus?.Leader == true : trouble.Node.Id == node.Id
+               select ReasonOf(trouble),
+            .. FloatingOutcome.HeldBy(node)
+                .Select(address => new Reason(Wording.Name(node), $"holds the {Subject} {address}") { IsNote = true }),
+        ];
+
+    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
+        !IsInUse(view) || !NetworkRules.HasIngressPort(service.Spec) ? [] : FloatingOutcome.All(view, now).Select(outcome =>
+            outcome.Troubles is [{ Node: null } trouble, ..] ? ReasonOf(trouble)
+                : new Reason(Subject, $"{outcome.Address} is held by {Wording.Name(outcome.Holder!)}") { IsNote = true });
+
+    private static bool IsInUse(StoreView view) => view.Cluster is { FloatingKey.IsEmpty: false };
+
+    private static Reason ReasonOf(FloatingTrouble trouble) => new(Subject, $"the {Subject} {trouble.Text}", trouble.Remedy);
+}
