@@ -82,12 +82,12 @@ public sealed class FloatingAddressTests
     {
         Report(Candidates[0], isHeld: true);
         Report(Candidates[1], obstacle: Obstacle.InUse);
-        Assert.That(Outcome.Troubles.Single().Remedy, Does.Contain("7947/udp"));
+        Assert.That(Outcome.Troubles.Single().Remedy, Does.Contain("7948/udp"));
 
         Report(Candidates[1], isHeld: true);
         Assert.That(Outcome.Troubles, Is.Empty, "the first may have died");
         _cluster.Advance(TimeSpan.FromSeconds(21));
-        Assert.That(Outcome.Troubles.Single().Remedy, Does.Contain("7947/udp"));
+        Assert.That(Outcome.Troubles.Single().Remedy, Does.Contain("7948/udp"));
     }
 
     [Test]

@@ -7,7 +7,7 @@ namespace SwarmNet.Floating;
 public sealed record FloatingHostOptions
 {
     /// <summary>The default of <see cref="Port"/>.</summary>
-    public const int DefaultPort = 7947;
+    public const int DefaultPort = 7948;
 
     /// <summary>A name that no other of the hosts has.</summary>
     public required string Name { get; init; }
