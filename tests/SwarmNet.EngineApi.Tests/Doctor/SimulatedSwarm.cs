@@ -80,7 +80,7 @@ internal sealed class SimulatedSwarm(int count)
         });
         if (answer is JsonObject facts && target.EndsWith("/facts", StringComparison.Ordinal))
         {
-            facts["Outcomes"] = JsonSerializer.SerializeToNode(Outcomes(n));
+            facts[nameof(Outcomes)] = JsonSerializer.SerializeToNode(Outcomes(n));
         }
 
         Edit(n, method, answer as JsonObject ?? []);
