@@ -64,7 +64,7 @@ internal static class OneOffSpec
         };
     }
 
-    private static JsonArray Texts(IEnumerable<string> texts) => [.. texts.Select(text => JsonValue.Create(text))];
+    private static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 
     private static JsonObject Only(Json labels, string[] names) =>
         new(names.Where(name => labels.At(name).Exists).Select(name => KeyValuePair.Create(name, (JsonNode?)labels.Text(name))));
