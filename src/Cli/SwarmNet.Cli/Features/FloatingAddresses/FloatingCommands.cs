@@ -7,7 +7,7 @@ using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Features.FloatingAddresses;
 
-/// <summary>Makes <c>update</c> and a drain wait for the floating addresses, and <c>doctor</c> name their holders.</summary>
+/// <summary>Makes <c>init</c>, <c>update</c> and a drain wait for the floating addresses, and <c>doctor</c> name their holders.</summary>
 internal sealed class FloatingCommands : CliFeature
 {
     // A claim may take 30 s.
@@ -16,7 +16,7 @@ internal sealed class FloatingCommands : CliFeature
 
     protected override Command Amend(string path, Command command) => path switch
     {
-        "update" => command with { Run = invocation => Update(invocation, command.Run!) },
+        "init" or "update" => command with { Run = invocation => Update(invocation, command.Run!, isNew: path == "init") },
         "node update" => command with { Run = invocation => Drain(invocation, command.Run!) },
         "doctor" => command with { Run = invocation => Examine(invocation, command.Run!) },
         _ => command,
@@ -27,7 +27,7 @@ internal sealed class FloatingCommands : CliFeature
     private static void WriteHolders(Invocation invocation, List<Json> addresses) => addresses.FindAll(one => one.Text("Node").Length > 0)
         .ForEach(one => invocation.Out.WriteLine($"The floating address {one.Text("Address")} is held by {one.Text("Node")}."));
 
-    private static int Update(Invocation invocation, Func<Invocation, int> update)
+    private static int Update(Invocation invocation, Func<Invocation, int> update, bool isNew)
     {
         var (context, label) = (invocation.Context, KnownLabels.FloatingAddress);
         if (!invocation.Flags.Changed(label.Flag!) && !invocation.Flags.Changed(KnownLabels.FloatingConstraint.Flag!))
@@ -35,7 +35,7 @@ internal sealed class FloatingCommands : CliFeature
             return update(invocation);
         }
 
-        var before = context.Client.Get("/swarm").Text("Spec", "Labels", label.Name);
+        var before = isNew ? "" : context.Client.Get("/swarm").Text("Spec", "Labels", label.Name);
         var (exitCode, start, addresses) = (update(invocation), context.Time.GetTimestamp(), new List<Json>());
         Convergence.Wait(context, () => (addresses = List(context)).TrueForAll(one => one.Text("Node").Length > 0 || one.IsTrue("Refused"))
             || context.Time.GetElapsedTime(start) > s_patience);
@@ -53,7 +53,8 @@ internal sealed class FloatingCommands : CliFeature
             context.Client.Post(
                 $"/swarm/update?version={swarm.Number("Version", "Index")}",
                 SpecEdit.Change(swarm.At("Spec").ToNode(), EngineJson.Default.Spec, spec => Restore(spec, before)));
-            throw new CliException($"the floating address {failed.Text("Problem")}. The swarm has its earlier addresses again.");
+            throw new CliException($"the floating address {failed.Text("Problem")}. "
+                + (isNew ? "The swarm was created without it." : "The swarm has its earlier addresses again."));
         }
 
         throw new CliException($"the floating address {failed.Text("Problem")}");

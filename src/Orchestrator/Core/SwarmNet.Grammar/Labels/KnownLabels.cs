@@ -293,7 +293,7 @@ public static class KnownLabels
 
     /// <summary><c>swarmnet.floating-constraint</c>.</summary>
     public static LabelDefinition FloatingConstraint { get; } =
-        new TextLabel("swarmnet.floating-constraint", "a list of placement constraints", "constraints")
+        new TextLabel("swarmnet.floating-constraint", "a list of placement constraints", "rules")
         {
             Targets = Swarm,
             Level = FloatingLevel,
