@@ -185,10 +185,10 @@ public sealed class RegistryFaultTests : IDisposable
             Does.StartWith("WARNING: ").And.EndsWith("(linux/s390x) does not match the specified platform (linux/arm64)"));
     }
 
-    [TestCase("", "<h1>Not Found</h1>", ImageError.Refused)]
-    [TestCase("registry/2.0", "", ImageError.NotFound)]
-    [TestCase("", """{"errors":[{"code":"MANIFEST_UNKNOWN","message":"no"}]}""", ImageError.NotFound)]
-    public async Task Only_a_registry_can_say_that_an_image_does_not_exist(string version, string body, ImageError error)
+    [TestCase("", "<h1>Not Found</h1>", false)]
+    [TestCase("registry/2.0", "", true)]
+    [TestCase("", """{"errors":[{"code":"MANIFEST_UNKNOWN","message":"no"}]}""", true)]
+    public async Task Only_a_registry_can_say_that_an_image_does_not_exist(string version, string body, bool isKnownAbsent)
     {
         await using var registry = new MockRegistry(async (http, _) =>
         {
@@ -197,7 +197,8 @@ public sealed class RegistryFaultTests : IDisposable
             await http.Response.WriteAsync(body);
             return true;
         });
-        Assert.That(() => PullAsync(registry), Throws.TypeOf<ImageException>().With.Property("Error").EqualTo(error));
+        var failure = await Assert.ThrowsAsync<ImageException>(() => PullAsync(registry));
+        Assert.That((failure!.Error, failure.IsKnownAbsent), Is.EqualTo((ImageError.NotFound, isKnownAbsent)));
     }
 
     /// <summary>Answers with the status and no body, or for 0 breaks the connection.</summary>

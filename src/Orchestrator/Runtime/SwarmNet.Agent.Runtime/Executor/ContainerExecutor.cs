@@ -139,12 +139,12 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
         }
         catch (ImageException registry) when (policy != PullPolicy.Never && Options.ImageFallback is { } fallback
             && ImageReference.TryParse(image, out _, out _) && registry.Error != ImageError.NoSpace
-            && (isPinned || registry.Error != ImageError.NotFound))
+            && (isPinned || !registry.IsKnownAbsent))
         {
             try
             {
                 var id = await fallback(task, cancellationToken);
-                if (!isLocal && registry.Error == ImageError.NotFound)
+                if (!isLocal && registry.IsKnownAbsent)
                 {
                     WarnOfDeletedImage(task);
                 }

@@ -34,6 +34,9 @@ public sealed class ImageException(ImageError error, string message, Exception? 
     /// <summary>Whether the same request to a registry may succeed later.</summary>
     internal bool IsTransient { get; init; } = error == ImageError.Unreachable;
 
+    /// <summary>Whether the answer comes from somebody who knows that the image does not exist.</summary>
+    internal bool IsKnownAbsent { get; init; } = error == ImageError.NotFound;
+
     /// <summary>What to say of a disk that is full.</summary>
     internal static ImageException NoSpace(string folder, Exception cause) => new(
         ImageError.NoSpace, $"no space left on the disk of {folder}: make room, for example with 'image prune -a', and try again", cause);

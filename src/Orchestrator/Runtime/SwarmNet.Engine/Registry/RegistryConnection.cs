@@ -141,7 +141,10 @@ internal sealed class RegistryConnection : IDisposable
                 throw response.StatusCode == HttpStatusCode.NotFound && request.Method == HttpMethod.Get && errors is null
                     && what.Contains("/manifests/", StringComparison.Ordinal)
                     && !response.Headers.Contains("Docker-Distribution-Api-Version")
-                    ? new ImageException(ImageError.Refused, $"{what}: the server answered 404, and does not seem to be a registry")
+                    ? new ImageException(ImageError.NotFound, $"manifest for {_name} not found: the server does not seem to be a registry")
+                    {
+                        IsKnownAbsent = false,
+                    }
                     : Refused(what, response.StatusCode, errors);
             }
         }
