@@ -68,11 +68,15 @@ internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = Add
     public void Dispose() => Release([.. _sockets.Keys]);
 
     /// <summary>Binds the ports that were beyond the budget, while there is room. One that was taken meanwhile stays published.</summary>
-    private void HoldSkipped()
+    public void HoldSkipped()
     {
-        foreach (GuardedPort port in _sockets.Where(static held => held.Value is null && held.Key.Protocol != PublishedPort.Sctp)
-            .Select(static held => held.Key).ToList())
+        foreach ((GuardedPort port, FileDescriptor? held) in _sockets)
         {
+            if (held is not null || port.Protocol == PublishedPort.Sctp)
+            {
+                continue;
+            }
+
             FileDescriptor socket = Open(port.Protocol);
             bool hasRoom = DescriptorBudget.Allows(socket.Number);
             if (hasRoom && Bind(socket, port) == Errno.None)

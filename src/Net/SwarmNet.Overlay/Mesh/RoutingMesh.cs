@@ -128,7 +128,7 @@ public sealed class RoutingMesh : IDisposable
             if (_engine.IsKnown && _ports is not null && MeshWishes.AreSame(_ports, ports))
             {
                 // Ports that were beyond the budget of descriptors may have room now.
-                _guard.Reserve([]);
+                _guard.HoldSkipped();
                 return 0;
             }
 
