@@ -66,6 +66,9 @@ internal sealed partial class RemedyCoverageTests
     [TestCase("`swarm leave --force`, or `swarm update --cert-grace 9d`", "swarm update --cert-grace 9d|swarm leave --force!")]
     [TestCase("`swarm service update --constraint-rm 'a;b' web`", "swarm service update --constraint-rm 'a;b' web")]
     [TestCase("`swarm update; reboot` or `wipefs -a disk`", "swarm update; reboot!|wipefs -a disk!")]
+    [TestCase(
+        "go back to the older data on a (`swarm volume move --from a v a`); or move the data (`swarm volume move --from b v c`)",
+        "swarm volume move --from b v c|swarm volume move --from a v a!")]
     [TestCase("start its host", "")]
     public void Commands_that_may_lose_something_are_marked_and_come_last(string advice, string expected) => Assert.That(
         string.Join('|', Commands.In(advice).Select(remedy => remedy.Command + (remedy.Loses.Length > 0 ? "!" : ""))),

@@ -39,8 +39,10 @@ internal static partial class Remedies
     /// <summary>The commands of a piece of advice. Those that lose nothing come first.</summary>
     public static List<Remedy> In(string advice) =>
     [
-        .. Quoted().Matches(advice).Select(match => match.Groups[1].Value).Distinct().Take(MaxCount)
-            .Select(command => new Remedy(command, LossOf(command))).OrderBy(remedy => remedy.Loses.Length > 0),
+        .. Quoted().Matches(advice).DistinctBy(match => match.Value).Take(MaxCount)
+            .Select(match => (Command: match.Groups[1].Value, Before: advice[..match.Index]))
+            .Select(one => new Remedy(one.Command, Volumes.VolumeRemedies.LossAfter(one.Before) ?? LossOf(one.Command)))
+            .OrderBy(remedy => remedy.Loses.Length > 0),
     ];
 
     public static string LossOf(string command) => !OneCommand().IsMatch(command) ? UnknownLoss

@@ -6,9 +6,18 @@ namespace SwarmNet.Features.Volumes;
 internal static class VolumeRemedies
 {
     private const string JoinAll = "join the hosts that have left the swarm again";
+    private const string GoOnWith = "go on with the volume";
+    private const string GoBackTo = "go back to the older data";
+    private const string Or = "; or ";
+
+    /// <summary>What a move loses that follows this advice; null for nothing. The command alone does not tell.</summary>
+    public static string? LossAfter(string advice) =>
+        advice.Split(Or)[^1] is var lead && Array.Exists([GoOnWith, GoBackTo], start => lead.StartsWith(start, StringComparison.Ordinal))
+            ? "whatever only the missing copy has"
+            : null;
 
     /// <summary>The alternatives in one text. Those that keep all data come first.</summary>
-    public static string Of(StoreView view, SwarmTask task, VolumePlacement placement) => string.Join("; or ", placement.Demand switch
+    public static string Of(StoreView view, SwarmTask task, VolumePlacement placement) => string.Join(Or, placement.Demand switch
     {
         VolumeDemand.Home => ForHome(view, task, placement),
         VolumeDemand.Sibling when placement.NodeIds.Count == 0 => [$"wait until {Wording.Name(view, placement.Sibling!)} has started"],
@@ -140,14 +149,14 @@ internal static class VolumeRemedies
         .Where(other => other is { IsUsable: true, IsOwned: false, Volume: { IsReleased: false, IsBlank: false, IsRemote: false } }
             && Reach(view, other) is null)
         .OrderBy(other => other.Stamp is null).Where(other => CanGoOnWith(view, other)).Take(3)
-        .Select(other => $"go on with the volume on {other.NodeName} if it is newer ({Move(view, other, NodeOf(view, other))})");
+        .Select(other => $"{GoOnWith} on {other.NodeName} if it is newer ({Move(view, other, NodeOf(view, other))})");
 
     /// <summary>The latest old copy that is within reach.</summary>
     private static IEnumerable<string> GoBack(StoreView view, VolumeCopy lost) => VolumeCopy.Named(view, lost.Name)
         .Where(copy => (copy.IsRelatedTo(lost) || copy == lost) && copy is { IsUsable: false, Volume.IsMissing: false }
             && Reach(view, copy) is null)
         .OrderByDescending(copy => copy.Stamp!.Generation).Where(copy => CanGoOnWith(view, copy)).Take(1)
-        .Select(copy => $"go back to the older data on {copy.NodeName} ({Move(view, copy, NodeOf(view, copy))})");
+        .Select(copy => $"{GoBackTo} on {copy.NodeName} ({Move(view, copy, NodeOf(view, copy))})");
 
     private static string StartEmpty(StoreView view, List<VolumeCopy> copies) =>
         $"start without the data ({string.Join(", ", copies.Select(copy => Release(view, copy)))})";
