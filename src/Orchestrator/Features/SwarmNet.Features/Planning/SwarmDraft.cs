@@ -90,10 +90,10 @@ public sealed partial class SwarmDraft : IAsyncDisposable
     {
         await StopAsync(View.Tasks.All.Where(task => task.DesiredState > TaskState.Complete), cancellationToken);
 
-        // A plan assumes that jobs succeed.
+        // A plan assumes that jobs succeed. A rollout must find the update not yet started, or it would miss the first replacements.
         await _store.UpdateBatchAsync(
             [.. serviceIds.Select(View.Services.Get).OfType<Service>().Where(service => service.Hold is not null)],
-            static (transaction, service) => transaction.Update(new Service(service) { Hold = null }),
+            static (transaction, service) => transaction.Update(new Service(service) { Hold = null, UpdateStatus = null }),
             cancellationToken);
         List<Rollout> rollouts = [.. serviceIds.Select(id => new Rollout(this, id))];
         var budget = Rollout.Budget;
