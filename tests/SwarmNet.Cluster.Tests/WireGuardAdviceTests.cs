@@ -77,11 +77,11 @@ public sealed class WireGuardAdviceTests
     private async Task<CommandResult> JoinAsync(string role, params string[] flags) => await _lab.SwarmAsync(
         "node2", ["join", "--token", (await _lab.SwarmAsync("node1", "join-token", "-q", role)).Ok().Text, .. flags, "10.77.0.11:2377"]);
 
-    /// <summary>This machine's disk and kernel are not the subject.</summary>
+    /// <summary>This machine's disk, kernel and DNS server are not the subject.</summary>
     private async Task<List<JsonNode>> FindingsAsync() =>
     [
         .. JsonNode.Parse((await _lab.SwarmAsync("node1", "doctor", "--format", "json")).Text)!["Findings"]!.AsArray().OfType<JsonNode>()
-            .Where(finding => $"{finding["Check"]}" is not ("disk" or "kernel")),
+            .Where(finding => $"{finding["Check"]}" is not ("disk" or "kernel" or "upstream")),
     ];
 
     private async Task AllIsWellAsync()
