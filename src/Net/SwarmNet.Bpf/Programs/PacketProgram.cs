@@ -32,6 +32,7 @@ public abstract class PacketProgram : ProgramWriter
         If(!condition, () => Return(Next, file, line), otherwise: null, file, line);
 
     /// <summary>Copies bytes of the packet to the stack. A packet that is too short is left to the kernel.</summary>
+    /// <remarks>Without CAP_PERFMON, the verifier may require that the target is initialized.</remarks>
     protected void Read(Value to, Value offset, int length, [File] string file = "", [Line] int line = 0) =>
         Require(Call(BpfHelper.SkbLoadBytes, Context, offset, to, length) == 0, file, line);
 
@@ -40,6 +41,13 @@ public abstract class PacketProgram : ProgramWriter
     {
         var header = new IPv4Header(Allocate(IPv4Header.Length));
         Require(Skb.Protocol == EthernetHeader.IPv4, file, line);
+
+        // Without CAP_PERFMON, the verifier of Linux 7.3 does not count what a helper writes as initialized.
+        for (int at = 0; at < IPv4Header.Length; at += sizeof(ulong))
+        {
+            Set(new Field(header.Address + at, sizeof(ulong)), 0, file, line);
+        }
+
         Read(header.Address, EthernetHeader.Length, IPv4Header.Length, file, line);
         return header;
     }
