@@ -186,6 +186,34 @@ public sealed class ManagersTests
     }
 
     [Test]
+    public async Task When_the_third_manager_has_joined_any_two_are_a_quorum(CancellationToken cancellationToken)
+    {
+        await using var managers = await TestManagers.StartAsync(2);
+        var third = await managers.StartNewcomerAsync(3);
+        var joining = third.Membership.JoinAsync([managers.Address(1)], cancellationToken);
+
+        // It is a learner now. Without the second manager, its vote stays in a joint configuration, which needs the first two.
+        await UntilAsync(() => third.Store.View.Nodes.Get(third.NodeId)?.ManagerStatus is not null, "it has the log", cancellationToken);
+        await managers.StopAsync(2);
+        await UntilAsync(() => joining.IsCompleted || !managers.Running[1].IsLeader, "the leader gives up", cancellationToken);
+        if (!joining.IsCompleted)
+        {
+            await managers.OpenAsync(2);
+            await joining;
+            await managers.StopAsync(2);
+        }
+
+        await UntilAsync(() => IsWrittenAsync().Result, "the other two accept a write", cancellationToken);
+
+        async Task<bool> IsWrittenAsync()
+        {
+            var write = managers.Running.Values.FirstOrDefault(manager => manager.IsLeader)?.Control
+                .CreateServiceAsync(Specs.Replicated(Identifiers.New(), 1), cancellationToken);
+            return write is not null && (await Task.WhenAny(write)).IsCompletedSuccessfully;
+        }
+    }
+
+    [Test]
     public async Task A_manager_whose_log_is_gone_or_damaged_comes_back_as_another_member([Values] bool isDamaged, CancellationToken cancellationToken)
     {
         await using var managers = await TestManagers.StartAsync(3);

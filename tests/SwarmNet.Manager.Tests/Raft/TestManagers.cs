@@ -63,11 +63,19 @@ internal sealed class TestManagers : IAsyncDisposable
     public async Task<SwarmManager> JoinAsync(int number, string? advertise = null)
     {
         var others = Running.Keys.Select(Address).ToArray();
+        var manager = await StartNewcomerAsync(number, advertise);
+        await manager.Membership.JoinAsync(others, default).WaitAsync(TimeSpan.FromSeconds(60));
+        return manager;
+    }
+
+    /// <summary>A manager that listens, and has not asked to join yet.</summary>
+    public async Task<SwarmManager> StartNewcomerAsync(int number, string? advertise = null)
+    {
+        var others = Running.Keys.Select(Address).ToArray();
         var security = NodeSecurity.Create(Folder(number), await EnterAsync(NodeRole.Manager, others));
         var manager = await ManagerFactory.StartNewcomerAsync(Options(number, advertise, security), default);
         Running[number] = manager;
         await manager.ListenAsync(EndPoint(number), default);
-        await manager.Membership.JoinAsync(others, default).WaitAsync(TimeSpan.FromSeconds(60));
         return manager;
     }
 

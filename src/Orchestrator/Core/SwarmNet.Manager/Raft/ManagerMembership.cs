@@ -55,7 +55,9 @@ public sealed partial class ManagerMembership
     {
         var pause = s_askPause;
         var pollsLeft = 0;
-        while (!IsMember)
+
+        // In a joint configuration the earlier voters must agree among themselves too, so the new vote does not yet replace one of theirs.
+        while (!IsMember || _raft.Status.Membership.IsJoint)
         {
             if (_manager.Completion.IsCompleted)
             {
@@ -63,7 +65,11 @@ public sealed partial class ManagerMembership
                 throw RpcError.Unavailable($"The manager stopped before it had joined. {reason}");
             }
 
-            if (pollsLeft > 0)
+            if (IsMember)
+            {
+                pause = s_askPause;
+            }
+            else if (pollsLeft > 0)
             {
                 pollsLeft--;
             }
