@@ -80,6 +80,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Service {{ $labels.swarm_service_name }} waits for a volume. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmStandbyCopyOverdue
+        expr: >-
+          max without (instance) (swarmnet_volume_standby_overdue == 1
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Volume {{ $labels.volume }} has no recent standby copy. Run `swarm why {{ $labels.swarm_service_name }}`."
       - alert: SwarmCertificateNotRenewed
         expr: >-
           swarmnet_certificate_remaining_seconds{kind="node"} < swarmnet_certificate_lifetime_seconds / 6

@@ -13,7 +13,7 @@ License: Apache-2.0
 AutoReqProv: no
 Requires: glibc >= 2.34, libssl.so.3()(64bit), (crun or runc), util-linux, systemd, tzdata
 Requires(pre): /usr/sbin/groupadd
-Recommends: ca-certificates
+Recommends: ca-certificates, rsync
 Suggests: wireguard-go
 
 %description

@@ -81,8 +81,8 @@ Architecture: $architecture
 Maintainer: $maintainer
 Installed-Size: $(du -sk "$tree/usr" | cut -f1)
 Depends: libc6 (>= 2.34), libssl3 | libssl3t64, crun | runc, mount, adduser, systemd, tzdata
-Recommends: ca-certificates, dbus, tini
-Suggests: openssh-client, rsync, wireguard-go
+Recommends: ca-certificates, dbus, rsync, tini
+Suggests: openssh-client, wireguard-go
 Section: admin
 Priority: optional
 Description: Docker's swarm mode without the Docker engine

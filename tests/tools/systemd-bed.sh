@@ -1,15 +1,17 @@
 #!/usr/bin/env bash
 # systemd-bed.sh - run a command as root on a host that systemd runs: a test bed for packages and units.
 #
-#   systemd-bed.sh [--timeout SECS] -- COMMAND [ARG...]      (default: 300 seconds; exit code 124)
+#   systemd-bed.sh [--timeout SECS] [--disk FOLDER] -- COMMAND [ARG...]      (default: 300 seconds; exit code 124)
 #
 # The host is made of namespaces. Its root file system is this machine's own, with what is written kept in memory: programs can be installed and removed, and
 # nothing of it stays. It has a network of its own without a way out, and D-Bus. The current directory is kept; stdin is /dev/null; stdout and stderr come
-# together. The exit code is the command's; 125 means that systemd did not get as far as the command. Packages needed: systemd dbus util-linux.
+# together. With --disk, what is written is kept in that folder of a tmpfs, from which the host can boot again.
+# The exit code is the command's; 125 means that systemd did not get as far as the command. Packages needed: systemd dbus util-linux.
 set -u
-limit=300
+limit=300 disk=
 while [ $# -gt 0 ]; do case "$1" in
   --timeout) limit=$2; shift 2;;
+  --disk) disk=$2; shift 2;;
   -h|--help) sed -n '2,/^set -u/p' "$0" | sed '$d;s/^# \{0,1\}//'; exit 0;;
   --) shift; break;; *) echo "systemd-bed: unknown option $1" >&2; exit 2;;
 esac; done
@@ -29,6 +31,7 @@ clean() {
       find "$group" -depth -type d -exec rmdir {} + 2>/dev/null
       [ -d "$group" ] || break
       find "$group" -name cgroup.procs -exec cat {} + 2>/dev/null | sort -u | xargs -r kill -9 2>/dev/null
+      find "$group" -name freezer.state -exec sh -c 'echo THAWED >"$1"' sh {} \; 2>/dev/null
       sleep 0.2
     done
   done
@@ -45,6 +48,7 @@ for group in "${groups[@]}"; do
 done
 
 mkdir "$work/memory" "$work/bed"
+[ -z "$disk" ] || ln -s "$disk" "$work/disk"
 { echo "#!/bin/bash"; export -p; echo "cd $(printf %q "$PWD") || exit 125"; printf "exec"; printf " %q" "$@"; echo; } >"$work/bed/command"
 chmod +x "$work/bed/command"
 cat >"$work/bed/bed.target" <<'END'
@@ -69,14 +73,23 @@ END
 inside='
 set -e
 work=$1
-mount -t tmpfs tmpfs "$work/memory"
+if [ -e "$work/disk" ]; then
+  mount --bind "$work/disk" "$work/memory"
+  mount -o remount,bind,dev,suid,exec "$work/memory"
+else
+  mount -t tmpfs tmpfs "$work/memory"
+fi
 cd "$work/memory"
-mkdir upper work root
-# Hidden, then made anew: what this machine has mounted there is of no use, and some file systems refuse a mount on it.
-for folder in proc sys dev run; do mknod upper/$folder c 0 0; done
+new=
+if [ ! -d upper ]; then
+  new=1
+  mkdir upper work root state
+  # Hidden, then made anew: what this machine has mounted there is of no use, and some file systems refuse a mount on it.
+  for folder in proc sys dev run; do mknod upper/$folder c 0 0; done
+fi
 mount -t overlay overlay -o "lowerdir=/,upperdir=upper,workdir=work" root
 cd root
-mkdir proc sys dev run
+mkdir -p proc sys dev run
 mount -t proc proc proc
 mount -t sysfs sysfs sys
 mount -t tmpfs -o mode=755 tmpfs dev
@@ -88,8 +101,9 @@ mount -t devpts -o newinstance,ptmxmode=0666,mode=620 devpts dev/pts
 ln -s pts/ptmx dev/ptmx
 ln -s /proc/self/fd dev/fd
 mkdir -p bed var/lib/swarmnet
+mount -t tmpfs tmpfs run
 # Overlays, such as those of containers, cannot be made on an overlay.
-for folder in run var/lib/swarmnet; do mount -t tmpfs tmpfs $folder; done
+mount --bind ../state var/lib/swarmnet
 mount --bind "$work/bed" bed
 # The hierarchies of this machine, each from the group that was made in it.
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
@@ -109,12 +123,12 @@ fi
 : >etc/machine-id
 : >etc/fstab
 # Nothing of what this machine starts by itself.
-find etc/systemd/system -mindepth 1 -delete
+[ -z "$new" ] || find etc/systemd/system -mindepth 1 -delete
 rm -f usr/sbin/policy-rc.d # packages may start their services
 # Nor what would change the kernel for everybody.
-ln -s /dev/null etc/systemd/system/systemd-sysctl.service
-ln -s /dev/null etc/systemd/system/systemd-modules-load.service
-ln -s /dev/null etc/systemd/system/systemd-remount-fs.service
+ln -sf /dev/null etc/systemd/system/systemd-sysctl.service
+ln -sf /dev/null etc/systemd/system/systemd-modules-load.service
+ln -sf /dev/null etc/systemd/system/systemd-remount-fs.service
 ln -sf /dev/null etc/tmpfiles.d/tmp.conf # it would empty /tmp
 cp bed/bed.target bed/bed.service etc/systemd/system/
 # Not only chroot: who enters the host by its namespaces gets the same root.

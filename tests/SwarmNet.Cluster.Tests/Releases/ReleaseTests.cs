@@ -37,7 +37,7 @@ public sealed class ReleaseTests
         // The hosts see this machine's root file system, and /tmp may be another one.
         _folder = Path.Combine(LabHarness.Repository, "artifacts", $"release-test-{Environment.ProcessId}");
         Directory.CreateDirectory(_folder);
-        await RunAsync("scripts/install-packages.sh", "openssh-client", "openssl", "buildah");
+        await RunAsync("scripts/install-packages.sh", "openssh-client", "openssl", "buildah", "jq", "rsync");
         await RunAsync("scripts/unpack-packages.sh", "sshd", "openssh-server");
         await RunAsync("DPKG_DEB_COMPRESSOR_TYPE=gzip", "scripts/release.sh", "--no-build", "--parts", "amd64", Release);
     }
@@ -71,7 +71,7 @@ public sealed class ReleaseTests
     public Task The_RPM_is_installed_upgraded_and_removed() => OnTwoHostsAsync("rpm.sh", Release);
 
     [Test]
-    public async Task The_README_and_the_tutorial_lead_to_HTTPS_and_through_the_loss_of_a_node() =>
+    public async Task The_README_and_the_tutorial_lead_to_HTTPS_and_through_the_loss_of_each_host() =>
         await OnTwoHostsAsync("tutorial.sh", Release, (_hub ??= await MakeHubAsync()).Path);
 
     [Test]

@@ -19,7 +19,9 @@ PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 serve "$unpacked/pebble/run" pebble
 serve docker-registry serve "$hub/serve.yml"
 until_ok curl -sfk -o "$work/root.pem" https://127.0.0.1:15000/roots/0
 export ACME_CA=https://registry-1.docker.io:14000/dir CURL_CA_BUNDLE=/run/root.pem
-for host in node1 node2; do on $host "install -D $hub/ca.pem /etc/docker/certs.d/registry-1.docker.io/ca.crt"; done
+trust_hub() { on "$1" "install -D $hub/ca.pem /etc/docker/certs.d/registry-1.docker.io/ca.crt"; }
+trust_hub node1
+trust_hub node2
 on node1 "cat >$CURL_CA_BUNDLE <<<'$(cat "$work/root.pem")'"
 
 commands() { # commands PAGE HEADING: of that section's blocks that are marked "run"
@@ -32,6 +34,6 @@ follow() {
     echo "# $2"
     on node1 "set -xo pipefail; $script" 2>&1 | tee "$work/said"
 }
-visit() { curl -sSf -m 20 --cacert "$work/root.pem" --resolve "$domain:443:${1:-192.0.2.11}" "https://$domain/"; }
+visit() { curl -sSf -m "${2:-20}" --cacert "$work/root.pem" --resolve "$domain:443:${1:-192.0.2.11}" "https://$domain/"; }
 visits() { visit 192.0.2.11 | sed 's/.* visit \([0-9]*\).*/\1/'; }
 nodes() { on node1 "swarm stack ps -f desired-state=running --format '{{.Node}}' shop" | sort -u; }

@@ -2,7 +2,7 @@
 # Runs the commands of the README and of docs/https.md as they stand there: tutorial.sh RELEASE-FOLDER HUB
 # shellcheck source=shop.sh
 . "$(dirname "$0")/shop.sh"
-serial() { openssl s_client -connect 192.0.2.11:443 -servername $domain </dev/null 2>/dev/null | openssl x509 -noout -serial; }
+serial() { openssl s_client -connect "${1:-192.0.2.11}:443" -servername $domain </dev/null 2>/dev/null | openssl x509 -noout -serial; }
 
 follow "$release/README.md" "Get started"
 grep 'Hello, .* This is visit' "$work/said"
@@ -79,4 +79,44 @@ follow docs/https.md "Lose a node"
 until_ok curl -sf -o /dev/null -k --resolve "$domain:443:192.0.2.11" "https://$domain/"
 [ "$(nodes)" = node1 ]
 [ "$(visits)" = $((before + 2)) ]
+
+for n in 2 3; do add_host $n && trust_hub node$n; done
+until_ok visit
+certificate=$(serial)
+follow docs/https.md "Survive the loss of any host"
+api() { on "$1" "curl -sf --unix-socket /run/swarmnet/swarm.sock http://node/swarmnet/$2"; }
+is_ready() { # All hosts are managers, why is content, and both volumes have a standby copy.
+    [ "$(on node1 "swarm node ls --format '{{.Status}}{{.ManagerStatus}}'" | grep -cxE 'Ready(Leader|Reachable)')" = 3 ] &&
+        on node1 'swarm why shop_db && swarm why shop_proxy && swarm why shop_web' >"$work/why" &&
+        [ "$(grep -c 'has a standby copy' "$work/why")" = 2 ]
+}
+echo "0 $((before + 2))" >"$work/visits"
+while [ ! -e "$work/survived" ]; do
+    if [[ $(visit 192.0.2.10 2 2>&1) =~ visit\ ([0-9]+) ]]; then echo "$EPOCHREALTIME ${BASH_REMATCH[1]}"; fi
+    sleep 0.2
+done >>"$work/visits" &
+servers+=($!)
+
+for n in 1 2 3; do
+    until_ok is_ready
+    until_ok visit 192.0.2.10
+    other=node$((n % 3 + 1))
+    copied=$(api $other cluster/volumes | jq -r '[.Items[] | select(.Name | startswith("shop_data.standby")) | .CopiedAt] | max')
+    kept=$(awk -v copied="$(date -d "$copied" +%s)" '$1 < copied { count = $2 } END { print count + 0 }' "$work/visits")
+    echo "# node$n loses its power, with: $(on "node$n" "swarm ps --format '{{.Names}}'" | cut -d. -f1 | xargs)"
+    began=$SECONDS
+    kill_host node$n
+    until_ok visit 192.0.2.10 2 2>/dev/null
+    until_ok on $other "swarm node ls | grep -q 'node$n .*Down' && swarm why shop_web >/dev/null"
+    until_ok visit 192.0.2.10 2 2>/dev/null
+    echo "# back after $((SECONDS - began)) s; $kept visits are older than the copy of $copied"
+    [ "$(serial 192.0.2.10)" = "$certificate" ]
+    [ "$(on $other "swarm exec shop_db.1 psql --username postgres -Atc \"select count(*) from visits where at < '$copied'\"")" -ge "$kept" ]
+    # Later visits may have been lost, and their numbers are given again.
+    echo "0 $kept" >"$work/visits"
+    boot_host $n
+    on node$n 'systemctl start swarm'
+done
+until_ok is_ready
+touch "$work/survived"
 echo "all held"

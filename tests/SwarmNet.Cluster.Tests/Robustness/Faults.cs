@@ -82,8 +82,13 @@ internal sealed class Faults(Workload workload)
                 (await Lab.OnAsync("outside", "sh", "-ec", "conntrack -D -p udp; conntrack -D -p tcp --dport 2377")).Ok();
                 return () => Task.CompletedTask;
             default:
+                workload.Holders.CutOff = round.Fault is Fault.Partition or Fault.OneWayPartition ? victim : null;
                 await DropAsync(round);
-                return async () => (await Lab.OnAsync("outside", "nft", $"delete table {Family} fault")).Ok();
+                return async () =>
+                {
+                    (await Lab.OnAsync("outside", "nft", $"delete table {Family} fault")).Ok();
+                    workload.Holders.CutOff = null;
+                };
         }
     }
 

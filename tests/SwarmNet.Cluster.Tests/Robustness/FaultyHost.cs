@@ -19,6 +19,22 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
     /// <summary>Whether a process is unpacking a volume.</summary>
     public bool ReceivesVolume => Processes(arguments => arguments.Contains("--extract")).Count > 0;
 
+    /// <summary>Whether it has the floating address. A host that is off has none.</summary>
+    public bool HoldsAddress
+    {
+        get
+        {
+            try
+            {
+                return File.ReadAllText($"{Proc}/1/net/fib_trie").Contains($"-- {Workload.FloatingAddress}\n", StringComparison.Ordinal);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                return false;
+            }
+        }
+    }
+
     private string Root =>
         $"/proc/{JsonNode.Parse(File.ReadAllText(Path.Combine(lab.Folder, "lab.json")))!["Nodes"]![number - 1]!["Host"]!["Pid"]}/root";
 
@@ -29,7 +45,7 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
         (await CommandResult.RunAsync("sh", ["-ec", $"""
             cd '{lab.Folder}'
             mkdir -p shared/alive bin
-            touch shared/overlaps shared/losses shared/breaches shared/denials shared/acknowledged
+            touch shared/overlaps shared/losses shared/breaches shared/denials shared/acknowledged shared/standby-hosts
             # A volume is read at 512 KiB a second, so that faults strike in the middle of its move.
             cat >bin/tar <<EOF
             #!/bin/sh

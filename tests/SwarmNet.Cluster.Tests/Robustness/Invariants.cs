@@ -12,7 +12,7 @@ internal sealed class Invariants(Workload workload)
     /// <summary>The leader checks the overlay of one node every 30 s.</summary>
     private const int OverlayCheckSeconds = 240;
 
-    private static readonly string[] s_services = ["web", "client", "db", "journal"];
+    private static readonly string[] s_services = ["web", "client", "db", "journal", "standby"];
     private static readonly string[] s_crashes = ["unhandled exception", "   at ", "ObjectDisposedException", "NullReferenceException"];
 
     private FaultyHost Manager => workload.Managers[0];
@@ -100,6 +100,7 @@ internal sealed class Invariants(Workload workload)
     {
         Assert.That(workload.Writer.Violations, Is.Empty);
         Assert.That(workload.Blindness.Longest, Is.LessThan(BlindSpell.Limit), "requests failed while why and doctor were content");
+        Assert.That(workload.Holders.Longest, Is.LessThan(HolderWatch.Limit), "two holders of the floating address in one partition");
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "overlaps")), Is.Empty, "second writers of a volume");
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "losses")), Is.Empty, "acknowledged records that are missing");
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "breaches")), Is.Empty, "connections that the policy denies");
@@ -129,7 +130,7 @@ internal sealed class Invariants(Workload workload)
         var running = tasks.FindAll(IsRunning);
         List<JsonNode> web = [];
         var addresses = running.SelectMany(task => Addresses(task)).ToList();
-        foreach (var (name, count) in s_services.Zip([Workload.WebTasks, workload.Hosts.Length, 1, 1]))
+        foreach (var (name, count) in s_services.Zip([Workload.WebTasks, workload.Hosts.Length, 1, 1, 1]))
         {
             var service = await workload.ReadAsync(Manager, $"/services/{name}");
             var own = running.FindAll(task => $"{task["ServiceID"]}" == $"{service?["ID"]}");
@@ -143,7 +144,7 @@ internal sealed class Invariants(Workload workload)
             addresses.AddRange(service["Endpoint"]!["VirtualIPs"]!.AsArray().Select(vip => $"{vip!["Addr"]}".Split('/')[0]));
         }
 
-        if (running.Count != Workload.WebTasks + workload.Hosts.Length + 2)
+        if (running.Count != Workload.WebTasks + workload.Hosts.Length + 3)
         {
             return "tasks of a removed service run";
         }
@@ -153,6 +154,8 @@ internal sealed class Invariants(Workload workload)
             ?? await WrongRouteAsync(web)
             ?? (await TroublesAsync(Manager))?.Find(trouble => trouble.StartsWith("node ", StringComparison.Ordinal))
             ?? await MissingWriteAsync()
+            ?? await WrongHolderAsync()
+            ?? await MissingStandbyAsync()
             ?? await IdleJournalAsync()
             ?? (new FileInfo(Path.Combine(workload.Shared, "denials")).Length == 0 ? "db has never tried to connect to web" : null);
 
@@ -178,6 +181,17 @@ internal sealed class Invariants(Workload workload)
             ?? Differ($"the answers of the mesh at {host.Name}", await AnswersAsync(() => requests.ThroughMeshAsync(host), names), names)));
         return Array.Find(defects, defect => defect is not null);
     }
+
+    private async Task<string?> WrongHolderAsync() => workload.SpansNat ? null
+        : workload.Hosts.Count(host => host.HoldsAddress) is not 1 and var count ? $"{count} hosts have the floating address"
+        : await workload.Requests.ThroughMeshAsync(Workload.FloatingAddress) == Requests.Failed ? "the floating address does not answer"
+        : null;
+
+    private async Task<string?> MissingStandbyAsync() => await workload.ReadAsync(Manager, "/swarmnet/why/standby") is { } why
+        && (bool)why["Healthy"]!
+        && why["Reasons"]!.AsArray().Any(reason => $"{reason!["Text"]}".StartsWith("has a standby", StringComparison.Ordinal))
+            ? null
+            : "standby has no standby copy, or no fence";
 
     /// <summary>The journal appends only after it has found every acknowledged record.</summary>
     private async Task<string?> IdleJournalAsync()

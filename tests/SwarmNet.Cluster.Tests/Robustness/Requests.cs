@@ -23,9 +23,12 @@ internal sealed class Requests(LabHarness lab) : IDisposable
     public int Tick => Volatile.Read(ref _tick);
 
     /// <summary>The name of the task that answers, or <see cref="Failed"/>.</summary>
-    public async Task<string> ThroughMeshAsync(FaultyHost host, TimeSpan? timeout = null) => await AskAsync(
+    public Task<string> ThroughMeshAsync(FaultyHost host, TimeSpan? timeout = null) => ThroughMeshAsync(host.Address, timeout);
+
+    /// <summary>The same at an address.</summary>
+    public async Task<string> ThroughMeshAsync(string address, TimeSpan? timeout = null) => await AskAsync(
         _outside.CreateSocket(AddressFamily.InterNetwork, SocketType.Stream),
-        new IPEndPoint(IPAddress.Parse(host.Address), 8080), "", timeout) is { Length: > 0 } answer ? answer : Failed;
+        new IPEndPoint(IPAddress.Parse(address), 8080), "", timeout) is { Length: > 0 } answer ? answer : Failed;
 
     /// <summary>The same. Empty while the host has no client task.</summary>
     public Task<string> ThroughVipAsync(FaultyHost host, TimeSpan? timeout = null) => AskClientAsync(host, "g", timeout);

@@ -31,6 +31,16 @@ public sealed class RobustnessTests
         await tester.PlayAsync(Fault.Blackout, Change.MoveJournal, seconds: 0);
     });
 
+    [Test]
+    [Category("Long")]
+    public Task A_failover_never_has_two_writers_or_two_holders() => Tester.RunAsync("failovers", TestSeed.Next(), async tester =>
+    {
+        foreach (var fault in (Fault[])[Fault.Partition, Fault.PauseDaemon, Fault.PowerOff, Fault.KillDaemon, Fault.OneWayPartition])
+        {
+            await tester.PlayFailoverAsync(fault);
+        }
+    });
+
     /// <summary><c>SWARMNET_FAULT_SECONDS</c> is the duration. <c>SWARMNET_FAULTS</c> names faults, separated by commas.</summary>
     [Test]
     [Category("Long")]

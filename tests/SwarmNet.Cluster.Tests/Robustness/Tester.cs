@@ -75,8 +75,8 @@ internal sealed class Tester(Workload workload, Random random)
         await _invariants.WholeAsync();
         if (fault == Fault.PauseManagers)
         {
-            // The task of db stops itself when it has lost the managers.
-            Assert.That(before.Except(workload.LiveTasks()).Count(), Is.AtMost(1), "tasks that were replaced because managers were paused");
+            // The tasks of db and standby are fenced when they have lost the managers.
+            Assert.That(before.Except(workload.LiveTasks()).Count(), Is.AtMost(2), "tasks that were replaced because managers were paused");
         }
 
         var live = workload.LiveTasks();
@@ -89,6 +89,19 @@ internal sealed class Tester(Workload workload, Random random)
             + $"{workload.Records} records on {workload.JournalHost.Name}");
 
         double Failed(List<FaultyHost> hosts, string? path = null) => workload.Requests.FailedSeconds(since, hosts, path);
+    }
+
+    /// <summary>Strikes the host of <c>standby</c> until that service runs elsewhere.</summary>
+    public async Task PlayFailoverAsync(Fault fault)
+    {
+        var victim = workload.Hosts.Single(host => host.Name == workload.StandbyHosts[^1]);
+        var round = new Round(fault, Change.None, victim, workload.Managers.First(host => host != victim), victim, 0, false, random.Next());
+        await SayAsync($"{round}, and until standby has failed over");
+        var heal = await _faults.StrikeAsync(round);
+        await LabHarness.UntilAsync(() => Task.FromResult(workload.StandbyHosts[^1] != victim.Name), "standby runs elsewhere");
+        await SayAsync("  healing");
+        await heal();
+        await _invariants.WholeAsync();
     }
 
     /// <summary>
@@ -132,7 +145,7 @@ internal sealed class Tester(Workload workload, Random random)
         var logs = Directory.CreateDirectory(Path.Combine(TestContext.CurrentContext.WorkDirectory, workload.Lab.Name)).FullName;
         Array.ForEach(workload.Hosts, host => File.Copy(host.Log, Path.Combine(logs, $"{host.Name}.log"), overwrite: true));
         await TestContext.Out.WriteLineAsync($"The logs are in {logs}.");
-        foreach (var command in new[] { "why", "node ls", "service ps --no-trunc web client db journal" })
+        foreach (var command in new[] { "why", "node ls", "service ps --no-trunc web client db journal standby" })
         {
             var answers = workload.Managers.Select(host => workload.Lab.SwarmAsync(host.Name, command.Split(' ')));
             var answer = await Task.WhenAny(answers);
@@ -153,6 +166,8 @@ internal sealed class Tester(Workload workload, Random random)
         await workload.RemoveStandaloneContainersAsync();
         await _invariants.NothingIsLeftAsync();
         await SayAsync($"{_failures.Count} faults, {workload.Writer.Acknowledged.Count} acknowledged writes");
+        await SayAsync($"two holders for at most {workload.Holders.Longest.TotalSeconds:0.0} s; "
+            + $"standby ran on {string.Join(' ', workload.StandbyHosts)}");
         foreach (var kind in _failures.GroupBy(failure => failure.Fault, failure => failure.Seconds).OrderBy(kind => kind.Key))
         {
             await SayAsync($"{kind.Key}: requests failed for {string.Join(", ", kind.Order())} s");

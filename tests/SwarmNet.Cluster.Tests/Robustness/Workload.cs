@@ -4,12 +4,14 @@ namespace SwarmNet.Cluster.Tests.Robustness;
 
 /// <summary>
 /// Three managers and two workers with a writer through all managers, the request loop, and the services of <c>task.c</c>: <c>web</c>, a
-/// <c>client</c> on every host, <c>db</c>, whose one task writes a volume on one host, and <c>journal</c>, whose volume follows it. Some
-/// hosts also run a standalone container. The network policy lets <c>client</c> connect to <c>web</c>, and not <c>db</c>, which keeps trying.
+/// <c>client</c> on every host, <c>db</c>, whose one task writes a volume on one host, <c>journal</c>, whose volume follows it, and
+/// <c>standby</c>, which fails over to its standby copy. Some hosts also run a standalone container. The network policy lets <c>client</c>
+/// connect to <c>web</c>, and not <c>db</c>, which keeps trying. Hosts on one switch share a floating address.
 /// </summary>
 internal sealed class Workload : IAsyncDisposable
 {
     public const int WebTasks = 5;
+    public const string FloatingAddress = "10.77.0.99";
 
     private readonly CancellationTokenSource _stop = new();
     private readonly FaultClient _reader;
@@ -48,6 +50,11 @@ internal sealed class Workload : IAsyncDisposable
     /// <summary>The host of <c>journal</c>, in a swarm that is whole.</summary>
     public FaultyHost JournalHost => Hosts.Single(host => host.Processes(arguments => arguments is ["journal"]).Count > 0);
 
+    /// <summary>The hosts on which the tasks of <c>standby</c> have started, in their order.</summary>
+    public string[] StandbyHosts => File.ReadAllLines(Path.Combine(Shared, "standby-hosts"));
+
+    public HolderWatch Holders { get; } = new();
+
     public async Task StartAsync()
     {
         await FaultyHost.PrepareLabAsync(Lab, hasSwitch: !SpansNat);
@@ -67,6 +74,11 @@ internal sealed class Workload : IAsyncDisposable
             $"{create} db --constraint node.hostname=={DbHost.Name} --mount src=data,dst=/data "
             + "--container-label swarmnet.fence-after=15s busybox /shared/task db");
         await RunAsync(Hosts[0], $"{create} journal --volume-policy follow --mount src=journal,dst=/data busybox /shared/task journal");
+        await RunAsync(
+            Hosts[0],
+            $"{create} standby --volume-policy follow --label swarmnet.volume-copy-every=15s --label swarmnet.volume-failover=15s "
+            + "--mount src=standby,dst=/data busybox /shared/task standby");
+        await (SpansNat ? Task.CompletedTask : RunAsync(Hosts[0], $"update --floating-address {FloatingAddress}"));
         foreach (var host in Hosts.Where(host => HeldConnections.HasStandalone(host.Name)))
         {
             await RunAsync(host, "network create local");
@@ -89,7 +101,8 @@ internal sealed class Workload : IAsyncDisposable
     public BlindSpell Blindness { get; } = new();
 
     public void StartLoad(int seed) => _running = Task.WhenAll(
-        Requests.LoopAsync(Hosts, _stop.Token), Writer.RunAsync("w", seed, _stop.Token), WatchDiagnosesAsync(_stop.Token));
+        Requests.LoopAsync(Hosts, _stop.Token), Writer.RunAsync("w", seed, _stop.Token), WatchDiagnosesAsync(_stop.Token),
+        Holders.RunAsync(Hosts, _stop.Token));
 
     public async Task StopLoadAsync()
     {

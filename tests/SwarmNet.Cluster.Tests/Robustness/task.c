@@ -4,9 +4,11 @@
 //                and notes a timeout in /shared/denials and a connection in /shared/breaches.
 //   task journal appends numbered records to /data, and a byte to /shared/acknowledged for each that is on disk. It notes a second
 //                writer in /shared/overlaps, and an acknowledged record that it does not find in /shared/losses.
+//   task standby appends to /data, which has standby copies. It notes a second writer on any host in /shared/overlaps, an empty
+//                volume in /shared/losses, and its host in /shared/standby-hosts.
 //   task client  at /shared/$NODE.sock: for 'g' it sends what web answers, for 'r' the addresses of tasks.web
 //   task echo    the standalone container, which takes no lock
-// All but db and journal greet on port 81 with their host name and $NODE, and then echo.
+// All but db, journal and standby greet on port 81 with their host name and $NODE, and then echo.
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -140,6 +142,23 @@ static void journal(void) {
     }
 }
 
+static void standby(void) {
+    int hosts = must(open("/shared/standby-hosts", O_WRONLY | O_APPEND), "hosts");
+    int log = must(open("/data/log", O_WRONLY | O_APPEND | O_CREAT | O_SYNC, 0600), "log");
+    if (flock(must(open("/shared/standby-lock", O_RDONLY | O_CREAT, 0600), "lock"), LOCK_EX | LOCK_NB) != 0) {
+        dprintf(must(open("/shared/overlaps", O_WRONLY | O_APPEND), "overlaps"), "%s beside another standby\n", name);
+    }
+    if (lseek(hosts, 0, SEEK_END) > 0 && lseek(log, 0, SEEK_END) == 0) {
+        dprintf(must(open("/shared/losses", O_WRONLY | O_APPEND), "losses"), "%s has an empty volume\n", name);
+    }
+    dprintf(log, "%s\n", name);
+    must(fsync(must(open("/data", O_RDONLY), "/data")), "fsync");
+    dprintf(hosts, "%s\n", getenv("NODE"));
+    for (;; usleep(300000)) {
+        dprintf(log, "%s\n", name);
+    }
+}
+
 static void get(int peer, struct addrinfo *web) {
     struct timeval timeout = {.tv_sec = 2};
     char answer[65] = "";
@@ -192,6 +211,9 @@ int main(int count, char **arguments) {
     must(flock(must(open(path, O_RDONLY | O_CREAT, 0600), path), LOCK_EX), "flock");
     if (count == 2 && strcmp(arguments[1], "journal") == 0) {
         journal();
+    }
+    if (count == 2 && strcmp(arguments[1], "standby") == 0) {
+        standby();
     }
     if (count == 2) {
         (strcmp(arguments[1], "web") == 0 ? web : strcmp(arguments[1], "db") == 0 ? db : client)();

@@ -18,6 +18,7 @@ public sealed partial class AlertRuleTests
         ("swarmnet_port_connections_refused_total{server_port='80'}", "7", "7+1", "SwarmPortRefusesClients"),
         ("swarmnet_service_job_failed{swarm_service_name='backup'}", "0", "1", "SwarmJobFailed"),
         ("swarmnet_service_tasks_waiting_for_volume{swarm_service_name='db'}", "0", "1", "SwarmTaskWaitsForVolume"),
+        ("swarmnet_volume_standby_overdue{swarm_service_name='db',volume='data'}", "0", "1", "SwarmStandbyCopyOverdue"),
         ("swarmnet_certificate_remaining_seconds{kind='node'}", "1600000", "1200000", "SwarmCertificateNotRenewed"),
         ("swarmnet_certificate_remaining_seconds{kind='root'}", "8000000", "7000000", "SwarmRootCertificateExpires"),
         ("swarmnet_disk_used_ratio{}", "0.89", "0.91", "SwarmDiskAlmostFull"),

@@ -84,7 +84,7 @@ internal static class LabSetup
         {
             if (node.Host.IsAlive)
             {
-                await LabTeardown.KillAndWaitAsync(node.Host.Pid).ConfigureAwait(false);
+                await LabTeardown.KillAndWaitAsync(node.Host.Pid, paths.NodeCgroup(node.Name)).ConfigureAwait(false);
             }
 
             return;

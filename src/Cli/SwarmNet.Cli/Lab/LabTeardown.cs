@@ -22,7 +22,7 @@ internal static class LabTeardown
 
             foreach (var pid in found)
             {
-                await KillAndWaitAsync(pid).ConfigureAwait(false);
+                await KillAndWaitAsync(pid, paths.CgroupParent).ConfigureAwait(false);
             }
         }
 
@@ -36,7 +36,9 @@ internal static class LabTeardown
     }
 
     /// <summary>Ends a process; with a host's first one the kernel ends everything in its process namespace.</summary>
-    public static async Task KillAndWaitAsync(int pid)
+    /// <param name="pid">The process.</param>
+    /// <param name="cgroup">The containers that end with it. It would wait for ever for one that is frozen.</param>
+    public static async Task KillAndWaitAsync(int pid, string? cgroup = null)
     {
         var mark = ProcessMark.Of(pid);
         _ = kill(pid, SIGKILL);
@@ -49,6 +51,7 @@ internal static class LabTeardown
             }
 
             await Task.Delay(10).ConfigureAwait(false);
+            (cgroup is null ? null : CgroupHierarchies.Detect().Open(cgroup))?.Kill();
         }
     }
 }

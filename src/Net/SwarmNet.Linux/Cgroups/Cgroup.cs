@@ -55,6 +55,12 @@ public sealed class Cgroup
                 _ = kill(pid, SIGKILL);
             }
         }
+
+        // A process that version 1 has frozen dies only when it is thawed.
+        foreach (string folder in Folders.Where(folder => File.Exists(folder + "/freezer.state")))
+        {
+            Thaw(folder);
+        }
     }
 
     /// <summary>
@@ -123,6 +129,19 @@ public sealed class Cgroup
             {
                 Write(folder + file, File.ReadAllText(parent + file).Trim());
             }
+        }
+    }
+
+    private static void Thaw(string folder)
+    {
+        try
+        {
+            Write(folder + "/freezer.state", "THAWED");
+            Array.ForEach(Directory.GetDirectories(folder), Thaw);
+        }
+        catch (Exception e) when (e is DirectoryNotFoundException or LinuxException { Errno: Errno.ENOENT or Errno.ENODEV })
+        {
+            // It has been removed meanwhile.
         }
     }
 

@@ -132,7 +132,8 @@ public sealed class EngineApiServer : IAsyncDisposable
         var pump = new StoreEventPump(() => Quietly(cluster)?.Store, () => options.Node.ManagerChanged, options.Events, options.Time);
         var mover = new Features.Volumes.VolumeMover(
             () => Quietly(cluster) is { } own ? (own.Store, own.NodeId) : null, () => options.Node.ManagerChanged,
-            (source, move) => new VolumeCopier(new NodeClient(options, cluster), source, move), options.Time);
+            (source, move) => new VolumeCopier(new NodeClient(options, cluster), source, move),
+            new StandbyCopier(new NodeClient(options, cluster), options.Time).CopyAsync, options.Time);
         return new EngineApiServer(application, Task.WhenAll(pump.RunAsync(stopping.Token), mover.RunAsync(stopping.Token)), stopping,
             sockets, tunnel)
         {

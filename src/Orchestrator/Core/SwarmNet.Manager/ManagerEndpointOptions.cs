@@ -26,6 +26,9 @@ public sealed class ManagerEndpointOptions
     /// </summary>
     internal IPAddress? AdvertisedAddress { get; init; }
 
+    /// <summary>See <see cref="SwarmManager.ConfirmReadAsync"/>. A store without Raft is always current.</summary>
+    internal Func<CancellationToken, Task> ConfirmRead { get; init; } = _ => Task.CompletedTask;
+
     /// <summary>The way to the leader while it is another manager; null = there is none but this one.</summary>
     internal LeaderLink? Leader { get; init; }
 

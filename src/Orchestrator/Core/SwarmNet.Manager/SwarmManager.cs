@@ -188,6 +188,7 @@ public sealed class SwarmManager : IAsyncDisposable
                 AdvertisedAddress = IPEndPoint.TryParse(_options.AdvertiseAddr, out var advertised) ? advertised.Address : null,
                 Store = Store,
                 Certificate = () => Security.Certificate,
+                ConfirmRead = ConfirmReadAsync,
                 Leader = _link,
                 AcceptRaft = _connections.AcceptAsync,
                 Api = _options.Api,

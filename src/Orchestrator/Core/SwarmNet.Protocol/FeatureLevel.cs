@@ -51,11 +51,14 @@ public static class FeatureLevel
     /// <summary>Can hold a floating address, and as a leader chooses its candidates.</summary>
     public const uint FloatingAddresses = 14;
 
+    /// <summary>Sends and keeps standby copies of volumes, and fences their containers. As a leader, it fails over to them.</summary>
+    public const uint StandbyCopies = 15;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => FloatingAddresses;
+    public static uint Current => StandbyCopies;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

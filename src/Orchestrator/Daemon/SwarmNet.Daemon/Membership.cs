@@ -17,6 +17,7 @@ using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Daemon;
@@ -68,6 +69,9 @@ internal sealed class Membership : IAsyncDisposable
 
     public required FloatingNode Floating { get; init; }
 
+    /// <summary>Null if the engine keeps no volumes.</summary>
+    public required LeaseKeeper? Leases { get; init; }
+
     public NodeGossip Gossip => _gossip;
 
     public AgentSession Session => _session;
@@ -115,6 +119,8 @@ internal sealed class Membership : IAsyncDisposable
             var floating = Own(new FloatingNode(
                 current.AtStart.SwarmState, security.Certificate.Identity.NodeId, current.AtStart.FloatingAddressCommand, engine.Problems,
                 loggers.CreateLogger<FloatingNode>()));
+            var leases = engine.Volumes is { } leased ? Own(new LeaseKeeper(leased, current.AtStart.SwarmState)) : null;
+            await (leases?.StartAsync() ?? Task.CompletedTask);
             var listen = file.ListenEndPoint;
             var advertise = file.AdvertiseAddress;
             var network =
@@ -140,6 +146,7 @@ internal sealed class Membership : IAsyncDisposable
                 {
                     floating.UsePlan(message.Node);
                     reporter?.UseOrders(message.Node);
+                    leases?.Use(message.Node);
                     await network.UseKeysAsync(message.NetworkBootstrapKeys, token);
                     if (message.Node is not null)
                     {
@@ -153,7 +160,7 @@ internal sealed class Membership : IAsyncDisposable
             engine.ContainerNetworks.Swarm = executor.Attachments;
             await worker.StartAsync(cancellationToken);
             var tunnels = new TunnelOpener(EngineApiServer.TunnelSocketBeside(current.AtStart.Socket), loggers.CreateLogger<TunnelOpener>());
-            ISessionFeature[] volumes = reporter is null ? [] : [reporter];
+            ISessionFeature[] volumes = reporter is null || leases is null ? [] : [reporter, leases];
             var session = Own(AgentSession.Start(new AgentSessionOptions
             {
                 StateDirectory = current.AtStart.SwarmState,
@@ -187,6 +194,7 @@ internal sealed class Membership : IAsyncDisposable
             {
                 Bench = bench,
                 Floating = floating,
+                Leases = leases,
                 WireGuard = wireGuard,
                 Watches = [Own(disk.Start(TimeProvider.System)), Own(TaskFence.Start(worker, session.Contact, TimeProvider.System))],
             };
@@ -320,6 +328,7 @@ internal sealed class Membership : IAsyncDisposable
 
         await _session.DisposeAsync();
         await _worker.DisposeAsync();
+        await (Leases?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _database.DisposeAsync();
         await _executor.DisposeAsync();
         Probes.Dispose();

@@ -60,6 +60,13 @@ internal sealed partial class RemedyRunner(SimSwarm swarm, Action<string> log)
 
         // Only data that somebody has given up already may be out of the reach of every remedy.
         var lossy = remedies[true].Select(Commands).ToList();
+        if (lossy.Find(one => one is [[_, "failover", _]]) is [[_, _, var volume]] && swarm.Standbys.FailOver(volume) is null)
+        {
+            log($"swarm volume failover {volume}");
+            return;
+        }
+
+        lossy.RemoveAll(one => one is [[_, "failover", _]]);
         var commands = lossy.Find(one => one is [[_, "move", .., var name, var node]] && swarm.Ledger.Keeps(name)
                 && swarm.Ledger.CanRevive(name, swarm.Host(node)))
             ?? (lossy.Count == 0 ? [] : lossy[swarm.Cluster.Random.Next(lossy.Count)]);

@@ -24,6 +24,12 @@ internal sealed class SimDisk : IVolumeDisk
 
     public VolumeStamp? StampOf(string volume) => Volumes.GetValueOrDefault(volume)?.Stamp;
 
+    public List<string> StandbysOf(VolumeStamp stamp) =>
+    [
+        .. Volumes.Where(one => one.Value.Stamp is { State: VolumeStamp.Types.State.Standby } own
+            && (own.Name, own.Identity) == (stamp.Name, stamp.Identity)).Select(one => one.Key),
+    ];
+
     public string FingerprintOf(string volume) => $"{Volumes[volume].Writes.LastOrDefault()}";
 
     public bool IsMounted(string volume) => Mounts.Values.Any(uses => uses.Exists(use => use.Name == volume));

@@ -17,6 +17,11 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
     private ReportVolumesRequest? _reported;
     private ulong _seenIndex;
 
+    // When each volume's lease ends. The names outlive a crash.
+    private Dictionary<string, DateTimeOffset> _leases = [];
+    private VolumeLeases _enforced = new();
+    private DateTimeOffset _renewedAt;
+
     public string Name => name;
 
     public SimDisk Disk { get; } = new();
@@ -24,6 +29,9 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
     public List<string> NodeIds { get; } = [];
 
     public bool IsUp { get; private set; } = true;
+
+    /// <summary>Whether its containers run although the swarm does not hear from it, as with a partition or a frozen daemon.</summary>
+    public bool IsCutOff { get; private set; }
 
     /// <summary>Its node in the store; null if the swarm has removed it, or was restored from a backup that lacks it.</summary>
     public Node? Node => _agent is null ? null : cluster.View.Nodes.Get(_agent.Id);
@@ -43,20 +51,27 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
         cluster.UpdateNode(_agent.Id, node =>
             (node.Description.Hostname, node.Description.MovesVolumes, node.Description.FeatureLevel) = (name, true, level));
         Disk.Mounts.Clear();
+        (_leases, _enforced) = ([], new());
         Start();
     }
 
     public void Crash()
     {
-        IsUp = false;
+        CutOff();
+        (IsCutOff, _leases, _enforced) = (false, _leases.ToDictionary(one => one.Key, _ => DateTimeOffset.MinValue), new());
         Disk.Mounts.Clear();
+    }
+
+    public void CutOff()
+    {
+        (IsUp, IsCutOff) = (false, true);
         _agent!.Kill();
     }
 
     /// <summary>Boots, or opens a new session.</summary>
     public void Start()
     {
-        (IsUp, IsIdle, _reported, _seenIndex) = (true, false, null, 0);
+        (IsUp, IsCutOff, IsIdle, _reported, _seenIndex) = (true, false, false, null, 0);
         _agent!.Return(rebooted: false);
         _agent.Wake();
     }
@@ -70,11 +85,19 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
     public void Act()
     {
         IsIdle = true;
+        Disk.Mounts.Where(one => !one.Value.TrueForAll(HasLease)).ToList().ForEach(one => Disk.Mounts.Remove(one.Key));
+        if (IsCutOff)
+        {
+            return;
+        }
+
         if (!IsUp || Node is not { } node)
         {
             Disk.Mounts.Clear();
             return;
         }
+
+        Renew(node);
 
         // After a restore, the store and the host disagree about what runs.
         var tasks = cluster.View.TasksOfNode(node.Id);
@@ -89,6 +112,24 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
         if (!IsIdle && cluster.Random.Next(3) > 0)
         {
             Work(node);
+        }
+    }
+
+    private bool HasLease(VolumeUse use) => _leases.GetValueOrDefault(use.Name, DateTimeOffset.MaxValue) > cluster.Now;
+
+    /// <summary>Some answers are lost.</summary>
+    private void Renew(Node node)
+    {
+        if ((_leases.Count > 0 || node.Volumes.Any(volume => volume.LeaseSeconds > 0)) && node.Status.State != NodeState.Down
+            && cluster.Now - _renewedAt >= TimeSpan.FromMilliseconds(200))
+        {
+            var granted = new VolumeLeases();
+            cluster.Commit(transaction => granted = VolumeCatalogService.Renew(transaction, node.Id, _enforced));
+            if (cluster.Random.Next(4) > 0)
+            {
+                (_renewedAt, _enforced) = (cluster.Now, granted);
+                _leases = granted.Seconds.ToDictionary(one => one.Key, one => cluster.Now.AddSeconds(one.Value));
+            }
         }
     }
 
@@ -145,7 +186,7 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
         }
 
         var uses = VolumeUse.Of(task);
-        if (!uses.TrueForAll(use => StampRules.MayMount(use.Name, Disk.StampOf(use.Name))))
+        if (!uses.TrueForAll(use => StampRules.MayMount(use.Name, Disk.StampOf(use.Name)) && (state == TaskState.Ready || HasLease(use))))
         {
             return false;
         }

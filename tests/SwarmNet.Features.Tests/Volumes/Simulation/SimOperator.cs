@@ -6,7 +6,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Features.Tests.Volumes.Simulation;
 
 /// <summary>Does what operators do, in seeded order, and often before the last step has taken effect.</summary>
-internal sealed class SimOperator(SimSwarm swarm)
+internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false)
 {
     private const int Steps = 16;
 
@@ -26,7 +26,15 @@ internal sealed class SimOperator(SimSwarm swarm)
             Deploy, Deploy, AddVolume, Drain, Drain, Activate, Constrain, StopOrStart, Move, Move, Move, Prune, Release, RemoveCopy,
             BackUp, BackUp, Restore, Restore, RemoveNode, Return, Return, Crash, PowerOff, FailOver, FailCopy,
         ];
-        Log.Add(Create(SimSwarm.Service("db", Pick(["stay", "follow", "follow"]), Pick<string[]>([["data"], ["data", "wal"]]))));
+        var db = SimSwarm.Service("db", Pick(["stay", "follow", "follow"]), Pick<string[]>([["data"], ["data", "wal"]]));
+        if (usesStandbys)
+        {
+            steps = [.. steps, LoseWriter, LoseWriter, LoseWriter, LoseWriter, Wait, Wait, Wait, AskFailover, AskFailover, SetFailover];
+            db.Annotations.Labels["swarmnet.volume-copy-every"] = "5s";
+            SetFailover(db);
+        }
+
+        Log.Add(Create(db));
         for (var done = 0; done < Steps;)
         {
             // Half of the steps come while the one before is under way.
@@ -142,7 +150,11 @@ internal sealed class SimOperator(SimSwarm swarm)
         return target.Node is not null && swarm.Move(volume, null, target) is null ? $"move {volume} to {target.Name}" : null;
     }
 
-    private string? Prune() => With(host => host.IsUp && IsStamped(host), "prune", host => host.Prune());
+    private string? Prune() => With(host => host.IsUp && IsStamped(host), "prune", host =>
+    {
+        swarm.Ledger.Pruning();
+        host.Prune();
+    });
 
     /// <summary>Until a new volume has its stamp, the containers of its first task keep it from being pruned.</summary>
     private static bool IsStamped(SimHost host) => host.Node is { } node && (!Stamps.AreKeptBy(node) || host.Disk.Volumes.All(one =>
@@ -199,6 +211,55 @@ internal sealed class SimOperator(SimSwarm swarm)
     });
 
     private string? PowerOff() => With(host => host.IsUp, "power off", swarm.PowerOff);
+
+    private string? LoseWriter() => _random.Next(2) == 0
+        ? With(host => host.IsConnected && host.Disk.IsMounted("data"), "cut off", swarm.CutOff)
+        : With(host => host.IsConnected && host.Disk.IsMounted("data"), "power off", swarm.PowerOff);
+
+    private string Wait()
+    {
+        var ticks = Pick([60, 200]);
+        for (var tick = 0; tick < ticks; tick++)
+        {
+            swarm.Tick();
+            if (tick % 20 == 0)
+            {
+                swarm.Ledger.WriteAll();
+            }
+        }
+
+        return $"wait {ticks / 10} s";
+    }
+
+    /// <summary>Whenever <c>why</c> offers it, it works, unless the fence has not ended yet.</summary>
+    private string? AskFailover()
+    {
+        var remedies = new RemedyRunner(swarm, Log.Add);
+        if (swarm.Waiting.Select(task => remedies.Reason(task)?.Remedies.FirstOrDefault(remedy => remedy.Command.Contains(" failover ")))
+            .FirstOrDefault(remedy => remedy is not null) is not { } offered)
+        {
+            return null;
+        }
+
+        return swarm.Standbys.FailOver(offered.Command.Split(' ')[^1]) is { } refusal && !refusal.Contains("fail over yet")
+            ? throw new VolumeViolation($"the remedy `{offered.Command}` is refused: {refusal}")
+            : offered.Command;
+    }
+
+    private string SetFailover()
+    {
+        swarm.Update("db", SetFailover);
+        return $"set the failover to {swarm.View.Services.FindByName("db")!.Spec.Annotations.Labels}";
+    }
+
+    private void SetFailover(ServiceSpec spec)
+    {
+        spec.Annotations.Labels.Remove("swarmnet.volume-failover");
+        if (Pick([null, "15s", "15s", "30s"]) is { } time)
+        {
+            spec.Annotations.Labels["swarmnet.volume-failover"] = time;
+        }
+    }
 
     private string FailOver()
     {

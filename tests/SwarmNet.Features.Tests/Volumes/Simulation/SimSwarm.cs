@@ -19,6 +19,7 @@ internal sealed class SimSwarm : IAsyncDisposable
         Cluster = new SimCluster(seed);
         Cluster.KeepHistory(1);
         Ledger = new WriteLedger(this);
+        Standbys = new SimStandbys(this);
         Hosts = [.. Enumerable.Range(1, hosts).Select(number => new SimHost(Cluster, $"h{number}", level, Ledger.Started))];
         Hosts.ForEach(host => host.Join());
     }
@@ -26,6 +27,8 @@ internal sealed class SimSwarm : IAsyncDisposable
     public SimCluster Cluster { get; }
 
     public WriteLedger Ledger { get; }
+
+    public SimStandbys Standbys { get; }
 
     public List<SimHost> Hosts { get; }
 
@@ -127,10 +130,13 @@ internal sealed class SimSwarm : IAsyncDisposable
     public void PowerOff(SimHost host)
     {
         host.Crash();
-        if (host.Node is { } node)
-        {
-            Cluster.UpdateNode(node.Id, stored => stored.Status.State = NodeState.Down);
-        }
+        MarkDown(host);
+    }
+
+    public void CutOff(SimHost host)
+    {
+        host.CutOff();
+        MarkDown(host);
     }
 
     public void RemoveNode(Node node) =>
@@ -163,9 +169,11 @@ internal sealed class SimSwarm : IAsyncDisposable
 
     public void Tick()
     {
-        Hosts.ForEach(host => host.Act());
+        Standbys.CheckingRemovals(() => Hosts.ForEach(host => host.Act()));
         Copy();
+        Standbys.Copy();
         Cluster.Advance(s_tick);
+        Standbys.CheckNewFailovers(isAsked: false);
         Ledger.CheckNewMoves();
     }
 
@@ -194,6 +202,18 @@ internal sealed class SimSwarm : IAsyncDisposable
     ]);
 
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+
+    private void MarkDown(SimHost host)
+    {
+        if (host.Node is { } node)
+        {
+            Cluster.UpdateNode(node.Id, stored =>
+            {
+                stored.Status.State = NodeState.Down;
+                stored.Outages.Add(new NodeOutage { DownAt = Google.Protobuf.WellKnownTypes.Timestamp.FromDateTimeOffset(Cluster.Now) });
+            });
+        }
+    }
 
     /// <summary>The mover's part. It delivers one volume in each turn, so that a fault can come between two of a group.</summary>
     private void Copy()

@@ -21,6 +21,26 @@ public sealed class VolumeSimulationTests
         Assert.That(failures.Count, Is.Zero, () => string.Join("\n\n", failures));
     }
 
+    [Test]
+    public async Task With_standby_copies_a_failover_loses_only_the_last_writes_and_never_has_two_writers()
+    {
+        var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "120", CultureInfo.InvariantCulture);
+        var (failures, played) = (new List<string>(), new List<SimStandbys>());
+        foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
+        {
+            failures.AddRange(await PlayAsync(seed, FeatureLevel.StandbyCopies, played) is { } failure ? [failure] : []);
+        }
+
+        Assert.That(failures.Count, Is.Zero, () => string.Join("\n\n", failures));
+        TestContext.Out.WriteLine($"{played.Sum(one => one.Copies)} copies; {played.Sum(one => one.AutomaticFailovers)} automatic and "
+            + $"{played.Sum(one => one.AskedFailovers)} requested failovers");
+        Assert.That(played.Sum(one => one.AutomaticFailovers + one.AskedFailovers), Is.Positive);
+    }
+
+    [TestCase(280347513, TestName = "An_activation_that_a_crash_has_interrupted_is_completed")]
+    public async Task A_rare_order_of_steps_with_standby_copies_passes(int seed) =>
+        Assert.That(await PlayAsync(seed, FeatureLevel.StandbyCopies, []), Is.Null);
+
     [TestCase(326749941, TestName = "A_reader_does_not_start_on_an_unused_copy_while_a_writer_starts_elsewhere")]
     [TestCase(326744025, TestName = "Why_does_not_offer_to_go_back_when_that_would_be_refused")]
     [TestCase(326759752, TestName = "A_copy_can_be_adopted_when_the_lost_one_has_no_slots")]
@@ -45,10 +65,11 @@ public sealed class VolumeSimulationTests
         Assert.Fail($"No seed has shown \"{violation}\".");
     }
 
-    private static async Task<string?> PlayAsync(int seed, uint level)
+    private static async Task<string?> PlayAsync(int seed, uint level, List<SimStandbys>? standbys = null)
     {
         await using var swarm = new SimSwarm(seed, level: level);
-        var person = new SimOperator(swarm);
+        var person = new SimOperator(swarm, usesStandbys: standbys is not null);
+        standbys?.Add(swarm.Standbys);
         try
         {
             person.Play();

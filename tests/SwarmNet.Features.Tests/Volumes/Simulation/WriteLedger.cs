@@ -22,6 +22,9 @@ internal sealed class WriteLedger(SimSwarm swarm)
     private readonly HashSet<string> _forked = [];
     private readonly HashSet<string> _reopened = [];
 
+    // The last writes of copies that a failover has left behind, which their hosts must keep until somebody deletes them.
+    private readonly List<(SimHost Host, string Name, int Write)> _left = [];
+
     // Volumes of which the restored swarm has no record.
     private HashSet<string> _forgotten = [];
     private int _writes;
@@ -34,6 +37,26 @@ internal sealed class WriteLedger(SimSwarm swarm)
     public bool CanRevive(string name, SimHost host) => IsNewest(name, host) || (!host.Disk.Has(name) && Holders(name).Contains(host));
 
     public bool Keeps(string name) => _last.ContainsKey(name);
+
+    public bool HasForked(string name) => _forked.Contains(name);
+
+    /// <summary>From now on, the standby copy's writes are those that must be kept.</summary>
+    public void FailedOver(string name, SimHost lost, IReadOnlyList<int>? writes)
+    {
+        if (lost.Disk.Volumes.GetValueOrDefault(name)?.Writes is [.., var newest])
+        {
+            _left.Add((lost, name, newest));
+        }
+
+        GiveUp(name, null);
+        if (writes is [.., var last] && !_split.Contains(name))
+        {
+            _last[name] = last;
+        }
+    }
+
+    /// <summary>Released copies may be pruned.</summary>
+    public void Pruning() => _left.Clear();
 
     public void Started(SimHost host, SwarmTask task)
     {
@@ -59,8 +82,9 @@ internal sealed class WriteLedger(SimSwarm swarm)
         Write(host, VolumeUse.Of(task));
     }
 
-    /// <summary>Every running task writes.</summary>
-    public void WriteAll() => swarm.Hosts.ForEach(host => host.Disk.Mounts.Values.ToList().ForEach(uses => Write(host, uses)));
+    /// <summary>Every running task writes. Nothing is promised for what a host that is cut off writes after it was given up.</summary>
+    public void WriteAll() => swarm.Hosts.ForEach(host => host.Disk.Mounts.Values.ToList().ForEach(uses =>
+        Write(host, host.IsCutOff ? uses.FindAll(use => Keeps(use.Name) && !HasForked(use.Name)) : uses)));
 
     /// <summary>A command has asked to go on without a host's copy, or without whichever is the newest.</summary>
     public void GiveUp(string name, SimHost? host)
@@ -80,6 +104,14 @@ internal sealed class WriteLedger(SimSwarm swarm)
     /// </summary>
     public void Removing(string name, SimHost host)
     {
+        _left.Clear();
+        if (host.Disk.StampOf(name) is { State: VolumeStamp.Types.State.Standby } standby)
+        {
+            // Until a task has written to it, it may be all that a failover has.
+            _ = HasForked(standby.Name) && Holders(standby.Name).Contains(host) && _last.Remove(standby.Name);
+            swarm.Standbys.WasOneRemoved = true;
+        }
+
         if (_forgotten.Contains(name) && host.Disk.StampOf(name) is null)
         {
             GiveUp(name, host);
@@ -97,6 +129,12 @@ internal sealed class WriteLedger(SimSwarm swarm)
         if (_last.Keys.FirstOrDefault(name => Holders(name).Count == 0) is { } lost)
         {
             throw new VolumeViolation($"the newest copy of volume {lost} has been deleted: no disk has write {_last[lost]}");
+        }
+
+        if (_left.Find(one => !swarm.Hosts.Exists(host => host.Disk.Volumes.Values.Any(volume => volume.Writes.Contains(one.Write))))
+            is ({ } owner, var name, _))
+        {
+            throw new VolumeViolation($"what a failover of volume {name} has left on {owner.Name} has been deleted");
         }
     }
 

@@ -48,7 +48,8 @@ internal sealed class ClusterVolumeCommands : CliFeature
                     ["Name"] = volume.Text("Name"),
                     ["Size"] = volume.At("Size").Exists && volume.Number("Size") >= 0 ? Humanize.Size(volume.Number("Size")) : "N/A",
                     ["Users"] = string.Join(", ", volume.Items("Users").Select(user => user.Text())),
-                    ["Status"] = volume.Text("Status"),
+                    ["Status"] = volume.Text("Status") + (volume.Text("CopiedAt").Length == 0 ? ""
+                        : $" ({Humanize.Duration(invocation.Context.Time.GetUtcNow() - volume.Time("CopiedAt"))} old)"),
                     ["Generation"] = volume.Number("Generation") is > 0 and var generation ? $"{generation}" : "",
                 },
             ]);

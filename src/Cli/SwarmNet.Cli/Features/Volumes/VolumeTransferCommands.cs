@@ -8,7 +8,7 @@ using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Features.Volumes;
 
-/// <summary><c>volume move</c>, <c>volume export</c> and <c>volume import</c>.</summary>
+/// <summary><c>volume move</c>, <c>volume failover</c>, <c>volume export</c> and <c>volume import</c>.</summary>
 internal static class VolumeTransferCommands
 {
     private const string NodeHelp = "Node of the volume (default: the one with its current copy)";
@@ -28,6 +28,15 @@ internal static class VolumeTransferCommands
                 flags.AddText("from", NodeHelp);
             },
             Run = Move,
+        },
+        new()
+        {
+            Use = "failover VOLUME",
+            Short = "Go on from the standby copy of a volume whose node is down",
+            Long = "Go on from the newest standby copy of a volume whose node is down, and of the volumes that belong with it.\n"
+                + "What was written after that copy is lost to the swarm, and stays on the old node.",
+            Example = "{0} volume failover data",
+            Run = FailOver,
         },
         new()
         {
@@ -75,6 +84,24 @@ internal static class VolumeTransferCommands
             return state.IsTrue("Done");
         });
         invocation.Out.WriteLine(isOver ? name : "Operation continuing in background.");
+        return 0;
+    }
+
+    private static int FailOver(Invocation invocation)
+    {
+        var client = invocation.Context.Client;
+        var begun = ClusterList.Ask(() => client.Post($"{PathOf(invocation)}/failover"));
+        var names = begun.Items("Volumes").ConvertAll(name => name.Text());
+        invocation.Error.WriteLine($"The standby copy on {begun.Text("Node")} takes over. That loses {begun.Text("Loses")}. "
+            + $"{begun.Text("LostNode")} keeps its data, and will not use it again.");
+        var isOver = Convergence.Wait(invocation.Context, () => names.TrueForAll(name =>
+        {
+            var state = client.Get($"/swarmnet/cluster/volumes/{Query.Escape(name)}/move?to={Query.Escape(begun.Text("NodeID"))}");
+            return state.Text("Error") is { Length: > 0 } error
+                ? throw new CliException($"volume {name} has not failed over: {error}")
+                : state.IsTrue("Done");
+        }));
+        invocation.Out.WriteLine(isOver ? string.Join('\n', names) : "Operation continuing in background.");
         return 0;
     }
 

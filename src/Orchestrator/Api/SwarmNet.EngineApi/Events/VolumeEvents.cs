@@ -5,7 +5,7 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Events;
 
-/// <summary>The swarm's events about volumes that are left behind, moved or released, which Docker does not have.</summary>
+/// <summary>The swarm's events about volumes that are left behind, moved, copied or released, which Docker does not have.</summary>
 internal static class VolumeEvents
 {
     public static IEnumerable<EngineEvent> Of(StoreEvent change, DateTimeOffset now)
@@ -41,6 +41,20 @@ internal static class VolumeEvents
                 else if (copy.Volume.IsReleased && !old.IsReleased)
                 {
                     yield return Event("release", copy, []);
+                }
+                else if (copy.IsReplaced && old.ReplacedId != copy.Volume.ReplacedId)
+                {
+                    yield return Event("failover", copy, []);
+                }
+                else if (copy.Volume.Attempt is { } attempt && attempt.CopyId != old.Attempt?.CopyId)
+                {
+                    yield return attempt.Failure.Length > 0 ? Event("copy-failed", copy, new() { ["reason"] = attempt.Failure })
+                        : Event("copy", copy, new()
+                        {
+                            ["target"] = attempt.TargetId,
+                            ["frozenMilliseconds"] = $"{attempt.FrozenMilliseconds}",
+                            ["bytes"] = $"{attempt.Bytes}",
+                        });
                 }
             }
         }

@@ -48,6 +48,7 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
             ["Users"] = new JsonArray([.. copy.Volume.Users.Concat(copy.Volume.LeftBy).Select(slot => JsonValue.Create(slot))]),
             ["Status"] = copy.Status,
             ["Generation"] = copy.Volume.Stamp?.Generation,
+            ["CopiedAt"] = copy.Volume.Stamp is { State: VolumeStamp.Types.State.Standby } stamp ? stamp.CopiedAt.ToDateTime() : null,
         });
         items.AddRange(known.Values);
         foreach (var volume in NodeAnswer.Objects(

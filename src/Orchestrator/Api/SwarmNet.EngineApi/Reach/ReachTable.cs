@@ -23,7 +23,7 @@ internal static class ReachTable
         ("GET" or "HEAD" or "PUT", ["containers", _, "archive"]) or ("GET", ["containers", _, "export"]) => ReachLevel.All,
         ("POST", ["containers", _, "exec" or "attach" or "resize" or "kill" or "stop"] or ["exec", _, "start" or "resize"]) => ReachLevel.All,
         ("GET" or "PUT", ["swarmnet", "volumes", _, "archive"]) or ("POST", ["swarmnet", "volumes", _, "install"]) => ReachLevel.All,
-        ("POST", ["swarmnet", "volumes", _, "offer" or "fetch"]) => ReachLevel.All,
+        ("POST", ["swarmnet", "volumes", _, "offer" or "fetch" or "snapshot" or "send" or "receive"]) => ReachLevel.All,
         ("DELETE", ["containers" or "volumes", _] or ["images", _, ..]) => ReachLevel.All,
         _ => null,
     };

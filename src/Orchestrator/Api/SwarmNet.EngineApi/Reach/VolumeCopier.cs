@@ -31,14 +31,20 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, VolumeMove mov
         null,
         cancellationToken);
 
-    public async Task<string> StageAsync(string name, CancellationToken cancellationToken)
+    /// <summary>A volume's labels and options, as the parameter <c>like</c>.</summary>
+    public static async Task<string> LikeAsync(NodeClient nodes, string nodeId, string name, CancellationToken cancellationToken)
     {
-        var volume = await nodes.AskAsync(source.Id, "GET", $"/volumes/{name}", null, cancellationToken);
-        var like = Uri.EscapeDataString(new JsonObject
+        var volume = await nodes.AskAsync(nodeId, "GET", $"/volumes/{name}", null, cancellationToken);
+        return Uri.EscapeDataString(new JsonObject
         {
             ["Labels"] = NodeAnswer.At(volume, "Labels")?.DeepClone(),
             ["Options"] = NodeAnswer.At(volume, "Options")?.DeepClone(),
         }.ToJsonString());
+    }
+
+    public async Task<string> StageAsync(string name, CancellationToken cancellationToken)
+    {
+        var like = await LikeAsync(nodes, source.Id, name, cancellationToken);
         var id = _triesDirect ? await TryDirectAsync(name, like, cancellationToken) : null;
         _triesDirect = id is not null;
         return id ?? await RelayAsync(name, like, cancellationToken);
@@ -71,7 +77,7 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, VolumeMove mov
         }
     }
 
-    private static long Number(JsonNode? message, string name) =>
+    public static long Number(JsonNode? message, string name) =>
         NodeAnswer.At(message, name) is JsonValue value && value.TryGetValue<long>(out var number) && number > 0 ? number : 0;
 
     /// <summary>A source that cannot read its volume leaves the target with a short archive, and only the source knows why.</summary>

@@ -2,12 +2,19 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using SwarmNet.Ca;
+using SwarmNet.Engine;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.EngineApi.Reach;
+using SwarmNet.Features.Migration;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.Volumes.Standbys;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
+using static SwarmNet.Protocol.VolumeStamp.Types;
 
 namespace SwarmNet.EngineApi.Runtime;
 
@@ -19,6 +26,8 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
     private readonly VolumeTransfers? _transfers =
         options is { Volumes: { } store, Containers: { } containers } ? new VolumeTransfers(store, containers) : null;
 
+    private readonly VolumeSnapshots? _snapshots = options.Volumes is { } volumes ? new VolumeSnapshots(volumes, options.Time) : null;
+
     public IEnumerable<ApiRoute> All =>
     [
         new("GET", "/swarmnet/volumes/{name}/archive", request =>
@@ -28,8 +37,17 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         new("POST", "/swarmnet/volumes/{name}/offer", OfferAsync),
         new("POST", "/swarmnet/volumes/{name}/fetch", FetchAsync),
         new("POST", "/swarmnet/volumes/{name}/install", request =>
-            AnswerAsync(request, "Replaced", Transfers.Install(request["name"], request.Query("id"), StampOf(request)))),
+            AnswerAsync(request, "Replaced", Transfers.Install(request["name"], request.Query("id"), StampOf(request, State.Arriving)))),
+        new("POST", "/swarmnet/volumes/{name}/snapshot", SnapshotAsync),
+        new("POST", "/swarmnet/volumes/{name}/send", request =>
+            SpeakAsync(request, peer => Snapshots.SendAsync(request["name"], peer, request.Aborted))),
+        new("POST", "/swarmnet/volumes/{name}/receive", request => (StampOf(request, State.Standby), Like(request)) is ({ } stamp, { } like)
+            ? SpeakAsync(request, peer =>
+                Transfers.KeepStandbyAsync(stamp, like, request.Query("digest"), request.QueryBool("thorough"), peer, request.Aborted))
+            : throw new ApiException(400, "receiving a standby copy needs the parameters stamp and like")),
     ];
+
+    private VolumeSnapshots Snapshots => _snapshots ?? throw new ApiException(501, "this engine keeps no volumes");
 
     private VolumeTransfers Transfers => _transfers ?? throw new ApiException(501, "this engine keeps no volumes");
 
@@ -53,12 +71,12 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         return new VolumeRecord(request["name"], "", default, source.Map("Labels"), "") { Options = source.Map("Options") };
     }
 
-    private static VolumeStamp? StampOf(ApiRequest request)
+    private static VolumeStamp? StampOf(ApiRequest request, State state)
     {
         try
         {
             return request.Query("stamp") is not { Length: > 0 } text ? null
-                : VolumeStamp.Parser.ParseFrom(Convert.FromHexString(text)) is { State: VolumeStamp.Types.State.Arriving } stamp
+                : VolumeStamp.Parser.ParseFrom(Convert.FromHexString(text)) is var stamp && stamp.State == state
                     && stamp.Name == request["name"] && Stamps.IsValid(stamp) ? stamp
                 : throw new FormatException();
         }
@@ -66,6 +84,52 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         {
             throw new ApiException(400, "the parameter stamp is not the stamp of an arriving copy of this volume");
         }
+    }
+
+    /// <summary>Runs one end of rsync on the request's connection, in the frames of <see cref="StandbyCopier"/>.</summary>
+    private static async Task SpeakAsync(ApiRequest request, Func<RsyncPeer, Task> run)
+    {
+        var connection = await HijackedConnection.TakeAsync(request);
+        var (status, message) = (200, "");
+        try
+        {
+            await run(new RsyncPeer(connection.Input.AsStream(leaveOpen: true), (bytes, token) => WriteAsync(0, bytes, token)));
+        }
+        catch (Exception e) when (e is ApiException or IOException or LinuxException or ContainerException or MigrationException)
+        {
+            (status, message) = ((e as ApiException)?.Status ?? 500, NodeAnswer.Sentence(e.Message));
+        }
+
+        await WriteAsync(status, Encoding.UTF8.GetBytes(message), request.Aborted);
+        await connection.CloseAsync();
+
+        async ValueTask WriteAsync(int kind, ReadOnlyMemory<byte> bytes, CancellationToken token) =>
+            await connection.Output.WriteAsync(StandbyCopier.Frame(kind, bytes.Span), token);
+    }
+
+    private async Task SnapshotAsync(ApiRequest request)
+    {
+        var volumes = request.Query("volumes").Split(',').Select(text => text.Split(':')).ToList();
+        if (!volumes.TrueForAll(parts => parts is [var name, _] && VolumeUse.IsName(name)) || volumes[0][0] != request["name"]
+            || KnownLabels.VolumeCopyEvery.ReadOrDefault(AsLabel(KnownLabels.VolumeCopyEvery, "period")) is not { } period
+            || KnownLabels.VolumeCopyFreeze.ReadOrDefault(AsLabel(KnownLabels.VolumeCopyFreeze, "freeze")) is not { } freeze)
+        {
+            throw new ApiException(400, "a snapshot needs the parameters volumes=NAME:ID,..., period and freeze");
+        }
+
+        var snapshot = await Snapshots.TakeAsync(
+            volumes.ConvertAll(parts => (parts[0], parts[1])), new StandbyPolicy(period, freeze, null), request.Aborted);
+        await request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.WriteNumber("Waited", (long)snapshot.Waited.TotalMilliseconds);
+            json.WriteNumber("Frozen", (long)snapshot.Frozen.TotalMilliseconds);
+            json.StringList("Digests", snapshot.Digests);
+            json.WriteEndObject();
+        });
+
+        Dictionary<string, string> AsLabel(DurationLabel label, string parameter) =>
+            new() { [label.Name] = request.Query(parameter) + "ms" };
     }
 
     private async Task StageAsync(ApiRequest request) => await AnswerAsync(

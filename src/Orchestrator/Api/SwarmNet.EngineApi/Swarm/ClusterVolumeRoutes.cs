@@ -2,12 +2,13 @@ using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Swarm;
 
-/// <summary>Not Docker's: moving, importing, releasing and removing volumes, and what a drain would leave behind.</summary>
+/// <summary>Not Docker's: moving, importing, failing over, releasing and removing volumes, and what a drain would leave behind.</summary>
 internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode askNode)
 {
     public IEnumerable<ApiRoute> All =>
@@ -21,6 +22,7 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         new("POST", "/swarmnet/cluster/volumes/{name}/move", MoveAsync),
         new("GET", "/swarmnet/cluster/volumes/{name}/move", ShowMoveAsync),
         new("POST", "/swarmnet/cluster/volumes/{name}/import", ImportAsync),
+        new("POST", "/swarmnet/cluster/volumes/{name}/failover", FailOverAsync),
     ];
 
     private static Task AnswerAsync(ApiRequest request, JsonObject answer) => request.WriteJsonAsync(200, json => answer.WriteTo(json));
@@ -83,7 +85,8 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         var (node, name) = (ObjectLookup.Node(view, request.Query("to")), request["name"]);
         var hasArrived = VolumeCopy.On(node, name) is { IsUsable: true, Volume.IsReleased: false };
         var order = node.VolumeOrders.FirstOrDefault(one => one.Volume == name || one.Stamp?.Name == name);
-        var error = hasArrived ? "" : order?.Failure ?? "its node was removed, or another move replaced it";
+        var error = hasArrived ? "" : node.Status?.State == NodeState.Down ? $"{NodeAnswer.NameOf(view, node.Id)} is down"
+            : order?.Failure ?? "its node was removed, or another move replaced it";
         return AnswerAsync(request, new() { ["Done"] = hasArrived, ["Error"] = error });
     }
 
@@ -104,6 +107,19 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         }
 
         await AnswerAsync(request, new() { ["Replaced"] = NodeAnswer.Text(NodeAnswer.At(answer, "Replaced")) });
+    }
+
+    private async Task FailOverAsync(ApiRequest request)
+    {
+        var (failover, loss) = await Failover.RequestAsync(cluster().ControlFor(request), request["name"], request.Aborted);
+        await AnswerAsync(request, new()
+        {
+            ["NodeID"] = failover.Set.Node.Id,
+            ["Node"] = failover.Set.Copies[0].NodeName,
+            ["LostNode"] = failover.Lost[0].NodeName,
+            ["Volumes"] = new JsonArray([.. failover.Lost.Select(copy => JsonValue.Create(copy.Name))]),
+            ["Loses"] = loss,
+        });
     }
 
     private async Task ReleaseAsync(ApiRequest request)

@@ -8,6 +8,7 @@ public static class KnownLabels
     // Values of FeatureLevel, which this project cannot refer to.
     private const uint DeploymentsLevel = 12;
     private const uint FloatingLevel = 14;
+    private const uint StandbyLevel = 15;
 
     private const string EgressList = "none, or a list of [PORT=]ADDRESS[/LENGTH], [PORT=]internet and except:ADDRESS[/LENGTH]";
 
@@ -323,6 +324,39 @@ public static class KnownLabels
         HasComposeKey = true,
     };
 
+    /// <summary><c>swarmnet.volume-copy-every</c>.</summary>
+    public static DurationLabel VolumeCopyEvery { get; } = new("swarmnet.volume-copy-every", TimeSpan.FromSeconds(5), TimeSpan.FromDays(7))
+    {
+        Targets = Service,
+        Level = StandbyLevel,
+        Help = "How often the service's volumes get a standby copy on another node",
+        IsProtection = true,
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
+    /// <summary><c>swarmnet.volume-copy-freeze</c>.</summary>
+    public static DurationLabel VolumeCopyFreeze { get; } =
+        new("swarmnet.volume-copy-freeze", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(1))
+        {
+            Targets = Service,
+            Level = StandbyLevel,
+            Help = "How long a standby copy may freeze the tasks before it is given up",
+            Default = "2s",
+            HasComposeKey = true,
+            MustBeInPlace = true,
+        };
+
+    /// <summary><c>swarmnet.volume-failover</c>.</summary>
+    public static DurationLabel VolumeFailover { get; } = new("swarmnet.volume-failover", TimeSpan.FromSeconds(15), TimeSpan.FromHours(1))
+    {
+        Targets = Service,
+        Level = StandbyLevel,
+        Help = "Start from the standby copy when the volumes' node has been down for so long, and kill the tasks there by then",
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
     /// <summary>All of them, related ones together.</summary>
     public static IReadOnlyList<LabelDefinition> All { get; } =
     [
@@ -397,6 +431,9 @@ public static class KnownLabels
         },
         MoveTimeout,
         VolumePolicy,
+        VolumeCopyEvery,
+        VolumeCopyFreeze,
+        VolumeFailover,
         new WordLabel("swarmnet.rebalance", "on-join", "off")
         {
             Targets = Service | Swarm,

@@ -34,6 +34,7 @@ internal static class CallRoles
         ["/swarmnet.v1.TunnelBroker/RequestTunnel"] = s_managers,
         ["/swarmnet.v1.Tunnel/Carry"] = s_nodes,
         ["/swarmnet.v1.VolumeCatalog/ReportVolumes"] = s_nodes,
+        ["/swarmnet.v1.VolumeCatalog/RenewVolumeLeases"] = s_nodes,
         ["/swarmnet.v1.FloatingReports/ReportFloating"] = s_nodes,
         ["/swarmnet.v1.WireGuardDirectory/WatchWireGuard"] = s_nodes,
         ["/swarmnet.v1.WireGuardDirectory/ReportWireGuard"] = s_nodes,

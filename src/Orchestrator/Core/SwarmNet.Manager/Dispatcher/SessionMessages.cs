@@ -45,6 +45,7 @@ internal static class SessionMessages
         stable.FloatingReport = null;
         stable.Outages.Clear();
         stable.Volumes.Clear();
+        stable.Volumes.AddRange(node.Volumes.Where(one => one.LeaseSeconds > 0).Select(one => new NodeVolume { Name = one.Name }));
         stable.VolumeMoves.Clear();
         return stable;
     }

@@ -15,7 +15,7 @@ internal sealed partial class ShutdownService(EngineService engine, IHostApplica
     /// <summary>For the managers to hear of it; where there is no quorum they never will.</summary>
     private static readonly TimeSpan s_hearing = TimeSpan.FromSeconds(5);
 
-    /// <summary>For them to move the tasks.</summary>
+    /// <summary>For them to move the tasks, and to make a last standby copy of the volumes.</summary>
     private static readonly TimeSpan s_moving = TimeSpan.FromSeconds(60);
 
     /// <summary>For the tasks that the node stops by itself. All three are within the unit's <c>TimeoutStopSec</c>.</summary>
@@ -70,7 +70,10 @@ internal sealed partial class ShutdownService(EngineService engine, IHostApplica
         member.Session.DescribeAgain();
         if (await UntilAsync(() => member.Session.Node?.Description?.IsShuttingDown == true, s_hearing))
         {
-            await UntilAsync(() => !member.Worker.HasLiveTasks, s_moving);
+            Task? copied = null;
+            await UntilAsync(
+                () => !member.Worker.HasLiveTasks && (copied ??= member.Leases?.LastCopyAsync() ?? Task.CompletedTask).IsCompleted,
+                s_moving);
         }
 
         // Again at each look: a manager may still assign one.

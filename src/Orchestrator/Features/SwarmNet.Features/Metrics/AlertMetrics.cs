@@ -24,6 +24,10 @@ internal sealed class AlertMetrics : IDisposable
         Gauge("swarmnet.service.tasks.waiting_for_volume", null, "Tasks that wait for a volume.", OfStore(view => view.Services.All
             .Where(service => service.Spec.Task?.Container is { Mounts.Count: > 0 })
             .Select(service => OfService(service, view.TasksOfService(service.Id).Count(task => WaitsForVolume(view, task))))));
+        Gauge("swarmnet.volume.standby.age", "s", "Age of a volume's newest standby copy.", OfStore(view =>
+            OfStandbys(view, time.GetUtcNow(), (age, _) => age?.TotalSeconds)));
+        Gauge("swarmnet.volume.standby.overdue", null, "1 if a volume's standby copy is missing or too old.", OfStore(view =>
+            OfStandbys(view, time.GetUtcNow(), (_, isOverdue) => isOverdue ? 1 : 0)));
         Gauge("swarmnet.node.down", null, "1 for each node that is down.", OfStore(view => view.Nodes.All
             .Where(node => node.Status?.State == NodeState.Down).Select(Wording.Name).Distinct()
             .Select(name => new Measurement<double>(1, new Tag("swarm.node.name", name)))));
@@ -60,6 +64,15 @@ internal sealed class AlertMetrics : IDisposable
 
     private static Measurement<double> OfService(Service service, int value) =>
         new(value, new Tag(ServiceMetrics.NameTag, service.Spec.Annotations.Name));
+
+    private static IEnumerable<Measurement<double>> OfStandbys(
+        StoreView view, DateTimeOffset now, Func<TimeSpan?, bool, double?> measure) =>
+        from service in view.Services.All
+        from one in Volumes.Standbys.StandbyReasons.Ages(view, service.Spec, now)
+        let value = measure(one.Age, one.IsOverdue)
+        where value is not null
+        select new Measurement<double>(
+            value.Value, new Tag(ServiceMetrics.NameTag, service.Spec.Annotations.Name), new Tag("volume", one.Home.Name));
 
     private static Measurement<double>[] OfCertificates(NodeCertificate? own, Func<DateTimeOffset, DateTimeOffset, TimeSpan> measure) =>
         own?.Root.Certificates.MaxBy(root => root.NotAfter) is not { } root ? [] :

@@ -26,14 +26,20 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     // ACLs are compared as extended attributes. SELinux labels are the host's to assign.
     private const string HostLabel = "security.selinux";
 
-    // Given twice, --xattrs also copies the attributes that rsync's own --fake-super keeps.
-    private static readonly string[] s_rsync =
+    private readonly byte[] _buffer = new byte[2 * BufferBytes];
+
+    /// <summary>rsync and its options. Given twice, --xattrs also copies the attributes that rsync's own --fake-super keeps.</summary>
+    public static IReadOnlyList<string> Command { get; } =
     [
         "rsync", "--archive", "--hard-links", "--acls", "-XX", "--sparse", "--numeric-ids", "--delete", "--modify-window=-1",
         "--filter=-x system.*", $"--filter=-x {HostLabel}",
     ];
 
-    private readonly byte[] _buffer = new byte[2 * BufferBytes];
+    /// <summary>Whether changed files are cloned where the file system has reflinks, so that rsync finds their contents equal.</summary>
+    public bool Clones { get; init; }
+
+    /// <summary>Runs a command, and returns its exit code and standard error.</summary>
+    public Func<string[], CancellationToken, (int Code, string Errors)> Execute { get; init; } = (command, _) => Unconfined(command);
 
     /// <summary>A file that changed this shortly before a pass could change again within the resolution of its change time.</summary>
     public TimeSpan Margin { get; init; } = TimeSpan.FromSeconds(2);
@@ -42,13 +48,13 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     /// One pass. Unless <paramref name="isLive"/>, the target is equal and on disk, or this throws <see cref="MigrationException"/>.
     /// </summary>
     /// <returns>The size of the files that were copied.</returns>
-    public long Run(bool isLive)
+    public long Run(bool isLive, CancellationToken cancellationToken = default)
     {
         Directory.CreateDirectory(target);
         Directory.CreateDirectory(Path.GetDirectoryName(recordFile)!);
 
         // An rsync that has outlived a killed command still holds the lock.
-        Locked(["true"]);
+        Locked(["true"], cancellationToken);
         var settledNs = (DateTime.UtcNow - Margin - DateTime.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         if (isLive)
         {
@@ -57,14 +63,12 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         }
 
         var (originals, copies, known) = (FileListing.Of(source, isLive), FileListing.Of(target, isLive: false), ReadRecords());
-        var stale = copies.Keys.Where(path => !IsKnown(path)).ToList();
-        if (stale.Count == 0 && copies.Count == originals.Count)
+        if (copies.Count == originals.Count && copies.Keys.All(IsKnown))
         {
             return 0;
         }
 
-        stale.Where(path => !copies[path].IsFolder).ToList().ForEach(path => FileTree.Remove(target + path));
-        Copy(isLive);
+        Replace(originals, copies, IsKnown, isLive, cancellationToken);
         copies = FileListing.Of(target, isLive: false);
         var bytes = originals.Where(entry => entry.Value.IsRegular && !IsKnown(entry.Key)).Sum(entry => entry.Value.Size);
         var equal = originals.Keys.Where(path => IsKnown(path) || IsEqual(path, originals[path], copies, isLive)).ToList();
@@ -90,8 +94,74 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         DurableFile.Replace(recordFile, MemoryMarshal.AsBytes<UInt128>(records.ToArray()), DurableFile.Secret);
         return bytes;
 
-        bool IsKnown(string path) => originals.TryGetValue(path, out var original) && copies.TryGetValue(path, out var copy)
+        bool IsKnown(string path) => IsRecorded(path, originals, copies, known);
+    }
+
+    /// <summary>
+    /// A short pass after a live one, while the source's writers are frozen. It copies what has no record, and relies on rsync's checksums.
+    /// It records nothing, because a page that is still dirty can change without a new change time.
+    /// </summary>
+    public void RunFrozen(CancellationToken cancellationToken)
+    {
+        var (originals, copies, known) = (FileListing.Of(source, isLive: false), FileListing.Of(target, isLive: false), ReadRecords());
+        if (copies.Count != originals.Count || !copies.Keys.All(IsKnown))
+        {
+            Replace(originals, copies, IsKnown, isLive: false, cancellationToken);
+        }
+
+        if (FindChange(originals) is { } changed)
+        {
+            throw new MigrationException($"{source}{changed} changed during the freeze: stop what writes there from outside a container");
+        }
+
+        bool IsKnown(string path) => IsRecorded(path, originals, copies, known);
+    }
+
+    /// <summary>A digest of all that a copy keeps of a folder, which nothing may change meanwhile. It reads every file.</summary>
+    public static string DigestOf(string folder, CancellationToken cancellationToken)
+    {
+        var (hash, buffer, links) = (new XxHash128(), new byte[BufferBytes], new Dictionary<(long, ulong), string>());
+        foreach (var (path, status) in FileListing.Of(folder, isLive: false).OrderBy(entry => entry.Key, StringComparer.Ordinal))
+        {
+            var isFirst = status.IsRegular && links.TryAdd(status.Id, path);
+            var link = status.IsRegular ? $"{status.Size} {links[status.Id]}" : FileNodes.TryReadLink(folder + path);
+            var entry = $"{path}\0{(status.Mode, status.Owner, status.Group, status.ModifiedSeconds, status.Special)}\0{link}\0";
+            hash.Append(MemoryMarshal.AsBytes((entry + string.Join('\0', Attributes(folder + path))).AsSpan()));
+            using var file = isFirst ? FileNodes.OpenRead(folder + path) : null;
+
+            // Holes need not be in the same places in both copies, so blocks of zeros do not count.
+            for (long at = 0; file is not null && SparseFile.FindData(file.SafeFileHandle, at) is { } data; at += BufferBytes)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                at = data - (data % BufferBytes);
+                if (buffer.AsSpan(0, RandomAccess.Read(file.SafeFileHandle, buffer, at)) is var block && block.ContainsAnyExcept((byte)0))
+                {
+                    hash.Append(BitConverter.GetBytes(at));
+                    hash.Append(block);
+                }
+            }
+        }
+
+        return Convert.ToHexStringLower(hash.GetCurrentHash());
+    }
+
+    private static bool IsRecorded(string path, Listing originals, Listing copies, HashSet<UInt128> known) =>
+        originals.TryGetValue(path, out var original) && copies.TryGetValue(path, out var copy)
             && known.Contains(Record(path, original, copy));
+
+    private static (int Code, string Errors) Unconfined(string[] command)
+    {
+        try
+        {
+            using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;
+            var errors = process.StandardError.ReadToEnd();
+            process.WaitForExit();
+            return (process.ExitCode, errors);
+        }
+        catch (Win32Exception e)
+        {
+            throw new MigrationException($"Copying a volume needs flock, of the package util-linux: {e.Message}");
+        }
     }
 
     private static UInt128 Record(string path, FileStatus original, FileStatus copy)
@@ -112,8 +182,10 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         originals.Keys.Concat(copies.Keys).Except(equal).FirstOrDefault()
         ?? originals.Where(entry => entry.Value.IsRegular).GroupBy(entry => entry.Value.Id, entry => entry.Key)
             .FirstOrDefault(links => links.Any(path => copies[path].Id != copies[links.First()].Id))?.First()
-        ?? FileListing.Of(source, isLive: false)
-            .FirstOrDefault(entry => entry.Value.ChangedNs != originals.GetValueOrDefault(entry.Key).ChangedNs).Key;
+        ?? FindChange(originals);
+
+    private string? FindChange(Listing originals) => FileListing.Of(source, isLive: false)
+        .FirstOrDefault(entry => entry.Value.ChangedNs != originals.GetValueOrDefault(entry.Key).ChangedNs).Key;
 
     private bool IsEqual(string path, FileStatus original, Listing copies, bool isLive)
     {
@@ -164,11 +236,18 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         return true;
     }
 
-    private void Copy(bool isLive)
+    /// <summary>Removes the copies that have no record, so that rsync cannot take them for equal, and copies what is missing.</summary>
+    private void Replace(Listing originals, Listing copies, Func<string, bool> isKnown, bool isLive, CancellationToken cancellationToken)
     {
+        copies.Keys.Where(path => !isKnown(path) && !copies[path].IsFolder).ToList().ForEach(path => FileTree.Remove(target + path));
+        if (Clones)
+        {
+            FileClones.Make(source, target, originals.Where(entry => !isKnown(entry.Key)));
+        }
+
         for (var attempt = 1; ; attempt++)
         {
-            var (code, errors) = Locked([.. s_rsync, source + "/", target + "/"]);
+            var (code, errors) = Locked([.. Command, source + "/", target + "/"], cancellationToken);
             if (code == 0 || (isLive && code == SourceVanished))
             {
                 return;
@@ -182,19 +261,6 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         }
     }
 
-    private (int Code, string Errors) Locked(string[] command)
-    {
-        try
-        {
-            using var process = Process.Start(
-                new ProcessStartInfo("flock", [Path.GetDirectoryName(recordFile)!, .. command]) { RedirectStandardError = true })!;
-            var errors = process.StandardError.ReadToEnd();
-            process.WaitForExit();
-            return (process.ExitCode, errors);
-        }
-        catch (Win32Exception e)
-        {
-            throw new MigrationException($"Copying a volume needs flock, of the package util-linux: {e.Message}");
-        }
-    }
+    private (int Code, string Errors) Locked(string[] command, CancellationToken cancellationToken) =>
+        Execute(["flock", Path.GetDirectoryName(recordFile)!, .. command], cancellationToken);
 }

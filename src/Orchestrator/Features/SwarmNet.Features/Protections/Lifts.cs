@@ -42,7 +42,7 @@ internal static class Lifts
         _ when label == KnownLabels.PolicyMode => before != "audit" && after == "audit",
         _ when label == KnownLabels.Isolate => before == "deny" && after != "deny",
         _ when label == KnownLabels.VolumePolicy => before is "stay" or "follow" && after is null or "anywhere",
-        _ when label == KnownLabels.FenceAfter => before is not null && after is null,
+        _ when label == KnownLabels.FenceAfter || label == KnownLabels.VolumeCopyEvery => before is not null && after is null,
         _ => before is not null && before != after,
     };
 
@@ -152,8 +152,13 @@ internal static class Lifts
             yield return Make(fence, now.Annotations.Name, time, null, "a task on a node that is cut off may run beside its replacement");
         }
 
-        var ofSwarm = volumes.TextIn(view.Cluster?.Spec?.Annotations?.Labels);
-        if (Weakens(volumes, volumes.TextIn(was.Annotations.Labels) ?? ofSwarm, volumes.TextIn(now.Annotations.Labels) ?? ofSwarm))
+        var copies = KnownLabels.VolumeCopyEvery;
+        if (Weakens(copies, copies.TextIn(was.Annotations.Labels), copies.TextIn(now.Annotations.Labels)))
+        {
+            yield return Make(copies, was.Annotations, now.Annotations, "its volumes get no further standby copy");
+        }
+
+        if (Weakens(volumes, Volumes.VolumePolicy.Named(view, was), Volumes.VolumePolicy.Named(view, now)))
         {
             yield return Make(volumes, was.Annotations, now.Annotations, "a task may start on another node without its data");
         }

@@ -1,3 +1,4 @@
+using SwarmNet.Features.Volumes.Standbys;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 using MoveState = SwarmNet.Protocol.VolumeMove.Types.State;
 using OrderAction = SwarmNet.Protocol.VolumeOrder.Types.Action;
@@ -15,6 +16,9 @@ internal abstract record CopyStep(VolumeCopy Copy)
 
     /// <summary>The copy's host has joined again as another node.</summary>
     public sealed record Rejoin(VolumeCopy Copy, VolumeCopy Twin) : CopyStep(Copy);
+
+    /// <summary>The copy's lease changes, and is no fence until its node has confirmed that.</summary>
+    public sealed record Lease(VolumeCopy Copy, uint Seconds) : CopyStep(Copy);
 
     /// <summary>A task has been assigned to a node that will not mount the copy, and must be placed anew.</summary>
     public sealed record Reassign(VolumeCopy Copy, SwarmTask Task) : CopyStep(Copy);
@@ -35,6 +39,8 @@ internal sealed class CopyRules(StoreView view, string name)
     public CopyStep? Next() => Named.Select(copy => Rejoined(copy) ?? Succeeded(copy))
         .Concat(_all.Where(TakesOrders).Select(copy => OrderFor(copy) is { } order ? new CopyStep.Order(copy, order) : null))
         .Concat(Named.Select(Misassigned))
+        .Concat(Named.Where(IsReported).Select(copy =>
+            LeaseRules.Wanted(view, copy) is var seconds && seconds != copy.Volume.LeaseSeconds ? new CopyStep.Lease(copy, seconds) : null))
         .FirstOrDefault(step => step is not null);
 
     private static VolumeOrder Restamp(VolumeCopy copy, VolumeStamp stamp) => copy.NewOrder(OrderAction.Stamp, stamp);
@@ -72,7 +78,7 @@ internal sealed class CopyRules(StoreView view, string name)
             return null;
         }
 
-        var heir = Named.Where(other => copy.Stamp is not null && other.Stamp is { State: not State.Arriving } stamp
+        var heir = Named.Where(other => copy.Stamp is not null && other.Stamp is { State: not (State.Arriving or State.Standby) } stamp
             && stamp.DescendsFrom(copy.Stamp)).MaxBy(other => other.Stamp!.Generation);
 
         // After a restore: the copy was given up or replaced by an import, and exactly one other can have taken its place.
@@ -89,17 +95,24 @@ internal sealed class CopyRules(StoreView view, string name)
     private VolumeOrder? OrderFor(VolumeCopy copy) => copy.Volume.Stamp switch
     {
         { State: State.Arriving } stamp when stamp.Name == name => ForArriving(copy, stamp),
+        { State: State.Standby } stamp when stamp.Name == copy.Name => Restamp(copy, Activated(copy, stamp)),
+        { State: State.Standby } => StandbySet.IsSurplus(view, copy) ? copy.NewOrder(OrderAction.Remove) : null,
         _ when copy.Name != name => IsSurplus(copy) ? copy.NewOrder(OrderAction.Remove) : null,
         _ => copy.Stamp switch
         {
             null => ForUnstamped(copy),
-            { State: State.Current } stamp => copy.Volume.IsReleased ? Restamp(copy, stamp.In(State.Released)) : null,
+            { State: State.Current } stamp => copy.Volume.IsReleased || copy.IsReplaced ? Restamp(copy, stamp.In(State.Released)) : null,
             { State: State.Sealed } stamp => ForSealed(copy, stamp),
             var stamp when IsBackInUse(copy) => Restamp(copy, stamp.Revived()),
             _ when IsSurplus(copy) => copy.NewOrder(OrderAction.Remove),
             _ => copy.Volume.IsReleased && Blocked(copy).Any(MayStartEmpty) ? copy.NewOrder(OrderAction.SetAside) : null,
         },
     };
+
+    /// <summary>For a standby copy that got the volume's name, and whose daemon ended before it had written the stamp.</summary>
+    private VolumeStamp Activated(VolumeCopy copy, VolumeStamp stamp) =>
+        Named.FirstOrDefault(lost => lost.IsReplaced && lost.IsRelatedTo(copy))?.Stamp!.Next(stamp.Id, State.Current)
+        ?? new VolumeStamp(stamp) { State = State.Current, CopiedAt = null, Sequence = 0 };
 
     private VolumeOrder? ForUnstamped(VolumeCopy copy) => copy.Volume switch
     {
@@ -123,7 +136,7 @@ internal sealed class CopyRules(StoreView view, string name)
     private VolumeOrder? ForArriving(VolumeCopy copy, VolumeStamp stamp)
     {
         // A deposed leader may have delivered it a second time.
-        var isDuplicate = _all.Exists(other => other.Volume.Stamp is { State: not State.Arriving } theirs
+        var isDuplicate = _all.Exists(other => other.Volume.Stamp is { State: not (State.Arriving or State.Standby) } theirs
             && (theirs.Id == stamp.Id || theirs.Ancestors.Contains(stamp.Id)));
         if (!isDuplicate && IsCommitted(stamp.Id))
         {

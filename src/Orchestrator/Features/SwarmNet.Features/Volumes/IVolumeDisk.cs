@@ -7,6 +7,9 @@ internal interface IVolumeDisk
 
     VolumeStamp? StampOf(string volume);
 
+    /// <summary>The names of the standby copies that have this stamp's name and identity, newest first.</summary>
+    List<string> StandbysOf(VolumeStamp stamp);
+
     /// <summary>A digest that changes with any file of the volume.</summary>
     string FingerprintOf(string volume);
 

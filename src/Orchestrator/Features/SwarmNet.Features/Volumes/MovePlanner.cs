@@ -78,6 +78,22 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
         return target;
     }
 
+    /// <summary>The node with the newest standby copy, else the one with the fewest. Or why no node takes the group's copies.</summary>
+    public (Node? Target, string Obstacle) ChooseStandby(List<VolumeCopy> copies)
+    {
+        var newest = Standbys.StandbySet.Newest(view, copies)?.Node.Id;
+        var nodes = view.Nodes.All.Where(node => copies.TrueForAll(copy => copy.NodeId != node.Id)).OrderBy(node => node.Id != newest)
+            .ThenBy(node => node.Volumes.Count(volume => volume.Stamp?.State == VolumeStamp.Types.State.Standby))
+            .ThenBy(node => node.Id, StringComparer.Ordinal).ToList();
+        return nodes.Find(node => Unfit(node) is null) is { } target ? (target, "")
+            : (null, "no other node takes it" + string.Concat(nodes.Take(3).Select(node => $"; {Wording.Name(node)}: {Unfit(node)}")));
+
+        string? Unfit(Node node) => OfTarget(node, copies) ?? Refusal(node)
+            ?? (FeatureLevel.Of(node) < FeatureLevel.StandbyCopies ? "it runs an earlier release" : null)
+            ?? (Filter.IsReady(node) && group.Members.TrueForAll(member => VolumeCopy.Allows(member.Spec, node)
+                || !VolumePolicy.Stays(view, member.Spec)) ? null : "the services cannot run there");
+    }
+
     /// <summary>A node as the scheduler sees it once the tasks with these volumes have stopped.</summary>
     private static NodeInfo InfoOf(StoreView view, Node node, List<string> names)
     {

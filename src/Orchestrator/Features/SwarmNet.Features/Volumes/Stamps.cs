@@ -50,6 +50,8 @@ internal static class Stamps
 
     /// <summary>Whether a stamp from a node is within bounds, and its texts can be shown.</summary>
     public static bool IsValid(VolumeStamp stamp) => VolumeUse.IsName(stamp.Name) && stamp.Ancestors.Count <= MaxAncestors
+        && (stamp.State != State.Standby
+            || stamp is { Sequence: < long.MaxValue, CopiedAt: { Seconds: > 0 and < 1L << 37, Nanos: >= 0 and < 1_000_000_000 } })
         && stamp.Generation < uint.MaxValue && stamp.SuccessorNodeName.Length <= 255 && !stamp.SuccessorNodeName.Any(char.IsControl)
         && stamp.Ancestors.Concat([stamp.Identity, stamp.Id, stamp.SuccessorId, stamp.SuccessorNodeId, stamp.Fingerprint])
             .All(text => text.Length <= MaxText);

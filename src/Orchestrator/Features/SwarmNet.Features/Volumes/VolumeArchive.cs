@@ -136,7 +136,7 @@ internal static class VolumeArchive
     /// <summary>
     /// The sender chooses the archive's size. It must leave 5 % of the file system, or 1 GiB, to the daemon and its tasks.
     /// </summary>
-    private static void CheckRoom(string folder)
+    public static void CheckRoom(string folder)
     {
         // Above the volume, because a folder with a quota reports that as its file system.
         var disk = new DriveInfo(Path.GetFullPath(Path.Combine(folder, "..", "..")));
@@ -201,11 +201,12 @@ internal static class VolumeArchive
         }
     }
 
-    private static async Task<string> ReadErrorsAsync(Process tar)
+    /// <summary>The beginning of what a program writes to standard error.</summary>
+    public static async Task<string> ReadErrorsAsync(Process program)
     {
         var (start, rest) = (new char[MaxErrorLength], new char[4096]);
-        var length = await tar.StandardError.ReadBlockAsync(start);
-        while (await tar.StandardError.ReadAsync(rest) > 0)
+        var length = await program.StandardError.ReadBlockAsync(start);
+        while (await program.StandardError.ReadAsync(rest) > 0)
         {
             // A full disk gives one line for each file.
         }

@@ -1,12 +1,13 @@
 using Grpc.Core;
+using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 
 namespace SwarmNet.Features.Volumes;
 
-/// <summary>Stores the volumes that nodes report, and drops the orders that they have carried out.</summary>
-internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.VolumeCatalogBase
+/// <summary>Stores the volumes that nodes report, drops the orders that they have carried out, and renews their leases.</summary>
+internal sealed class VolumeCatalogService(ClusterStore store, Func<CancellationToken, Task> confirmRead) : VolumeCatalog.VolumeCatalogBase
 {
     /// <summary>Most volumes in one report.</summary>
     public const int MaxVolumes = 1000;
@@ -34,6 +35,39 @@ internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.V
         var nodeId = context.CallerNode();
         await _limiter.WaitAsync(nodeId, context.CancellationToken);
         return await store.UpdateAsync(transaction => Apply(transaction, nodeId, request), context.CancellationToken);
+    }
+
+    public override async Task<VolumeLeases> RenewVolumeLeases(VolumeLeases request, ServerCallContext context)
+    {
+        var (nodeId, cancellationToken) = (context.CallerNode(), context.CancellationToken);
+        try
+        {
+            // A deposed leader may not know that the node has been declared down.
+            await confirmRead(cancellationToken);
+        }
+        catch (ControlException noQuorum)
+        {
+            throw RpcError.Unavailable(noQuorum.Message);
+        }
+
+        if (LeaseRules.Renew(store.View, nodeId, request) is (var granted, null))
+        {
+            return granted;
+        }
+
+        await _limiter.WaitAsync(nodeId, cancellationToken);
+        return await store.UpdateAsync(transaction => Renew(transaction, nodeId, request), cancellationToken);
+    }
+
+    public static VolumeLeases Renew(StoreTransaction transaction, string nodeId, VolumeLeases enforced)
+    {
+        var (granted, changed) = LeaseRules.Renew(transaction.View, nodeId, enforced);
+        if (changed is not null)
+        {
+            transaction.Update(changed);
+        }
+
+        return granted;
     }
 
     public static ReportVolumesResponse Apply(StoreTransaction transaction, string nodeId, ReportVolumesRequest report)
@@ -129,7 +163,7 @@ internal sealed class VolumeCatalogService(ClusterStore store) : VolumeCatalog.V
         if (order is not null)
         {
             (volume.IsTrusted, volume.IsUnexpected, volume.IsMissing) = (true, false, false);
-            volume.IsReleased &= order.ExpectedState != State.Arriving;
+            volume.IsReleased &= order.ExpectedState != State.Arriving && order.Volume == volume.Name;
         }
         else if (before?.Id != stamp?.Id && (isRestored || isNew || (before is not null && stamp is not null)))
         {

@@ -13,7 +13,10 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
     public VolumeStamp? Stamp => Volume.Stamp?.Name == Name ? Volume.Stamp : null;
 
     /// <summary>Whether a task on its node gets its data.</summary>
-    public bool IsUsable => !Volume.IsMissing && Stamp?.State is null or State.Current;
+    public bool IsUsable => !Volume.IsMissing && !IsReplaced && Stamp?.State is null or State.Current;
+
+    /// <summary>Whether a standby copy is taking its place.</summary>
+    public bool IsReplaced => Volume.ReplacedId == Stamp?.Id;
 
     public bool IsOwned => Volume.Users.Count + Volume.LeftBy.Count > 0;
 
@@ -21,6 +24,7 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
     public string Status => Volume switch
     {
         { Stamp.State: State.Arriving } => "arriving",
+        { Stamp.State: State.Standby } => "standby",
         { IsReleased: true } => "released",
         { IsMissing: true } => "missing",
         { LeftBy.Count: > 0 } => "left behind",

@@ -13,6 +13,15 @@ internal sealed class VolumeDisk(VolumeStore store, IContainerEngine containers)
 
     public VolumeStamp? StampOf(string volume) => store.Stamps.Of(volume);
 
+    public List<string> StandbysOf(VolumeStamp stamp) =>
+    [
+        .. from volume in store.List()
+           let own = StampOf(volume.Name)
+           where own?.State == VolumeStamp.Types.State.Standby && (own.Name, own.Identity) == (stamp.Name, stamp.Identity)
+           orderby own.Sequence descending
+           select volume.Name,
+    ];
+
     /// <summary>No program can set a change time, so it shows every write without reading the files.</summary>
     public string FingerprintOf(string volume)
     {

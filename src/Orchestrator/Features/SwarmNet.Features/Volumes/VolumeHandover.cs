@@ -79,6 +79,7 @@ internal static class VolumeHandover
         {
             Inherit(volume, copy, transaction.View.Index);
             (volume.IsReleased, volume.IsUnexpected) = (copy.Volume.IsReleased, copy.Volume.IsUnexpected);
+            volume.ReplacedId = copy.Volume.ReplacedId;
         });
     }
 
@@ -104,13 +105,14 @@ internal static class VolumeHandover
             (volume.IsReleased, volume.IsTrusted, volume.IsUnexpected) = (false, true, false);
         });
         copy.Order(transaction, copy.IsUsable ? null : copy.NewOrder(OrderAction.Stamp, copy.Stamp!.Revived()));
-
-        // The target of an interrupted move must not activate its copy when it returns.
-        foreach (var arriving in VolumeCopy.Where(view, volume => volume.Stamp?.State == State.Arriving).Where(copy.IsRelatedTo))
-        {
-            arriving.Order(transaction, null);
-        }
+        WithdrawActivations(transaction, copy);
     }
+
+    /// <summary>The target of an interrupted move or failover must not activate its copy when it returns.</summary>
+    public static void WithdrawActivations(StoreTransaction transaction, VolumeCopy copy) =>
+        VolumeCopy.Where(transaction.View, volume => volume.Stamp?.State is State.Arriving or State.Standby).Where(copy.IsRelatedTo)
+            .Where(other => other.Volume.Stamp.State == State.Arriving || other.OpenOrder(transaction.View)?.Action == OrderAction.Stamp)
+            .ToList().ForEach(other => other.Order(transaction, null));
 
     /// <summary>
     /// Gives its name to a copy that a move has delivered and never activated, if that is all that is left of the volume. Only

@@ -1,21 +1,25 @@
+using SwarmNet.Features.Volumes.Standbys;
 using static SwarmNet.Protocol.VolumeMove.Types;
 
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>
-/// The IO of moves: while this manager leads, it copies the volumes of those that <see cref="MoveRules"/> has made ready.
+/// The IO of moves and standby copies: while this manager leads, it copies the volumes of the moves that <see cref="MoveRules"/> has made
+/// ready, and those for which a standby copy is due.
 /// </summary>
 /// <param name="manager">This node's store and ID; null while it is no manager.</param>
 /// <param name="managerChanged">Completes when that changes.</param>
 /// <param name="carrierFor">Gives the connections for one attempt at a move from a node.</param>
+/// <param name="copyStandby">See <see cref="StandbyAttempts"/>.</param>
 /// <param name="time">The clock.</param>
 internal sealed class VolumeMover(
     Func<(ClusterStore Store, string NodeId)?> manager, Func<Task> managerChanged, Func<Node, VolumeMove, IVolumeCarrier> carrierFor,
-    TimeProvider time)
+    Func<StandbyPlan, CancellationToken, Task> copyStandby, TimeProvider time)
 {
     private const int AtOnce = 4;
 
     private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_standbyPeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_stallTimeout = TimeSpan.FromMinutes(15);
 
@@ -33,10 +37,13 @@ internal sealed class VolumeMover(
         }
     }
 
-    /// <summary>Ends when the store is disposed. It polls while there are moves, and sleeps otherwise.</summary>
+    /// <summary>Ends when the store is disposed. It polls while there are moves or standby copies, and sleeps otherwise.</summary>
     private async Task FollowAsync(ClusterStore store, string ownId, CancellationToken cancellationToken)
     {
-        using var watcher = store.Watch(change => change.After is Node { VolumeMoves.Count: > 0 });
+        using var watcher = store.Watch(change =>
+            change.After is Node { VolumeMoves.Count: > 0 } || StandbyPolicy.Of((change.After as Service)?.Spec) is not null);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var standbys = new StandbyAttempts(store, copyStandby, time);
         Dictionary<string, Task> running = [];
         try
         {
@@ -50,7 +57,14 @@ internal sealed class VolumeMover(
                 running.Where(one => one.Value.IsCompleted).ToList().ForEach(one => running.Remove(one.Key));
                 var view = store.View;
                 var moves = VolumeMoves.Active(view).ToList();
-                foreach (var (source, move) in view.Nodes.Get(ownId)?.ManagerStatus?.Leader == true ? moves : [])
+                var isLeader = view.Nodes.Get(ownId)?.ManagerStatus?.Leader == true;
+                var hasStandbys = view.Services.All.Any(service => StandbyPolicy.Of(service.Spec) is not null);
+                if (isLeader && hasStandbys)
+                {
+                    standbys.StartDue(ending.Token);
+                }
+
+                foreach (var (source, move) in isLeader ? moves : [])
                 {
                     if (running.Count < AtOnce && !running.ContainsKey(move.Id) && IsDue(view, source, move))
                     {
@@ -58,13 +72,14 @@ internal sealed class VolumeMover(
                     }
                 }
 
-                await (moves.Count > 0 ? Task.Delay(s_period, time, cancellationToken)
+                await (moves.Count > 0 || hasStandbys ? Task.Delay(moves.Count > 0 ? s_period : s_standbyPeriod, time, cancellationToken)
                     : watcher.Events.WaitToReadAsync(cancellationToken).AsTask());
             }
         }
         finally
         {
-            await Task.WhenAll(running.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ending.CancelAsync();
+            await Task.WhenAll([.. running.Values, standbys.Running]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -20,6 +20,8 @@ internal static class VolumeMoves
 
     public static bool CanCopy(Node node) => node is { Description.MovesVolumes: true, Status.State: NodeState.Ready };
 
+    public static bool IsReady(StoreView view, string nodeId) => view.Nodes.Get(nodeId)?.Status?.State == NodeState.Ready;
+
     /// <summary>The unfinished tasks that mount one of the volumes on a node.</summary>
     public static List<SwarmTask> Users(StoreView view, string nodeId, IEnumerable<string> names) =>
         [.. view.TasksOfNode(nodeId).Where(task => !task.IsFinished() && VolumeUse.Of(task).Exists(use => names.Contains(use.Name)))];

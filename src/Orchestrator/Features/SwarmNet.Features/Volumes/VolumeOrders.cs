@@ -20,7 +20,7 @@ internal static class VolumeOrders
         }
 
         // Reading a large tree takes long, so that is not done under the lock.
-        if (order is { Action: OrderAction.Remove, ExpectedState: not State.Arriving } && !Verify(disk, volume))
+        if (order is { Action: OrderAction.Remove, ExpectedState: not (State.Arriving or State.Standby) } && !Verify(disk, volume))
         {
             return;
         }
@@ -75,6 +75,12 @@ internal static class VolumeOrders
                     if (stamp.Name != volume)
                     {
                         RequireUnused(disk.IsMounted(stamp.Name), stamp.Name);
+                        if (order.ExpectedState == State.Standby)
+                        {
+                            // They share files with this one, and would change with it.
+                            disk.StandbysOf(stamp).Except([volume]).ToList().ForEach(disk.Remove);
+                        }
+
                         disk.Rename(volume, stamp.Name);
                     }
 

@@ -1,3 +1,4 @@
+using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Manager.Scheduler;
 
 namespace SwarmNet.Features.Volumes;
@@ -109,13 +110,15 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
         select other;
 
     /// <summary>
-    /// A node that is down is awaited only if no node has confirmed the slot's copies, because a seal would show on those.
+    /// A node that is down is awaited only if no node has confirmed the slot's copies, because a seal would show on those. A
+    /// failover would not.
     /// </summary>
     private static VolumePlacement? AfterRestore(StoreView view, List<List<VolumeCopy>> found)
     {
         var stale = view.Nodes.All.Where(VolumeRestore.IsStale).ToList();
         if (stale.Count > 0 && found.TrueForAll(copies => copies.Exists(copy =>
-            copy is { IsUsable: true, Volume.IsUnexpected: false } && view.Nodes.Get(copy.NodeId) is { } node && !stale.Contains(node))))
+            copy is { IsUsable: true, Volume.IsUnexpected: false } && view.Nodes.Get(copy.NodeId) is { } node && !stale.Contains(node)
+            && StandbyPolicy.Of(view, copy) is null)))
         {
             stale.RemoveAll(node => node.Status?.State == NodeState.Down);
         }
@@ -131,6 +134,7 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
             if (copies.Count > 1 || !home.IsUsable)
             {
                 var isSettling = new CopyRules(view, use.Name).Next() is not null
+                    || (home.IsReplaced && Failover.IsUnderWay(view, home))
                     || copies.Exists(copy =>
                         copy.OpenOrder(view) is { Failure.Length: 0 } && view.Nodes.Get(copy.NodeId)!.Status?.State != NodeState.Down);
                 var demand = isSettling ? VolumeDemand.Settling : copies.Count > 1 ? VolumeDemand.Diverged : VolumeDemand.Lost;

@@ -8,12 +8,13 @@ internal static class VolumePolicy
     /// <summary>The service's label; null if it has none.</summary>
     public static string? Own(ServiceSpec spec) => KnownLabels.VolumePolicy.TextIn(spec.Annotations?.Labels);
 
-    /// <summary>The service's label, else the swarm's; null if neither names a policy.</summary>
+    /// <summary>The service's label, else the swarm's; null if neither names a policy. Standby copies need at least <c>stay</c>.</summary>
     public static string? Named(StoreView view, ServiceSpec spec) =>
-        Own(spec) ?? KnownLabels.VolumePolicy.TextIn(view.Cluster?.Spec?.Annotations?.Labels);
+        (Own(spec) ?? KnownLabels.VolumePolicy.TextIn(view.Cluster?.Spec?.Annotations?.Labels)) is var named
+        && named is null or "anywhere" && HasStandbys(spec) ? "stay" : named;
 
     /// <summary>The policy in force. A service without a label, such as a sidecar, has that of a service whose volume it shares.</summary>
-    public static string? Of(StoreView view, ServiceSpec spec) => Own(spec) ?? Inherited(view, spec) ?? Named(view, spec);
+    public static string? Of(StoreView view, ServiceSpec spec) => Asked(view, spec) ?? Inherited(view, spec) ?? Named(view, spec);
 
     /// <summary>Whether tasks wait for the node with their volume.</summary>
     public static bool Stays(StoreView view, ServiceSpec spec) => Of(view, spec) is not (null or "anywhere");
@@ -41,6 +42,10 @@ internal static class VolumePolicy
         ? VolumeUse.Of(spec).Find(use => !use.IsPerSlot)?.Name
         : null;
 
+    private static bool HasStandbys(ServiceSpec spec) => KnownLabels.VolumeCopyEvery.TextIn(spec.Annotations?.Labels) is not null;
+
+    private static string? Asked(StoreView view, ServiceSpec spec) => HasStandbys(spec) ? Named(view, spec) : Own(spec);
+
     private static string? Inherited(StoreView view, ServiceSpec spec)
     {
         if (NamesOf(spec).ToHashSet() is not { Count: > 0 } names || SharedVolume(spec) is not null)
@@ -49,9 +54,9 @@ internal static class VolumePolicy
         }
 
         var policies = view.Services.All.Select(service => service.Spec)
-            .Where(other => Own(other) is "stay" or "follow" && other.Annotations.Name != spec.Annotations?.Name
+            .Where(other => Asked(view, other) is "stay" or "follow" && other.Annotations.Name != spec.Annotations?.Name
                 && names.Overlaps(NamesOf(other)) && !AreApart(view, spec, other))
-            .Select(Own).ToList();
+            .Select(other => Asked(view, other)).ToList();
         return policies.Contains("stay") ? "stay" : policies.FirstOrDefault();
     }
 

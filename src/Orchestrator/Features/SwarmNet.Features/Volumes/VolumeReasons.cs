@@ -29,7 +29,7 @@ internal static class VolumeReasons
     }
 
     /// <summary>Why a pending task waits for its volumes; nothing if it does not.</summary>
-    public static List<Reason> OfWait(StoreView view, string subject, SwarmTask task, PlacementReasons rules)
+    public static List<Reason> OfWait(StoreView view, string subject, SwarmTask task, PlacementReasons rules, DateTimeOffset now)
     {
         if (VolumePlacement.Of(view, task) is not { } placement || VolumeRouter.ErrorOf(view, task, placement) is not { Length: > 0 } error)
         {
@@ -45,7 +45,8 @@ internal static class VolumeReasons
         return
         [
             new(subject, $"is {error}{cause}", VolumeRemedies.Of(view, task, placement)),
-            .. Failures(view, task, placement).Select(text => new Reason(subject, text)),
+            .. Failures(view, task, placement).Concat(Standbys.StandbyReasons.OfWait(view, placement, now))
+                .Select(text => new Reason(subject, text)),
             .. refusals,
         ];
     }

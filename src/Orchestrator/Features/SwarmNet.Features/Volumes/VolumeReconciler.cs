@@ -1,8 +1,11 @@
+using SwarmNet.Features.Volumes.Standbys;
+
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>
 /// The leader's one loop for volumes. It begins the moves of the policy <c>follow</c> (<see cref="MovePlanner"/>), takes moves through
-/// their states (<see cref="MoveRules"/>) and keeps the copies' stamps right (<see cref="CopyRules"/>). Those decide; this only writes.
+/// their states (<see cref="MoveRules"/>), keeps the copies' stamps right (<see cref="CopyRules"/>) and fails over to standby copies
+/// (<see cref="Failover"/>). Those decide; this only writes.
 /// </summary>
 internal sealed class VolumeReconciler : IReconciler
 {
@@ -12,10 +15,14 @@ internal sealed class VolumeReconciler : IReconciler
     private readonly WorkQueue<string> _tasks = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _moves = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _volumes = new(StringComparer.Ordinal);
+    private readonly DownTimes _down = new();
 
     // When the volumes that lack a stamp are to be looked at, because a policy may have changed; and whether all others are too.
     private DateTimeOffset? _sweep;
     private bool _sweepsAll;
+
+    // Any service can join or leave a group that has a lease.
+    private bool _sweepsLeases;
 
     public DateTimeOffset? Due => ((DateTimeOffset?[])[_tasks.Due, _moves.Due, _volumes.Due, _sweep]).Min();
 
@@ -23,7 +30,8 @@ internal sealed class VolumeReconciler : IReconciler
     {
         SwarmTask task => task is { Status.State: TaskState.Pending or TaskState.Assigned, Spec.Container.Mounts.Count: > 0 },
         Service service =>
-            service.Spec?.Task?.Container is { Mounts.Count: > 0 } && !Equals((change.Before as Service)?.Spec, service.Spec),
+            Array.Exists([service, change.Before as Service], one => one?.Spec?.Task?.Container is { Mounts.Count: > 0 })
+                && !Equals((change.Before as Service)?.Spec, (change.After as Service)?.Spec),
         Node or Cluster => true,
         _ => false,
     };
@@ -31,6 +39,7 @@ internal sealed class VolumeReconciler : IReconciler
     public void Reset(StoreView view, DateTimeOffset now)
     {
         Array.ForEach([_tasks, _moves, _volumes], queue => queue.Clear());
+        _down.Clear();
         view.TasksOfNode("").Where(IsWaiting).ToList().ForEach(task => _tasks.Mark(task.Id, now));
         VolumeMoves.Active(view).ToList().ForEach(one => _moves.Mark(one.Move.Id, now));
         (_sweep, _sweepsAll) = (now, true);
@@ -52,6 +61,7 @@ internal sealed class VolumeReconciler : IReconciler
             case (not SwarmTask, _):
                 MarkVolumes(VolumeCopy.In(change.Before).Concat(VolumeCopy.In(change.After)).Select(copy => copy.Volume), now);
                 (_sweep, _sweepsAll) = (now, _sweepsAll || change.Before is Node);
+                _sweepsLeases |= change.Subject is Service;
                 break;
         }
     }
@@ -60,11 +70,13 @@ internal sealed class VolumeReconciler : IReconciler
     {
         if (_sweep <= now)
         {
+            var hasFailover = _sweepsLeases && view.Services.All.Any(service => StandbyPolicy.Of(service.Spec)?.Failover is not null);
             MarkVolumes(
-                view.Nodes.All.SelectMany(node => node.Volumes)
-                    .Where(volume => _sweepsAll || (volume.Stamp is null && (volume.IsReleased || VolumePolicy.Protects(view, volume)))),
+                view.Nodes.All.SelectMany(node => node.Volumes).Where(volume => _sweepsAll || (volume.Stamp is null
+                    ? volume.IsReleased || VolumePolicy.Protects(view, volume)
+                    : hasFailover || volume.LeaseSeconds > 0)),
                 now);
-            (_sweep, _sweepsAll) = (null, false);
+            (_sweep, _sweepsAll, _sweepsLeases) = (null, false, false);
         }
 
         var batch = new WriteBatch();
@@ -115,6 +127,8 @@ internal sealed class VolumeReconciler : IReconciler
         CopyStep.Order step => transaction => step.Copy.Order(transaction, step.Value),
         CopyStep.Succeed step => transaction => VolumeHandover.Succeed(transaction, step.Copy, step.Heir),
         CopyStep.Rejoin step => transaction => VolumeHandover.Rejoin(transaction, step.Copy, step.Twin),
+        CopyStep.Lease step => transaction =>
+            step.Copy.Change(transaction, volume => (volume.LeaseSeconds, volume.IsFenced) = (step.Seconds, false)),
         CopyStep.Reassign step => transaction => VolumeMoves.Replace(transaction, step.Task),
         _ => null,
     };
@@ -135,7 +149,7 @@ internal sealed class VolumeReconciler : IReconciler
         step.Orders.ForEach(one => one.Copy.Order(transaction, one.Order));
     }
 
-    private static Action<StoreTransaction>? TaskWrite(StoreView view, string id, DateTimeOffset now)
+    private Action<StoreTransaction>? TaskWrite(StoreView view, string id, DateTimeOffset now)
     {
         if (view.Tasks.Get(id) is not { } task || !IsWaiting(task) || VolumePlacement.Of(view, task) is not { } placement)
         {
@@ -148,6 +162,12 @@ internal sealed class VolumeReconciler : IReconciler
             return transaction => VolumeRecorder.Record(transaction, lost);
         }
 
+        if (Failover.For(view, placement) is { IsAutomatic: true } failover)
+        {
+            var down = failover.Lost.Min(copy => _down.Seen(copy.NodeId, Failover.DownAt(view, copy), now));
+            return down >= failover.Fence ? failover.Apply : null;
+        }
+
         return VolumeRouter.PlanOf(view, task, placement) is FollowPlan.Move move && move.NotBefore <= now
             ? transaction => VolumeMoves.Begin(transaction, $"{id}-{view.Index}", move.Group, move.Target.Id)
             : null;
@@ -156,6 +176,11 @@ internal sealed class VolumeReconciler : IReconciler
     private void ObserveNode(Node before, Node after, DateTimeOffset now)
     {
         after.VolumeMoves.Where(move => move.Failure.Length == 0).ToList().ForEach(move => _moves.Mark(move.Id, now));
+        if (after.Status?.State != NodeState.Down)
+        {
+            _down.Forget(after.Id);
+        }
+
         var hasNewLevel = FeatureLevel.Of(before) != FeatureLevel.Of(after);
         if (before.AreVolumesStale != after.AreVolumesStale
             || (before.ManagerStatus is not null && (hasNewLevel || after.ManagerStatus is null)))

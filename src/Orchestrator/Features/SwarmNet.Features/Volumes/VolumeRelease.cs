@@ -50,8 +50,8 @@ internal static class VolumeRelease
         }
 
         // The node may have given an arriving copy its name, and not have reported that yet.
-        if (node.VolumeOrders.Any(order => order.Stamp is { State: VolumeStamp.Types.State.Current } stamp && stamp.Name == name
-                && order.ExpectedId.Length > 0)
+        if (node.VolumeOrders.Any(order => order.Stamp is { State: VolumeStamp.Types.State.Current } stamp
+                && (stamp.Name == name || order.Volume == name) && order.ExpectedId.Length > 0)
             || VolumeMoves.Active(view).SelectMany(one => one.Move.Names)
                 .Any(moved => name == moved || name.StartsWith($"{moved}.arriving-", StringComparison.Ordinal)))
         {
@@ -71,7 +71,7 @@ internal static class VolumeRelease
 
     public static void Release(NodeVolume volume)
     {
-        volume.IsReleased = true;
+        (volume.IsReleased, volume.ReplacedId) = (true, "");
         volume.Users.Clear();
         volume.LeftBy.Clear();
     }

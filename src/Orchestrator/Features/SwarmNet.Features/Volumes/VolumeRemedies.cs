@@ -24,7 +24,7 @@ internal static class VolumeRemedies
         VolumeDemand.Sibling => Admit(view, view.Nodes.Get(placement.Sibling!.NodeId)!, [task]),
         VolumeDemand.Unreported => ForUnreported(view, placement.Unreported.Find(node => node.Status?.State == NodeState.Down)),
         VolumeDemand.Diverged => [ForDiverged(view, placement.Copies)],
-        VolumeDemand.Lost => ForLost(view, placement.Copies[0]),
+        VolumeDemand.Lost => ForLost(view, placement),
         _ => placement.Copies.Take(1).Select(copy => Reach(view, copy.NodeId, copy.NodeName)
             ?? (!copy.Volume.IsReleased ? $"release the old copy ({Release(view, copy)})" : null)
             ?? $"delete the old copy (`swarm volume rm --node {NodeOf(view, copy)} {copy.Name}`)"),
@@ -90,7 +90,8 @@ internal static class VolumeRemedies
         {
             var lost = homes.FindAll(copy => copy.NodeId == away.NodeId);
             var find = Reach(view, away)!;
-            return [find, .. find == JoinAll ? GoOn(view, away) : [], .. GoBack(view, away), StartEmpty(view, lost)];
+            return [find, .. find == JoinAll ? GoOn(view, away) : [], .. FailOver(view, placement), .. GoBack(view, away),
+                StartEmpty(view, lost)];
         }
 
         var group = VolumeGroup.Of(view, homes);
@@ -126,9 +127,14 @@ internal static class VolumeRemedies
             ? [$"remove the former node of {Wording.Name(down)}, which has joined again (`swarm node rm {down.Id}`)"]
             : [$"start {Wording.Name(down)} again", $"give up what it may have (`swarm node rm {NodeOf(view, down)}`)"];
 
-    private static IEnumerable<string> ForLost(StoreView view, VolumeCopy copy)
+    private static IEnumerable<string> ForLost(StoreView view, VolumePlacement placement)
     {
-        var find = Reach(view, copy)
+        var copy = placement.Copies[0];
+        var find = view.Nodes.All.Where(node => copy.IsReplaced).SelectMany(
+                node => node.VolumeOrders.Where(order => order.Stamp?.DescendsFrom(copy.Stamp!) == true),
+                (node, order) => Reach(view, node.Id, Wording.Name(node)) ?? $"correct this on {Wording.Name(node)}: {order.Failure}")
+            .FirstOrDefault()
+            ?? Reach(view, copy)
             ?? (copy.Stamp is { SuccessorNodeId.Length: > 0 } stamp && !IsReady(view, stamp.SuccessorNodeName)
                 ? Reach(view, stamp.SuccessorNodeId, stamp.SuccessorNodeName)
                 : null)
@@ -141,8 +147,13 @@ internal static class VolumeRemedies
             .Select(other => other with { Volume = new NodeVolume { Name = copy.Name } })
             .Where(other => Reach(view, other.NodeId, other.NodeName) is null && CanGoOnWith(view, other)).Take(1)
             .Select(other => $"go on with the copy that a move has left on {other.NodeName} ({Move(view, other, NodeOf(view, other))})");
-        return [find, .. GoOn(view, copy), .. arrived, .. GoBack(view, copy), StartEmpty(view, [copy])];
+        return [find, .. GoOn(view, copy), .. arrived, .. FailOver(view, placement), .. GoBack(view, copy), StartEmpty(view, [copy])];
     }
+
+    private static IEnumerable<string> FailOver(StoreView view, VolumePlacement placement) =>
+        Standbys.Failover.For(view, placement) is { } failover
+            ? [$"go on from the standby copy on {Wording.Name(failover.Set.Node)} (`swarm volume failover {failover.Lost[0].Name}`)"]
+            : [];
 
     /// <summary>The volumes of that name that no slot uses. The store cannot tell whether one has taken the lost copy's place.</summary>
     private static IEnumerable<string> GoOn(StoreView view, VolumeCopy lost) => VolumeCopy.Named(view, lost.Name)

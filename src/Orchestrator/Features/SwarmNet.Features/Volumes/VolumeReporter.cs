@@ -97,7 +97,20 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
             }
 
             List(report);
+            RemoveSnapshots();
             return report;
+        }
+    }
+
+    private void RemoveSnapshots()
+    {
+        try
+        {
+            Standbys.VolumeSnapshots.RemoveUnused(store, time.GetUtcNow());
+        }
+        catch (Exception e) when (IsOfDisk(e))
+        {
+            // The report matters more. The next one tries again.
         }
     }
 

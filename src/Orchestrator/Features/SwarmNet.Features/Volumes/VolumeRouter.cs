@@ -50,9 +50,10 @@ internal static class VolumeRouter
     private static string Fate(VolumeCopy copy) => copy.Stamp switch
     {
         _ when copy.Volume.IsMissing => $"is no longer on {copy.NodeName}",
+        _ when copy.IsReplaced => $"was failing over from {copy.NodeName} to its standby copy",
         { SuccessorNodeName: { Length: > 0 } successor } => $"was moving or has moved from {copy.NodeName} to {successor}",
         { State: VolumeStamp.Types.State.Released } => $"was released on {copy.NodeName}",
-        { State: VolumeStamp.Types.State.Arriving } => $"was arriving on {copy.NodeName}",
+        { State: VolumeStamp.Types.State.Arriving or VolumeStamp.Types.State.Standby } => $"was arriving on {copy.NodeName}",
         _ => $"has an unreadable stamp on {copy.NodeName}",
     };
 }

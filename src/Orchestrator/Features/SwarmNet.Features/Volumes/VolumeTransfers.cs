@@ -2,11 +2,14 @@ using System.IO.Hashing;
 using System.Text;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Standbys;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>
-/// A node's end of moves, exports and imports. An incoming volume is staged under an ID, and gets its name in a second request.
+/// A node's end of moves, exports, imports and standby copies. An incoming volume is staged under an ID, and gets its name afterwards.
 /// Staging a volume again discards the earlier copy, so a deposed leader cannot install an outdated one.
 /// </summary>
 internal sealed class VolumeTransfers
@@ -142,12 +145,49 @@ internal sealed class VolumeTransfers
         }
     }
 
+    /// <summary>Receives the differences from the newest standby copy, and keeps the result beside it if it has the digest.</summary>
+    public async Task KeepStandbyAsync(
+        VolumeStamp stamp, VolumeRecord like, string digest, bool isThorough, RsyncPeer peer, CancellationToken cancellationToken)
+    {
+        CheckOwnFolder(stamp.Name, like.Options);
+        var (id, basis) = (Identifiers.New(), new VolumeDisk(_store, _containers).StandbysOf(stamp).FirstOrDefault());
+        string folder;
+        lock (_lock)
+        {
+            folder = _incoming.Value.Create(id, like.Labels, like.Options).Path;
+        }
+
+        try
+        {
+            await Rsync.ReceiveAsync(folder, basis is null ? null : _store.Find(basis)?.Path, isThorough, peer, cancellationToken);
+            if (await Task.Run(() => VerifiedCopy.DigestOf(folder, cancellationToken), CancellationToken.None) != digest)
+            {
+                throw new ApiException(422, $"the copy of volume {stamp.Name} differs from its snapshot");
+            }
+
+            DurableFile.SyncTree(folder);
+            _incoming.Value.Stamps.Write(id, stamp);
+            lock (_store.LockOf(stamp.Name))
+            {
+                // If the basis has been put to use meanwhile, tasks may have written to the files that both share.
+                _ = basis is null || _store.Stamps.Of(basis)?.State == VolumeStamp.Types.State.Standby
+                    ? _store.Install(_incoming.Value, id, ArrivingName(stamp), static () => { })
+                    : throw new ApiException(409, $"the earlier standby copy of volume {stamp.Name} went away meanwhile");
+            }
+        }
+        finally
+        {
+            _incoming.Value.Remove(id);
+        }
+    }
+
     /// <summary>Whether a volume is a superseded or released copy.</summary>
     public static bool IsOld(VolumeStore store, string name) =>
         store.Stamps.Of(name)?.State is VolumeStamp.Types.State.Superseded or VolumeStamp.Types.State.Released;
 
     /// <summary>Long names are cut, so the hash keeps the volumes of one move apart.</summary>
-    public static string ArrivingName(VolumeStamp stamp) => $"{stamp.Name[..Math.Min(stamp.Name.Length, 200)]}.arriving-"
+    public static string ArrivingName(VolumeStamp stamp) => stamp.Name[..Math.Min(stamp.Name.Length, 200)]
+        + (stamp.State == VolumeStamp.Types.State.Standby ? ".standby-" : ".arriving-")
         + $"{XxHash32.HashToUInt32(Encoding.UTF8.GetBytes($"{stamp.Name} {stamp.Id}")):x8}";
 
     private static ApiException Superseded(string name) =>

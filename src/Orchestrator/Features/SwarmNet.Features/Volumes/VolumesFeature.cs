@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Scheduler;
 
@@ -16,7 +17,7 @@ internal sealed class VolumesFeature : ExplainingFeature
     public override TaskRoute? Route(StoreView view, SwarmTask task) => VolumeRouter.Route(view, task);
 
     public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>
-        services.AddTransient(_ => port.Term.Get(_ => new VolumeCatalogService(port.Options.Store)));
+        services.AddTransient(_ => port.Term.Get(_ => new VolumeCatalogService(port.Options.Store, port.Options.ConfirmRead)));
 
     public override void MapServices(WebApplication app) => app.MapGrpcService<VolumeCatalogService>();
 
@@ -32,7 +33,16 @@ internal sealed class VolumesFeature : ExplainingFeature
             throw new FormatException(
                 $"the volume policy follow needs a volume for each replica, but all mount {shared}: name it {shared}-{{{{.Task.Slot}}}}");
         }
+
+        StandbyPolicy.Check(spec);
     }
+
+    /// <summary>A new volume is made where it can be copied. One that exists keeps its task, and <c>why</c> names the node.</summary>
+    public override (uint Level, string Name)? Requires(StoreView view, SwarmTask task) =>
+        view.Services.Get(task.ServiceId)?.Spec is { } spec && StandbyPolicy.Of(spec) is not null
+        && VolumeUse.Of(task).TrueForAll(use => VolumeCopy.Homes(view, spec, use).Count == 0)
+            ? (FeatureLevel.StandbyCopies, "standby copies")
+            : null;
 
     /// <summary>Removing a node does not give its data up. The cluster object keeps the copies that tasks may need.</summary>
     public override void Remove(StoreTransaction transaction, Node node)
@@ -55,5 +65,6 @@ internal sealed class VolumesFeature : ExplainingFeature
         transaction.Update(cluster);
     }
 
-    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => VolumeReasons.Of(view, service);
+    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
+        VolumeReasons.Of(view, service).Concat(StandbyReasons.Of(view, service.Spec, now));
 }

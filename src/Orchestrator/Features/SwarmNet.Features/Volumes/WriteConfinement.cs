@@ -12,8 +12,14 @@ internal static class WriteConfinement
     private const int Recursive = 0x8000;
     private const ulong ReadOnlyNoSuidNoDev = 0x7;
 
+    // linux/mount.h. Before Linux 5.10 it has no effect.
+    private const uint NoSymbolicLinks = 256;
+
     /// <summary>A process inherits the namespace of the thread that starts it. Only root has rights to take away.</summary>
-    public static Process Start(string folder, Func<Process> start)
+    /// <param name="folder">Where it may write.</param>
+    /// <param name="start">Starts the process.</param>
+    /// <param name="untrusted">Folders in which it cannot follow symbolic links.</param>
+    public static Process Start(string folder, Func<Process> start, params string[] untrusted)
     {
         if (!Environment.IsPrivilegedProcess)
         {
@@ -29,7 +35,16 @@ internal static class WriteConfinement
                 MountTable.Bind(folder, folder);
 
                 // An archive may hold device files, which tar must create but never open.
-                Remount(folder, MS_NODEV | MS_NOSUID | MS_NOEXEC);
+                Remount(folder, MS_NODEV | MS_NOSUID | MS_NOEXEC | (untrusted.Contains(folder) ? NoSymbolicLinks : 0));
+                foreach (var other in untrusted.Except([folder]))
+                {
+                    MountTable.Bind(other, other);
+                    Remount(other, MS_RDONLY | MS_NODEV | MS_NOSUID | MS_NOEXEC | NoSymbolicLinks);
+                }
+
+                // A shell needs it for a command in the background.
+                MountTable.Bind("/dev/null", "/dev/null");
+                Remount("/dev/null", MS_RDONLY | MS_NOSUID);
                 process = start();
             });
         }
@@ -37,7 +52,7 @@ internal static class WriteConfinement
         {
             process?.Kill();
             process?.Dispose();
-            throw new ApiException(500, $"tar cannot be confined to the volume's folder: {e.Message}");
+            throw new ApiException(500, $"the program that copies cannot be confined to the volume's folder: {e.Message}");
         }
 
         return process!;

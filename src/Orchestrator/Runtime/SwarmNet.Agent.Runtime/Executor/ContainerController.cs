@@ -129,7 +129,12 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
         await LeaveNetworkAsync(cancellationToken);
         var ended = Prepared();
-        return ended.Error.Length == 0 ? ended.ExitCode : throw new TaskException($"starting container failed: OCI runtime: {ended.Error}");
+        return ended.Error switch
+        {
+            "" => ended.ExitCode,
+            Engine.Containers.Shim.ShimDeadlines.Fenced => throw new TaskException(ended.Error),
+            _ => throw new TaskException($"starting container failed: OCI runtime: {ended.Error}"),
+        };
     }
 
     public async Task ShutdownAsync(CancellationToken cancellationToken)

@@ -57,6 +57,14 @@ internal static class Cgroups
         ? Read($"{Root}{path}/cgroup.freeze") == "1"
         : Read($"{Root}/freezer{path}/freezer.state") == "FROZEN";
 
+    /// <summary>Whether all its processes have come to a stop after <see cref="Freeze"/>.</summary>
+    public static bool HasFrozen(string path) =>
+        IsVersion2 ? Read($"{Root}{path}/cgroup.events").Contains("frozen 1", StringComparison.Ordinal) : IsFrozen(path);
+
+    /// <summary>Begins to freeze its processes.</summary>
+    public static void Freeze(string path) =>
+        Write(path, "freezer", IsVersion2 ? "cgroup.freeze" : "freezer.state", IsVersion2 ? "1" : "FROZEN");
+
     /// <summary>Lets frozen processes go on, as the runtime's <c>resume</c> does.</summary>
     public static void Thaw(string path) =>
         Write(path, "freezer", IsVersion2 ? "cgroup.freeze" : "freezer.state", IsVersion2 ? "0" : "THAWED");

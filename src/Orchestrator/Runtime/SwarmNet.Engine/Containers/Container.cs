@@ -53,6 +53,12 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
 
     public bool IsPaused { get; set; }
 
+    /// <summary>Ends with the <see cref="ContainerFreeze"/> that is under way.</summary>
+    public Task Thawed { get; set; } = Task.CompletedTask;
+
+    /// <summary>The further processes that the runtime is starting in it.</summary>
+    public OperationCount StartingExecs { get; } = new();
+
     /// <summary>Its record is unreadable. <see cref="File"/> is a stand-in that must never be written over the record.</summary>
     public bool IsOrphan { get; init; }
 

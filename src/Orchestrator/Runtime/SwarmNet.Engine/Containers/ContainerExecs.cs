@@ -15,7 +15,8 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
     public static async Task<IReadOnlyList<IReadOnlyList<string>>> ListProcessesAsync(Container container, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
     {
         var processes = CgroupHierarchies.Detect().Open(container.File.Cgroup).Processes.Select(pid => $"{pid}").ToHashSet();
-        using var ps = Process.Start(new ProcessStartInfo("ps", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var ps = Process.Start(
+            new ProcessStartInfo("ps", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var error = ps.StandardError.ReadToEndAsync(cancellationToken);
         var lines = (await ps.StandardOutput.ReadToEndAsync(cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         await ps.WaitForExitAsync(cancellationToken);
@@ -66,8 +67,20 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
             file.Write(Encoding.UTF8.GetBytes(process.ToJsonString()));
         }
 
-        return await ContainerExec.StartAsync(
-            runtimes.Of(container), container, name + ".json", request.HasTerminal ? name : null, cancellationToken);
+        // The runtime refuses a container that is frozen.
+        while (true)
+        {
+            using (container.StartingExecs.Enter())
+            {
+                if (container.Thawed.IsCompleted)
+                {
+                    return await ContainerExec.StartAsync(
+                        runtimes.Of(container), container, name + ".json", request.HasTerminal ? name : null, cancellationToken);
+                }
+            }
+
+            await container.Thawed;
+        }
     }
 
     public async Task<(int ExitCode, string Output)> RunAsync(Container container, ExecRequest request, CancellationToken cancellationToken)

@@ -41,6 +41,7 @@ internal sealed partial class ContainerSupervisor(
             container.EmptyIo();
         }
 
+        volumes.Admit(container);
         log.BeginRun();
         container.Change(file => file with
         {

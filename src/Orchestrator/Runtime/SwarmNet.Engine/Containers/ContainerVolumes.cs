@@ -26,6 +26,9 @@ internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts p
         _memory.Hold(user, container.File.MountPoints);
     }
 
+    /// <inheritdoc cref="LeaseTable.Admit"/>
+    public void Admit(Container container) => store.Leases.Admit(container);
+
     public void Release(object user)
     {
         store.Users.Release(user);

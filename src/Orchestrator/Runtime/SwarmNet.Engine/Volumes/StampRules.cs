@@ -3,18 +3,22 @@ using static SwarmNet.Protocol.VolumeStamp.Types;
 
 namespace SwarmNet.Engine.Volumes;
 
-/// <summary>What a volume's stamp allows on its host. A stamp restricts mounts only under the name that it was issued for.</summary>
+/// <summary>What a volume's stamp allows on its host. Except for a standby copy, it restricts only the name that it is for.</summary>
 internal static class StampRules
 {
-    public static bool MayMount(string volume, VolumeStamp? stamp) => stamp?.Name != volume || stamp.State == State.Current;
+    public static bool MayMount(string volume, VolumeStamp? stamp) =>
+        stamp?.State != State.Standby && (stamp?.Name != volume || stamp.State == State.Current);
 
     public static bool MayPrune(string volume, VolumeStamp? stamp) => stamp is null
-        || stamp.State is State.Superseded or State.Released || (stamp.Name != volume && stamp.State != State.Arriving);
+        || stamp.State is State.Superseded or State.Released
+        || (stamp.Name != volume && stamp.State is not (State.Arriving or State.Standby));
 
     /// <summary>Why <see cref="MayMount"/> is false, and what to do.</summary>
     public static string Refusal(VolumeStamp stamp) => $"volume {stamp.Name} on this node " + stamp.State switch
     {
         State.Sealed or State.Arriving => "is being moved: see `swarm volume ls --cluster` on a manager",
+        State.Standby => "is a standby copy, which must stay as it is: read it with `swarm volume export`, "
+            + $"or put it to use with `swarm volume failover {stamp.Name}`",
         State.Superseded => $"is an old copy, because the volume was moved to {stamp.SuccessorNodeName}: "
             + $"use it there, or delete this copy with `swarm volume rm {stamp.Name}`",
         _ => (stamp.State == State.Released ? "was released" : "has an unreadable stamp and may be an old copy")

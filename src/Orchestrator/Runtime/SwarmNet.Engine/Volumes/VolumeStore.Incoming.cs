@@ -12,6 +12,9 @@ public sealed partial class VolumeStore
 
     internal bool HasIncoming => Directory.Exists(Path.Combine(_folder, ".incoming"));
 
+    /// <summary>A folder on the same file system for snapshots of volumes, which this store does not list.</summary>
+    internal string SnapshotFolder => Path.Combine(_folder, ".snapshots");
+
     /// <summary>A store on the same file system for volumes that are still being copied. This store does not list them.</summary>
     internal VolumeStore OpenIncoming() => new(Path.Combine(_folder, ".incoming"), _time, _logger);
 

@@ -36,6 +36,7 @@ public sealed partial class VolumeStore
     {
         (_folder, _time, _logger) = (Path.GetFullPath(folder), time, logger);
         (Stamps, Users) = (new VolumeStamps(_folder), new VolumeUsers(this));
+        Leases = new LeaseTable(Users);
         Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
@@ -45,6 +46,8 @@ public sealed partial class VolumeStore
     internal VolumeStamps Stamps { get; }
 
     internal VolumeUsers Users { get; }
+
+    internal LeaseTable Leases { get; }
 
     /// <summary>Whether a container with an unreadable record may use the volume of that name.</summary>
     internal Func<string, bool> MayBeInUse { get; set; } = _ => false;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using SwarmNet.Engine.Containers;
 
 namespace SwarmNet.Engine.Volumes;
 
@@ -39,6 +40,12 @@ internal sealed class VolumeUsers(VolumeStore store)
     public void Release(object user) => _holders.TryRemove(user, out _);
 
     public bool IsHeld(string name) => _holders.Values.Any(names => names.Contains(name));
+
+    public List<string> NamesOf(object user) => _holders.GetValueOrDefault(user) ?? [];
+
+    /// <summary>The containers that run or are starting with one of the volumes.</summary>
+    public List<Container> ContainersOf(IEnumerable<string> names) =>
+        [.. _holders.Where(holder => holder.Value.Intersect(names).Any()).Select(holder => holder.Key).OfType<Container>()];
 
     /// <summary>Cancels <paramref name="reader"/> when the volume is mounted or replaced, until <see cref="Unwatch"/>.</summary>
     public void Watch(string name, CancellationTokenSource reader) => _readers[reader] = name;

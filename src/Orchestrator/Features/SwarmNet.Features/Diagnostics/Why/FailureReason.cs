@@ -41,6 +41,8 @@ internal static class FailureReason
             _ when Says("already in use", "already allocated") => $"stop what holds the port or address on {node}, or choose another",
             _ when Says("no longer meets constraints") => $"restore the labels or resources of {node}, unless the move was intended",
             _ when Says("executable file") || failure.ExitCode is 126 or 127 => "check its command and entrypoint: the program is missing from the image, or not executable",
+            _ when Says("volume-failover") =>
+                $"keep the quorum, and {node} in reach of it; a longer swarmnet.volume-failover bridges longer gaps",
             { ExitCode: 137 } => $"it received SIGKILL: check {node} for a reboot, a lack of memory, or a manual kill",
             _ when Says("non-zero exit") => $"fix what the program reports; `swarm service logs {service}` has more",
             _ => $"fix the cause that the error names, in the service or on {node}",

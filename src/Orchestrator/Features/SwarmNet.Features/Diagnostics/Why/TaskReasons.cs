@@ -72,7 +72,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             return [new(subject, error, $"{first}, or start without it ({Wording.Update(task, $"--label-rm {ServiceDependency.Label}")})")];
         }
 
-        if (Volumes.VolumeReasons.OfWait(view, subject, task, placement) is { Count: > 0 } volumes)
+        if (Volumes.VolumeReasons.OfWait(view, subject, task, placement, now) is { Count: > 0 } volumes)
         {
             return volumes;
         }

@@ -89,6 +89,17 @@ internal sealed class ShimClient : IDisposable
         _socket.Send(packet);
     }
 
+    /// <summary>Sends a deadline and waits for the answer, which the shim of an earlier release never gives.</summary>
+    public async Task SetAsync(byte order, long time, CancellationToken cancellationToken)
+    {
+        byte[] packet = [order, .. BitConverter.GetBytes(time)];
+        await _socket.SendAsync(packet, cancellationToken);
+        if (await _socket.ReceiveAsync(packet, cancellationToken) == 0)
+        {
+            throw new SocketException((int)SocketError.ConnectionReset);
+        }
+    }
+
     public void Dispose() => _socket.Dispose();
 
     private static async Task PlaceAsync(Process shim, string scope, Action<string> withoutScope)

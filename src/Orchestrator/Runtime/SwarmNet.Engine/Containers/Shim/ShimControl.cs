@@ -17,4 +17,13 @@ internal static class ShimControl
 
     /// <summary>Size of the terminal: rows and columns, u16 each in this machine's order.</summary>
     public const byte Resize = 2;
+
+    /// <summary>
+    /// Kill the container at this time: an i64 of <see cref="Environment.TickCount64"/>, which all processes share. The shim answers with
+    /// one byte, and the shim of an earlier release does not.
+    /// </summary>
+    public const byte KillAt = 3;
+
+    /// <summary>Freeze the container until this time, or until the sender has gone. It is given and answered like the one above.</summary>
+    public const byte FreezeUntil = 4;
 }

@@ -10,7 +10,8 @@ namespace SwarmNet.Engine.Containers.Shim;
 /// Carries a container's output into files and its clients' input to it, until it has ended and all that it wrote is there. No client and no daemon can hold its output up;
 /// input that it does not read holds up who sends it.
 /// </summary>
-internal sealed unsafe class ShimPump(int process, int output, int error, int input, int control, int outputFile, int errorFile, bool isTerminal)
+internal sealed unsafe class ShimPump(
+    int process, int output, int error, int input, int control, int outputFile, int errorFile, bool isTerminal, ShimDeadlines deadlines)
 {
     private const int ChunkBytes = 64 << 10;
     private const int CollectAfterMilliseconds = 50;
@@ -52,7 +53,8 @@ internal sealed unsafe class ShimPump(int process, int output, int error, int in
 
             // Only while something waits for it.
             _polls[4] = new pollfd { fd = _unreadBytes > 0 ? _input : -1, events = POLLOUT };
-            if (poll_with_errno(_polls, (uint)(FirstClient + _clients), collectAt is null ? -1 : CollectAfterMilliseconds) < 0)
+            var wait = deadlines.Enforce(process);
+            if (poll_with_errno(_polls, (uint)(FirstClient + _clients), collectAt is null ? wait : CollectAfterMilliseconds) < 0)
             {
                 continue;
             }
@@ -128,6 +130,7 @@ internal sealed unsafe class ShimPump(int process, int output, int error, int in
             ref var client = ref _polls[FirstClient + i];
             if (client.revents != 0 && !Serve(ref client))
             {
+                deadlines.Leave(client.fd);
                 _ = close(client.fd);
                 client = _polls[FirstClient + --_clients];
             }
@@ -151,7 +154,7 @@ internal sealed unsafe class ShimPump(int process, int output, int error, int in
             return false;
         }
 
-        if (_chunk[0] != ShimControl.Resize && _unreadBytes > 0)
+        if (_chunk[0] is ShimControl.Input or ShimControl.EndOfInput && _unreadBytes > 0)
         {
             // Not before the container has read what came earlier; a negative number is one that poll(2) passes over.
             client.fd = ~client.fd;
@@ -177,6 +180,9 @@ internal sealed unsafe class ShimPump(int process, int output, int error, int in
             case ShimControl.Resize when isTerminal && count >= 5:
                 winsize size = new() { ws_row = *(ushort*)(_chunk + 1), ws_col = *(ushort*)(_chunk + 3) };
                 _ = ioctl(output, (int)TIOCSWINSZ, &size);
+                break;
+            case ShimControl.KillAt or ShimControl.FreezeUntil when count > sizeof(long):
+                deadlines.Serve(client.fd, _chunk[0], BitConverter.ToInt64(new ReadOnlySpan<byte>(_chunk + 1, sizeof(long))));
                 break;
         }
 

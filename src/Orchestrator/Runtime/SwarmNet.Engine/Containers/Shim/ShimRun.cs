@@ -15,6 +15,8 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
     /// <summary>Starts the container and waits for its end; the exit code, which is the runtime's when that could not start it.</summary>
     public int Run()
     {
+        var deadlines = new ShimDeadlines(io, order.Cgroup);
+
         // The container has pipes and not the files: "echo x >/dev/stdout" would empty a file.
         Directory.SetCurrentDirectory(io);
         using var control = Listen(ShimControl.SocketName, SOCK_SEQPACKET);
@@ -52,7 +54,9 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         ContainerShim.WriteWhole(io, "started", pid.ToString(CultureInfo.InvariantCulture));
 
         ReapHelper(pid);
-        new ShimPump(process.Number, output.Number, error.Number, input.Number, control.Number, outputFile.Number, errorFile.Number, order.HasTerminal).Run();
+        new ShimPump(
+            process.Number, output.Number, error.Number, input.Number, control.Number, outputFile.Number, errorFile.Number,
+            order.HasTerminal, deadlines).Run();
 
         // The pump has only the numbers, and it collects garbage: a finalizer must not close the container's streams.
         GC.KeepAlive(output);
@@ -68,6 +72,11 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         RunRuntime(["delete", "--force", order.Id], null, null, null);
         File.Delete(ShimControl.SocketName);
         File.Delete("console");
+        if (deadlines.HasKilled)
+        {
+            ContainerShim.WriteWhole(io, "failure", ShimDeadlines.Fenced);
+        }
+
         return exitCode;
     }
 

@@ -1,0 +1,119 @@
+using Google.Protobuf.WellKnownTypes;
+using static SwarmNet.Protocol.VolumeStamp.Types;
+
+namespace SwarmNet.Features.Volumes.Standbys;
+
+/// <summary>One attempt to copy a group of volumes. Pure, except for random IDs.</summary>
+/// <param name="Source">The node that has the volumes.</param>
+/// <param name="Copies">The volumes.</param>
+/// <param name="Policy">What their services ask for.</param>
+/// <param name="Attempt">What is known before it begins. It has failed already if it has no target.</param>
+internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, StandbyPolicy Policy, StandbyAttempt Attempt)
+{
+    private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(30);
+
+    /// <summary>The attempts that should begin now, with the longest overdue first.</summary>
+    public static List<StandbyPlan> Due(StoreView view, DateTimeOffset now)
+    {
+        List<StandbyPlan> plans = [];
+        var homes =
+            from service in view.Services.All
+            from home in StandbyPolicy.Homes(view, service.Spec)
+            where IsDue(view, home, StandbyPolicy.Of(service.Spec)!.Period, now)
+            orderby home.Volume.Attempt?.StartedAt.Seconds
+            select home;
+        foreach (var home in homes.Where(home => !plans.Exists(plan => plan.Copies.Contains(home))))
+        {
+            plans.AddRange(Of(view, VolumeGroup.Of(view, [home]), home, now) is { } plan ? [plan] : []);
+        }
+
+        return plans;
+    }
+
+    /// <summary>Whether the last attempt began when no task used the copy, and none has since.</summary>
+    public static bool IsFinal(StoreView view, VolumeCopy home) => home.Volume.Attempt is { IdleIndex: > 0 } attempt
+        && attempt.IdleIndex > home.Volume.Index && IsIdle(view, home);
+
+    /// <summary>Whether a node that is shutting down should wait for a last copy, with which a failover loses nothing.</summary>
+    public static bool IsAwaitedBy(StoreView view, Node node) => node.Description?.IsShuttingDown == true && view.Services.All
+        .SelectMany(service => StandbyPolicy.Homes(view, service.Spec))
+        .Any(home => home is { IsUsable: true, Stamp: not null } && home.NodeId == node.Id && !IsFinal(view, home));
+
+    /// <summary>Whether the volumes are still where they were, and both nodes are there.</summary>
+    public bool IsValid(StoreView view) => view.Nodes.Get(Attempt.TargetId)?.Status?.State == NodeState.Ready
+        && view.Nodes.Get(Source.Id) is { Status.State: NodeState.Ready } source
+        && Copies.TrueForAll(copy => VolumeCopy.On(source, copy.Name) is { IsUsable: true } now && now.Stamp?.Id == copy.Stamp!.Id);
+
+    /// <summary>The stamp of a volume's standby copy.</summary>
+    public VolumeStamp StampOf(VolumeCopy copy, DateTimeOffset copiedAt)
+    {
+        var stamp = copy.Stamp!.Next(Attempt.CopyId, State.Standby);
+        (stamp.CopiedAt, stamp.Sequence) = (copiedAt.ToTimestamp(), Attempt.Sequence);
+        return stamp;
+    }
+
+    /// <summary>Stores how the attempt has ended.</summary>
+    public void Record(StoreTransaction transaction)
+    {
+        foreach (var copy in Copies)
+        {
+            if (transaction.View.Nodes.Get(Source.Id) is { } source && VolumeCopy.On(source, copy.Name) is { } now)
+            {
+                now.Change(transaction, volume => volume.Attempt = Attempt.Clone());
+            }
+        }
+    }
+
+    private static bool IsIdle(StoreView view, VolumeCopy home) => VolumeMoves.Users(view, home.NodeId, [home.Name]).Count == 0
+        && !view.TasksOfNode(home.NodeId).Any(VolumeRecorder.IsDue);
+
+    private static bool IsDue(StoreView view, VolumeCopy home, TimeSpan period, DateTimeOffset now)
+    {
+        if (view.Nodes.Get(home.NodeId) is not { Status.State: NodeState.Ready } node || !home.IsUsable || VolumeRestore.IsStale(node))
+        {
+            return false;
+        }
+
+        if (home.Volume.Attempt is not { } last || (node.Description?.IsShuttingDown == true && IsIdle(view, home) && !IsFinal(view, home)))
+        {
+            return true;
+        }
+
+        // A clock that was set back must not put the next copy off, and one whose node is lost is replaced at once.
+        var elapsed = now - last.StartedAt.ToDateTimeOffset();
+        return elapsed < TimeSpan.Zero || elapsed >= period || (last.Failure.Length > 0 ? elapsed >= s_retry
+            : view.Nodes.Get(last.TargetId)?.Status?.State is null or NodeState.Down);
+    }
+
+    /// <summary>Null while a volume of the group is being moved or stamped.</summary>
+    private static StandbyPlan? Of(StoreView view, VolumeGroup group, VolumeCopy home, DateTimeOffset now)
+    {
+        var (source, copies) = (view.Nodes.Get(home.NodeId)!, StandbyPolicy.Needed(view, group));
+        var isOld = FeatureLevel.Of(source) < FeatureLevel.StandbyCopies || !Stamps.AreKeptBy(source);
+        if (StandbyPolicy.Of(group) is not { } policy || !copies.Contains(home)
+            || VolumeMoves.Active(view).Any(one => one.Move.Names.Intersect(group.Names).Any())
+            || copies.Exists(copy => copy.NodeId == source.Id && !isOld && copy is not { IsUsable: true, Stamp: not null }))
+        {
+            return null;
+        }
+
+        var (target, failure) = new MovePlanner(view, group, isAsked: false).ChooseStandby(copies);
+        failure = ReachPolicy.Refusal(view.Cluster?.Spec, ReachLevel.All)
+            ?? (isOld ? $"{home.NodeName} runs a Docker Engine or an earlier release" : null)
+            ?? copies.Select(copy => copy.NodeId != source.Id ? $"volume {copy.Name} belongs with it, and is on {copy.NodeName}"
+                : copy.Volume.IsFixed ? $"volume {copy.Name} has driver options"
+                : null).FirstOrDefault(text => text is not null)
+            ?? failure;
+        var earlier = VolumeCopy.Where(view, volume => copies.Exists(copy => copy.Name == volume.Stamp?.Name))
+            .Select(copy => Math.Max(copy.Volume.Stamp.Sequence, copy.Volume.Attempt?.Sequence ?? 0) + 1);
+        return new(source, copies.FindAll(copy => copy.NodeId == source.Id), policy, new StandbyAttempt
+        {
+            StartedAt = now.ToTimestamp(),
+            IdleIndex = copies.TrueForAll(copy => IsIdle(view, copy)) ? view.Index : 0,
+            CopyId = Stamps.NewId(),
+            Sequence = earlier.Append((ulong)now.ToUnixTimeMilliseconds()).Max(),
+            TargetId = failure.Length == 0 ? target!.Id : "",
+            Failure = failure,
+        });
+    }
+}

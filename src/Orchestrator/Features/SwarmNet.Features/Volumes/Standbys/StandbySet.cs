@@ -1,0 +1,41 @@
+using static SwarmNet.Protocol.VolumeStamp.Types;
+
+namespace SwarmNet.Features.Volumes.Standbys;
+
+/// <summary>The standby copies on one node that show one instant. They arrive one by one, so a set may be incomplete. Pure.</summary>
+internal sealed record StandbySet(Node Node, List<VolumeCopy> Copies)
+{
+    public VolumeStamp Stamp => Copies[0].Volume.Stamp;
+
+    public DateTimeOffset CopiedAt => Stamp.CopiedAt.ToDateTimeOffset();
+
+    /// <summary>The sets of the nodes that are not down, newest first.</summary>
+    public static IEnumerable<StandbySet> All(StoreView view) =>
+        (from node in view.Nodes.All
+         where node.Volumes.Count > 0 && node.Status?.State != NodeState.Down && !VolumeRestore.IsStale(node)
+         from set in VolumeCopy.In(node)
+             .Where(copy => copy is { Stamp: null, Volume.Stamp.State: State.Standby } && copy.OpenOrder(view) is null)
+             .GroupBy(copy => copy.Volume.Stamp.Id)
+         select new StandbySet(node, [.. set])).OrderByDescending(set => set.Stamp.Sequence);
+
+    /// <summary>The newest set that has an earlier state of each of these copies; null if there is none.</summary>
+    public static StandbySet? Newest(StoreView view, List<VolumeCopy> homes) =>
+        All(view).FirstOrDefault(set => homes.TrueForAll(home => set.For(home) is not null && home.NodeId != set.Node.Id));
+
+    /// <summary>Whether a later set, of the branch that is in use, has every volume of this copy's set.</summary>
+    public static bool IsSurplus(StoreView view, VolumeCopy standby)
+    {
+        var (stamp, sets) = (standby.Volume.Stamp, All(view).ToList());
+        return sets.Find(set => set.Node.Id == standby.NodeId && set.Stamp.Id == stamp.Id) is { } own && sets.Exists(later =>
+            later.Stamp.Sequence > stamp.Sequence && own.Copies.TrueForAll(old => VolumeCopy.Named(view, old.Volume.Stamp.Name)
+                .Exists(home => !home.Volume.IsReleased && home.IsRelatedTo(old) && later.For(home) is not null)));
+    }
+
+    /// <summary>The standby copy that was made from this copy, or from one of its ancestors.</summary>
+    public VolumeCopy? For(VolumeCopy home) => home.Stamp is not { } own ? null : Copies.Find(copy =>
+        copy.Volume.Stamp is { Ancestors: [.., var parent] } stamp && (stamp.Name, stamp.Identity) == (own.Name, own.Identity)
+        && stamp.Id != own.Id && (parent == own.Id || own.Ancestors.Contains(parent)));
+
+    /// <summary>Whether no task has used the copy since this set was made from it.</summary>
+    public bool HasAllOf(StoreView view, VolumeCopy home) => home.Volume.Attempt?.CopyId == Stamp.Id && StandbyPlan.IsFinal(view, home);
+}

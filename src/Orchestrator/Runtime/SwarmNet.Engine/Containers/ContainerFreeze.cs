@@ -1,0 +1,116 @@
+using System.Net.Sockets;
+using SwarmNet.Engine.Containers.Shim;
+using SwarmNet.Linux;
+
+namespace SwarmNet.Engine.Containers;
+
+/// <summary>
+/// Freezes containers for a moment. Their shims keep the deadline. It is no pause to users: operations and execs wait for its end.
+/// </summary>
+internal static class ContainerFreeze
+{
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>Does some work while the containers are frozen, and returns for how long they were.</summary>
+    /// <param name="containers">Those that do not run are skipped.</param>
+    /// <param name="limit">The longest freeze.</param>
+    /// <param name="work">Its token is cancelled at the limit.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="TimeoutException">The work has not ended within the limit.</exception>
+    /// <exception cref="ContainerException">A container cannot be frozen.</exception>
+    public static async Task<TimeSpan> RunAsync(
+        IEnumerable<Container> containers, TimeSpan limit, Action<CancellationToken> work, CancellationToken cancellationToken)
+    {
+        var thawed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        List<ContainerTurn> turns = [];
+        List<(Container Container, ShimClient Shim)> shims = [];
+        var working = Task.CompletedTask;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            foreach (var container in containers.OrderBy(one => one.Id, StringComparer.Ordinal))
+            {
+                await PrepareAsync(container);
+            }
+
+            var start = Environment.TickCount64;
+            var until = start + (long)limit.TotalMilliseconds;
+            ending.CancelAfter(limit);
+            await Task.WhenAll(shims.Select(one => one.Shim.SetAsync(ShimControl.FreezeUntil, until, ending.Token)));
+            while (!shims.TrueForAll(one => Cgroups.HasFrozen(one.Container.File.Cgroup) || !one.Container.IsRunning))
+            {
+                await Task.Delay(s_pause, ending.Token);
+            }
+
+            working = Task.Run(() => work(ending.Token), CancellationToken.None);
+            await working.WaitAsync(ending.Token);
+            var end = Environment.TickCount64;
+            return end < until ? TimeSpan.FromMilliseconds(end - start) : throw new TimeoutException();
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new TimeoutException();
+        }
+        catch (SocketException)
+        {
+            throw new ContainerException("a container has ended while it was being frozen", ContainerError.Conflict);
+        }
+        finally
+        {
+            await Task.WhenAll(shims.Select(one => ThawAsync(one.Container, one.Shim)));
+            thawed.SetResult();
+            turns.ForEach(turn => turn.Dispose());
+            await ending.CancelAsync();
+            await working.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task PrepareAsync(Container container)
+        {
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            patience.CancelAfter(s_patience);
+            var obstacle = "is busy with another operation";
+            try
+            {
+                turns.Add(await ContainerTurn.TakeAsync(container, patience.Token));
+                if (turns[^1].State != ContainerState.Running)
+                {
+                    return;
+                }
+
+                await container.Launched.WaitAsync(patience.Token);
+                container.Thawed = thawed.Task;
+                Interlocked.MemoryBarrier();
+                while (container.StartingExecs.Any)
+                {
+                    await Task.Delay(s_pause, patience.Token);
+                }
+
+                // A time in the past freezes nothing, and shows whether the shim knows the order.
+                obstacle = "was started by an earlier release: restart it";
+                shims.Add((container, ShimClient.Connect(container.IoFolder)));
+                await shims[^1].Shim.SetAsync(ShimControl.FreezeUntil, 0, patience.Token);
+            }
+            catch (Exception e) when (e is OperationCanceledException or SocketException or LinuxException
+                && !cancellationToken.IsCancellationRequested)
+            {
+                throw new ContainerException(
+                    $"the container {container.File.Config.Name} cannot be frozen, because it "
+                        + (e is OperationCanceledException ? obstacle : "has ended"),
+                    ContainerError.Conflict);
+            }
+        }
+    }
+
+    /// <summary>The shim goes first, so that it cannot undo a pause that follows. If it has been killed, the daemon thaws.</summary>
+    private static async Task ThawAsync(Container container, ShimClient shim)
+    {
+        using (shim)
+        {
+            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+            await shim.SetAsync(ShimControl.FreezeUntil, 0, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Cgroups.Thaw(container.File.Cgroup);
+    }
+}
