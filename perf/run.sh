@@ -12,7 +12,7 @@ list() {
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
     echo "  deploy          [MEGABYTES] [ROUNDS] a change in an image's last layer until three hosts serve it: deploy --build against Docker with a registry"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
-    echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network and Docker's; in the guest also Docker's VIP, mesh and encryption"
+    echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network, a routed veth pair, plain VXLAN and Docker's; in the guest also Docker's VIP, mesh and encryption"
     echo "  wireguard       [guest|idle] task to task over WireGuard against a plain WireGuard link; in the guest with the kernel's; or idle hosts with 1,000 peers against Docker's"
     echo "  bench           swarm bench on a lab of two hosts: the same paths as rates of separate threads"
     echo "  calibration     [ROUNDS] the figures of swarm bench beside those of iperf3 and sockperf"
@@ -147,7 +147,7 @@ paths() { # paths host|guest|bench
     [ "$1" = bench ] || build perf/SwarmNet.Perf.DataPlane
     prepare_lab p
     {
-        hosts up --nodes "$([ "$1" = host ] && echo 6 || echo 2)"
+        hosts up --nodes "$([ "$1" = host ] && echo 8 || echo 2)"
         folder=$(host 1 Socket) folder=${folder%/node1/*}
         on 1 init --advertise-addr 10.77.0.11
         on 2 join --token "$(on 1 join-token -q worker)" 10.77.0.11:2377
@@ -174,6 +174,10 @@ paths() { # paths host|guest|bench
         # A rule that asks for a connection's state turns tracking on, even in a chain that no packet reaches.
         for n in 5 6; do hosts exec node$n -- nft 'table ip tracking { chain unused { ct state new; }; }'; done
         for n in 1 2 3 4 5 6; do arguments+=("host$n=/proc/$(host $n Pid)/ns/net"); done
+        add_container routed-client 3 4 routed
+        add_container routed-server 4 3 routed
+        add_container vxlan-client 7 8 vxlan
+        add_container vxlan-server 8 7 vxlan
     else
         arguments+=("encrypted-address=$(address 2 server secret)")
     fi
@@ -187,6 +191,27 @@ paths() { # paths host|guest|bench
         "backend=$(task 2 backend)" "backend-address=$(address 2 backend net)" \
         "neighbour-address=$(address 1 neighbour net)" "server-address=$(address 2 server net)" "vip=${vip%/*}"
     [ "$1" != host ] || policy_paths
+}
+
+# In the lab of paths: a container 10.90.HOST.2 in the design of Calico (routed) or of flannel (vxlan), without their rules.
+# A bridge may add netfilter hooks to its host, so VXLAN must not share the hosts of the baseline.
+add_container() { # add_container NAME HOST OTHER_HOST routed|vxlan
+    local own=10.90.$2 other=10.90.$3 mtu=1500 path
+    if [ "$4" = routed ]; then
+        path="ip address add $own.1/24 dev peer; ip route add $other.0/24 via 10.77.0.1$3"
+    else
+        mtu=1450 path="
+            ip link add containers up type bridge; ip address add $own.1/24 dev containers; ip link set peer master containers
+            sysctl -eqw net.bridge.bridge-nf-call-iptables=0
+            ip link add tunnel up type vxlan id 1 dstport 4789 local 10.77.0.1$2 remote 10.77.0.1$3
+            ip address add 10.90.0.$2/24 dev tunnel; ip route add $other.0/24 via 10.90.0.$3"
+    fi
+    hosts exec "node$2" -- sh -ec "
+        sysctl -qw net.ipv4.ip_forward=1; ip netns add $1
+        ip link add peer mtu $mtu up type veth peer name eth0 mtu $mtu netns $1
+        ip -n $1 link set eth0 up; ip -n $1 address add $own.2/24 dev eth0; ip -n $1 route add default via $own.1
+        $path"
+    arguments+=("$1=/proc/$(host "$2" Pid)/root/run/netns/$1" "$1-address=$own.2")
 }
 
 # In the lab of paths. Its server is published and so tracks connections, which makes it no fair comparison.

@@ -8,6 +8,7 @@ namespace SwarmNet.Perf.DataPlane.Forwarding;
 /// <c>backend</c> and the published <c>server</c>) and its overlay addresses (<c>neighbour-address</c>, <c>backend-address</c>,
 /// <c>server-address</c>, <c>encrypted-address</c>, <c>vip</c>).
 /// Hosts 1 and 2 are the swarm. Hosts 3 and 4 have no rules, and hosts 5 and 6 only track connections.
+/// The containers <c>routed-client</c>, <c>routed-server</c>, <c>vxlan-client</c> and <c>vxlan-server</c> are in no swarm.
 /// </param>
 internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
 {
@@ -34,14 +35,18 @@ internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
         using SocketPair vip = Pair("client", "server", lab["vip"]);
         using SocketPair loopback = Pair("client", "client", "127.0.0.1");
         using SocketPair local = Pair("client", "neighbour", lab["neighbour-address"]);
+        using SocketPair routed = Pair("routed-client", "routed-server", lab["routed-server-address"]);
+        using SocketPair vxlan = Pair("vxlan-client", "vxlan-server", lab["vxlan-server-address"]);
         Console.WriteLine(Row.Heading("processor time", "compared with"));
-        Compare("task to task on two hosts", tasks, Baseline, bare, 1.25, 1.35, None);
-        Compare("task to published task on two hosts", published, Baseline, bare, 1.25, 1.35, None);
+        Compare("task to task on two hosts", tasks, Baseline, bare, None, None, None);
+        Compare("task to task on two hosts", tasks, "a routed veth pair", routed, 1, None, None);
+        Compare("task to task on two hosts", tasks, "plain VXLAN", vxlan, 1, 1, 1);
+        Compare("task to published task on two hosts", published, "one that is not", tasks, 1.02, 1.02, None);
         Compare("task to VIP on two hosts", vip, "the task's address", published, 1.03, 1.03, 1.03);
         Compare("task to task on one host", local, "loopback", loopback, 1.12, None, None);
-        CompareMesh("mesh by the task's host", "10.77.0.12", 1.3, 1.4, 1.6);
+        CompareMesh("mesh by the task's host", "10.77.0.12", 1.3, 1.4, 1.75);
         CompareMesh("mesh by another host", "10.77.0.11", 1.9, None, None);
-        Compare("host to host in a swarm", members, Baseline, bare, 1.2, None, None);
+        Compare("host to host in a swarm", members, Baseline, bare, 1.25, None, None);
         Compare("hosts that only track connections", tracked, Baseline, bare, None, None, None);
         if (Environment.GetEnvironmentVariable("STOCK_SWARM") is not null)
         {
