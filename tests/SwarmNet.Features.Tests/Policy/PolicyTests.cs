@@ -100,7 +100,7 @@ internal sealed class PolicyTests : PolicyFixture
 
         await UpdateAsync("db", spec => spec.Annotations.Labels[Accept] = "api");
         var message = stream.Next(Swarm.View)!;
-        Assert.That((message.Changes.Count, message.Policy[NetworkId].Peers.Count), Is.EqualTo((0, (int)size + 2)));
+        Assert.That((message.Changes.Count, message.Policy[NetworkId].Peers.Count), Is.EqualTo((0, (int)size + 4)), "tasks and VIPs");
 
         await UpdateAsync("api", spec => spec.Replicated.Replicas++);
         Pass(10);
@@ -130,7 +130,9 @@ internal sealed class PolicyTests : PolicyFixture
             _ = stream.Next(Swarm.View) is { } message && assigned.Apply(message);
 
             var addresses = Swarm.View.PolicyHolders.Count == 0 ? [] : Swarm.View.Tasks.All.Where(SwarmPolicy.IsLive)
-                .ToDictionary(task => IPAddress.Parse(task.Networks[0].Addresses[0].Split('/')[0]), task => task.ServiceAnnotations.Name);
+                .Select(task => (Address: task.Networks[0].Addresses[0], task.ServiceAnnotations.Name))
+                .Concat(Swarm.View.Services.All.Select(service => (Address: service.Endpoint.VirtualIps[0].Addr, service.Spec.Annotations.Name)))
+                .ToDictionary(peer => IPAddress.Parse(peer.Address.Split('/')[0]), peer => peer.Name);
             Assert.That(assigned.Parts.GetValueOrDefault(NetworkId)?.Peers ?? [], Is.EquivalentTo(addresses), $"step {step}");
             foreach (var service in Swarm.View.Services.All.Select(service => service.Spec.Annotations))
             {

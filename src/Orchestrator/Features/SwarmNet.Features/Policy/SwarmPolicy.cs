@@ -114,6 +114,12 @@ internal sealed class SwarmPolicy
                 Networks.GetValueOrDefault(attachment.Network.Id)?.Peers.TryAdd(address.Split('/')[0], name);
             }
         }
+
+        // The client's node answers a ping of a VIP, so it must know whose rules apply.
+        foreach (var vip in member.Endpoint?.VirtualIps.Where(vip => vip.Addr.Length > 0) ?? [])
+        {
+            Networks.GetValueOrDefault(vip.NetworkId)?.Peers.TryAdd(vip.Addr.Split('/')[0], name);
+        }
     }
 
     private sealed record Member(string Id, Annotations Labels, Endpoint? Endpoint, List<SwarmTask> Tasks, List<Network> Networks);
