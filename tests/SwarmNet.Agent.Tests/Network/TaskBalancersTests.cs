@@ -6,6 +6,7 @@ using SwarmNet.Engine.Tests;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
+using SwarmNet.Netlink.Route.TrafficControl;
 using SwarmNet.Netlink.SockDiag;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Balancing.Sockets;
@@ -49,7 +50,7 @@ public sealed class TaskBalancersTests
     [Test]
     public async Task Each_gets_its_means_and_the_traffic_map_counts_every_flow_once()
     {
-        Assert.That(TablesOf("plain"), Is.EquivalentTo(new[] { "swarmnet_echo" }));
+        Assert.That(TablesOf("plain"), Is.Empty);
         Assert.That(TablesOf("router"), Is.EquivalentTo(new[] { "swarmnet_balancer", "swarmnet_dns" }));
         using var datagrams = SocketOf("server", SocketType.Dgram);
         datagrams.Bind(new IPEndPoint(IPAddress.Any, 80));
@@ -103,7 +104,7 @@ public sealed class TaskBalancersTests
             // The router has ended meanwhile.
             await StartAsync(kind, _tasks[..2]);
             Array.ForEach(Connect("plain"), socket => socket.Dispose());
-            Assert.That((SocketHooks.Exists(HooksFolder), TablesOf("plain").Contains("swarmnet_echo")), Is.EqualTo((kind is null, kind is null)));
+            Assert.That((SocketHooks.Exists(HooksFolder), HasEchoFilter("ep0a370106")), Is.EqualTo((kind is null, kind is null)));
         }
     }
 
@@ -222,6 +223,14 @@ public sealed class TaskBalancersTests
         using var ns = NamespaceOf(task);
         using var tables = NfTablesSocket.Open(ns);
         return [.. tables.GetTables(NfFamily.Ip).Concat(tables.GetTables(NfFamily.Inet)).Select(table => table.Table.Name)];
+    }
+
+    private bool HasEchoFilter(string port)
+    {
+        using var ns = NetworkNamespace.Open(Path.Combine(_folder["netns"], "net-net"));
+        using var links = Rtnetlink.Open(ns);
+        return links.GetFilters(links.GetLink(port).Index, TcHandle.ClsactIngress)
+            .Any(filter => filter is BpfFilter { Name: "swarmnet_echo" });
     }
 
     private NetworkNamespace NamespaceOf(string task) => NetworkNamespace.Open(Path.Combine(_folder["netns"], "task-" + task));

@@ -131,7 +131,8 @@ internal sealed class PolicyTests : PolicyFixture
 
             var addresses = Swarm.View.PolicyHolders.Count == 0 ? [] : Swarm.View.Tasks.All.Where(SwarmPolicy.IsLive)
                 .Select(task => (Address: task.Networks[0].Addresses[0], task.ServiceAnnotations.Name))
-                .Concat(Swarm.View.Services.All.Select(service => (Address: service.Endpoint.VirtualIps[0].Addr, service.Spec.Annotations.Name)))
+                .Concat(Swarm.View.Services.All
+                    .Select(service => (Address: service.Endpoint.VirtualIps[0].Addr, service.Spec.Annotations.Name)))
                 .ToDictionary(peer => IPAddress.Parse(peer.Address.Split('/')[0]), peer => peer.Name);
             Assert.That(assigned.Parts.GetValueOrDefault(NetworkId)?.Peers ?? [], Is.EquivalentTo(addresses), $"step {step}");
             foreach (var service in Swarm.View.Services.All.Select(service => service.Spec.Annotations))

@@ -35,6 +35,8 @@ internal sealed class NetworkEndpoints(
 
     public PortPolicy? Policy { get; set; }
 
+    public EchoFilters Echo { get; } = new(links);
+
     /// <summary>Their IPv4 addresses, in no order.</summary>
     public IEnumerable<IPAddress> Addresses => _endpoints.Keys;
 
@@ -157,6 +159,7 @@ internal sealed class NetworkEndpoints(
             acceleration.Set(pair);
         }
 
+        Echo.Repair(pair, repairs);
         StaleNeighbours.Drop(targetSide, pair.InterfaceName, peers.Resolve, pair.IsInspection, repairs);
         return repairs;
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using SwarmNet.Bpf;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
@@ -360,6 +361,28 @@ public sealed class OverlayNetwork : IDisposable
                 _acceleration.UsePolicy(policy?.Delivery);
                 _endpoints.Policy = policy;
             }
+        }
+    }
+
+    /// <inheritdoc cref="EchoFilters.Set"/>
+    internal void SetEcho(NetworkNamespace target, IPAddress address, BpfProgram? program)
+    {
+        lock (_lock)
+        {
+            if (!IsDisposed)
+            {
+                using NetworkLocks.Turn turn = TakeTurn();
+                _endpoints.Echo.Set(_endpoints.PairOf(target, "", address, null, null), program);
+            }
+        }
+    }
+
+    /// <inheritdoc cref="EchoFilters.Release"/>
+    internal void ReleaseEcho(NetworkNamespace target, IPAddress address)
+    {
+        lock (_lock)
+        {
+            _endpoints.Echo.Release(target, address);
         }
     }
 

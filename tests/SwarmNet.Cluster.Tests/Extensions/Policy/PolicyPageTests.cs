@@ -74,6 +74,8 @@ public sealed partial class PolicyPageTests
         await RunAsync(steps.Dequeue());
         Assert.That(steps, Is.Empty);
         await CheckAsync(working, [("blog_web", "10.77.0.11:8080"), ("blog_web", "edge_proxy"), ("shop_db", PolicyScene.Outside)]);
+        (await lab.InServiceAsync("edge_proxy", "ping", "-c1", "-W10", "blog_web")).Ok();
+        Assert.That((await lab.InServiceAsync("blog_web", "ping", "-c1", "-W1", "edge_proxy")).Text, Does.Contain("100% packet loss"));
         await RunAsync("swarm service run -q shop_report");
         await LabHarness.UntilAsync(() => HasAsync("Denied"), "the traffic map has the denials", everyMs: 2000);
         Assert.That(await RunAsync("! swarm why shop_web --from blog_web"), Does.Contain("the network policy denies blog_web"));

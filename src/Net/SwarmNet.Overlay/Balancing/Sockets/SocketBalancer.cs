@@ -4,6 +4,7 @@ using System.Text;
 using SwarmNet.Bpf;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
+using SwarmNet.Overlay.Networks;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Balancing.Sockets;
@@ -17,7 +18,7 @@ namespace SwarmNet.Overlay.Balancing.Sockets;
 /// <item>A TCP connection whose backend is no longer listed fails with ECONNABORTED; none has a timeout. A connected UDP socket is connected anew from outside and notices nothing;
 /// where its process cannot be found it is ended.</item>
 /// <item>With affinity a client is the address that its socket is bound to, and all other sockets of a namespace together are one.</item>
-/// <item>A virtual address with backends answers ping, from the namespace itself.</item>
+/// <item>A virtual address with backends answers ping, from the namespace itself or from its <see cref="ClientPort"/>.</item>
 /// <item>A namespace in which another kind of socket is made (SCTP, raw) gets nf_tables' balancer beside this one, a moment later and while this object lives; the first packet may be lost.
 /// Packets that a namespace forwards are not balanced: give it <see cref="BalancerKind.NfTables"/>.</item>
 /// <item>So do all of its namespaces when a service does not fit into the host's table; that service is tried again at its next change.</item>
@@ -44,6 +45,7 @@ public sealed class SocketBalancer : IServiceBalancer
     /// <summary>Whether services were set, by this object or an earlier one: until then nothing is made in the clients' namespaces.</summary>
     private bool _isInForce;
     private bool _isDisposed;
+    private BpfProgram? _echo;
 
     private SocketBalancer(SocketHooks hooks, string name)
     {
@@ -95,7 +97,16 @@ public sealed class SocketBalancer : IServiceBalancer
     /// <summary>Lets a namespace see the services. It must be no other balancer's client.</summary>
     /// <param name="ns">Must stay open until it is removed, or this is disposed.</param>
     /// <exception cref="ArgumentException">It is a client already.</exception>
-    public void AddClient(NetworkNamespace ns)
+    public void AddClient(NetworkNamespace ns) => AddClient(ns, []);
+
+    /// <summary>
+    /// The same for a namespace that reaches all VIPs through overlay networks. Its pings are answered at its ports, where a network policy
+    /// applies to them, and its other packets pass no nf_tables chain. <see cref="OverlayNetwork.RepairEndpoint"/> repairs that.
+    /// </summary>
+    /// <param name="ns">Must stay open until it is removed, or this is disposed.</param>
+    /// <param name="ports">All its endpoints, which are attached already.</param>
+    /// <exception cref="ArgumentException">It is a client already.</exception>
+    public void AddClient(NetworkNamespace ns, IReadOnlyList<ClientPort> ports)
     {
         lock (_lock)
         {
@@ -104,7 +115,8 @@ public sealed class SocketBalancer : IServiceBalancer
                 throw new ArgumentException($"{ns.Path} is a client of this balancer already.", nameof(ns));
             }
 
-            var client = new SocketClient(ns, _hooks.Maps, _scope, () => Served, () => [.. _services.All], () => _overflow.Count > 0);
+            var client = new SocketClient(
+                ns, _hooks.Maps, _scope, () => Served, () => [.. _services.All], () => _overflow.Count > 0, [.. ports], LoadEcho);
             try
             {
                 if (_isInForce)
@@ -216,6 +228,7 @@ public sealed class SocketBalancer : IServiceBalancer
         {
             ForEachClient(static client => client.Dispose());
             _clients.Clear();
+            _echo?.Dispose();
             if (!_isDisposed)
             {
                 _isDisposed = true;
@@ -241,6 +254,9 @@ public sealed class SocketBalancer : IServiceBalancer
     }
 
     private static bool IsKernels(Exception error) => error is IOException or NetlinkException or OverlayException;
+
+    private BpfProgram LoadEcho() =>
+        _echo ??= BpfProgram.Load(BpfProgramType.SchedCls, new EchoProgram(_hooks.Maps, _scope).Code, name: "swarm_echo");
 
     private int PutInForce(bool hasChanged)
     {

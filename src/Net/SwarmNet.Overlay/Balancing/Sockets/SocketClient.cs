@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+using SwarmNet.Bpf;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
@@ -13,14 +15,17 @@ internal sealed class SocketClient : IDisposable
     private readonly Func<List<VirtualService>> _services;
     private readonly Func<bool> _hasOverflow;
     private readonly NfTablesSocket _tables;
-    private readonly EchoTable _echo;
+    private readonly ClientEcho _echo;
+    private readonly Func<IEnumerable<Address>> _served;
     private IServiceBalancer? _fallback;
 
-    public SocketClient(NetworkNamespace ns, SocketMaps maps, ulong scope, Func<IEnumerable<Address>> served, Func<List<VirtualService>> services, Func<bool> hasOverflow)
+    public SocketClient(
+        NetworkNamespace ns, SocketMaps maps, ulong scope, Func<IEnumerable<Address>> served, Func<List<VirtualService>> services,
+        Func<bool> hasOverflow, IReadOnlyList<ClientPort> ports, Func<BpfProgram> echo)
     {
-        (_ns, _maps, _scope, _services, _hasOverflow) = (ns, maps, scope, services, hasOverflow);
+        (_ns, _maps, _scope, _served, _services, _hasOverflow) = (ns, maps, scope, served, services, hasOverflow);
         _tables = NfTablesSocket.Open(ns);
-        _echo = new EchoTable(_tables, served);
+        _echo = new ClientEcho(ns, ports, echo, new EchoTable(_tables, served));
     }
 
     private ClientValue Entry => _maps.Clients.TryGetValue(_ns.Cookie, out ClientValue entry) ? entry : default;
@@ -35,7 +40,7 @@ internal sealed class SocketClient : IDisposable
             _maps.Clients[_ns.Cookie] = Entry with { Scope = _scope };
         }
 
-        _echo.Table.Write();
+        _echo.Attach();
 
         // What nf_tables balanced before this came is still under way.
         if (NeedsCover || (knowsAll && _tables.FindTable(new NfTable(NfFamily.Ip, NfTablesBalancer.TableName)) is not null))
@@ -45,7 +50,16 @@ internal sealed class SocketClient : IDisposable
     }
 
     /// <summary>Has nf_tables balance what the programs have left alone.</summary>
-    public void Cover() => (_fallback ??= ServiceBalancer.Open(_ns, BalancerKind.NfTables)).SetServices(_services());
+    public void Cover()
+    {
+        (_fallback ??= ServiceBalancer.Open(_ns, BalancerKind.NfTables)).SetServices(_services());
+
+        // A packet that was faster has left without translation. If its flow was tracked, its retransmissions would do the same.
+        HashSet<Address> served = [.. _served()];
+        _tables.Conntrack.DeleteFlows(_tables.Conntrack.GetFlows().Where(flow =>
+            (ProtocolType)flow.Original.Protocol is not (ProtocolType.Tcp or ProtocolType.Udp)
+            && flow.Original.Destination.Equals(flow.Reply.Source) && served.Contains(Address.Of(flow.Original.Destination))));
+    }
 
     /// <summary>The table has changed.</summary>
     public void Follow(ServiceChanges changes, LostBackends lost)
@@ -78,7 +92,7 @@ internal sealed class SocketClient : IDisposable
             _fallback?.SetServices(_services());
         }
 
-        return [.. repairs, .. _echo.Table.Repair(inspectOnly), .. _fallback?.Repair(inspectOnly) ?? []];
+        return [.. repairs, .. _echo.Repair(inspectOnly), .. _fallback?.Repair(inspectOnly) ?? []];
     }
 
     public void Detach(bool isEnding)
@@ -86,7 +100,7 @@ internal sealed class SocketClient : IDisposable
         _maps.Clients.Remove(_ns.Cookie);
         if (!isEnding)
         {
-            _echo.Table.Delete();
+            _echo.Delete();
             _fallback?.Delete();
         }
 
@@ -96,6 +110,7 @@ internal sealed class SocketClient : IDisposable
 
     public void Dispose()
     {
+        _echo.Release();
         _fallback?.Dispose();
         _tables.Dispose();
     }

@@ -102,9 +102,13 @@ public sealed class SocketHooks : IDisposable
     }
 
     /// <summary>The same for one that lives on and is balanced by other means now: it also loses its answers to ping.</summary>
-    public int Forget(NetworkNamespace ns)
+    public int Forget(NetworkNamespace ns) => Forget(ns, []);
+
+    /// <summary>The same for one that was added with these ports.</summary>
+    public int Forget(NetworkNamespace ns, IReadOnlyList<ClientPort> ports)
     {
         EchoTable.Delete(ns);
+        ClientEcho.DeleteFilters(ns, ports);
         return Forget(cookie => cookie == ns.Cookie);
     }
 

@@ -67,7 +67,7 @@ internal sealed partial class TaskBalancers : IDisposable
     public IServiceBalancer OpenOwn(NetworkNamespace ns) => ServiceBalancer.Open(ns, IsWanted ? null : _kind);
 
     /// <summary>The balancer of all tasks on these networks, in this order, now with one more.</summary>
-    public IServiceBalancer OpenShared(NetworkNamespace ns, IEnumerable<string> networkIds)
+    public IServiceBalancer OpenShared(NetworkNamespace ns, IReadOnlyList<ClientPort> ports, IEnumerable<string> networkIds)
     {
         var name = string.Join(' ', networkIds);
         if (!_shared.TryGetValue(name, out var balancer))
@@ -76,7 +76,7 @@ internal sealed partial class TaskBalancers : IDisposable
             balancer.Overflowed += count => LogOverflow(count, name);
         }
 
-        balancer.AddClient(ns);
+        balancer.AddClient(ns, ports);
         return balancer;
     }
 
@@ -106,11 +106,11 @@ internal sealed partial class TaskBalancers : IDisposable
     public void Forget(Predicate<ulong> which) => DeleteUnwanted(Hooks?.Forget(which));
 
     /// <summary>A task of an earlier start is served again: if that is by other means now, the programs let go of it.</summary>
-    public void Adopted(SwarmTask task, NetworkNamespace ns)
+    public void Adopted(SwarmTask task, NetworkNamespace ns, IReadOnlyList<ClientPort> ports)
     {
         if (Hooks is { } hooks && HooksFor(task) is null)
         {
-            DeleteUnwanted(hooks.Forget(ns));
+            DeleteUnwanted(hooks.Forget(ns, ports));
         }
     }
 

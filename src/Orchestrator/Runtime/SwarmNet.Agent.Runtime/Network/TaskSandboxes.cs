@@ -45,7 +45,7 @@ internal sealed class TaskSandboxes(
         var result = Add(sandbox, task, isAdopted, () => Equip(sandbox, task));
         if (isAdopted)
         {
-            balancers.Adopted(task, sandbox.Namespace);
+            balancers.Adopted(task, sandbox.Namespace, PortsOf(sandbox));
         }
 
         return result;
@@ -278,7 +278,9 @@ internal sealed class TaskSandboxes(
         var hooks = balancers.HooksFor(task);
         if (endpoints.Count > 0)
         {
-            sandbox.Balancer = hooks is null ? balancers.OpenOwn(ns) : balancers.OpenShared(ns, overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Parameters.Id));
+            sandbox.Balancer = hooks is null
+                ? balancers.OpenOwn(ns)
+                : balancers.OpenShared(ns, PortsOf(sandbox), overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Parameters.Id));
         }
 
         // The host's name servers are asked from the host: for a task without a way out that would be one (CVE-2024-29018).
@@ -426,6 +428,9 @@ internal sealed class TaskSandboxes(
             balancers.Forget(cookie => !living.Contains(cookie));
         }
     }
+
+    private List<ClientPort> PortsOf(SandboxState sandbox) =>
+        [.. sandbox.Endpoints.Select(e => new ClientPort(overlays[e.NetworkId].Overlay, e.Address))];
 
     private LocalEndpoint? IngressOf(SandboxState sandbox) => sandbox.Endpoints.FirstOrDefault(e => overlays[e.NetworkId].Parameters.IsIngress);
 
