@@ -37,7 +37,10 @@ public sealed class RobustnessTests
     {
         foreach (var fault in (Fault[])[Fault.Partition, Fault.PauseDaemon, Fault.PowerOff, Fault.KillDaemon, Fault.OneWayPartition])
         {
-            await tester.PlayFailoverAsync(fault);
+            await tester.PlayFailoverAsync(fault, ofAddress: false);
+
+            // The others may still hear a holder that hears nothing.
+            await (fault == Fault.OneWayPartition ? Task.CompletedTask : tester.PlayFailoverAsync(fault, ofAddress: true));
         }
     });
 

@@ -91,14 +91,15 @@ internal sealed class Tester(Workload workload, Random random)
         double Failed(List<FaultyHost> hosts, string? path = null) => workload.Requests.FailedSeconds(since, hosts, path);
     }
 
-    /// <summary>Strikes the host of <c>standby</c> until that service runs elsewhere.</summary>
-    public async Task PlayFailoverAsync(Fault fault)
+    /// <summary>Strikes the host of <c>standby</c>, or the floating address's holder, until another host has taken over.</summary>
+    public async Task PlayFailoverAsync(Fault fault, bool ofAddress)
     {
-        var victim = workload.Hosts.Single(host => host.Name == workload.StandbyHosts[^1]);
+        bool Has(FaultyHost host) => ofAddress ? host.HoldsAddress : host.Name == workload.StandbyHosts[^1];
+        var victim = workload.Hosts.First(Has);
         var round = new Round(fault, Change.None, victim, workload.Managers.First(host => host != victim), victim, 0, false, random.Next());
-        await SayAsync($"{round}, and until standby has failed over");
+        await SayAsync($"{fault} of {victim.Name}, until another host has {(ofAddress ? "the address" : "standby")}");
         var heal = await _faults.StrikeAsync(round);
-        await LabHarness.UntilAsync(() => Task.FromResult(workload.StandbyHosts[^1] != victim.Name), "standby runs elsewhere");
+        await LabHarness.UntilAsync(() => Task.FromResult(workload.Hosts.Except([victim]).Any(Has)), "another host has taken over");
         await SayAsync("  healing");
         await heal();
         await _invariants.WholeAsync();

@@ -112,6 +112,21 @@ public sealed class StandbyTests
     }
 
     [Test]
+    public void Only_the_newest_set_remains_whichever_volume_arrives_last()
+    {
+        Start();
+        _swarm.Update("db", spec => spec.Task.Container.Mounts.Add(SimSwarm.Mount("wal")));
+        for (var round = 0; round < 10; round++)
+        {
+            _swarm.Update("db", spec => spec.Annotations.Labels[Every] = "5s");
+            Pass(seconds: 6);
+            _swarm.Update("db", spec => spec.Annotations.Labels[Every] = "1d");
+            Pass(seconds: 65);
+            Assert.That(Standby.Disk.Volumes.Values.Select(volume => volume.Stamp!.Name), Is.EquivalentTo(["data", "wal"]));
+        }
+    }
+
+    [Test]
     public void A_clock_that_jumps_does_not_end_the_wait_and_a_new_outage_begins_it_again()
     {
         var (times, start) = (new DownTimes(), DateTimeOffset.UnixEpoch);

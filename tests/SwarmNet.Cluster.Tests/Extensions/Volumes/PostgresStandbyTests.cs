@@ -44,14 +44,16 @@ public sealed class PostgresStandbyTests
 
         var (count, rows) = (int.Parse(Environment.GetEnvironmentVariable("SWARMNET_COPIES") ?? "50", CultureInfo.InvariantCulture), 0L);
         var (volumes, seen) = (Path.Combine(lab.Folder, "node2", "state", "volumes"), new HashSet<string>());
+        var expiry = Path.Combine(lab.Folder, "node1", "state", "volumes", ".snapshots", "data", "expiry");
         for (var copy = 0; copy < count; copy++)
         {
             // One copy at a time, so that the check neither slows the next freeze down nor loses its files.
+            var renewed = File.GetLastWriteTimeUtc(expiry);
             await RunAsync("service", "update", "-d", "--label-add", "swarmnet.volume-copy-every=5s", "db");
-            await LabHarness.UntilAsync(
-                () => Task.FromResult(Standbys().Except(seen).Count() >= 2), "a further copy has arrived", 600, 100);
+            await LabHarness.UntilAsync(() => Task.FromResult(File.GetLastWriteTimeUtc(expiry) != renewed), "it has begun", everyMs: 50);
             await RunAsync("service", "update", "-d", "--label-add", "swarmnet.volume-copy-every=1d", "db");
-            var (data, wal) = await SettledAsync();
+            await LabHarness.UntilAsync(() => Task.FromResult(New("data").Count > 0 && New("wal").Count > 0), "it has arrived", 600);
+            var (data, wal) = (New("data").Single(), New("wal").Single());
             seen.UnionWith([data, wal]);
             (await CommandResult.RunAsync("sh", ["-ec", $"""
                 cd '{lab.Folder}'; rm -rf check; mkdir check; cp -a '{data}/_data' check/data; cp -a '{wal}/_data' check/wal
@@ -73,15 +75,6 @@ public sealed class PostgresStandbyTests
             $"{size}; {rows} transactions; {freezes.Count} copies, {events["copy-failed"].Count()} given up; frozen for "
             + $"{string.Join(' ', freezes)} ms, median {freezes[freezes.Count / 2]}; sent a median of {bytes[bytes.Count / 2]} bytes");
 
-        string[] Standbys() => Directory.GetDirectories(volumes, "*.standby-*");
-
-        async Task<(string Data, string Wal)> SettledAsync()
-        {
-            string[] found = [];
-            await LabHarness.UntilAsync(
-                () => Task.FromResult((found = Standbys()).Length == 2 && !found.Intersect(seen).Any()), "the earlier copy is deleted");
-            Array.Sort(found, StringComparer.Ordinal);
-            return (found[0], found[1]);
-        }
+        List<string> New(string name) => [.. Directory.GetDirectories(volumes, $"{name}.standby-*").Except(seen)];
     }
 }

@@ -191,7 +191,13 @@ internal sealed class VolumeReconciler : IReconciler
         var names = Difference(before.VolumeOrders, after.VolumeOrders).Select(order => order.Volume)
             .Concat(Difference(before.VolumeMoves, after.VolumeMoves).SelectMany(move => move.Names)).ToHashSet();
         var isAll = hasNewLevel || before.Status?.State != after.Status?.State;
-        MarkVolumes(Difference(before.Volumes, after.Volumes).Concat(after.Volumes.Where(one => isAll || names.Contains(one.Name))), now);
+        var changed = Difference(before.Volumes, after.Volumes).ToList();
+
+        // The last standby copy of a set makes the earlier copies of all its volumes surplus.
+        var isSetChanged = changed.Exists(IsStandby);
+        MarkVolumes(changed.Concat(after.Volumes.Where(one => isAll || names.Contains(one.Name) || (isSetChanged && IsStandby(one)))), now);
+
+        static bool IsStandby(NodeVolume volume) => volume.Stamp?.State == VolumeStamp.Types.State.Standby;
 
         static IEnumerable<T> Difference<T>(IEnumerable<T> one, IEnumerable<T> other) => one.Except(other).Concat(other.Except(one));
     }
