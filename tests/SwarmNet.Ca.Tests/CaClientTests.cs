@@ -18,6 +18,7 @@ public sealed class CaClientTests
     private int _issues;
     private int _polls;
     private Action? _onPoll;
+    private Action<ServerCallContext>? _onDownload;
 
     [Test]
     public async Task Joining_brings_a_certificate_for_the_key_that_was_made(CancellationToken cancellationToken)
@@ -30,7 +31,71 @@ public sealed class CaClientTests
         Assert.That(_token, Is.EqualTo(token.ToString()));
         Assert.That(_caller, Is.Null);
         Assert.That((_downloads, _issues, _polls), Is.EqualTo((1, 1, 1)));
-        Assert.That(_connections, Has.Count.EqualTo(1), "the request and the first poll share a connection");
+        Assert.That(_connections, Has.Count.EqualTo(1), "the download, the request and the first poll share a connection");
+    }
+
+    [TestCase("another root", "x509: certificate signed by unknown authority")]
+    [TestCase("expired", "x509: certificate has expired or is not yet valid")]
+    [TestCase("a worker", "x509: certificate is valid for swarm-worker, worker1, not swarm-ca")]
+    public async Task A_server_that_has_the_root_but_no_managers_certificate_never_sees_the_token(
+        string flaw, string reason, CancellationToken cancellationToken)
+    {
+        await using var swarm = await StartAsync();
+        using var other = RootCa.Create(DateTimeOffset.UtcNow);
+        swarm.Manager = flaw switch
+        {
+            "another root" => swarm.Issue(SwarmRoles.Manager, "manager1", by: other),
+            "expired" => swarm.Issue(SwarmRoles.Manager, "manager1", DateTimeOffset.UtcNow.AddDays(-91)),
+            _ => swarm.Issue(SwarmRoles.Worker, "worker1"),
+        };
+        var token = JoinToken.Create(swarm.Ca.CertificatePem.Span);
+        var failure = await Assert.ThrowsAsync<CaException>(
+            () => Client().JoinAsync([swarm.Address], token, NodeAvailability.Active, cancellationToken));
+        Assert.That(failure!.Message, Does.EndWith(reason));
+        Assert.That((_downloads, _issues), Is.EqualTo((1, 0)));
+    }
+
+    [Test]
+    public async Task A_manager_that_has_moved_to_the_next_root_is_verified_on_the_same_connection(CancellationToken cancellationToken)
+    {
+        await using var swarm = await StartAsync();
+        using var next = RootCa.Create(DateTimeOffset.UtcNow, "next");
+        var moved = swarm.Issue(SwarmRoles.Manager, "manager1", by: next);
+        swarm.Manager = NodeCertificate.Create(
+            [.. moved.Pem.Span, .. swarm.Ca.CrossSign(moved.Root.Certificates[0])], moved.KeyPem.Span, swarm.Root);
+        var token = JoinToken.Create(swarm.Ca.CertificatePem.Span);
+        await Client().JoinAsync([swarm.Address], token, NodeAvailability.Active, cancellationToken);
+        Assert.That(_connections, Has.Count.EqualTo(1));
+    }
+
+    [Test]
+    public async Task A_server_that_takes_over_after_the_download_is_verified_anew([Values] bool isTrusted, CancellationToken token)
+    {
+        await using var swarm = await StartAsync();
+        using var contact = new FirstContact(swarm.Address);
+        await AskAsync();
+        Assert.That(!isTrusted || contact.TryTrust(swarm.Root));
+        swarm.Manager = swarm.Issue(SwarmRoles.Worker, "worker1");
+        _onDownload = call => call.GetHttpContext().Connection.RequestClose();
+        while (await AskAsync() is var reason && !reason.Contains(isTrusted ? "not swarm-ca" : "closed the connection"))
+        {
+            token.ThrowIfCancellationRequested();
+        }
+
+        Assert.That(_connections, Has.Count.EqualTo(1));
+
+        async Task<string> AskAsync()
+        {
+            try
+            {
+                await new CA.CAClient(contact.Channel).GetRootCACertificateAsync(new(), cancellationToken: token);
+                return "";
+            }
+            catch (RpcException failure)
+            {
+                return failure.Reason();
+            }
+        }
     }
 
     [Test]
@@ -138,6 +203,8 @@ public sealed class CaClientTests
         public override Task<GetRootCACertificateResponse> GetRootCACertificate(GetRootCACertificateRequest request, ServerCallContext context)
         {
             test._downloads++;
+            test._connections.Add(context.Peer);
+            test._onDownload?.Invoke(context);
             return Task.FromResult(new GetRootCACertificateResponse { Certificate = ByteString.CopyFrom(swarm.Ca.CertificatePem.Span) });
         }
     }

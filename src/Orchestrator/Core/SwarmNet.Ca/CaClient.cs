@@ -30,7 +30,8 @@ public sealed class CaClient(TimeProvider time, Random random)
     public async Task<NodeCertificate> JoinAsync(
         IReadOnlyList<string> managers, JoinToken token, NodeAvailability availability, CancellationToken cancellationToken)
     {
-        var root = await DownloadRootAsync(managers, token, cancellationToken);
+        var (root, contact) = await ContactAsync(managers, token, cancellationToken);
+        using var first = contact;
         var request = CertificateSigningRequest.Create();
         var message = new IssueNodeCertificateRequest
         {
@@ -39,7 +40,10 @@ public sealed class CaClient(TimeProvider time, Random random)
             Availability = availability,
             FeatureLevel = FeatureLevel.Current,
         };
-        return await RequestAsync(managers, SwarmRoles.CA, root, own: null, request, message, cancellationToken);
+
+        // Where the check fails, a new connection says why, or reaches a better manager.
+        var verified = first.TryTrust(root) ? first : null;
+        return await RequestAsync(managers, SwarmRoles.CA, root, own: null, request, message, verified, cancellationToken);
     }
 
     /// <summary>
@@ -68,24 +72,36 @@ public sealed class CaClient(TimeProvider time, Random random)
         }
 
         var own = isExpired ? null : current;
-        return await RequestAsync(managers, SwarmRoles.Manager, root, own, request, message, cancellationToken);
+        return await RequestAsync(managers, SwarmRoles.Manager, root, own, request, message, verified: null, cancellationToken);
     }
 
     /// <summary>The root of whatever swarm answers; with a token only the root that the token is for.</summary>
-    public Task<TrustRoot> DownloadRootAsync(IReadOnlyList<string> managers, JoinToken? token, CancellationToken cancellationToken)
-        => RetryAsync(
+    public async Task<TrustRoot> DownloadRootAsync(IReadOnlyList<string> managers, JoinToken? token, CancellationToken cancellationToken)
+    {
+        var (root, contact) = await ContactAsync(managers, token, cancellationToken);
+        contact.Dispose();
+        return root;
+    }
+
+    private Task<(TrustRoot Root, FirstContact Contact)> ContactAsync(
+        IReadOnlyList<string> managers, JoinToken? token, CancellationToken cancellationToken) => RetryAsync(
             managers,
             async address =>
             {
                 // Anybody may answer: the digest tells whether it was the right one.
-                using var channel = SwarmTls.Channel(address, SwarmRoles.CA, root: null, own: null);
-                var response = await new CA.CAClient(channel).GetRootCACertificateAsync(new GetRootCACertificateRequest(), Options(cancellationToken));
-                if (token?.Matches(response.Certificate.Span) == false)
+                var contact = new FirstContact(address);
+                try
                 {
-                    throw new CaException($"remote CA does not match fingerprint. Expected: {token.DigestHex}");
+                    var response = await new CA.CAClient(contact.Channel).GetRootCACertificateAsync(new(), Options(cancellationToken));
+                    return token?.Matches(response.Certificate.Span) == false
+                        ? throw new CaException($"remote CA does not match fingerprint. Expected: {token.DigestHex}")
+                        : (TrustRoot.Parse(response.Certificate.Span), contact);
                 }
-
-                return TrustRoot.Parse(response.Certificate.Span);
+                catch
+                {
+                    contact.Dispose();
+                    throw;
+                }
             },
             cancellationToken);
 
@@ -96,13 +112,16 @@ public sealed class CaClient(TimeProvider time, Random random)
         NodeCertificate? own,
         CertificateSigningRequest request,
         IssueNodeCertificateRequest message,
+        FirstContact? verified,
         CancellationToken cancellationToken)
     {
         var (address, nodeId, connected) = await RetryAsync(
             managers,
             async address =>
             {
-                var channel = SwarmTls.Channel(address, serverName, root, own);
+                address = verified?.Address ?? address;
+                var channel = verified?.Channel ?? SwarmTls.Channel(address, serverName, root, own);
+                verified = null;
                 try
                 {
                     var issued = await new NodeCA.NodeCAClient(channel).IssueNodeCertificateAsync(message, Options(cancellationToken));

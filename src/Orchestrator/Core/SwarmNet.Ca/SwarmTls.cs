@@ -128,13 +128,19 @@ public static class SwarmTls
         throw new AuthenticationException(refusal);
     }
 
+    /// <summary>Connects to anybody. <paramref name="shown"/> gets the server's certificates, its own first.</summary>
+    internal static ValueTask<SslStream> ConnectUnverifiedAsync(
+        string address, Action<byte[][]> shown, CancellationToken cancellationToken) =>
+        ConnectAsync(address, SwarmRoles.CA, root: null, own: null, SslApplicationProtocol.Http2, cancellationToken, shown);
+
     private static async ValueTask<SslStream> ConnectAsync(
         string address,
         string serverName,
         TrustRoot? root,
         NodeCertificate? own,
         SslApplicationProtocol protocol,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken,
+        Action<byte[][]>? shown = null)
     {
         var (host, port) = ManagerAddress.Split(address);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -145,7 +151,8 @@ public static class SwarmTls
             string? reason = null;
             try
             {
-                await tls.AuthenticateAsClientAsync(ClientOptions(serverName, root, own, protocol, refusal => reason = refusal), cancellationToken);
+                var options = ClientOptions(serverName, root, own, protocol, refusal => reason = refusal, shown);
+                await KeyExchange.AuthenticateAsync(tls, options, cancellationToken);
                 return tls;
             }
             catch (AuthenticationException failure) when (reason is not null)
@@ -177,9 +184,12 @@ public static class SwarmTls
     /// <param name="maxResponseBytes">Largest message taken from the manager.</param>
     public static GrpcChannel Channel(
         string address, string serverName, TrustRoot? root, NodeCertificate? own, int maxResponseBytes = DefaultMaxResponseBytes) =>
+        Channel(serverName, Handler(address, serverName, root, own), maxResponseBytes);
+
+    internal static GrpcChannel Channel(string serverName, SocketsHttpHandler handler, int maxResponseBytes = DefaultMaxResponseBytes) =>
         GrpcChannel.ForAddress($"http://{serverName}", new GrpcChannelOptions
         {
-            HttpHandler = new LostConnections(Handler(address, serverName, root, own)),
+            HttpHandler = new LostConnections(handler),
             DisposeHttpClient = true,
             MaxReceiveMessageSize = maxResponseBytes,
 
@@ -210,7 +220,8 @@ public static class SwarmTls
     };
 
     private static SslClientAuthenticationOptions ClientOptions(
-        string serverName, TrustRoot? root, NodeCertificate? own, SslApplicationProtocol protocol, Action<string> refused) => new()
+        string serverName, TrustRoot? root, NodeCertificate? own, SslApplicationProtocol protocol, Action<string> refused,
+        Action<byte[][]>? shown) => new()
         {
             TargetHost = serverName,
             EnabledSslProtocols = Protocols,
@@ -220,6 +231,11 @@ public static class SwarmTls
             AllowTlsResume = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
+                if (certificate is not null && chain is not null)
+                {
+                    shown?.Invoke([certificate.GetRawCertData(), .. chain.ChainPolicy.ExtraStore.Select(other => other.RawData)]);
+                }
+
                 if (root is null || errors == SslPolicyErrors.None)
                 {
                     return true;

@@ -15,11 +15,19 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
     /// <inheritdoc/>
     public override async Task<IssueNodeCertificateResponse> IssueNodeCertificate(IssueNodeCertificateRequest request, ServerCallContext call)
     {
-        if (RootCa.CheckRequest(request.Csr.Span) is { } refusal)
+        try
         {
+            return await IssueAsync(request, call);
+        }
+        catch (Exception failure) when (failure is RpcException or CaException && RootCa.CheckRequest(request.Csr.Span) is { } refusal)
+        {
+            // Signing checks the request. Reading it costs more than the signature does, so only a failure reads it a second time.
             throw RpcError.Invalid(refusal);
         }
+    }
 
+    private async Task<IssueNodeCertificateResponse> IssueAsync(IssueNodeCertificateRequest request, ServerCallContext call)
+    {
         var cluster = Cluster();
         if (call.Caller() is { } peer)
         {
