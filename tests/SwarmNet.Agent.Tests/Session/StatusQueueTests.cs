@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Session;
@@ -57,6 +58,25 @@ public sealed class StatusQueueTests
         Assert.That(batch[0].Value.Err, Has.Length.EqualTo(4096).And.StartsWith("no user xxx").And.EndsWith("x…"));
         Assert.That(batch[0].Value.Message, Has.Length.EqualTo(4095).And.EndsWith("😀…"), "no half of a character");
         Assert.That((batch[1].Value.State, batch[1].Value.PortStatus), Is.EqualTo((TaskState.Running, (PortStatus?)null)));
+    }
+
+    [Test]
+    public async Task An_early_state_waits_briefly_for_a_later_one(CancellationToken cancellationToken)
+    {
+        var (queue, time) = (new StatusQueue(), new ManualTime());
+        queue.Add("t1", At(TaskState.Preparing));
+        var gathered = queue.GatherAsync(time, cancellationToken);
+        Assert.That(gathered.IsCompleted, Is.False);
+        time.Advance(TimeSpan.FromMilliseconds(100));
+        await gathered;
+
+        gathered = queue.GatherAsync(time, cancellationToken);
+        queue.Add("t2", At(TaskState.Starting));
+        await gathered;
+        Assert.That(await queue.TakeAsync(cancellationToken), Has.Count.EqualTo(2));
+
+        queue.Add("t2", At(TaskState.Failed));
+        Assert.That(queue.GatherAsync(time, cancellationToken).IsCompleted);
     }
 
     private static TaskStatus At(TaskState state) => new() { State = state };

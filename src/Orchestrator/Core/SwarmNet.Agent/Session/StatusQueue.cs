@@ -12,6 +12,8 @@ internal sealed class StatusQueue
     // A stock manager takes 4 MiB per message.
     private const int MaxBatchBytes = 1024 * 1024;
 
+    private static readonly TimeSpan s_gathering = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<string, TaskStatus> _statuses = new(StringComparer.Ordinal);
     private readonly Queue<string> _order = new();
@@ -56,6 +58,33 @@ internal sealed class StatusQueue
         }
     }
 
+    /// <summary>
+    /// Waits until a report is worth its call and its write to the store. The states before Starting follow each other quickly and the
+    /// managers act on none of them, so they wait up to 100 ms for a later one.
+    /// </summary>
+    public async Task GatherAsync(TimeProvider time, CancellationToken cancellationToken)
+    {
+        while (!Has(TaskState.New))
+        {
+            await _filled.Reader.ReadAsync(cancellationToken);
+        }
+
+        Task? elapsed = null;
+        while (!Has(TaskState.Starting))
+        {
+            elapsed ??= Task.Delay(s_gathering, time, cancellationToken);
+            if (await Task.WhenAny(elapsed, _filled.Reader.WaitToReadAsync(cancellationToken).AsTask()) == elapsed)
+            {
+                break;
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+            _filled.Reader.TryRead(out _);
+        }
+
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
     /// <summary>The next batch, oldest first; waits for one. The caller gives back (<see cref="GiveBack"/>) what was not stored.</summary>
     public async Task<List<KeyValuePair<string, TaskStatus>>> TakeAsync(CancellationToken cancellationToken)
     {
@@ -67,6 +96,14 @@ internal sealed class StatusQueue
             }
 
             await _filled.Reader.ReadAsync(cancellationToken);
+        }
+    }
+
+    private bool Has(TaskState atLeast)
+    {
+        lock (_lock)
+        {
+            return _statuses.Count >= MaxBatch || _statuses.Values.Any(status => status.State >= atLeast);
         }
     }
 
