@@ -21,6 +21,7 @@ public sealed class CallTests
             Protocol.CA.Descriptor, Protocol.NodeCA.Descriptor, Protocol.Dispatcher.Descriptor, Protocol.ResourceAllocator.Descriptor, Protocol.LogBroker.Descriptor,
             Protocol.Health.Descriptor, Protocol.RaftMembership.Descriptor, ImageBroker.Descriptor, TunnelBroker.Descriptor, Tunnel.Descriptor,
             VolumeCatalog.Descriptor, NodeSwitch.Descriptor, WireGuardDirectory.Descriptor, FailedJoins.Descriptor, FloatingReports.Descriptor,
+            Heartbeats.Descriptor,
         ];
         var paths = services.SelectMany(service => service.Methods).Select(method => $"/{method.Service.FullName}/{method.Name}");
         Assert.That(CallRoles.ByPath.Keys, Is.EquivalentTo(paths));

@@ -102,7 +102,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
             throw new InvalidOperationException("The store is not loaded: it has no cluster object.");
         }
 
-        _term = await ManagerTerm.StartAsync(_options, _logger, cancellationToken);
+        _term = await ManagerTerm.StartAsync(this, _logger, cancellationToken);
     }
 
     /// <summary>Ends the connections whose certificates the root of this manager's own no longer vouches for.</summary>
@@ -151,6 +151,19 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         }
 
         await _app.DisposeAsync();
+    }
+
+    /// <summary>Throws <see cref="RpcException"/> if an open stream would be refused now, or the manager that passes it on.</summary>
+    internal void AuthorizeAgain(ServerCallContext call)
+    {
+        var http = call.GetHttpContext();
+        var decision = http.Request.Headers.ContainsKey(ForwardedCall.Header) && !IsKnownManager(http)
+            ? ForwardingRefusal(http)
+            : Authorizer.Check(call.Method, call.Caller(), _options.Store.View.Cluster);
+        if (decision.StatusCode != StatusCode.OK)
+        {
+            throw new RpcException(decision);
+        }
     }
 
     /// <summary>Finds out who asks, which a manager may say of somebody else, and holds everybody to a limit. The Engine API leaves here.</summary>
@@ -335,7 +348,9 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         http.Features.Get<PeerIdentity>() is { } peer && IsManager(peer) && _options.Store.View.Nodes.Get(peer.NodeId) is { Role: NodeRole.Manager };
 
     /// <summary>Refuses a call that was passed on by somebody who may not. Whoever asked a manager that was just demoted finds another one.</summary>
-    private static void RefuseForwarded(HttpContext http) => http.Refuse(http.Features.Get<PeerIdentity>()?.Role == SwarmRoles.Manager
+    private static void RefuseForwarded(HttpContext http) => http.Refuse(ForwardingRefusal(http));
+
+    private static Status ForwardingRefusal(HttpContext http) => http.Features.Get<PeerIdentity>()?.Role == SwarmRoles.Manager
         ? new Status(StatusCode.Unavailable, "The manager that passed this call on is not one any more: ask another")
-        : new Status(StatusCode.PermissionDenied, "Permission denied: only managers of this swarm pass calls on"));
+        : new Status(StatusCode.PermissionDenied, "Permission denied: only managers of this swarm pass calls on");
 }

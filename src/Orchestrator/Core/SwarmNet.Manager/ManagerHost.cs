@@ -40,6 +40,7 @@ internal static class ManagerHost
             .AddSingleton(new ResourceAllocatorService(options.Store))
             .AddSingleton(new MembershipService(options.Store, options.Certificate))
             .AddTransient(_ => endpoint.Term.Dispatcher)
+            .AddTransient(_ => endpoint.Term.Heartbeats)
             .AddTransient(_ => endpoint.Term.Logs);
         foreach (var feature in options.Store.View.Features)
         {
@@ -67,6 +68,7 @@ internal static class ManagerHost
         app.MapGrpcService<ResourceAllocatorService>();
         app.MapGrpcService<MembershipService>();
         app.MapGrpcService<DispatcherService>();
+        app.MapGrpcService<HeartbeatService>();
         app.MapGrpcService<LogBrokerService>();
         foreach (var feature in features)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Logs;
 
@@ -12,14 +13,18 @@ internal sealed class ManagerTerm : IDisposable
     private readonly CancellationToken _endedToken;
     private readonly ConcurrentDictionary<Type, object> _services = new();
 
-    private ManagerTerm(ManagerEndpointOptions options, ILogger logger)
+    private ManagerTerm(ManagerEndpoint port, ILogger logger)
     {
+        var options = port.Options;
         Dispatcher = new DispatcherService(options.Store, options.Certificate().Identity.NodeId, options.Time, options.Random, options.Witness, logger, _ended.Token);
+        Heartbeats = new HeartbeatService(port, Dispatcher, new CallErrors(logger), _ended.Token);
         Logs = new LogBrokerService(options.Store, _ended.Token);
         _endedToken = _ended.Token;
     }
 
     public DispatcherService Dispatcher { get; }
+
+    public HeartbeatService Heartbeats { get; }
 
     public LogBrokerService Logs { get; }
 
@@ -28,9 +33,9 @@ internal sealed class ManagerTerm : IDisposable
         where T : class => (T)_services.GetOrAdd(typeof(T), _ => create(_endedToken));
 
     /// <summary>Starts the dispatcher's term. Throws <see cref="Store.StoreException"/> when this manager leads no more.</summary>
-    public static async Task<ManagerTerm> StartAsync(ManagerEndpointOptions options, ILogger logger, CancellationToken cancellationToken)
+    public static async Task<ManagerTerm> StartAsync(ManagerEndpoint port, ILogger logger, CancellationToken cancellationToken)
     {
-        var term = new ManagerTerm(options, logger);
+        var term = new ManagerTerm(port, logger);
         try
         {
             await term.Dispatcher.StartAsync(cancellationToken);

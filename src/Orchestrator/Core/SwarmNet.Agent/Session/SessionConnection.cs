@@ -168,7 +168,7 @@ internal sealed partial class SessionConnection : IDisposable
             if (message.HeartbeatsAsked != heartbeatsAsked)
             {
                 heartbeatsAsked = message.HeartbeatsAsked;
-                await BeatAsync(cancellationToken);
+                await BeatAsync(request => _dispatcher.HeartbeatAsync(request, Options(cancellationToken)).ResponseAsync);
             }
 
             await _onMessage(message, cancellationToken);
@@ -180,19 +180,20 @@ internal sealed partial class SessionConnection : IDisposable
     // The first beat goes at once: it shows the manager that the way back works.
     private async Task HeartbeatAsync(CancellationToken cancellationToken)
     {
+        using var stream = new HeartbeatStream(_channel, cancellationToken);
         while (true)
         {
-            var response = await BeatAsync(cancellationToken);
+            var response = await BeatAsync(request => stream.BeatAsync(request, new TimeSpan(Volatile.Read(ref _patienceTicks))));
             var period = response.Period?.ToTimeSpan() ?? TimeSpan.Zero;
             await Task.Delay(period > TimeSpan.Zero ? period : s_callTimeout, _time, cancellationToken);
         }
     }
 
-    private async Task<HeartbeatResponse> BeatAsync(CancellationToken cancellationToken)
+    private async Task<HeartbeatResponse> BeatAsync(Func<HeartbeatRequest, Task<HeartbeatResponse>> send)
     {
         var request = new HeartbeatRequest { SessionId = SessionId, BeatsOnRequest = true, DigestsWanted = { Digests?.TakeQuestion() ?? [] } };
         var sentAt = _time.GetTimestamp();
-        var response = await _dispatcher.HeartbeatAsync(request, Options(cancellationToken));
+        var response = await send(request);
         var patience = response.Patience?.ToTimeSpan() ?? TimeSpan.Zero;
         Volatile.Write(ref _patienceTicks, Math.Clamp(patience.Ticks, s_callTimeout.Ticks, s_maxPatience.Ticks));
         Contact.Answered(sentAt, response.Period?.ToTimeSpan() ?? TimeSpan.Zero);
@@ -229,6 +230,7 @@ internal sealed partial class SessionConnection : IDisposable
     {
         while (true)
         {
+            await _statuses.GatherAsync(_time, cancellationToken);
             var batch = await _statuses.TakeAsync(cancellationToken);
             try
             {

@@ -25,11 +25,14 @@ internal sealed partial class CallErrors(ILogger logger) : Interceptor
     /// <inheritdoc/>
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
         TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context, ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
-        RunAsync(context, async () =>
-        {
-            await continuation(request, responseStream, context);
-            return true;
-        });
+        RunStreamAsync(context, () => continuation(request, responseStream, context));
+
+    /// <summary>Calls that stream both ways are not intercepted, because a tunnel fails in its own ways. Others may ask for this.</summary>
+    public Task RunStreamAsync(ServerCallContext call, Func<Task> handler) => RunAsync(call, async () =>
+    {
+        await handler();
+        return true;
+    });
 
     private async Task<T> RunAsync<T>(ServerCallContext call, Func<Task<T>> handler)
     {

@@ -25,6 +25,7 @@ internal static class CallRoles
         ["/docker.swarmkit.v1.ResourceAllocator/DetachNetwork"] = s_nodes,
         ["/docker.swarmkit.v1.LogBroker/ListenSubscriptions"] = s_nodes,
         ["/docker.swarmkit.v1.LogBroker/PublishLogs"] = s_nodes,
+        ["/swarmnet.v1.Heartbeats/StreamHeartbeats"] = s_nodes,
         ["/swarmnet.v1.ImageBroker/ListenImageRequests"] = s_nodes,
         ["/swarmnet.v1.ImageBroker/OfferImages"] = s_nodes,
         ["/swarmnet.v1.ImageBroker/PublishImage"] = s_nodes,

@@ -255,13 +255,11 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         return new UpdateTaskStatusResponse();
     }
 
-    // Half a second either way for the default of five.
     private TimeSpan Spread(TimeSpan period)
     {
         lock (_random)
         {
-            var epsilon = Math.Min(0.5, period.TotalSeconds / 10);
-            return period + TimeSpan.FromSeconds(((_random.NextDouble() * 2) - 1) * epsilon);
+            return HeartbeatSlots.Pause(period, _liveness.Now, _random.NextDouble());
         }
     }
 
