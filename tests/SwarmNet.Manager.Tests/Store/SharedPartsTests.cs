@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Tests.Simulation;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Tests.Store;
 
@@ -31,6 +32,18 @@ public sealed class SharedPartsTests
         var task = SwarmTask.Parser.ParseFrom(bytes);
         Assert.That(SharedParts.ShallowCopy(task), Is.Not.SameAs(task));
         Assert.That(SharedParts.ShallowCopy(task).ToByteArray(), Is.EqualTo(bytes));
+    }
+
+    [Test]
+    public void A_node_without_its_attachments_keeps_all_else_and_leaves_the_original_alone()
+    {
+        byte[] bytes = [.. Specs.ReadyNode("a").ToByteArray(), 0xf8, 0xff, 0x03, 0x2a];
+        var node = Node.Parser.ParseFrom(bytes);
+        node.Attachments.Add(new NetworkAttachment());
+        var bare = SharedParts.WithoutAttachments(node);
+        Assert.That(bare.ToByteArray(), Is.EqualTo(bytes));
+        Assert.That(bare.Spec, Is.Not.SameAs(node.Spec));
+        Assert.That(node.Attachments, Has.Count.EqualTo(1));
     }
 
     private static void AssertShared(StoreView view)

@@ -136,22 +136,15 @@ internal sealed class NodeAllocator(AllocationQueues queues, NetworkAllocator ne
             return false;
         }
 
-        var node = current.Clone();
-        for (var i = node.Attachments.Count - 1; i >= 0; i--)
+        var node = SharedParts.WithoutAttachments(current);
+        foreach (var kept in current.Attachments.Where(attachment => wanted.Contains(attachment.Network.Id)))
         {
-            if (!wanted.Contains(node.Attachments[i].Network.Id))
-            {
-                node.Attachments.RemoveAt(i);
-            }
-            else if (IsOutdated(node.Attachments[i]))
-            {
-                node.Attachments[i].Network = networks.Allocated[node.Attachments[i].Network.Id].Network.Clone();
-            }
+            node.Attachments.Add(IsOutdated(kept) ? new(kept) { Network = networks.Allocated[kept.Network.Id].Network } : kept);
         }
 
         foreach (var (networkId, address) in added)
         {
-            node.Attachments.Add(new NetworkAttachment { Network = networks.Allocated[networkId].Network.Clone(), Addresses = { address } });
+            node.Attachments.Add(new NetworkAttachment { Network = networks.Allocated[networkId].Network, Addresses = { address } });
         }
 
         transaction.Update(node);

@@ -104,10 +104,10 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
 
         var task = current.Clone();
         task.Networks.Clear();
-        task.Networks.AddRange(attachments.Select(attachment => attachment.Clone()));
+        task.Networks.AddRange(attachments);
         if (transaction.View.Services.Get(task.ServiceId) is { } service)
         {
-            task.Endpoint = service.Endpoint?.Clone();
+            task.Endpoint = service.Endpoint;
         }
 
         task.Status.State = TaskState.Pending;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -21,16 +22,19 @@ internal sealed class AssignmentSet(string nodeId, params IReadOnlyList<IAssignm
     private readonly Dictionary<string, SwarmTask> _tasks = new(StringComparer.Ordinal);
     private readonly HashSet<string> _secrets = new(StringComparer.Ordinal);
     private readonly HashSet<string> _configs = new(StringComparer.Ordinal);
-    private Dictionary<string, IReadOnlyDictionary<string, int>> _serviceNames = [];
-    private List<string> _withheld = [];
+    private readonly Dictionary<string, IReadOnlyDictionary<string, int>> _serviceNames = new(StringComparer.Ordinal);
+
+    // What the unfinished tasks use. Most looks find the same tasks, and leave these alone.
+    private readonly HashSet<string> _networks = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _usedSecrets = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _usedConfigs = new(StringComparer.Ordinal);
+    private List<string> _otherTopics = [];
     private long _sequence;
 
-    /// <summary>What concerns the node beside its tasks: the ids of their networks, and of the files that they lack.</summary>
-    public IEnumerable<string> Topics => Networks.Concat(_withheld)
-        .Concat(extensions.SelectMany(extension => extension.WatchedNetworks).Select(TopicOfTasksOn));
-
-    private IEnumerable<string> Networks => _tasks.Values.Where(task => task.Status.State <= TaskState.Running)
-        .SelectMany(task => task.Networks).Select(attachment => attachment.Network.Id).Distinct();
+    /// <summary>
+    /// What concerns the node beside its tasks: the ids of their networks, and of the files that they lack. A change makes a new set.
+    /// </summary>
+    public IReadOnlySet<string> Topics { get; private set; } = new HashSet<string>();
 
     /// <summary>The topic that is raised when any node's task gets or loses its address on a network.</summary>
     public static string TopicOfTasksOn(string networkId) => "tasks/" + networkId;
@@ -47,11 +51,20 @@ internal sealed class AssignmentSet(string nodeId, params IReadOnlyList<IAssignm
     /// <summary>The next message: COMPLETE at first (also when empty), then INCREMENTAL, or null when nothing has changed for the node.</summary>
     public AssignmentsMessage? Next(StoreView view)
     {
-        var changes = Compare(view);
-        var names = CompareServiceNames(view);
+        var tasks = CompareTasks(view, out var isUseChanged);
+        var hasOtherNetworks = isUseChanged && CollectUse();
         var message = new AssignmentsMessage();
+        List<string> topics = [];
+        var changes = CompareFiles(view, tasks, topics);
+        CompareServiceNames(view, message);
         var extended = extensions.Count(extension => extension.AddChanges(view, message));
-        if (_sequence > 0 && changes.Count + names.Count + extended == 0)
+        topics.AddRange(extensions.SelectMany(extension => extension.WatchedNetworks).Select(TopicOfTasksOn));
+        if (hasOtherNetworks || !topics.SequenceEqual(_otherTopics))
+        {
+            (Topics, _otherTopics) = (_networks.Concat(topics).ToHashSet(), topics);
+        }
+
+        if (_sequence > 0 && changes.Count + message.ServiceNames.Count + extended == 0)
         {
             return null;
         }
@@ -60,54 +73,72 @@ internal sealed class AssignmentSet(string nodeId, params IReadOnlyList<IAssignm
         message.AppliesTo = _sequence == 0 ? "" : _sequence.ToString(CultureInfo.InvariantCulture);
         message.ResultsIn = (++_sequence).ToString(CultureInfo.InvariantCulture);
         message.Changes.AddRange(changes);
-        message.ServiceNames.Add(names);
         return message;
     }
 
     /// <summary>Of the networks that the node has a task on which is not finished, and of no others.</summary>
-    private Dictionary<string, NameList> CompareServiceNames(StoreView view)
+    private void CompareServiceNames(StoreView view, AssignmentsMessage message)
     {
-        var sent = _serviceNames;
-        _serviceNames = Networks.Where(id => view.ServiceNames.On(id).Count > 0).ToDictionary(id => id, view.ServiceNames.On);
-        return sent.Keys.Union(_serviceNames.Keys).Where(id => sent.GetValueOrDefault(id) != _serviceNames.GetValueOrDefault(id)).ToDictionary(
-            id => id,
-            id => new NameList { Names = { _serviceNames.GetValueOrDefault(id)?.Keys.Where(name => name.Length <= MaxNameLength).Take(MaxServiceNames) ?? [] } });
+        foreach (var id in _networks)
+        {
+            var names = view.ServiceNames.On(id);
+            if (_serviceNames.TryGetValue(id, out var sent) ? sent != names : names.Count > 0)
+            {
+                _serviceNames[id] = names;
+                var told = names.Keys.Where(name => name.Length <= MaxNameLength).Take(MaxServiceNames);
+                message.ServiceNames[id] = new NameList { Names = { told } };
+            }
+        }
+
+        foreach (var (id, sent) in _serviceNames)
+        {
+            if (!_networks.Contains(id) && _serviceNames.Remove(id) && sent.Count > 0)
+            {
+                message.ServiceNames[id] = new NameList();
+            }
+        }
     }
 
     /// <summary>Secrets and configs first, so that a task never waits for them; what is no longer needed last.</summary>
-    private List<AssignmentChange> Compare(StoreView view)
+    private List<AssignmentChange> CompareFiles(StoreView view, List<AssignmentChange> tasks, List<string> withheld)
     {
-        var tasks = CompareTasks(view, out var secrets, out var configs);
         var changes = new List<AssignmentChange>();
 
         // One that has lost its data is withheld, so that a task waits for it instead of starting with an empty file.
-        foreach (var id in secrets.Where(id => !_secrets.Contains(id)))
+        foreach (var id in _usedSecrets.Where(id => !_secrets.Contains(id)))
         {
             if (view.Secrets.Get(id) is { Spec: not { Data.IsEmpty: true } } secret)
             {
                 _secrets.Add(id);
                 changes.Add(Update(new Assignment { Secret = secret }));
             }
+            else
+            {
+                withheld.Add(id);
+            }
         }
 
-        foreach (var id in configs.Where(id => !_configs.Contains(id)))
+        foreach (var id in _usedConfigs.Where(id => !_configs.Contains(id)))
         {
             if (view.Configs.Get(id) is { Spec: not { Data.IsEmpty: true } } config)
             {
                 _configs.Add(id);
                 changes.Add(Update(new Assignment { Config = config }));
             }
+            else
+            {
+                withheld.Add(id);
+            }
         }
 
-        _withheld = [.. secrets.Except(_secrets), .. configs.Except(_configs)];
         changes.AddRange(tasks);
-        foreach (var id in _secrets.Where(id => !secrets.Contains(id)).ToList())
+        foreach (var id in _secrets.Where(id => !_usedSecrets.Contains(id)).ToList())
         {
             _secrets.Remove(id);
             changes.Add(Remove(new Assignment { Secret = new Secret { Id = id } }));
         }
 
-        foreach (var id in _configs.Where(id => !configs.Contains(id)).ToList())
+        foreach (var id in _configs.Where(id => !_usedConfigs.Contains(id)).ToList())
         {
             _configs.Remove(id);
             changes.Add(Remove(new Assignment { Config = new Config { Id = id } }));
@@ -116,40 +147,64 @@ internal sealed class AssignmentSet(string nodeId, params IReadOnlyList<IAssignm
         return changes;
     }
 
-    private List<AssignmentChange> CompareTasks(StoreView view, out HashSet<string> secrets, out HashSet<string> configs)
+    private List<AssignmentChange> CompareTasks(StoreView view, out bool isUseChanged)
     {
         var changes = new List<AssignmentChange>();
-        var gone = new HashSet<string>(_tasks.Keys, StringComparer.Ordinal);
-        secrets = new HashSet<string>(StringComparer.Ordinal);
-        configs = new HashSet<string>(StringComparer.Ordinal);
+        var (count, hasEnded) = (0, false);
         foreach (var task in view.TasksOfNode(nodeId))
         {
-            var state = task.Status?.State ?? TaskState.New;
-            if (state < TaskState.Assigned)
+            var sent = _tasks.GetValueOrDefault(task.Id);
+            if (ReferenceEquals(sent, task))
             {
-                continue;
+                count++;
             }
-
-            gone.Remove(task.Id);
-            if (!_tasks.TryGetValue(task.Id, out var sent) || MustSend(sent, task))
+            else if (task.Status?.State >= TaskState.Assigned)
             {
-                changes.Add(Update(new Assignment { Task = WithoutDetails(task) }));
-            }
-
-            _tasks[task.Id] = task;
-            if (state <= TaskState.Running)
-            {
-                Collect(task, secrets, configs);
+                count++;
+                _tasks[task.Id] = task;
+                hasEnded |= sent is not null && sent.IsFinished() != task.IsFinished();
+                if (sent is null || MustSend(sent, task))
+                {
+                    changes.Add(Update(new Assignment { Task = WithoutDetails(task) }));
+                }
             }
         }
 
-        foreach (var id in gone)
+        foreach (var id in count == _tasks.Count ? [] : _tasks.Keys.Where(id => !IsAssigned(view.Tasks.Get(id))).ToList())
         {
             _tasks.Remove(id);
             changes.Add(Remove(new Assignment { Task = new SwarmTask { Id = id } }));
         }
 
+        isUseChanged = hasEnded || changes.Count > 0;
         return changes;
+    }
+
+    private bool IsAssigned(SwarmTask? task) => task is { Status.State: >= TaskState.Assigned } && task.NodeId == nodeId;
+
+    /// <summary>Notes what the unfinished tasks use. True when their networks have changed.</summary>
+    private bool CollectUse()
+    {
+        var networks = new HashSet<string>(_networks.Count + 1, StringComparer.Ordinal);
+        _usedSecrets.Clear();
+        _usedConfigs.Clear();
+        foreach (var task in _tasks.Values.Where(task => !task.IsFinished()))
+        {
+            Collect(task, _usedSecrets, _usedConfigs);
+            for (var i = 0; i < task.Networks.Count; i++)
+            {
+                networks.Add(task.Networks[i].Network.Id);
+            }
+        }
+
+        if (_networks.SetEquals(networks))
+        {
+            return false;
+        }
+
+        _networks.IntersectWith(networks);
+        _networks.UnionWith(networks);
+        return true;
     }
 
     // A task past ASSIGNED changes its status only by the node's own reports: those are not echoed.

@@ -245,7 +245,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
                 return;
             }
 
-            var node = stored.Clone();
+            var node = SharedParts.Copy(stored);
             node.Description = description ?? node.Description;
             NodeRoutes.Bound(node.Description);
             SetProblems(node, stored.Status?.Addr == address ? CopiesOf(stored) : [], node.Description?.Problems ?? []);
@@ -276,7 +276,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
         {
             if (transaction.View.Nodes.Get(nodeId) is { } stored)
             {
-                var node = stored.Clone();
+                var node = SharedParts.Copy(stored);
                 change(node);
                 if (!node.Equals(stored))
                 {
@@ -300,7 +300,7 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             return;
         }
 
-        var node = stored.Clone();
+        var node = SharedParts.Copy(stored);
         node.Status ??= new NodeStatus();
         node.Status.State = state;
         node.Status.Message = message;

@@ -57,7 +57,7 @@ internal sealed class NodeSignals
         }
     }
 
-    private void Follow(Signal signal, HashSet<string> before, HashSet<string> after)
+    private void Follow(Signal signal, IReadOnlySet<string> before, IReadOnlySet<string> after)
     {
         lock (_topicsLock)
         {
@@ -98,15 +98,18 @@ internal sealed class NodeSignals
     {
         private readonly Channel<bool> _raised = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-        private HashSet<string> _topics = [];
+        private IReadOnlySet<string> _topics = ImmutableHashSet<string>.Empty;
 
         public string NodeId { get; } = nodeId;
 
-        /// <summary>Follows these topics from now on, and no others.</summary>
-        public void Follow(IEnumerable<string> topics)
+        /// <summary>Follows these topics from now on, and no others. The set must never change.</summary>
+        public void Follow(IReadOnlySet<string> topics)
         {
-            (var before, _topics) = (_topics, [.. topics]);
-            owner.Follow(this, before, _topics);
+            if (topics != _topics)
+            {
+                (var before, _topics) = (_topics, topics);
+                owner.Follow(this, before, topics);
+            }
         }
 
         public void Raise() => _raised.Writer.TryWrite(true);
@@ -119,7 +122,7 @@ internal sealed class NodeSignals
 
         public void Dispose()
         {
-            Follow([]);
+            Follow(ImmutableHashSet<string>.Empty);
             owner.Remove(this);
         }
     }

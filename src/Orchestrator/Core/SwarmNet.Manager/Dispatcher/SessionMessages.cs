@@ -37,7 +37,7 @@ internal static class SessionMessages
 
     private static Node Stable(Node node)
     {
-        var stable = node.Clone();
+        var stable = SharedParts.WithoutAttachments(node);
         stable.Meta = null;
         stable.Status = null;
         stable.Description = null;

@@ -72,8 +72,9 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
         }
     }
 
-    /// <summary>The copy of a task that will be stored.</summary>
-    public SwarmTask Change(SwarmTask task) => _changed.TryGetValue(task.Id, out var clone) ? clone : _changed[task.Id] = task.Clone();
+    /// <summary>The copy of a task that will be stored; <see cref="SharedParts.Copy(SwarmTask)"/> says what may be changed.</summary>
+    public SwarmTask Change(SwarmTask task) =>
+        _changed.TryGetValue(task.Id, out var clone) ? clone : _changed[task.Id] = SharedParts.Copy(task);
 
     /// <summary>The changes of these tasks are stored together or not at all.</summary>
     public void Join(params SwarmTask[] tasks) => _joined.Add(tasks);
@@ -142,7 +143,7 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
         // A change may be asked for twice, and its version is overwritten the first time.
         foreach (var changed in changes)
         {
-            transaction.Update(changed.Clone());
+            transaction.Update(SharedParts.Copy(changed));
         }
 
         if (created is not null)

@@ -119,7 +119,7 @@ internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Fu
             || HasPlugin(engine, "Log", logDriver.Name) ? null : ("Log", logDriver.Name);
     }
 
-    // Every placement asks every node, so this allocates nothing.
+    // A placement may ask every node, so this allocates nothing.
     private static bool HasPlugin(EngineDescription engine, string type, string name)
     {
         for (var i = 0; i < engine.Plugins.Count; i++)

@@ -17,6 +17,9 @@ internal sealed class NodeInfo(Node node)
 
     public Node Node { get; set; } = node;
 
+    /// <summary>Called when <see cref="ActiveTasks"/> changes.</summary>
+    public Action<NodeInfo>? Changed { get; init; }
+
     /// <summary>Tasks that are wanted to run here.</summary>
     public int ActiveTasks { get; private set; }
 
@@ -101,6 +104,7 @@ internal sealed class NodeInfo(Node node)
         if (task.DesiredState <= TaskState.Complete)
         {
             ActiveTasks += sign;
+            Changed?.Invoke(this);
             _activeByService[task.ServiceId] = ActiveTasksOf(task.ServiceId) + sign;
             if (_activeByService[task.ServiceId] == 0)
             {

@@ -28,6 +28,11 @@ internal readonly record struct NodeRank(int Failures, double Load, int Tasks, s
         };
     }
 
+    /// <summary>
+    /// The best rank that <see cref="Strategy.Spread"/> can give the node for any task. A node that takes no tasks comes after all others.
+    /// </summary>
+    public static NodeRank Floor(NodeInfo node) => new(Filter.IsReady(node.Node) ? 0 : int.MaxValue, 0, node.ActiveTasks, node.Node.Id);
+
     public int CompareTo(NodeRank other)
     {
         var order = Failures.CompareTo(other.Failures);

@@ -17,60 +17,48 @@ internal sealed class SpreadTree
     private readonly PriorityQueue<NodeInfo, NodeRank> _nodes = new();
     private readonly Strategy _strategy;
     private int _serviceTasks;
-    private int _candidates;
+    private bool _isExhausted;
+
+    // Its current node and all after it are not ranked yet. Null when every node is.
+    private IEnumerator<KeyValuePair<NodeRank, NodeInfo>>? _unranked;
 
     private SpreadTree(Strategy strategy) => _strategy = strategy;
 
-    /// <summary>Builds the tree; nodes that the filters or <paramref name="isOffered"/> refuse count with their tasks and are not offered.</summary>
-    public static SpreadTree Build(IEnumerable<NodeInfo> nodes, SwarmTask task, Strategy strategy, FilterRun filters, DateTimeOffset now, Func<NodeInfo, bool>? isOffered = null)
+    /// <summary>Builds the tree; nodes that <paramref name="isOffered"/> refuses count with their tasks and are not offered.</summary>
+    public static SpreadTree Build(
+        IEnumerable<NodeInfo> nodes, SwarmTask task, Strategy strategy, DateTimeOffset now, Func<NodeInfo, bool>? isOffered = null)
     {
         var levels = Levels(task);
         var root = new SpreadTree(strategy);
         foreach (var node in nodes)
         {
-            root.Add(node, task, levels, isOffered?.Invoke(node) != false && filters.Passes(node), now);
+            root.Add(node, task, levels, isOffered?.Invoke(node) != false, now);
         }
 
         return root;
     }
 
+    /// <summary>The tree of all nodes. For a spread without preferences, it ranks only the nodes that can still be the best.</summary>
+    public static SpreadTree Build(NodeOrder nodes, SwarmTask task, Strategy strategy, DateTimeOffset now)
+    {
+        if (strategy != Strategy.Spread || Levels(task).Count > 0)
+        {
+            return Build(nodes.All, task, strategy, now);
+        }
+
+        var unranked = nodes.ByFloor().GetEnumerator();
+        return new SpreadTree(strategy) { _unranked = unranked.MoveNext() ? unranked : null };
+    }
+
     /// <summary>
-    /// Gives the next task to the best node: <paramref name="place"/> does it. The node stays a candidate while the filters pass.
-    /// False when there is no node.
+    /// Gives the next task to the best node that passes the filters: <paramref name="place"/> does it. False when there is none, and
+    /// only then have the filters been asked about every node.
     /// </summary>
     public bool TryPlace(SwarmTask task, Action<NodeInfo> place, FilterRun filters, DateTimeOffset now)
     {
-        if (_candidates == 0)
-        {
-            return false;
-        }
-
-        var offered = _candidates;
-        var placed = true;
-        if (_branches.Count > 0)
-        {
-            var branch = _branches.Values.Where(branch => branch._candidates > 0).MinBy(branch => branch._serviceTasks)!;
-            var before = branch._candidates;
-            placed = branch.TryPlace(task, place, filters, now);
-            offered += branch._candidates - before;
-        }
-        else
-        {
-            _ = _nodes.TryDequeue(out var node, out var rank);
-            place(node!);
-            if (filters.Passes(node!))
-            {
-                _nodes.Enqueue(node!, NodeRank.Of(node!, task, _strategy, now, rank));
-            }
-            else
-            {
-                offered--;
-            }
-        }
-
-        _candidates = offered;
-        _serviceTasks++;
-        return placed;
+        _isExhausted = !(_branches.Count > 0 ? TryBranches(task, place, filters, now) : TryNodes(task, place, filters, now));
+        _serviceTasks += _isExhausted ? 0 : 1;
+        return !_isExhausted;
     }
 
     /// <summary>For each preference, the branch of a node.</summary>
@@ -95,10 +83,46 @@ internal sealed class SpreadTree
         return levels;
     }
 
-    private void Add(NodeInfo node, SwarmTask task, List<Func<Node, string?>> levels, bool isCandidate, DateTimeOffset now)
+    private bool TryBranches(SwarmTask task, Action<NodeInfo> place, FilterRun filters, DateTimeOffset now)
+    {
+        while (_branches.Values.Where(branch => !branch._isExhausted).MinBy(branch => branch._serviceTasks) is { } emptiest)
+        {
+            if (emptiest.TryPlace(task, place, filters, now))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool TryNodes(SwarmTask task, Action<NodeInfo> place, FilterRun filters, DateTimeOffset now)
+    {
+        while (true)
+        {
+            while (_unranked?.Current is var (floor, next) && !(_nodes.TryPeek(out _, out var best) && best.CompareTo(floor) < 0))
+            {
+                _nodes.Enqueue(next, NodeRank.Of(next, task, _strategy, now));
+                _unranked = _unranked.MoveNext() ? _unranked : null;
+            }
+
+            if (!_nodes.TryDequeue(out var node, out var rank))
+            {
+                return false;
+            }
+
+            if (filters.Passes(node))
+            {
+                place(node);
+                _nodes.Enqueue(node, NodeRank.Of(node, task, _strategy, now, rank));
+                return true;
+            }
+        }
+    }
+
+    private void Add(NodeInfo node, SwarmTask task, List<Func<Node, string?>> levels, bool isOffered, DateTimeOffset now)
     {
         var tree = this;
-        tree.Count(node, task, isCandidate);
         foreach (var level in levels)
         {
             var value = level(node.Node) ?? string.Empty;
@@ -107,20 +131,14 @@ internal sealed class SpreadTree
                 tree._branches[value] = branch = new SpreadTree(_strategy);
             }
 
+            // Those of a drained node only wait for their successors.
+            branch._serviceTasks += node.Node.IsDrained() ? 0 : node.ActiveTasksOf(task.ServiceId);
             tree = branch;
-            tree.Count(node, task, isCandidate);
         }
 
-        if (isCandidate)
+        if (isOffered)
         {
             tree._nodes.Enqueue(node, NodeRank.Of(node, task, _strategy, now));
         }
-    }
-
-    private void Count(NodeInfo node, SwarmTask task, bool isCandidate)
-    {
-        // Those of a drained node only wait for their successors.
-        _serviceTasks += node.Node.IsDrained() ? 0 : node.ActiveTasksOf(task.ServiceId);
-        _candidates += isCandidate ? 1 : 0;
     }
 }

@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -18,13 +19,13 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     // What tasks say about the numbers of nodes that refuse them may be so old: with many nodes they change all the time.
     private static readonly TimeSpan ExplainInterval = TimeSpan.FromSeconds(5);
 
-    private readonly SortedDictionary<string, NodeInfo> _nodes = new(StringComparer.Ordinal);
     private readonly WaitingTasks _waiting = new();
     private readonly HashSet<string> _changedNodes = new(StringComparer.Ordinal);
     private readonly HashSet<WaitingTasks.Group> _unexplained = [];
 
     // Tasks that wait for the nodes of their route. They are routed again after every change.
     private readonly SortedDictionary<string, SwarmTask> _parked = new(StringComparer.Ordinal);
+    private NodeOrder _nodes = new();
     private DateTimeOffset? _firstEvent;
     private DateTimeOffset _lastEvent;
     private DateTimeOffset _explained;
@@ -40,7 +41,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     /// <inheritdoc/>
     public void Reset(StoreView view, DateTimeOffset now)
     {
-        _nodes.Clear();
+        _nodes = new();
         _waiting.Clear();
         _parked.Clear();
         _changedNodes.Clear();
@@ -48,7 +49,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         _firstEvent = null;
         foreach (var node in view.Nodes.All)
         {
-            _nodes[node.Id] = new NodeInfo(node);
+            _nodes.Set(node);
         }
 
         foreach (var task in view.Tasks.All)
@@ -83,7 +84,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
                 break;
             case SwarmTask task when change.After is null:
                 _waiting.Remove(task.Id);
-                if (_nodes.TryGetValue(task.NodeId, out var info) && info.Remove(task.Id))
+                if (_nodes.Find(task.NodeId)?.Remove(task.Id) == true)
                 {
                     NodeChanged(task.NodeId, now);
                 }
@@ -137,13 +138,9 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         {
             _nodes.Remove(node.Id);
         }
-        else if (_nodes.TryGetValue(node.Id, out var info))
-        {
-            info.Node = node;
-        }
         else
         {
-            _nodes[node.Id] = new NodeInfo(node);
+            _nodes.Set(node);
         }
 
         NodeChanged(node.Id, now);
@@ -168,7 +165,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         }
 
         _waiting.Remove(task.Id);
-        if (!_nodes.TryGetValue(task.NodeId, out var node))
+        if (_nodes.Find(task.NodeId) is not { } node)
         {
             return;
         }
@@ -215,7 +212,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         {
             foreach (var nodeId in _changedNodes.Where(nodeId => group.Key.NodeId.Length == 0 || group.Key.NodeId == nodeId))
             {
-                if (!_nodes.TryGetValue(nodeId, out var node))
+                if (_nodes.Find(nodeId) is not { } node)
                 {
                     group.Filters!.Forget(nodeId);
                 }
@@ -244,8 +241,9 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         }
 
         var isBound = group.Key.NodeId.Length > 0;
-        var nodes = !isBound ? _nodes.Values : _nodes.TryGetValue(group.Key.NodeId, out var bound) ? [bound] : (IEnumerable<NodeInfo>)[];
-        var tree = SpreadTree.Build(nodes, tasks[0], strategy, filters, now);
+        var tree = isBound
+            ? SpreadTree.Build(_nodes.Find(group.Key.NodeId) is { } bound ? [bound] : [], tasks[0], strategy, now)
+            : SpreadTree.Build(_nodes, tasks[0], strategy, now);
         var message = isBound ? "scheduler confirmed task can run on preassigned node" : "scheduler assigned task to node";
         foreach (var task in tasks)
         {
@@ -273,8 +271,8 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
 
         // The view may be ahead of the events. A node that has changed meanwhile is judged when its event has arrived.
         var isBehind = route.NodeIds.Any(id => IsBehind(view, id));
-        var nodes = route.NodeIds.Select(id => _nodes.GetValueOrDefault(id)).OfType<NodeInfo>();
-        if (SpreadTree.Build(nodes, task, strategy, filters, now)
+        var nodes = route.NodeIds.Select(_nodes.Find).OfType<NodeInfo>();
+        if (SpreadTree.Build(nodes, task, strategy, now)
             .TryPlace(task, node => Assign(batch, task, node, "scheduler assigned task to node", now), filters, now))
         {
             return true;
@@ -308,18 +306,14 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     }
 
     private bool IsBehind(StoreView view, string nodeId) => view.Nodes.Get(nodeId) is { } stored
-        && (!_nodes.TryGetValue(nodeId, out var node) || node.Node.Meta.Version.Index < stored.Meta.Version.Index
+        && (_nodes.Find(nodeId) is not { } node || node.Node.Meta.Version.Index < stored.Meta.Version.Index
             || node.Tasks.Any(task => view.Tasks.Get(task.Id)?.IsFinished() != false));
 
     private void Assign(WriteBatch batch, SwarmTask pending, NodeInfo node, string message, DateTimeOffset now)
     {
-        var assigned = pending.Clone();
-        assigned.NodeId = node.Node.Id;
-        if (pending.Spec.Resources?.Reservations is { Generic.Count: > 0 } wanted)
-        {
-            assigned.AssignedGenericResources.Clear();
-            assigned.AssignedGenericResources.AddRange(node.Generic.TryPick(node.Node, wanted.Generic) ?? []);
-        }
+        var assigned = OnNode(pending, node.Node.Id, pending.Spec.Resources?.Reservations is { Generic.Count: > 0 } wanted
+            ? [.. node.Generic.TryPick(node.Node, wanted.Generic) ?? []]
+            : pending.AssignedGenericResources);
 
         // The next decision of this pass must see it.
         node.Set(assigned);
@@ -332,6 +326,20 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
                 _waiting.Add(pending);
                 Touch(now);
             });
+    }
+
+    private static SwarmTask OnNode(SwarmTask task, string nodeId, RepeatedField<GenericResource> resources)
+    {
+        var placed = SharedParts.Copy(task);
+        if (!resources.Equals(task.AssignedGenericResources))
+        {
+            placed = task.Clone();
+            placed.AssignedGenericResources.Clear();
+            placed.AssignedGenericResources.AddRange(resources);
+        }
+
+        placed.NodeId = nodeId;
+        return placed;
     }
 
     /// <summary>False when the decision is out of date: the task is no longer waiting, or its node no longer takes tasks.</summary>
@@ -349,10 +357,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
             return false;
         }
 
-        var task = current.Clone();
-        task.NodeId = assigned.NodeId;
-        task.AssignedGenericResources.Clear();
-        task.AssignedGenericResources.AddRange(assigned.AssignedGenericResources);
+        var task = OnNode(current, assigned.NodeId, assigned.AssignedGenericResources);
         task.Status.State = TaskState.Assigned;
         task.Status.Message = message;
         task.Status.Err = string.Empty;
@@ -370,7 +375,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         }
 
         var reasons = filters.Explain();
-        var reason = group.Key.NodeId.Length > 0 ? (_nodes.ContainsKey(group.Key.NodeId) ? reasons : "assigned node is not known")
+        var reason = group.Key.NodeId.Length > 0 ? (_nodes.Find(group.Key.NodeId) is not null ? reasons : "assigned node is not known")
             : reasons.Length > 0 ? $"no suitable node ({reasons})" : "no suitable node";
         foreach (var task in group.Tasks.Values.Where(task => task.Status.Err != reason))
         {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
+using Google.Protobuf.Collections;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Store;
@@ -32,6 +33,33 @@ internal static class SharedParts
 
     /// <summary>A copy whose own fields may be set. Its lists and messages are the original's, and must not be changed.</summary>
     public static SwarmTask ShallowCopy(SwarmTask task) => (SwarmTask)CloneFields(task);
+
+    /// <summary>As <see cref="ShallowCopy"/>, but its status and lineage may be changed too, and it may be stored.</summary>
+    public static SwarmTask Copy(SwarmTask task)
+    {
+        var copy = ShallowCopy(task);
+        (copy.Meta, copy.Status, copy.Lineage) = (task.Meta?.Clone(), task.Status?.Clone(), task.Lineage?.Clone());
+        return copy;
+    }
+
+    /// <summary>A clone with a list of attachments of its own, whose items are the original's and must not be changed.</summary>
+    public static Node Copy(Node node)
+    {
+        var copy = WithoutAttachments(node);
+        copy.Attachments.AddRange(node.Attachments);
+        return copy;
+    }
+
+    /// <summary>A clone that lacks the attachments. Each of them holds a whole network, so they are most of a busy node.</summary>
+    public static Node WithoutAttachments(Node node)
+    {
+        var bare = (Node)CloneFields(node);
+        AttachmentsOf(bare) = [];
+        return bare.Clone();
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "attachments_")]
+    private static extern ref RepeatedField<NetworkAttachment> AttachmentsOf(Node node);
 
     // A copy made property by property would lose the fields of newer releases.
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "MemberwiseClone")]

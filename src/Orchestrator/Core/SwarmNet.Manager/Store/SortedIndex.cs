@@ -40,10 +40,16 @@ internal readonly struct SortedIndex<T>
 
     private int Find(string key) => _entries.BinarySearch(new(key, null!), s_byKey);
 
-    private readonly record struct Entry(string Key, T Value);
+    private readonly record struct Entry(string Key, T Value)
+    {
+        /// <summary>The key's first four characters. They decide nearly every comparison without a read of the key from memory.</summary>
+        public ulong Head { get; } = (At(Key, 0) << 48) | (At(Key, 1) << 32) | (At(Key, 2) << 16) | At(Key, 3);
+
+        private static ulong At(string key, int index) => index < key.Length ? key[index] : 0UL;
+    }
 
     private sealed class ByKey : IComparer<Entry>
     {
-        public int Compare(Entry x, Entry y) => string.CompareOrdinal(x.Key, y.Key);
+        public int Compare(Entry x, Entry y) => x.Head != y.Head ? (x.Head < y.Head ? -1 : 1) : string.CompareOrdinal(x.Key, y.Key);
     }
 }

@@ -92,7 +92,7 @@ internal sealed class MovePlanner(StoreView view, DateTimeOffset now)
         private NodeInfo? Taker(List<NodeInfo> nodes)
         {
             NodeInfo? chosen = null;
-            SpreadTree.Build(nodes, sample, strategy, filters, now, takers.Contains).TryPlace(sample, node => chosen = node, filters, now);
+            SpreadTree.Build(nodes, sample, strategy, now, takers.Contains).TryPlace(sample, node => chosen = node, filters, now);
             return chosen;
         }
 

@@ -71,7 +71,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
             .OrderBy(rank => rank.Key))
         {
             var nodes = rank.Select(node => InfoOf(view, node, _names)).ToList();
-            _ = target is not null || SpreadTree.Build(nodes, task, StrategyLabel.Of(view, task.ServiceId), filters, default)
+            _ = target is not null || SpreadTree.Build(nodes, task, StrategyLabel.Of(view, task.ServiceId), default)
                 .TryPlace(task, node => target = node.Node, filters, default);
         }
 
