@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Text.Json;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -14,6 +15,8 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
 {
     // Ample for a specification with a config of 1 MB in base64.
     private const int MaxJsonBytes = 8 * 1024 * 1024;
+
+    private static readonly PipeOptions s_pieces = new(minimumSegmentSize: 16 << 10, useSynchronizationContext: false);
 
     /// <summary>The underlying exchange, for streams and upgrades.</summary>
     public HttpContext Http => http;
@@ -97,17 +100,25 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
     /// <summary>Answers with JSON and a line feed.</summary>
     public async Task WriteJsonAsync(int status, Action<Utf8JsonWriter> write)
     {
-        var body = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(body, GoJsonWriter.Options))
+        // In pooled pieces: one array for a list would be a large object, and those bring collections of the whole heap.
+        var body = new Pipe(s_pieces);
+        using (var json = new Utf8JsonWriter(body.Writer, GoJsonWriter.Options))
         {
             write(json);
         }
 
-        body.Write("\n"u8);
+        body.Writer.Write("\n"u8);
+        await body.Writer.CompleteAsync();
+        var pieces = (await body.Reader.ReadAsync()).Buffer;
         http.Response.StatusCode = status;
         http.Response.ContentType = "application/json";
-        http.Response.ContentLength = body.WrittenCount;
-        await http.Response.Body.WriteAsync(body.WrittenMemory, Aborted);
+        http.Response.ContentLength = pieces.Length;
+        foreach (var piece in pieces)
+        {
+            await http.Response.Body.WriteAsync(piece, Aborted);
+        }
+
+        await body.Reader.CompleteAsync();
     }
 
     /// <summary>Answers 200 with a list.</summary>
