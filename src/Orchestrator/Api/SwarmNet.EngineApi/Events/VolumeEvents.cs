@@ -69,7 +69,7 @@ internal static class VolumeEvents
     /// <summary>Whether a node has changed in nothing but its volumes. Docker has no <c>node update</c> event for that.</summary>
     public static bool IsOnlyChange(in StoreEvent change)
     {
-        return change is { Before: Node before, After: Node after }
+        return change is { Before: Node before, After: Node after } && before.Attachments.Equals(after.Attachments)
             && (after.VolumeMoves.Count > 0 || !new Node(after) { Meta = before.Meta }.Equals(before))
             && WithoutVolumes(before).Equals(WithoutVolumes(after));
     }

@@ -58,6 +58,9 @@ internal sealed class VolumeReconciler : IReconciler
             case (Node before, Node after):
                 ObserveNode(before, after, now);
                 break;
+            case (null, Node { Volumes.Count: 0 }):
+                // A sweep reads every node, and one that joins gives it nothing to find.
+                break;
             case (not SwarmTask, _):
                 MarkVolumes(VolumeCopy.In(change.Before).Concat(VolumeCopy.In(change.After)).Select(copy => copy.Volume), now);
                 (_sweep, _sweepsAll) = (now, _sweepsAll || change.Before is Node);

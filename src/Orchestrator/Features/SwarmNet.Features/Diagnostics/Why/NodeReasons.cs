@@ -74,7 +74,8 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
         }
 
         var (since, (text, remedy)) = (outage.DownAt.ToDateTimeOffset(), Read(outage, node));
-        var others = view.Nodes.All.Where(other => other.Id != node.Id && outage.Evidence is not (Evidence.Left or Evidence.ShutDown)
+        var others = view.Nodes.All.Where(other => other.Outages.Count > 0 && other.Id != node.Id
+            && outage.Evidence is not (Evidence.Left or Evidence.ShutDown)
             && other.Outages.Any(its => its.Evidence is not (Evidence.Left or Evidence.ShutDown) && (its.DownAt.ToDateTimeOffset() - since).Duration() <= s_together)).ToList();
         return new(name, $"down for {Wording.Span(now - since)}: {text}", remedy)
         {
