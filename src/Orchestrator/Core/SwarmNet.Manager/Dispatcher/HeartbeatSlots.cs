@@ -1,8 +1,8 @@
 namespace SwarmNet.Manager.Dispatcher;
 
 /// <summary>
-/// Spreads the nodes' heartbeats over instants that are at most 250 ms apart. Most of a lone heartbeat's cost is waking the leader's threads,
-/// and heartbeats that arrive together share that. Pure.
+/// Spreads the nodes' heartbeats over instants that are at most 250 ms apart. Most of a lone heartbeat's cost is waking the leader's
+/// threads, and heartbeats that arrive together share that. Pure.
 /// </summary>
 internal static class HeartbeatSlots
 {
