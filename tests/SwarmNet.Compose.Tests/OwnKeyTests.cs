@@ -150,7 +150,7 @@ public sealed class OwnKeyTests
     private static string ShortName(LabelDefinition label) => label.Name[LabelRegistry.Prefix.Length..];
 
     private static string ValueOf(LabelDefinition label) =>
-        label is WordLabel word ? word.Words[0] : ((string[])["5m", "2", "true"]).First(label.Accepts);
+        label is WordLabel word ? word.Words[0] : ((string[])["5m", "30s", "2", "true"]).First(label.Accepts);
 
     /// <summary>The word itself, other separators and cases, a plural, and in its middle each slip of one letter.</summary>
     private static IEnumerable<string> Slips(string word)

@@ -18,6 +18,8 @@ internal sealed class KeptProtectionTests
         ["host-ip"] = ("127.0.0.1", "0.0.0.0"),
         ["volume-policy"] = ("stay", "anywhere"),
         ["fence-after"] = ("30s", "1m"),
+        ["volume-copy-every"] = ("1m", "5m"),
+        ["volume-failover"] = ("30s", "1m"),
     };
 
     private readonly List<string> _notes = [];
@@ -39,7 +41,7 @@ internal sealed class KeptProtectionTests
 
             Deploy(loose);
             stored[label.Name] = strict;
-            if (label != KnownLabels.FenceAfter)
+            if (label is not DurationLabel)
             {
                 Assert.That(Deploy(loose), Is.EqualTo(strict), "unchanged files do not undo a revocation");
             }

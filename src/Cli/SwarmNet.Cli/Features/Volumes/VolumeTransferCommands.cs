@@ -33,7 +33,7 @@ internal static class VolumeTransferCommands
         {
             Use = "failover VOLUME",
             Short = "Go on from the standby copy of a volume whose node is down",
-            Long = "Go on from the newest standby copy of a volume whose node is down, and of the volumes that belong with it.\n"
+            Long = "Go on from the standby copy of a volume whose node is down, with the volumes that belong with it.\n"
                 + "What was written after that copy is lost to the swarm, and stays on the old node.",
             Example = "{0} volume failover data",
             Run = FailOver,

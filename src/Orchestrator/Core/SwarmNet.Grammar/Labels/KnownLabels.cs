@@ -353,6 +353,7 @@ public static class KnownLabels
         Targets = Service,
         Level = StandbyLevel,
         Help = "Start from the standby copy when the volumes' node has been down for so long, and kill the tasks there by then",
+        IsProtection = true,
         HasComposeKey = true,
         MustBeInPlace = true,
     };

@@ -42,7 +42,8 @@ internal static class Lifts
         _ when label == KnownLabels.PolicyMode => before != "audit" && after == "audit",
         _ when label == KnownLabels.Isolate => before == "deny" && after != "deny",
         _ when label == KnownLabels.VolumePolicy => before is "stay" or "follow" && after is null or "anywhere",
-        _ when label == KnownLabels.FenceAfter || label == KnownLabels.VolumeCopyEvery => before is not null && after is null,
+        _ when label == KnownLabels.FenceAfter || label == KnownLabels.VolumeCopyEvery || label == KnownLabels.VolumeFailover =>
+            before is not null && after is null,
         _ => before is not null && before != after,
     };
 
@@ -152,10 +153,17 @@ internal static class Lifts
             yield return Make(fence, now.Annotations.Name, time, null, "a task on a node that is cut off may run beside its replacement");
         }
 
-        var copies = KnownLabels.VolumeCopyEvery;
-        if (Weakens(copies, copies.TextIn(was.Annotations.Labels), copies.TextIn(now.Annotations.Labels)))
+        (LabelDefinition Label, string Effect)[] standbys =
+        [
+            (KnownLabels.VolumeCopyEvery, "its volumes get no further standby copy"),
+            (KnownLabels.VolumeFailover, "its volumes fail over only by a command, and the old task is not fenced"),
+        ];
+        foreach (var (label, effect) in standbys)
         {
-            yield return Make(copies, was.Annotations, now.Annotations, "its volumes get no further standby copy");
+            if (Weakens(label, label.TextIn(was.Annotations.Labels), label.TextIn(now.Annotations.Labels)))
+            {
+                yield return Make(label, was.Annotations, now.Annotations, effect);
+            }
         }
 
         if (Weakens(volumes, Volumes.VolumePolicy.Named(view, was), Volumes.VolumePolicy.Named(view, now)))
