@@ -15,7 +15,7 @@ public sealed class ShimDeadlineTests
         await using var node = await TestNode.StartAsync();
         var container = await StartAsync(node, Writer());
         using var shim = ShimClient.Connect(container.IoFolder);
-        await shim.SetAsync(ShimControl.FreezeUntil, Environment.TickCount64 + (dies ? 3_600_000 : 2000), default);
+        await shim.SetAsync(ShimControl.FreezeUntil, Environment.TickCount64 + (dies ? 3_600_000 : 5000), default);
         await TestNode.UntilAsync(() => Cgroups.HasFrozen(container.File.Cgroup));
         (dies ? shim : null)?.Dispose();
         await TestNode.UntilAsync(() => !Cgroups.HasFrozen(container.File.Cgroup));

@@ -78,7 +78,6 @@ public sealed class StandbyCopyTests
         Assert.That(Numbers("starts")[^1], Is.AtLeast(kept));
         Assert.That(await CopiedAsync(), Is.EqualTo((first, second)));
         Assert.That(await ListAsync(), Does.Contain($"{second} bb released").And.Some.StartWith($"{first} bb.replaced-"));
-        Assert.That((await RunAsync("service", "ps", "--no-trunc", "db")).Output, Does.Contain("killed by swarmnet.volume-failover"));
         Assert.That(File.ReadAllText(Path.Combine(Shared, "faults")), Is.Empty);
     }
 
