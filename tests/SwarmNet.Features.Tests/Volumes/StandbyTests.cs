@@ -127,6 +127,22 @@ public sealed class StandbyTests
     }
 
     [Test]
+    public void A_node_that_never_had_the_volume_can_neither_supply_its_copy_nor_use_up_the_sequence_numbers()
+    {
+        Start();
+        var (writer, standby) = (Writer, Standby);
+        var forged = new VolumeStamp(standby.Disk.Volumes.Values.Last().Stamp!) { Identity = "guessed", Sequence = long.MaxValue - 1 };
+        _swarm.Hosts.Single(host => host != writer && host != standby).Disk.Install("forged", new SimVolume([], forged));
+        Pass(seconds: 12);
+        Assert.That(standby.Disk.Volumes.Values.Select(volume => Stamps.IsValid(volume.Stamp!)), Is.Not.Empty.And.All.True);
+        _swarm.PowerOff(writer);
+        _swarm.Settle();
+        Assert.That(_swarm.Standbys.FailOver("data"), Is.Null);
+        _swarm.Settle();
+        Assert.That(Writer, Is.SameAs(standby));
+    }
+
+    [Test]
     public void A_clock_that_jumps_does_not_end_the_wait_and_a_new_outage_begins_it_again()
     {
         var (times, start) = (new DownTimes(), DateTimeOffset.UnixEpoch);

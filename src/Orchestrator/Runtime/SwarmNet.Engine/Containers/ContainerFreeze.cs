@@ -9,7 +9,7 @@ namespace SwarmNet.Engine.Containers;
 /// </summary>
 internal static class ContainerFreeze
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(1);
 
     /// <summary>Does some work while the containers are frozen, and returns for how long they were.</summary>
@@ -67,29 +67,29 @@ internal static class ContainerFreeze
 
         async Task PrepareAsync(Container container)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(s_patience);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeout.CancelAfter(s_timeout);
             var obstacle = "is busy with another operation";
             try
             {
-                turns.Add(await ContainerTurn.TakeAsync(container, patience.Token));
+                turns.Add(await ContainerTurn.TakeAsync(container, timeout.Token));
                 if (turns[^1].State != ContainerState.Running)
                 {
                     return;
                 }
 
-                await container.Launched.WaitAsync(patience.Token);
+                await container.Launched.WaitAsync(timeout.Token);
                 container.Thawed = thawed.Task;
                 Interlocked.MemoryBarrier();
                 while (container.StartingExecs.Any)
                 {
-                    await Task.Delay(s_pause, patience.Token);
+                    await Task.Delay(s_pause, timeout.Token);
                 }
 
                 // A time in the past freezes nothing, and shows whether the shim knows the order.
                 obstacle = "was started by an earlier release: restart it";
                 shims.Add((container, ShimClient.Connect(container.IoFolder)));
-                await shims[^1].Shim.SetAsync(ShimControl.FreezeUntil, 0, patience.Token);
+                await shims[^1].Shim.SetAsync(ShimControl.FreezeUntil, 0, timeout.Token);
             }
             catch (Exception e) when (e is OperationCanceledException or SocketException or LinuxException
                 && !cancellationToken.IsCancellationRequested)
@@ -107,8 +107,8 @@ internal static class ContainerFreeze
     {
         using (shim)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-            await shim.SetAsync(ShimControl.FreezeUntil, 0, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+            await shim.SetAsync(ShimControl.FreezeUntil, 0, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         Cgroups.Thaw(container.File.Cgroup);

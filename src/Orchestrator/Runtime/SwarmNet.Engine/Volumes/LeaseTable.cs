@@ -11,7 +11,7 @@ namespace SwarmNet.Engine.Volumes;
 /// </summary>
 internal sealed class LeaseTable(VolumeUsers users)
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private IReadOnlyDictionary<string, long> _ends = new Dictionary<string, long>();
@@ -75,11 +75,11 @@ internal sealed class LeaseTable(VolumeUsers users)
 
     private static async Task<bool> TryTellAsync(Container container, long end)
     {
-        using var patience = new CancellationTokenSource(s_patience);
+        using var timeout = new CancellationTokenSource(s_timeout);
         try
         {
             using var shim = ShimClient.Connect(container.IoFolder);
-            await shim.SetAsync(ShimControl.KillAt, end, patience.Token);
+            await shim.SetAsync(ShimControl.KillAt, end, timeout.Token);
             return true;
         }
         catch (Exception e) when (e is SocketException or LinuxException or OperationCanceledException)

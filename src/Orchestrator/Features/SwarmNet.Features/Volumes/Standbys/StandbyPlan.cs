@@ -104,7 +104,7 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
                 : copy.Volume.IsFixed ? $"volume {copy.Name} has driver options"
                 : null).FirstOrDefault(text => text is not null)
             ?? failure;
-        var earlier = VolumeCopy.Where(view, volume => copies.Exists(copy => copy.Name == volume.Stamp?.Name))
+        var earlier = VolumeCopy.Where(view, volume => volume.Stamp is not null).Where(other => copies.Exists(other.IsRelatedTo))
             .Select(copy => Math.Max(copy.Volume.Stamp.Sequence, copy.Volume.Attempt?.Sequence ?? 0) + 1);
         return new(source, copies.FindAll(copy => copy.NodeId == source.Id), policy, new StandbyAttempt
         {
