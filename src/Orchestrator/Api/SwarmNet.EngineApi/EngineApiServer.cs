@@ -214,7 +214,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. builds.All,
             .. new VolumeTransferRoutes(options).All,
             .. new RegistryRoutes(options.Puller, images).All,
-            .. new ContainerRoutes(options.Containers, name => (options.Images
+            .. new ContainerRoutes(options.Containers, options.Volumes, name => (options.Images
                 ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,
             .. new DiskUsageRoutes(options.Images, options.Containers, options.Volumes, options.Time, builds.CacheUsage).All,
             .. new PluginRoutes(options.PluginVolumes?.Managed).All,

@@ -48,8 +48,9 @@ internal sealed partial class Joining(NodePlace place)
         {
             await joining.WaitAsync(_patience, cancellationToken);
 
-            // So that a service made right after the join is spread over this node too. It has joined, whatever comes of this.
-            await (place.Member?.Session.Tried ?? Task.CompletedTask).WaitAsync(_trialPatience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // A service that is created next can then use this node and finds its volumes. It has joined, whatever comes of this.
+            await (place.Member is { } member ? Task.WhenAll(member.Session.Tried, member.VolumesReportedAsync()) : Task.CompletedTask)
+                .WaitAsync(_trialPatience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         catch (TimeoutException)
         {

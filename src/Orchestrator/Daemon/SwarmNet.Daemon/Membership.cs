@@ -82,6 +82,11 @@ internal sealed class Membership : IAsyncDisposable
 
     private IAsyncDisposable[] Watches { get; init; } = [];
 
+    private VolumeReporter? Reporter { get; init; }
+
+    /// <summary>Waits until the managers know which volumes this node has. Throws if that takes long.</summary>
+    public Task VolumesReportedAsync() => Reporter?.FirstReportAsync() ?? Task.CompletedTask;
+
     /// <summary>Starts all parts. When one fails, those before it are stopped again.</summary>
     /// <param name="current">Folders, and what containers get.</param>
     /// <param name="file">Addresses.</param>
@@ -195,6 +200,7 @@ internal sealed class Membership : IAsyncDisposable
                 Bench = bench,
                 Floating = floating,
                 Leases = leases,
+                Reporter = reporter,
                 WireGuard = wireGuard,
                 Watches = [Own(disk.Start(TimeProvider.System)), Own(TaskFence.Start(worker, session.Contact, TimeProvider.System))],
             };

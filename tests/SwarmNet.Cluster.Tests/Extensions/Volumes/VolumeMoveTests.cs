@@ -19,10 +19,13 @@ public sealed class VolumeMoveTests
         async Task<string> NodeAsync() =>
             (await RunAsync("service", "ps", "-f", "desired-state=running", "--format", "{{.Node}}", "db")).Text;
 
+        // A node pauses after each report, so the second volume is the one that the managers could learn of too late.
+        (await lab.SwarmAsync("node2", "volume", "create", "spare")).Ok();
         (await lab.SwarmAsync("node2", "volume", "create", "data")).Ok();
         await lab.ServeAsync(
             "node1", "db", "1/1", "--volume-policy", "follow", "--stop-signal", "KILL", "--mount", "source=data,target=/data",
             "busybox", "sh", "-c", Writer);
+        Assert.That(await NodeAsync(), Is.EqualTo("node2"));
         for (var drains = 0; drains < 2; drains++)
         {
             var node = await NodeAsync();

@@ -3,6 +3,7 @@ using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
+using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Logs;
@@ -11,7 +12,8 @@ using SwarmNet.Linux;
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>The routes under <c>/containers</c> that list, show, stop and remove; others are in classes of their own.</summary>
-internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, ImageRecord> image, TimeProvider time, LocalEvents events)
+internal sealed class ContainerRoutes(
+    IContainerEngine? engine, VolumeStore? volumes, Func<string, ImageRecord> image, TimeProvider time, LocalEvents events)
 {
     private const int KillSignal = 9;
 
@@ -28,7 +30,7 @@ internal sealed class ContainerRoutes(IContainerEngine? engine, Func<string, Ima
         new("POST", "/containers/{id}/kill", KillAsync),
         new("DELETE", "/containers/{id}", RemoveAsync),
         new("DELETE", "/containers/{id}/{alias}", UnlinkAsync),
-        .. new RunRoutes(engine, image).All,
+        .. new RunRoutes(engine, volumes, image).All,
         .. new AttachRoutes(engine, events).All,
         .. _execs.All,
         .. new FileRoutes(engine, events).All,

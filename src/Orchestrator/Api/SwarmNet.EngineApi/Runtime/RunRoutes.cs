@@ -1,16 +1,18 @@
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
+using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>Creates, starts and changes standalone containers.</summary>
-internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageRecord> image)
+internal sealed class RunRoutes(IContainerEngine? engine, VolumeStore? volumes, Func<string, ImageRecord> image)
 {
     public IEnumerable<ApiRoute> All =>
     [
@@ -86,6 +88,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, Func<string, ImageReco
             .Select(name =>
                 $"The label {QuotedText.Quote(name)} does not protect a standalone container: use a service, or isolate its network.")];
         var container = await (engine ?? throw new ApiException(501, "this engine runs no containers")).CreateAsync(config, request.Aborted);
+        await VolumeReporter.UntilReportedAsync(volumes, container.MountPoints.Select(mount => mount.Volume), request.Aborted);
         await request.WriteJsonAsync(201, json =>
         {
             json.WriteStartObject();

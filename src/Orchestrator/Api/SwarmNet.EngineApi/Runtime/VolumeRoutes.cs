@@ -100,6 +100,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
 
         await (known is null ? Task.CompletedTask : plugins!.FreeNameAsync(body.String("Name"), request.Aborted));
         var volume = Store.Create(body.String("Name"), body.Map("Labels"), body.Map("DriverOpts"));
+        await VolumeReporter.UntilReportedAsync(store, [volume.Name], request.Aborted);
         await request.WriteJsonAsync(201, json => Write(json, volume));
     }
 

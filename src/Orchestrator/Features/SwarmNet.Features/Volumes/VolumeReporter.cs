@@ -21,11 +21,19 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
 
     private readonly VolumeDisk _disk = new(store, containers);
     private readonly Channel<bool> _due = Channel.CreateBounded<bool>(1);
+    private readonly TaskCompletionSource _reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // The work of a session that has ended may still be under way.
     private readonly Lock _working = new();
     private volatile IReadOnlyList<VolumeOrder> _orders = [];
     private bool _hasVerified;
+
+    /// <summary>Waits until the managers know the named volumes among these: see <see cref="UnreportedVolumes"/>.</summary>
+    public static Task UntilReportedAsync(VolumeStore? store, IEnumerable<string> names, CancellationToken cancellationToken) =>
+        store?.Unreported.WaitAsync(names, cancellationToken) ?? Task.CompletedTask;
+
+    /// <summary>Waits until the managers have stored a report, or cannot take any. Throws <see cref="TimeoutException"/>.</summary>
+    public Task FirstReportAsync() => _reported.Task.WaitAsync(UnreportedVolumes.Timeout, time);
 
     public void Describe(NodeDescription description) => description.MovesVolumes = true;
 
@@ -39,11 +47,18 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
         }
     }
 
-    public async Task RunSessionAsync(ChannelBase control, ChannelBase bulk, CancellationToken cancellationToken)
+    public async Task RunAsync(AgentSessionOptions options, CancellationToken cancellationToken)
     {
-        void OnChange(string action, string name) => Wake();
         store.Happened += OnChange;
         store.Users.Held += Wake;
+        await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        store.Happened -= OnChange;
+        store.Users.Held -= Wake;
+        StopWaiting();
+    }
+
+    public async Task RunSessionAsync(ChannelBase control, ChannelBase bulk, CancellationToken cancellationToken)
+    {
         try
         {
             await using var timer = time.CreateTimer(_ => Wake(), null, Polling.Delay(s_period, time), s_period);
@@ -52,10 +67,15 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
             {
                 try
                 {
+                    // This report covers what has happened so far.
+                    _due.Reader.TryRead(out _);
+                    var confirm = store.Unreported.BeginReport();
                     var report = await Task.Run(Work, cancellationToken).WaitAsync(cancellationToken);
                     report.SeenIndex = seenIndex;
                     var response = await catalog.ReportVolumesAsync(report, cancellationToken: cancellationToken);
                     seenIndex = response.Index;
+                    confirm();
+                    _reported.TrySetResult();
                     _ = response.IsOutdated && _due.Writer.TryWrite(true);
                 }
                 catch (Exception e) when (IsOfDisk(e) || e is RpcException { StatusCode: StatusCode.Unavailable })
@@ -67,16 +87,37 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
             }
             while (await _due.Reader.ReadAsync(cancellationToken));
         }
-        finally
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
         {
-            store.Happened -= OnChange;
-            store.Users.Held -= Wake;
+            StopWaiting();
+            throw;
         }
     }
 
     private static bool IsOfDisk(Exception e) => e is IOException or UnauthorizedAccessException or LinuxException or MigrationException;
 
     private void Wake() => _due.Writer.TryWrite(true);
+
+    private void OnChange(string action, string name)
+    {
+        // No service can name an anonymous volume.
+        if (action == "create" && !(name.Length == 64 && name.All(char.IsAsciiHexDigitLower)))
+        {
+            store.Unreported.Add(name);
+        }
+        else if (action == "destroy")
+        {
+            store.Unreported.Remove(name);
+        }
+
+        Wake();
+    }
+
+    private void StopWaiting()
+    {
+        store.Unreported.StopWaiting();
+        _reported.TrySetResult();
+    }
 
     private ReportVolumesRequest Work()
     {

@@ -37,6 +37,7 @@ public sealed partial class VolumeStore
         (_folder, _time, _logger) = (Path.GetFullPath(folder), time, logger);
         (Stamps, Users) = (new VolumeStamps(_folder), new VolumeUsers(this));
         Leases = new LeaseTable(Users);
+        Unreported = new UnreportedVolumes(time);
         Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
@@ -48,6 +49,8 @@ public sealed partial class VolumeStore
     internal VolumeUsers Users { get; }
 
     internal LeaseTable Leases { get; }
+
+    internal UnreportedVolumes Unreported { get; }
 
     /// <summary>Whether a container with an unreadable record may use the volume of that name.</summary>
     internal Func<string, bool> MayBeInUse { get; set; } = _ => false;
