@@ -67,6 +67,33 @@ public sealed class ServicePlannerTests
     }
 
     [Test]
+    public async Task Only_a_wide_update_gathers_reports_between_its_looks([Values(5, 100)] int parallelism)
+    {
+        await using var cluster = new SimCluster(1, subnetSize: 16);
+        cluster.AddNodes(10);
+        var id = cluster.AddService(Specs.Replicated("web", 300));
+        cluster.AdvanceUntil(() => cluster.Running(id).Count() == 300, TimeSpan.FromMinutes(1), "all run");
+        cluster.UpdateService(id, spec => (spec.Task.Container.Image, spec.Update) = ("new", new() { Parallelism = (ulong)parallelism }));
+        cluster.Advance(TimeSpan.FromMilliseconds(10));
+
+        var (reconciler, now, task) = (new ServiceReconciler(), cluster.Now, cluster.Running(id).First());
+        reconciler.Reset(cluster.View, now);
+        var waits = Enumerable.Range(0, 2).Select(_ =>
+        {
+            reconciler.Plan(cluster.View, now);
+            reconciler.Observe(new StoreEvent(StoreEventKind.Removed, task, null), now);
+            return reconciler.Due - now;
+        }).ToList();
+        Assert.That(waits[1], parallelism == 5 ? Is.EqualTo(TimeSpan.Zero) : Is.InRange(TimeSpan.FromTicks(1), TimeSpan.FromSeconds(0.25)));
+
+        cluster.AdvanceUntil(
+            () => cluster.View.Services.Get(id)!.UpdateStatus.State == UpdateStatus.Types.UpdateState.UpdateCompleted,
+            TimeSpan.FromMinutes(10),
+            "the update completes");
+        Assert.That(cluster.Running(id).Count(one => one.Spec.Container.Image == "new"), Is.EqualTo(300));
+    }
+
+    [Test]
     public void A_revision_is_made_canonical_once_for_all_of_its_tasks()
     {
         var service = new Service { Spec = Specs.Replicated("web", 1), SpecVersion = new() { Index = 2 } };

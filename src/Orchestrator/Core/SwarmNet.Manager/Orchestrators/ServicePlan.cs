@@ -30,6 +30,9 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
     /// <summary>The slots that need no look; null when nobody keeps them, and all are looked at.</summary>
     public SettledSlots? Settled { get; init; }
 
+    /// <summary>How many slots a look has read that left the settled ones out; 0 after a look at all.</summary>
+    public int SlotsRead { get; init; }
+
     /// <summary>When time alone will bring more to do.</summary>
     public DateTimeOffset? LookAgainAt { get; private set; }
 

@@ -63,7 +63,8 @@ internal sealed class ServicePlanner(Func<string> newId)
         var known = isGlobal ? _global : _replicated;
         if (service is not null && known.TryGetValue(serviceId, out var settled) && settled.IsFor(service))
         {
-            var (some, keys) = (new ServicePlan(view, serviceId, newId) { Settled = settled }, settled.Take());
+            var keys = settled.Take();
+            var some = new ServicePlan(view, serviceId, newId) { Settled = settled, SlotsRead = keys.Count };
             if (isGlobal
                 ? GlobalPlanner.TryPlan(view, service, keys, some, now)
                 : ReplicatedPlanner.TryPlan(view, service, keys, some, now))

@@ -10,6 +10,12 @@ namespace SwarmNet.Manager.Orchestrators;
 /// </summary>
 internal sealed class ServiceReconciler : IReconciler
 {
+    // A look at an update reads every slot that has or awaits a turn, so the reports of a wide update are gathered between looks.
+    private const int WideLook = 100;
+    private static readonly TimeSpan s_restPerSlot = TimeSpan.FromMicroseconds(200);
+    private static readonly TimeSpan s_longestRest = TimeSpan.FromMilliseconds(250);
+
+    private readonly Dictionary<string, DateTimeOffset> _restsUntil = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _queue = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _dirtyNodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _globals = new(StringComparer.Ordinal);
@@ -43,6 +49,7 @@ internal sealed class ServiceReconciler : IReconciler
         _dirtyNodes.Clear();
         _globals.Clear();
         _updating.Clear();
+        _restsUntil.Clear();
         _planner.Clear();
         foreach (var service in view.Services.All)
         {
@@ -85,7 +92,13 @@ internal sealed class ServiceReconciler : IReconciler
         SpreadNodeChanges(view, now);
         while (batch.Count < WriteBatch.Enough && _queue.TryTake(now, out var id))
         {
-            Write(batch, again, id, _planner.Plan(view, id, now), now);
+            var plan = _planner.Plan(view, id, now);
+            Write(batch, again, id, plan, now);
+            _restsUntil.Remove(id);
+            if (plan.SlotsRead >= WideLook && _updating.Contains(id))
+            {
+                _restsUntil[id] = now + TimeSpan.FromTicks(Math.Min(s_restPerSlot.Ticks * plan.SlotsRead, s_longestRest.Ticks));
+            }
         }
 
         // Not before the batch is stored: the view knows nothing of it.
@@ -117,7 +130,7 @@ internal sealed class ServiceReconciler : IReconciler
         // A task that comes up concerns nothing but an update or a move.
         if (isRemoved || task.Status.State != TaskState.Running || _updating.Contains(task.ServiceId) || MayBeAwaited(task) || task.Lineage?.Move is not null)
         {
-            _queue.Mark(task.ServiceId, now);
+            _queue.Mark(task.ServiceId, _restsUntil.TryGetValue(task.ServiceId, out var until) && until > now ? until : now);
         }
     }
 

@@ -17,7 +17,8 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
 
     public const int DigestLength = 71;
 
-    // One plan for many changes.
+    // One plan for many changes. A plan reads every node, so the pause is this long for each so many nodes.
+    private const int NodesPerGather = 250;
     private static readonly TimeSpan s_gather = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<string, OfferingNode> _nodes = new(StringComparer.Ordinal);
@@ -54,7 +55,7 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
                 }
             }
 
-            await Task.Delay(s_gather, time, ended);
+            await Task.Delay(s_gather * (1 + (_nodes.Count / NodesPerGather)), time, ended);
         }
 
         static (NodeState?, bool?) StateOf(object? node) => ((node as Node)?.Status?.State, (node as Node)?.Description?.HasOwnEngine);
