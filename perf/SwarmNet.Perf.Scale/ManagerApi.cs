@@ -36,7 +36,7 @@ internal sealed class ManagerApi : IDisposable
             Span<byte> credentials = stackalloc byte[12];
             socket.GetRawSocketOption(SolSocket, SoPeerCred, credentials);
             using var process = Process.GetProcessById(MemoryMarshal.Read<int>(credentials));
-            (_secondsByPid[process.Id], bytes) = (process.TotalProcessorTime.TotalSeconds, process.WorkingSet64);
+            (_secondsByPid[process.Id], bytes) = (ProcessorSeconds(process.Id), process.WorkingSet64);
         }
         catch (SocketException)
         {
@@ -82,6 +82,15 @@ internal sealed class ManagerApi : IDisposable
     }
 
     public void Dispose() => _http.Dispose();
+
+    /// <summary>The process's own clock counts nanoseconds. The hundredths in /proc are too coarse for the short steps.</summary>
+    private static unsafe double ProcessorSeconds(int pid)
+    {
+        Tmds.Linux.timespec time;
+        return Linux.LibCExtras.clock_gettime((~pid << 3) | 2, &time) == 0
+            ? (long)time.tv_sec + ((long)time.tv_nsec / 1e9)
+            : throw new InvalidOperationException($"Process {pid} has ended.");
+    }
 
     private Socket Connect()
     {

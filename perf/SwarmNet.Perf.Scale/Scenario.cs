@@ -99,7 +99,7 @@ internal sealed class Scenario(string folder, int nodes, int tasks, ManagerApi[]
         var ((seconds, bytes), lost) = (Usage(), Down - _vanished - down);
         var lag = await _fleet.TakeLagAsync();
         Console.WriteLine(
-            $"| {title} | {clock.Elapsed.TotalSeconds:F1} | {seconds - before:F2} | {bytes >> 20:N0} | {lost} | {lag:F1} |");
+            $"| {title} | {clock.Elapsed.TotalSeconds:F1} | {seconds - before:F3} | {bytes >> 20:N0} | {lost} | {lag:F1} |");
         return bytes;
     }
 
