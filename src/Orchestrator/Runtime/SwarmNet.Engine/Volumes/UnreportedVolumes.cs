@@ -42,7 +42,7 @@ internal sealed class UnreportedVolumes(TimeProvider time)
         _pending.Keys.ToList().ForEach(Remove);
     }
 
-    /// <summary>Returns when the volumes are reported, or after <see cref="Timeout"/>: a node that is cut off still creates volumes.</summary>
+    /// <summary>Waits for the volumes' report, at most for <see cref="Timeout"/>: a node that is cut off still creates volumes.</summary>
     public async Task WaitAsync(IEnumerable<string> names, CancellationToken cancellationToken)
     {
         var reports = names.Select(name => _pending.GetValueOrDefault(name)?.Task).OfType<Task>().ToList();
