@@ -71,8 +71,8 @@ public sealed class DeployTests
         // One of the other two has no copy yet.
         (await lab.LabAsync(60, "stop", "--power-off", "node1")).Ok();
         await LabHarness.UntilAsync(
-            async () =>
-                (await lab.OnAsync("node2", "swarm", "node", "ls")).Text.Contains("Down", StringComparison.Ordinal), "node1 is down");
+            async () => (await lab.NodesAsync("node2")).Select(node => node.Split(' ')[1]).SequenceEqual(["Down", "Ready", "Ready"]),
+            "node1 is down, and a new leader has heard from the others");
         (await lab.OnAsync(
             "node2", "swarm", "service", "update", "--detach", "--replicas", "2", "--constraint-rm", "node.hostname == node1", "shop_web"))
                 .Ok();

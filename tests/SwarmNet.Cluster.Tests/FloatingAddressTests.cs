@@ -74,7 +74,9 @@ public sealed class FloatingAddressTests
             await SwarmAsync(third, "events", "--since", "1", "--until", "0s"),
             Does.Contain("floating-take").And.Contain("floating-drop"));
 
-        // The second loss leaves no quorum.
+        // The second loss leaves no quorum, so each node needs a task before. The frozen one may not have reconnected yet.
+        await LabHarness.UntilAsync(
+            async () => (await _lab.NodesAsync("node1")).Count(node => node.Split(' ')[1] == "Ready") == 3, "all nodes are ready");
         await _lab.ReplicasAsync("echo", "3/3");
         await SwarmAsync("node1", "service", "update", "-q", "--force", "--update-parallelism", "0", "echo");
         await PowerOffAsync(third);
