@@ -54,11 +54,14 @@ public static class FeatureLevel
     /// <summary>Sends and keeps standby copies of volumes, and fences their containers. As a leader, it fails over to them.</summary>
     public const uint StandbyCopies = 15;
 
+    /// <summary>As a leader, limits what an automatic failover may lose, and keeps the loss on record.</summary>
+    public const uint LossLimits = 16;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => StandbyCopies;
+    public static uint Current => LossLimits;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch
