@@ -13,7 +13,7 @@ namespace SwarmNet.Cli.Commands.Stacks;
 internal static class StackExport
 {
     // What a deployment notes of its files.
-    private static readonly string[] s_records = [StackRequest.ReplicasLabel, KnownLabels.StackProtections.Name];
+    private static readonly string[] s_records = [StackRequest.ReplicasLabel, KnownLabels.StackProtections.Name, KnownLabels.StackSource.Name];
 
     public static int Run(Invocation invocation)
     {

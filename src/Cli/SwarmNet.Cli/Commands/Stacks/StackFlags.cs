@@ -46,7 +46,7 @@ internal static class StackFlags
     public static void Request(FlagSet flags)
     {
         Files(flags);
-        flags.Bool("build", "", "Build the images of services that have \"build\" on the manager first");
+        StackBuilds.AddFlags(flags);
         flags.AddText("images", "Replace every service's image with this one, sleeping, to try the files");
         flags.Bool("prune", "", "Prune services that are no longer referenced");
         flags.Bool("reset-scale", "", "Set services that were scaled or stopped by hand back to the files' replicas");

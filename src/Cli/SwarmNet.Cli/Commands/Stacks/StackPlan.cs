@@ -7,7 +7,6 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -37,8 +36,7 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     {
         var flags = invocation.Flags;
         var stack = StackFiles.Read(invocation);
-        var built =
-            stack.Builds.ToDictionary(build => ImageName.Familiar(ImageName.WithTag(build.Image)), build => Build(invocation, build));
+        var built = StackBuilds.Run(invocation, stack);
         return new StackRequest(invocation, flags.Text("resolve-image"), flags.IsSet("prune"), flags.IsSet("reset-scale")) { Built = built }
             .Plan(stack);
     }
@@ -66,19 +64,6 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     /// <summary>What the request has for a step that removes nothing.</summary>
     public JsonObject Spec(Json step) => Request.First(list => list.Key.Equals(step.Text("Kind") + "s", StringComparison.OrdinalIgnoreCase)).Value!
         .AsArray().First(spec => (string?)spec!["Name"] == step.Text("Name"))!.AsObject();
-
-    private static string Build(Invocation invocation, StackBuild build)
-    {
-        invocation.Error.WriteLine($"Building {build.Image}");
-        try
-        {
-            return ImageBuild.Build(invocation.Context, build, quiet: invocation.Flags.Changed("quiet") && invocation.Flags.IsSet("quiet"));
-        }
-        catch (Exception error) when (error is CliException or EngineException)
-        {
-            throw new CliException($"failed to build {build.Image}: {error.Message}\nNothing was deployed.");
-        }
-    }
 
     private static Json Parse(byte[] bytes)
     {

@@ -73,6 +73,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             }
 
             Pin(service, running);
+            StackBuilds.KeepSource(service, running);
         }
 
         List<string> left = [.. all.Where(service => IsOwn(service.Value) && !OneOffCommand.IsOneOff(service.Value))

@@ -242,6 +242,10 @@ public static class KnownLabels
     public static LabelDefinition BuiltImage { get; } = Internal(
         "swarmnet.built-image", Container, "The ID of a built image that could not be pinned, so that a new build is an update");
 
+    /// <summary><c>swarmnet.stack.source</c>.</summary>
+    public static LabelDefinition StackSource { get; } = Internal(
+        "swarmnet.stack.source", Service, "Digests of the source and the base images that the service's image was built from");
+
     /// <summary><c>swarmnet.one-off-of</c>.</summary>
     public static LabelDefinition OneOffOf { get; } = new TextLabel("swarmnet.one-off-of", "the name of a service")
     {
@@ -533,6 +537,7 @@ public static class KnownLabels
             HasFlag = true,
         },
         Internal("swarmnet.stack.replicas", Service, "The number of replicas in the Compose file at the last deployment"),
+        StackSource,
         StackProtections,
         LocalImage,
         ReplacedImage,
