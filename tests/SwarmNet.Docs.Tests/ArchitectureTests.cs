@@ -33,7 +33,7 @@ public sealed class ArchitectureTests
     [Test]
     public void The_daemon_lists_every_feature_once()
     {
-        var declared = Matches(Files("src/Orchestrator/Features", "*.cs"), @"sealed class (\w+)\b.* : (?:Manager|Explaining)Feature");
+        var declared = Matches(Files("src/Orchestrator/Features", "*.cs"), @"sealed class (\w+)\b.* : (?:Manager|Daemon|Explaining)Feature");
         var listed = Matches(Files("src/Orchestrator/Daemon", "FeatureList.cs"), @"new (\w+)\(");
         Assert.That(listed, Is.Not.Empty.And.EquivalentTo(declared));
     }

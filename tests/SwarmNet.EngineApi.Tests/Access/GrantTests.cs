@@ -50,10 +50,12 @@ internal sealed class GrantTests
     {
         EngineApiOptions options = null!;
         await using var engine = await TestEngine.StartRecordedAsync(given => options = given);
-        foreach (var route in EngineApiServer.Routes(options, () => ClusterAccess.Of(engine.Node), null))
+        var routes = EngineApiServer.Routes(options, () => ClusterAccess.Of(engine.Node), null);
+        var table = new RouteTable(routes);
+        foreach (var route in routes)
         {
             // A later route /services/export would be everybody's, as /services/{id} is.
-            var (entry, rights) = RouteTable.Entries.FirstOrDefault(entry => entry.Route.TryMatch(route.Method, route.Pattern[1..].Split('/'), out _));
+            var (entry, rights) = table.Entries.FirstOrDefault(entry => entry.Route.TryMatch(route.Method, route.Pattern[1..].Split('/'), out _));
             if ((rights & RouteRights.Everybody) != 0)
             {
                 Assert.That(entry.Pattern.Count(c => c == '{'), Is.EqualTo(route.Pattern.Count(c => c == '{')), route.Pattern);

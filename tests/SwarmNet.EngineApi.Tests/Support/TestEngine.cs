@@ -121,6 +121,7 @@ internal sealed class TestEngine : IAsyncDisposable
         {
             SocketPath = socket,
             Node = node,
+            Features = Daemon.FeatureList.All,
             Networks = new FakeNetworks(),
             Loggers = new TestLogs(),
             Engine = new EngineInfo

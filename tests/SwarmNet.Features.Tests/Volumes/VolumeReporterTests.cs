@@ -48,7 +48,7 @@ public sealed class VolumeReporterTests : IDisposable
         var (report, second) = await _catalog.NextAsync();
         Assert.That((creating.IsCompleted, report.Local.Single()), Is.EqualTo((false, "data")));
         second.SetResult(new());
-        await Task.WhenAll(creating, _reporter.FirstReportAsync()).WaitAsync(TimeSpan.FromMinutes(1));
+        await Task.WhenAll(creating, _reporter.JoinedAsync()).WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     [Test]
@@ -81,7 +81,7 @@ public sealed class VolumeReporterTests : IDisposable
         var session = _reporter.RunSessionAsync(_catalog, _catalog, _stopping.Token);
         (await _catalog.NextAsync()).Answer.SetException(new RpcException(new Status(StatusCode.Unimplemented, "")));
         Assert.That(() => session, Throws.TypeOf<RpcException>());
-        await Task.WhenAll(creating, _reporter.FirstReportAsync()).WaitAsync(TimeSpan.FromMinutes(1));
+        await Task.WhenAll(creating, _reporter.JoinedAsync()).WaitAsync(TimeSpan.FromMinutes(1));
         Assert.That(CreateAsync("more").IsCompletedSuccessfully);
     }
 

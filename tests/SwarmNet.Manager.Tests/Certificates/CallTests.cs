@@ -19,15 +19,14 @@ public sealed class CallTests
         ServiceDescriptor[] services =
         [
             Protocol.CA.Descriptor, Protocol.NodeCA.Descriptor, Protocol.Dispatcher.Descriptor, Protocol.ResourceAllocator.Descriptor, Protocol.LogBroker.Descriptor,
-            Protocol.Health.Descriptor, Protocol.RaftMembership.Descriptor, ImageBroker.Descriptor, TunnelBroker.Descriptor, Tunnel.Descriptor,
-            VolumeCatalog.Descriptor, NodeSwitch.Descriptor, WireGuardDirectory.Descriptor, FailedJoins.Descriptor, FloatingReports.Descriptor,
-            Heartbeats.Descriptor,
+            Protocol.Health.Descriptor, Protocol.RaftMembership.Descriptor, Heartbeats.Descriptor,
         ];
         var paths = services.SelectMany(service => service.Methods).Select(method => $"/{method.Service.FullName}/{method.Name}");
-        Assert.That(CallRoles.ByPath.Keys, Is.EquivalentTo(paths));
+        Assert.That(CallRoles.With([]).Keys, Is.EquivalentTo(paths));
         var manager = new PeerIdentity("swarm", SwarmRoles.Manager, "node");
         Assert.That(
-            Authorizer.Check("/docker.swarmkit.v1.Dispatcher/Tasks", manager, new Cluster { Id = "swarm" }).StatusCode, Is.EqualTo(StatusCode.PermissionDenied));
+            Authorizer.Check(CallRoles.With([]), "/docker.swarmkit.v1.Dispatcher/Tasks", manager, new Cluster { Id = "swarm" }).StatusCode,
+            Is.EqualTo(StatusCode.PermissionDenied));
     }
 
     [Test]

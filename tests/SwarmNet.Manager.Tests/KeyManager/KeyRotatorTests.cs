@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Tests.Store;
@@ -62,7 +61,7 @@ public sealed class KeyRotatorTests
         await store.UpdateAsync(transaction => transaction.Create(cluster), cancellationToken);
         using var stop = new CancellationTokenSource();
         var rotator = new KeyRotator(_random);
-        var loop = new ReconcilerLoop(store, rotator, time, NullLogger.Instance).RunAsync(stop.Token);
+        var loop = new ReconcilerLoop(store, rotator, time).RunAsync(stop.Token);
 
         await UntilIdleAsync();
         for (ulong round = 0; round < 4; round++)
@@ -80,7 +79,7 @@ public sealed class KeyRotatorTests
         }
 
         await stop.CancelAsync();
-        await loop;
+        await Assert.CatchAsync<OperationCanceledException>(() => loop);
 
         // The loop sets its next timer after it has stored the keys.
         Task UntilIdleAsync() => Dispatcher.Eventually.UntilAsync(() => time.HasTimerWithin(KeyRotator.Period), cancellationToken);

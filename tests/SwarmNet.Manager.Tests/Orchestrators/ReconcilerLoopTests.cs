@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Tests.Store;
@@ -14,7 +13,7 @@ public sealed class ReconcilerLoopTests
         var (time, reconciler) = (new Dispatcher.ManualTime(), new Delayed());
         await using var fixture = new StoreFixture(time);
         using var term = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var running = new ReconcilerLoop(fixture.Store, reconciler, time, NullLogger.Instance).RunAsync(term.Token);
+        var running = new ReconcilerLoop(fixture.Store, reconciler, time).RunAsync(term.Token);
         while (reconciler.Due is not null)
         {
             time.Advance(TimeSpan.FromDays(10));
@@ -22,7 +21,7 @@ public sealed class ReconcilerLoopTests
         }
 
         await term.CancelAsync();
-        await running;
+        await Assert.CatchAsync<OperationCanceledException>(() => running);
         Assert.That(reconciler.Resets, Is.EqualTo(1));
     }
 

@@ -1,5 +1,4 @@
 using System.Net;
-using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Control;
@@ -75,7 +74,7 @@ public sealed class StockEngineTests
     {
         var client = new CaClient(TimeProvider.System, new Random(1));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var rotator = new ReconcilerLoop(manager.Store, new RootRotator(), TimeProvider.System, NullLogger.Instance).RunAsync(stop.Token);
+        var rotator = new ReconcilerLoop(manager.Store, new RootRotator(), TimeProvider.System).RunAsync(stop.Token);
         foreach (var stranded in manager.Store.View.Nodes.All.Where(node => node.Id != nodeId && node.Id != TestManager.ManagerId))
         {
             await manager.Store.UpdateAsync(transaction => transaction.Remove(stranded), cancellationToken);
@@ -88,7 +87,7 @@ public sealed class StockEngineTests
         manager.Certificate = manager.Certificate.WithRoot(TrustRoot.Parse(next.Span));
         manager.Certificate = await client.RenewAsync(manager.Certificate, [manager.Address], cancellationToken);
         await stop.CancelAsync();
-        await rotator;
+        await Assert.CatchAsync<OperationCanceledException>(() => rotator);
     }
 
     private static SwarmTask Task(string id, string nodeId, string image) => new()

@@ -76,6 +76,9 @@ public sealed record EngineApiOptions
     /// <summary>Where the server logs.</summary>
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
 
+    /// <summary>The features whose routes are served.</summary>
+    internal IReadOnlyList<FeatureEntry> Features { get; init; } = [];
+
     internal LocalEvents LocalEvents => new(Events, Time);
 
     /// <summary>The newest version of the API that is answered in all its parts.</summary>

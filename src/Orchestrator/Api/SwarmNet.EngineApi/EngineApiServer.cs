@@ -20,7 +20,6 @@ using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Traffic;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Linux;
@@ -105,15 +104,18 @@ public sealed class EngineApiServer : IAsyncDisposable
         var application = builder.Build();
         var tunnel = options.OtherEngine is { } other ? new EngineTunnel(other, options.MaxVersion) : null;
         var audit = new AuditLog(Path.Combine(options.Engine.StateFolder, "audit"), options.Time, options.Loggers.CreateLogger<AuditLog>());
+        var routes = Routes(options, cluster, tunnel);
         var router = new ApiRouter(
             new ReachRoutes(options, cluster, () => Quietly(cluster), new NodeClient(options, cluster), tunnel),
-            [.. Routes(options, cluster, tunnel), .. new AuditRoutes(audit, () => Quietly(cluster), new NodeClient(options, cluster).AskAsync, options).All],
+            [.. routes, .. new AuditRoutes(audit, () => Quietly(cluster), new NodeClient(options, cluster).AskAsync, options).All],
             options.MaxVersion,
             tunnel,
             () => options.Node.Manager,
             $"Docker/{options.Engine.Version} (linux)",
             options.Loggers.CreateLogger<EngineApiServer>());
-        var gate = new AccessGate(new Authenticator(options.Node, () => Quietly(cluster), options.Time), new TaskGuard(options.SocketPath, cluster), audit, () => Quietly(cluster), router);
+        var gate = new AccessGate(
+            new Authenticator(options.Node, () => Quietly(cluster), options.Time), new RouteTable(routes),
+            new TaskGuard(options.SocketPath, cluster), audit, () => Quietly(cluster), router);
         options.Node.ForwardedApi = http => router.HandleForwardedAsync(ForwardedCaller.Take(http, Quietly(cluster)));
         application.UseWebSockets();
         application.Run(gate.HandleAsync);
@@ -130,12 +132,7 @@ public sealed class EngineApiServer : IAsyncDisposable
 
         var stopping = new CancellationTokenSource();
         var pump = new StoreEventPump(() => Quietly(cluster)?.Store, () => options.Node.ManagerChanged, options.Events, options.Time);
-        var mover = new Features.Volumes.VolumeMover(
-            () => Quietly(cluster) is { } own ? (own.Store, own.NodeId) : null, () => options.Node.ManagerChanged,
-            (source, move) => new VolumeCopier(new NodeClient(options, cluster), source, move),
-            new StandbyCopier(new NodeClient(options, cluster), options.Time).CopyAsync, options.Time);
-        return new EngineApiServer(application, Task.WhenAll(pump.RunAsync(stopping.Token), mover.RunAsync(stopping.Token)), stopping,
-            sockets, tunnel)
+        return new EngineApiServer(application, pump.RunAsync(stopping.Token), stopping, sockets, tunnel)
         {
             DrainTimeout = options.DrainTimeout,
         };
@@ -169,8 +166,6 @@ public sealed class EngineApiServer : IAsyncDisposable
     private static List<ApiRoute> RoutesOfSwarm(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel)
     {
         AskNode askNode = new NodeClient(options, cluster).AskAsync;
-        var doctor = new SwarmDoctor(askNode, options.Time);
-        options.Node.Trial = doctor.TryAsync;
         var networks = new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel, options.LocalEvents);
         var services = new ServiceRoutes(cluster, options.Networks, options.Images);
         var traffic = new TrafficMap(askNode, options.Time);
@@ -185,22 +180,15 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. ApiRoute.OfSwarm(new NodeRoutes(cluster, askNode).All),
             .. ApiRoute.OfSwarm(services.All),
             .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs).All, reads: RouteScope.Leader),
-            .. ApiRoute.OfSwarm(new ImageCopyRoutes(options.Node, cluster).All, reads: RouteScope.Leader),
             .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new ClusterRoutes(cluster, askNode, options.Time).All),
             .. new WhyRoutes(options.Node, cluster, options.Time).All,
             .. ApiRoute.OfSwarm(networks.All, reads: RouteScope.NodeAndSwarm),
-            .. new DoctorRoutes(options.Node, options.Engine, cluster, doctor).All,
-            .. new BenchRoutes(options.Node, cluster, askNode, options.Time).All,
             .. new NetworkDoctorRoutes(options.Node, options.Engine.Hostname).All,
             .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services, traffic).All),
             .. new EventRoutes(options.Events, options.Time).All,
-            .. new ScheduleRoutes(cluster).All,
-            .. ApiRoute.OfSwarm(new FloatingRoutes(cluster, options.Time).All),
-            .. ApiRoute.OfSwarm(new RebalanceRoutes(cluster, options.Time).All),
-            .. ApiRoute.OfSwarm(new ClusterVolumeRoutes(cluster, askNode).All),
-            .. ApiRoute.OfSwarm(new InvitationRoutes(cluster, options.Time).All),
+            .. options.Features.SelectMany(entry => entry.Routes).SelectMany(make => make(new RouteContext(options, cluster, askNode))),
         ];
     }
 
@@ -212,7 +200,6 @@ public sealed class EngineApiServer : IAsyncDisposable
         [
             .. images.All,
             .. builds.All,
-            .. new VolumeTransferRoutes(options).All,
             .. new RegistryRoutes(options.Puller, images).All,
             .. new ContainerRoutes(options.Containers, options.Volumes, name => (options.Images
                 ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,

@@ -47,14 +47,17 @@ public interface ISwarmNode
     Task<bool> MigrateAsync(Features.Migration.MigrationRequest request, UnlockKey? unlockKey, CancellationToken cancellationToken) =>
         throw new ApiException(501, "this node cannot be migrated");
 
+    /// <summary>The features' parts on this node; none outside a swarm.</summary>
+    internal IReadOnlyList<INodePart> Parts => [];
+
     /// <summary>This node's part in the doctor's surveys; null outside a swarm.</summary>
-    NodeProbes? Probes => null;
+    NodeProbes? Probes => Parts.OfType<DoctorFeature.Part>().FirstOrDefault()?.Probes;
 
     /// <summary>This node's current certificate; null outside a swarm.</summary>
     NodeCertificate? Certificate => null;
 
     /// <summary>This node's part in benchmarks; null outside a swarm.</summary>
-    BenchNode? Bench => null;
+    BenchNode? Bench => Parts.OfType<BenchFeature.Part>().FirstOrDefault()?.Node;
 
     /// <summary>Whether this node's overlay networks use the fast path; null outside a swarm.</summary>
     FastPathStatus? FastPath => null;

@@ -16,9 +16,8 @@ namespace SwarmNet.Manager;
 /// <summary>What only the leader runs: one loop per concern, for one term of leadership.</summary>
 internal sealed class LeaderServices : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _stopping = new();
     private readonly RandomNumberGenerator _random = RandomNumberGenerator.Create();
-    private readonly Task[] _loops;
+    private readonly LeaderSupervisor _supervisor;
 
     public LeaderServices(ClusterStore store, RaftNode raft, ulong raftId, SwarmManagerOptions options)
     {
@@ -31,25 +30,30 @@ internal sealed class LeaderServices : IAsyncDisposable
         ];
         var roles = new RoleManager(store, raft, raftId, time, loggers.CreateLogger<RoleManager>());
         var admissions = new Admissions(store, options.Trial, time, loggers.CreateLogger<Admissions>()) { Witness = options.Witness };
-        _loops =
-        [
-            .. reconcilers.Select(reconciler =>
-            {
-                var loop = new ReconcilerLoop(store, reconciler, time, loggers.CreateLogger(reconciler.GetType().FullName!));
-                return Task.Run(() => loop.RunAsync(_stopping.Token));
-            }),
-            Task.Run(() => roles.RunAsync(_stopping.Token)),
-            Task.Run(() => admissions.RunAsync(_stopping.Token)),
-            Task.Run(() => admissions.RecheckAsync(_stopping.Token)),
-        ];
+        _supervisor = new LeaderSupervisor(options.Problems, time, loggers.CreateLogger<LeaderSupervisor>());
+        foreach (var reconciler in reconcilers)
+        {
+            _supervisor.Start(reconciler.GetType().Name, new ReconcilerLoop(store, reconciler, time).RunAsync);
+        }
+
+        _supervisor.Start(nameof(RoleManager), roles.RunAsync);
+        _supervisor.Start("check of new nodes", admissions.RunAsync);
+        _supervisor.Start("check of admitted nodes", admissions.RecheckAsync);
+    }
+
+    /// <summary>Adds the features' work that needs the nodes' sessions, once the port has begun its term.</summary>
+    public void StartFeatures(ManagerEndpoint port)
+    {
+        foreach (var feature in port.Options.Store.View.Features)
+        {
+            feature.Lead(port, _supervisor);
+        }
     }
 
     /// <summary>Stops the loops and waits for them.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync();
-        await Task.WhenAll(_loops);
-        _stopping.Dispose();
+        await _supervisor.DisposeAsync();
         _random.Dispose();
     }
 }

@@ -82,6 +82,7 @@ internal sealed partial class Leadership(
             if (_endpoint is { } endpoint && !_isServing)
             {
                 await endpoint.LeadAsync(stopping);
+                _services!.StartFeatures(endpoint);
                 _isServing = true;
             }
 

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Net;
 using System.Text.Json;
 using Grpc.AspNetCore.Server;
@@ -30,6 +31,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
     public const string ApiPath = "/swarmnet.api";
 
     private readonly ManagerEndpointOptions _options;
+    private readonly FrozenDictionary<string, string[]> _roles;
     private readonly ILogger _logger;
     private readonly CallerLimits _limits;
     private readonly OpenConnections _connections;
@@ -40,6 +42,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
     private ManagerEndpoint(ManagerEndpointOptions options)
     {
         _options = options;
+        _roles = CallRoles.With(options.Store.View.Features);
         _logger = options.Loggers?.CreateLogger<ManagerEndpoint>() ?? (ILogger)NullLogger.Instance;
         _limits = new CallerLimits(options.Time);
         _connections = new OpenConnections(options.Certificate);
@@ -63,7 +66,8 @@ public sealed class ManagerEndpoint : IAsyncDisposable
     /// <summary>What features keep with this port, by type.</summary>
     public IFeatureCollection Items { get; } = new FeatureCollection();
 
-    internal ManagerEndpointOptions Options => _options;
+    /// <summary>What this port was started with.</summary>
+    public ManagerEndpointOptions Options => _options;
 
     internal ManagerTerm Term => _term ?? throw new RpcException(NotLeader);
 
@@ -159,7 +163,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         var http = call.GetHttpContext();
         var decision = http.Request.Headers.ContainsKey(ForwardedCall.Header) && !IsKnownManager(http)
             ? ForwardingRefusal(http)
-            : Authorizer.Check(call.Method, call.Caller(), _options.Store.View.Cluster);
+            : Authorizer.Check(_roles, call.Method, call.Caller(), _options.Store.View.Cluster);
         if (decision.StatusCode != StatusCode.OK)
         {
             throw new RpcException(decision);
@@ -214,7 +218,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         var caller = http.Features.GetRequiredFeature<ForwardedCall>();
         var decision = http.Request.Headers.ContainsKey("forwarded_cert")
             ? Authorizer.Denied("forwarded calls are not accepted by this manager")
-            : Authorizer.Check(path, caller.Caller, _options.Store.View.Cluster);
+            : Authorizer.Check(_roles, path, caller.Caller, _options.Store.View.Cluster);
         if (decision.StatusCode != StatusCode.OK)
         {
             http.Refuse(decision);

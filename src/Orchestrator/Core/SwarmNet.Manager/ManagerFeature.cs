@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -14,6 +15,15 @@ namespace SwarmNet.Manager;
 /// </summary>
 public abstract class ManagerFeature
 {
+    /// <summary>The labels that only this feature honours. A daemon without it refuses them.</summary>
+    public virtual IEnumerable<LabelDefinition> Labels => [];
+
+    /// <summary>The paths of the feature's gRPC methods that any node may call. Nobody may call a method that is not listed.</summary>
+    public virtual IEnumerable<string> NodeCalls => [];
+
+    /// <summary>The paths of those that only managers may call.</summary>
+    public virtual IEnumerable<string> ManagerCalls => [];
+
     /// <summary>Checks what the registry of labels cannot, and writes what the feature's labels say into the fields.</summary>
     public virtual void Prepare(ServiceSpec spec)
     {
@@ -82,13 +92,22 @@ public abstract class ManagerFeature
     /// <summary>The loops that a leader runs for one term.</summary>
     public virtual IEnumerable<IReconciler> Reconcilers() => [];
 
+    /// <summary>Starts the leader's work that does IO; called once for each term of leadership.</summary>
+    public virtual void Lead(ManagerEndpoint port, LeaderSupervisor supervisor)
+    {
+    }
+
     /// <summary>Registers gRPC services for the manager's port.</summary>
     public virtual void AddServices(IServiceCollection services, ManagerEndpoint port)
     {
     }
 
-    /// <summary>Maps those services. <see cref="Certificates.CallRoles"/> says who may call them.</summary>
+    /// <summary>Maps those services. <see cref="NodeCalls"/> and <see cref="ManagerCalls"/> say who may call them.</summary>
     public virtual void MapServices(WebApplication app)
     {
     }
+
+    /// <summary>The known labels whose names begin with <c>swarmnet.</c> and one of these texts.</summary>
+    protected static IEnumerable<LabelDefinition> LabelsStartingWith(params string[] starts) =>
+        KnownLabels.All.Where(label => starts.Any(start => label.Name.StartsWith(LabelRegistry.Prefix + start, StringComparison.Ordinal)));
 }

@@ -63,6 +63,9 @@ public sealed record SwarmManagerOptions
     /// <summary>What this manager does beyond SwarmKit.</summary>
     public IReadOnlyList<ManagerFeature> Features { get; init; } = [];
 
+    /// <summary>Where the leader reports work that has failed.</summary>
+    public NodeProblems Problems { get; init; } = new();
+
     /// <summary>The clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Registry;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Daemon;
 
@@ -13,6 +14,8 @@ internal sealed partial class CurrentOptions(DaemonConfiguration configuration, 
     public event Action? Reloaded;
 
     public DaemonOptions AtStart { get; } = atStart;
+
+    public IReadOnlyList<FeatureEntry> Features { get; init; } = FeatureList.All;
 
     public IReadOnlyDictionary<string, string> Labels => _options.Labels;
 

@@ -88,6 +88,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
                 BoundSockets = sockets.Handles,
                 DrainTimeout = TimeSpan.FromSeconds(1),
                 Node = node,
+                Features = current.Features,
                 Engine = description,
                 Events = events,
                 Logs = () => node.Logs,

@@ -1,6 +1,12 @@
+using SwarmNet.EngineApi;
+using SwarmNet.EngineApi.Diagnostics;
+using SwarmNet.EngineApi.Runtime;
+using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Bench;
+using SwarmNet.Features.Conditions;
 using SwarmNet.Features.DeadNodes;
 using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Draining;
 using SwarmNet.Features.Fencing;
 using SwarmNet.Features.Files;
@@ -19,36 +25,37 @@ using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Subnets;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.WireGuard;
-using SwarmNet.Manager;
 
 namespace SwarmNet.Daemon;
 
-/// <summary>The features of every manager, in the order in which their hooks run.</summary>
+/// <summary>The features of the daemon, in the order in which their hooks run.</summary>
 internal static class FeatureList
 {
-    public static IReadOnlyList<ManagerFeature> All { get; } =
+    public static IReadOnlyList<FeatureEntry> All { get; } =
     [
-        new DrainingFeature(),
-        new FencingFeature(),
-        new SchedulesFeature(),
-        new RebalancingFeature(),
-        new UpdateGateFeature(),
-        new StoppingFeature(),
-        new DeadNodesFeature(),
-        new InvitationsFeature(),
-        new SubnetsFeature(),
-        new PortScopesFeature(),
-        new PolicyFeature(),
-        new DependenciesFeature(),
-        new FilesFeature(),
-        new ImageRelayFeature(),
-        new HealthChecksFeature(),
-        new OneOffsFeature(),
-        new RemoteAccessFeature(),
-        new BenchFeature(),
-        new VolumesFeature(),
-        new MigrationFeature(),
-        new WireGuardFeature(),
-        new FloatingFeature(),
+        new(new DrainingFeature()),
+        new(new FencingFeature()),
+        new(new SchedulesFeature(), ScheduleRoutes.Of),
+        new(new RebalancingFeature(), RebalanceRoutes.Of),
+        new(new UpdateGateFeature()),
+        new(new StoppingFeature()),
+        new(new DeadNodesFeature()),
+        new(new InvitationsFeature(), InvitationRoutes.Of),
+        new(new SubnetsFeature()),
+        new(new PortScopesFeature()),
+        new(new PolicyFeature()),
+        new(new DependenciesFeature()),
+        new(new FilesFeature()),
+        new(new ImageRelayFeature(), ImageCopyRoutes.Of),
+        new(new HealthChecksFeature()),
+        new(new OneOffsFeature()),
+        new(new RemoteAccessFeature()),
+        new(new ConditionsFeature()),
+        new(new DoctorFeature(), DoctorRoutes.Of),
+        new(new BenchFeature(), BenchRoutes.Of),
+        new(new VolumesFeature(), ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
+        new(new MigrationFeature()),
+        new(new WireGuardFeature()),
+        new(new FloatingFeature(), FloatingRoutes.Of),
     ];
 }

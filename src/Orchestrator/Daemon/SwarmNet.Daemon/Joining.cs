@@ -49,7 +49,8 @@ internal sealed partial class Joining(NodePlace place)
             await joining.WaitAsync(_patience, cancellationToken);
 
             // A service that is created next can then use this node and finds its volumes. It has joined, whatever comes of this.
-            await (place.Member is { } member ? Task.WhenAll(member.Session.Tried, member.VolumesReportedAsync()) : Task.CompletedTask)
+            Task[] steps = place.Member is { } member ? [member.Session.Tried, .. member.Parts.Select(part => part.JoinedAsync())] : [];
+            await Task.WhenAll(steps)
                 .WaitAsync(_trialPatience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         catch (TimeoutException)

@@ -30,7 +30,8 @@ internal sealed class ManagerRole(NodePlace place)
     /// <summary>What every manager of this node is made with.</summary>
     public SwarmManagerOptions Options(string advertiseAddr) => new()
     {
-        Features = FeatureList.All,
+        Features = place.Current.Features.ManagerParts(place.Options),
+        Problems = place.Problems,
         StateDirectory = place.Options.SwarmState,
         AdvertiseAddr = advertiseAddr,
         Api = () => place.ForwardedApi,

@@ -7,17 +7,6 @@ using SwarmNet.Agent.Session;
 using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Ca;
-using SwarmNet.EngineApi;
-using SwarmNet.Features.Bench;
-using SwarmNet.Features.Conditions;
-using SwarmNet.Features.Diagnostics.Doctor;
-using SwarmNet.Features.Draining;
-using SwarmNet.Features.Fencing;
-using SwarmNet.Features.FloatingAddresses;
-using SwarmNet.Features.ImageRelay;
-using SwarmNet.Features.RemoteAccess;
-using SwarmNet.Features.Volumes;
-using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Daemon;
@@ -26,66 +15,28 @@ namespace SwarmNet.Daemon;
 internal sealed class Membership : IAsyncDisposable
 {
     private readonly HostEngine _engine;
-    private readonly NodeNetwork _network;
-    private readonly NodeGossip _gossip;
-    private readonly ContainerExecutor _executor;
-    private readonly TaskDatabase _database;
-    private readonly Worker _worker;
-    private readonly AgentSession _session;
+    private readonly RunningNode _node;
+    private readonly Stack<IAsyncDisposable> _started;
 
-    private Membership(
-        HostEngine engine,
-        MembershipFile file,
-        NodeSecurity security,
-        NodeNetwork network,
-        NodeGossip gossip,
-        ContainerExecutor executor,
-        TaskDatabase database,
-        Worker worker,
-        AgentSession session)
-    {
-        (_engine, File, Security) = (engine, file, security);
-        (_network, _gossip, _executor, _database, _worker, _session) = (network, gossip, executor, database, worker, session);
-        Probes = new NodeProbes(IPAddress.Parse(file.LocalAddr), file.AdvertiseAddress, () => gossip.Node, TimeProvider.System)
-        {
-            AdvertisedTunnelAddress = IPAddress.Parse(file.DataPathAddr),
-            GossipFault = () => gossip.Fault,
-            WireGuard = () => WireGuard,
-            TryAsTask = token => TaskProbe.RunAsync(network, session.Managers.Select(peer => peer.Addr), token),
-        };
-    }
+    private Membership(HostEngine engine, MembershipFile file, RunningNode node, Stack<IAsyncDisposable> started) =>
+        (_engine, File, _node, _started) = (engine, file, node, started);
 
     public MembershipFile File { get; private set; }
 
-    public NodeSecurity Security { get; }
+    public required NodeSecurity Security { get; init; }
 
-    public NodeNetwork Network => _network;
+    /// <summary>The features' parts on this node.</summary>
+    public required IReadOnlyList<INodePart> Parts { get; init; }
 
-    public NodeProbes Probes { get; }
+    public NodeNetwork Network => _node.Network;
 
-    public required BenchNode Bench { get; init; }
+    public NodeGossip Gossip => _node.Gossip;
 
-    public required WireGuardNode WireGuard { get; init; }
+    public AgentSession Session => _node.Session;
 
-    public required FloatingNode Floating { get; init; }
+    public ContainerExecutor Executor => _node.Executor;
 
-    /// <summary>Null if the engine keeps no volumes.</summary>
-    public required LeaseKeeper? Leases { get; init; }
-
-    public NodeGossip Gossip => _gossip;
-
-    public AgentSession Session => _session;
-
-    public ContainerExecutor Executor => _executor;
-
-    public Worker Worker => _worker;
-
-    private IAsyncDisposable[] Watches { get; init; } = [];
-
-    private VolumeReporter? Reporter { get; init; }
-
-    /// <summary>Waits until the managers know which volumes this node has. Throws if that takes long.</summary>
-    public Task VolumesReportedAsync() => Reporter?.FirstReportAsync() ?? Task.CompletedTask;
+    public Worker Worker => _node.Worker;
 
     /// <summary>Starts all parts. When one fails, those before it are stopped again.</summary>
     /// <param name="current">Folders, and what containers get.</param>
@@ -120,12 +71,9 @@ internal sealed class Membership : IAsyncDisposable
 
         try
         {
-            // First, because the kernel keeps a held address only for a few more seconds.
-            var floating = Own(new FloatingNode(
-                current.AtStart.SwarmState, security.Certificate.Identity.NodeId, current.AtStart.FloatingAddressCommand, engine.Problems,
-                loggers.CreateLogger<FloatingNode>()));
-            var leases = engine.Volumes is { } leased ? Own(new LeaseKeeper(leased, current.AtStart.SwarmState)) : null;
-            await (leases?.StartAsync() ?? Task.CompletedTask);
+            // Side by side, because a part may have only seconds to take over from the last daemon.
+            var parts = current.Features.NodeParts(current.AtStart, security.Certificate.Identity.NodeId, engine, loggers);
+            await Task.WhenAll(parts.Select(async part => await Own(part).StartAsync()));
             var listen = file.ListenEndPoint;
             var advertise = file.AdvertiseAddress;
             var network =
@@ -135,23 +83,16 @@ internal sealed class Membership : IAsyncDisposable
             await wireGuard.StartAsync(isJoining, cancellationToken);
             var gossip =
                 Own(new NodeGossip(network, GossipAddress(listen.Address, advertise), advertise, loggers) { FallbackSeeds = otherHosts });
-            var images = engine.Images is { } exchange ? new PeerImages(exchange) : null;
-            var bench = new BenchNode(network, TimeProvider.System);
-            var executor = Own(NewExecutor(current, engine, network, bench, loggers, images));
+            var executor = Own(NewExecutor(current, engine, network, parts, loggers));
             executor.MissingAddress = file.MissingAddress() ?? "";
             var database = Own(OpenTasks(current.AtStart, loggers));
-            var reporter = engine is { Volumes: { } store, Containers: Engine.Containers.IContainerEngine containers }
-                ? new VolumeReporter(store, containers, TimeProvider.System)
-                : null;
             var worker = Own(new Worker(executor, database, logger: loggers.CreateLogger<Worker>())
             {
                 InheritsTasks = file.IsMigrated,
                 AssignmentsHandler = network.UseAssignments,
                 SessionMessageHandler = async (message, token) =>
                 {
-                    floating.UsePlan(message.Node);
-                    reporter?.UseOrders(message.Node);
-                    leases?.Use(message.Node);
+                    parts.ForEach(part => part.Use(message.Node));
                     await network.UseKeysAsync(message.NetworkBootstrapKeys, token);
                     if (message.Node is not null)
                     {
@@ -164,8 +105,6 @@ internal sealed class Membership : IAsyncDisposable
             await network.RemoveLeftoversAsync([.. database.Tasks.Values], cancellationToken);
             engine.ContainerNetworks.Swarm = executor.Attachments;
             await worker.StartAsync(cancellationToken);
-            var tunnels = new TunnelOpener(EngineApiServer.TunnelSocketBeside(current.AtStart.Socket), loggers.CreateLogger<TunnelOpener>());
-            ISessionFeature[] volumes = reporter is null || leases is null ? [] : [reporter, leases];
             var session = Own(AgentSession.Start(new AgentSessionOptions
             {
                 StateDirectory = current.AtStart.SwarmState,
@@ -180,39 +119,28 @@ internal sealed class Membership : IAsyncDisposable
                 LostHosts = new GossipWitness(() => gossip).Lost,
                 LostHostsChanged = () => gossip.MembersChanged,
                 Logs = new TaskLogs(engine.Containers),
-                Features = images is null ? [wireGuard, tunnels, floating, .. volumes]
-                    : [wireGuard, images, tunnels, floating, .. volumes],
+                Features = [wireGuard, .. parts.OfType<ISessionFeature>()],
                 Digests = gossip.Digests,
                 Problems = engine.Problems,
                 IsJoining = isJoining,
                 Loggers = loggers,
             }));
             worker.Reporter = session;
-            floating.Links = (gossip, session.Contact);
             executor.Attachments!.Session = session;
-            var disk = new DiskWatch(current.AtStart.DataRoot, () => database.IsBehind, problem =>
+            var node = new RunningNode(file.Addresses, network, wireGuard, gossip, executor, database, worker, session);
+            foreach (var part in parts)
             {
-                executor.DiskProblem = problem;
-                session.DescribeAgain();
-            });
-            return new Membership(engine, file, security, network, gossip, executor, database, worker, session)
-            {
-                Bench = bench,
-                Floating = floating,
-                Leases = leases,
-                Reporter = reporter,
-                WireGuard = wireGuard,
-                Watches = [Own(disk.Start(TimeProvider.System)), Own(TaskFence.Start(worker, session.Contact, TimeProvider.System))],
-            };
+                if (part.Attach(node) is { } attached)
+                {
+                    Own(attached);
+                }
+            }
+
+            return new Membership(engine, file, node, started) { Security = security, Parts = parts };
         }
         catch
         {
-            engine.ContainerNetworks.Swarm = null;
-            while (started.TryPop(out var part))
-            {
-                await part.DisposeAsync();
-            }
-
+            await StopAsync(engine, started);
             throw;
         }
     }
@@ -225,8 +153,8 @@ internal sealed class Membership : IAsyncDisposable
     {
         // Nothing is sent from here any more.
         await using var network = NewNetwork(current.AtStart, engine, IPAddress.Loopback, loggers);
-        using var bench = new BenchNode(network, TimeProvider.System);
-        await using var executor = NewExecutor(current, engine, network, bench, loggers);
+        var parts = current.Features.NodeParts(current.AtStart, nodeId: "", engine, loggers);
+        await using var executor = NewExecutor(current, engine, network, parts, loggers);
         executor.IsGoing = true;
         await using var database = OpenTasks(current.AtStart, loggers);
         await using var worker = new Worker(executor, database, logger: loggers.CreateLogger<Worker>());
@@ -259,9 +187,9 @@ internal sealed class Membership : IAsyncDisposable
         loggers.CreateLogger<NodeNetwork>());
 
     private static ContainerExecutor NewExecutor(
-        CurrentOptions current, HostEngine engine, NodeNetwork network, BenchNode bench, ILoggerFactory loggers,
-        PeerImages? images = null) => new(
-        new ContainerExecutorOptions
+        CurrentOptions current, HostEngine engine, NodeNetwork network, List<INodePart> parts, ILoggerFactory loggers)
+    {
+        var options = new ContainerExecutorOptions
         {
             RunFolder = current.AtStart.ExecRoot,
             Hostname = current.AtStart.Hostname,
@@ -272,17 +200,15 @@ internal sealed class Membership : IAsyncDisposable
             EngineVersion = engine.Version,
             DaemonVersion = EngineApi.ProductVersion.Current.Version,
             CurrentPlugins = () => engine.Plugins,
-            ImageFallback = images is null ? null : images.TakeAsync,
             Problems = engine.Problems,
-            OtherController = bench.ControllerFor,
-            BeforeSignal = TaskDrain.BeforeSignalAsync,
             Logger = loggers.CreateLogger<ContainerExecutor>(),
-        },
-        engine.Containers,
-        network)
+        };
+        options = parts.Aggregate(options, (configured, part) => part.Configure(configured, network));
+        return new ContainerExecutor(options, engine.Containers, network)
         {
             Attachments = new NetworkAttachments(engine.ContainerNetworks.Local, network),
         };
+    }
 
     private static TaskDatabase OpenTasks(DaemonOptions options, ILoggerFactory loggers) =>
         TaskDatabase.Open(Path.Combine(options.DataRoot, "worker"), loggers.CreateLogger<TaskDatabase>());
@@ -302,45 +228,35 @@ internal sealed class Membership : IAsyncDisposable
     /// <summary>Removes every task and all that the node's network made; the parts go on until disposed.</summary>
     public async Task WithdrawAsync(CancellationToken cancellationToken)
     {
-        await Floating.HandOverAsync();
-        await _session.DisposeAsync();
-        _executor.IsGoing = true;
-        await _worker.RemoveAllAsync(cancellationToken);
+        await Task.WhenAll(Parts.Select(part => part.WithdrawAsync()));
+        await Session.DisposeAsync();
+        Executor.IsGoing = true;
+        await Worker.RemoveAllAsync(cancellationToken);
 
         // Only now: what ran here may be started elsewhere.
-        await _session.LeaveAsync(cancellationToken);
-        await _gossip.LeaveAsync(cancellationToken);
-        await _network.ResetAsync(cancellationToken);
-        await WireGuard.RemoveAsync();
+        await Session.LeaveAsync(cancellationToken);
+        await Gossip.LeaveAsync(cancellationToken);
+        await Network.ResetAsync(cancellationToken);
+        await _node.WireGuard.RemoveAsync();
     }
 
     /// <summary>A join has failed. The tunnel's rules would keep the host from gossiping in another swarm.</summary>
     public async ValueTask AbandonAsync()
     {
-        await _session.DisposeAsync();
-        await WireGuard.RemoveAsync();
+        await Session.DisposeAsync();
+        await _node.WireGuard.RemoveAsync();
         await DisposeAsync();
     }
 
     /// <summary>Stops everything; containers and their networks go on.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        _engine.ContainerNetworks.Swarm = null;
-        await Floating.DisposeAsync();
-        foreach (var watch in Watches)
-        {
-            await watch.DisposeAsync();
-        }
+    public ValueTask DisposeAsync() => StopAsync(_engine, _started);
 
-        await _session.DisposeAsync();
-        await _worker.DisposeAsync();
-        await (Leases?.DisposeAsync() ?? ValueTask.CompletedTask);
-        await _database.DisposeAsync();
-        await _executor.DisposeAsync();
-        Probes.Dispose();
-        Bench.Dispose();
-        await _gossip.DisposeAsync();
-        await WireGuard.DisposeAsync();
-        await _network.DisposeAsync();
+    private static async ValueTask StopAsync(HostEngine engine, Stack<IAsyncDisposable> started)
+    {
+        engine.ContainerNetworks.Swarm = null;
+        while (started.TryPop(out var part))
+        {
+            await part.DisposeAsync();
+        }
     }
 }

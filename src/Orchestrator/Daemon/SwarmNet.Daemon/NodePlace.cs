@@ -37,6 +37,8 @@ internal sealed class NodePlace : IAsyncDisposable
 
     public DaemonOptions Options => Current.AtStart;
 
+    public Protocol.NodeProblems Problems => _engine.Problems;
+
     public ILoggerFactory Loggers { get; }
 
     /// <summary>The daemon stops.</summary>

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Daemon.Shutdown;
+using SwarmNet.EngineApi;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
 
@@ -16,14 +17,17 @@ public static class SwarmDaemon
     /// Runs until the process is told to end. Throws <see cref="FormatException"/> when the configuration is wrong or this host cannot do what it asks for, and
     /// <see cref="IOException"/> or <see cref="InvalidDataException"/> when folders or sockets cannot be used.
     /// </summary>
-    public static async Task RunAsync(DaemonConfiguration configuration)
+    public static Task RunAsync(DaemonConfiguration configuration) => RunAsync(configuration, FeatureList.All);
+
+    /// <summary>Runs a daemon that has only these features.</summary>
+    internal static async Task RunAsync(DaemonConfiguration configuration, IReadOnlyList<FeatureEntry> features)
     {
         configuration = LeaveWorkingDirectory(configuration);
         var options = Load(configuration);
         using var deadline = StartupDeadline.Start(options, TimeProvider.System, StartupDeadline.Exit);
         StateFormat.Check(options.DataRoot);
         RefuseMissing(options.Balancer);
-        var current = new CurrentOptions(configuration, options);
+        var current = new CurrentOptions(configuration, options) { Features = features };
         var hasStarted = false;
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Logging
@@ -73,7 +77,7 @@ public static class SwarmDaemon
 
     /// <summary>
     /// For a host whose daemon is stopped and stays so: ends its containers and removes their networks and the API's sockets. Its place in
-    /// the swarm, its images and named volumes stay for the next start. Throws as <see cref="RunAsync"/>.
+    /// the swarm, its images and named volumes stay for the next start. Throws as <see cref="RunAsync(DaemonConfiguration)"/>.
     /// </summary>
     public static async Task WithdrawAsync(DaemonConfiguration configuration, CancellationToken cancellationToken)
     {

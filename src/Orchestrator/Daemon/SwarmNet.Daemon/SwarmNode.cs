@@ -7,8 +7,6 @@ using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Bench;
-using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Migration;
 using SwarmNet.Manager;
 using SwarmNet.Manager.NewNodes;
@@ -66,11 +64,9 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
     /// <inheritdoc/>
     public Task ManagerChanged => _place.Manager.Changed;
 
-    public NodeProbes? Probes => _place.Member?.Probes;
+    IReadOnlyList<INodePart> ISwarmNode.Parts => _place.Member?.Parts ?? [];
 
     public Ca.NodeCertificate? Certificate => _place.Member?.Security.Certificate;
-
-    public BenchNode? Bench => _place.Member?.Bench;
 
     public Agent.Network.FastPathStatus? FastPath => _place.Member?.Network.FastPath;
 

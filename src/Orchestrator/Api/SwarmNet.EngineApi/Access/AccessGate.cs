@@ -9,7 +9,8 @@ using SwarmNet.Protocol;
 namespace SwarmNet.EngineApi.Access;
 
 /// <summary>What every client's request passes before it is routed, forwarded or passed on: who asks, whether they may, and the audit log.</summary>
-internal sealed class AccessGate(Authenticator authenticator, TaskGuard tasks, AuditLog audit, Func<ClusterAccess?> cluster, ApiRouter router)
+internal sealed class AccessGate(
+    Authenticator authenticator, RouteTable table, TaskGuard tasks, AuditLog audit, Func<ClusterAccess?> cluster, ApiRouter router)
 {
     // Enough for all names and ids, and nothing that another server would decode or split at.
     private static readonly SearchValues<char> s_plain = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-:@[]");
@@ -25,7 +26,7 @@ internal sealed class AccessGate(Authenticator authenticator, TaskGuard tasks, A
 
         var segments = (http.Request.Path.Value ?? "").Split('/', StringSplitOptions.RemoveEmptyEntries);
         var path = RouteTable.WithoutVersion(segments);
-        var rights = RouteTable.RightsOf(http.Request.Method, path);
+        var rights = table.RightsOf(http.Request.Method, path);
         var request = new ApiRequest(http, ApiVersion.Max, new Dictionary<string, string>());
         var entry = new AuditEntry(http.Request, path, peer);
         try

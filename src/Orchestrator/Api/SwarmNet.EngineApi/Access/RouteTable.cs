@@ -4,10 +4,11 @@ using static SwarmNet.EngineApi.Access.RouteRights;
 namespace SwarmNet.EngineApi.Access;
 
 /// <summary>Who may use which route. What is not here takes an admin, and is written to the audit log.</summary>
-internal static class RouteTable
+/// <param name="routes">The routes that are served. Those of features state their own rights.</param>
+internal sealed class RouteTable(IEnumerable<ApiRoute> routes)
 {
     /// <summary>Entries are <c>METHOD pattern</c>; the first that matches counts.</summary>
-    public static IReadOnlyList<(ApiRoute Route, RouteRights Rights)> Entries { get; } =
+    public IReadOnlyList<(ApiRoute Route, RouteRights Rights)> Entries { get; } =
     [
         .. For(
             Everybody | Quiet | AtAnyNode,
@@ -40,29 +41,20 @@ internal static class RouteTable
             "HEAD /containers/{id}/archive", "GET /containers/{id}/archive", "PUT /containers/{id}/archive", "GET /containers/{id}/export",
             "GET /containers/{id}/changes", "GET /containers/{id}/top", "POST /containers/{id}/stop", "POST /containers/{id}/kill"),
         .. For(Operate | IntoTask | Quiet, "POST /containers/{id}/resize", "POST /containers/{id}/wait", "POST /exec/{id}/resize"),
-        .. For(Operate | Quiet, "GET /exec/{id}/json", "GET /swarmnet/doctor"),
-        .. For(Operate, "POST /swarmnet/doctor", "POST /swarmnet/bench", "POST /swarmnet/cluster/prune"),
+        .. For(Operate | Quiet, "GET /exec/{id}/json"),
+        .. For(Operate, "POST /swarmnet/cluster/prune"),
         .. For(Operate | AtAnyNode | Quiet, "GET /swarmnet/network/doctor"),
         .. For(Operate | AtAnyNode, "POST /swarmnet/network/doctor"),
 
         .. For(Admin | Quiet, "GET /plugins", "GET /images/search", "GET /swarmnet/access", "GET /swarmnet/audit", "GET /swarmnet/node/{part*}"),
-        .. For(Admin | Quiet, "POST /swarmnet/node/facts", "POST /swarmnet/node/probes/{part*}", "DELETE /swarmnet/node/probes/{token}"),
-        .. For(Admin | Quiet, "POST /swarmnet/node/bench/{part}", "DELETE /swarmnet/node/bench/server"),
-
-        .. For(Everybody | Quiet, "GET /swarmnet/services/{id}/runs", "GET /swarmnet/rebalance", "GET /swarmnet/services/{id}/rebalance"),
-        .. For(Deploy | Operate, "POST /swarmnet/services/{id}/rebalance"),
-        .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes", "GET /swarmnet/nodes/{id}/drain-warnings"),
-        .. For(Everybody | Quiet, "GET /swarmnet/nodes/{id}/drain-moves", "GET /swarmnet/cluster/stats"),
-        .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes/{name}", "GET /swarmnet/cluster/volumes/{name}/move"),
-        .. For(Everybody | Quiet, "GET /swarmnet/images/{id}/copies"),
-        .. For(Everybody | Quiet, "GET /swarmnet/floating"),
-        .. For(Admin | Quiet, "GET /swarmnet/invitations"),
+        .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes", "GET /swarmnet/cluster/stats"),
         .. For(Admin | Quiet, "GET /plugins/{name*}/json"),
         .. For(Admin | Quiet, "OPTIONS /", "OPTIONS /{path*}"),
+        .. routes.Where(route => route.Rights != Admin).Select(route => (route, route.Rights)),
     ];
 
     /// <summary>Of a path without its version.</summary>
-    public static RouteRights RightsOf(string method, string[] path)
+    public RouteRights RightsOf(string method, string[] path)
     {
         var local = AtNode(path);
         var rights = Entries.FirstOrDefault(entry => entry.Route.TryMatch(method, local, out _)).Rights;

@@ -7,6 +7,7 @@ using SwarmNet.Features.Bench;
 using SwarmNet.Features.Bench.Load;
 using SwarmNet.Features.Bench.Reports;
 using SwarmNet.Features.RemoteAccess;
+using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.Diagnostics;
 
@@ -17,7 +18,7 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
 
     public IEnumerable<ApiRoute> All =>
     [
-        .. ApiRoute.OfSwarm([new("POST", "/swarmnet/bench", RunAsync)]),
+        .. ApiRoute.OfSwarm([new("POST", "/swarmnet/bench", RunAsync, Operate)]),
         OfNode("GET", "/swarmnet/node/bench",
             (request, _) => WriteAsync(request, Describe(request.Query("peer")), BenchJson.Default.BenchHost)),
         OfNode("POST", "/swarmnet/node/bench/server", ServeAsync),
@@ -32,6 +33,9 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
             await WriteAsync(request, sample, BenchJson.Default.LoadSample);
         }),
     ];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
+        new BenchRoutes(api.Options.Node, api.Cluster, api.AskNode, api.Options.Time).All;
 
     private static async Task<T> ReadAsync<T>(ApiRequest request, JsonTypeInfo<T> type)
     {
@@ -101,5 +105,5 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
         {
             throw new ApiException(409, error.Message);
         }
-    });
+    }, Admin | Quiet);
 }

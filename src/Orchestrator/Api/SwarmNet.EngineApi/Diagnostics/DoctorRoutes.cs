@@ -6,6 +6,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Diagnostics;
 using SwarmNet.Features.Diagnostics.Doctor;
+using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.Diagnostics;
 
@@ -17,8 +18,8 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
 
     public IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/doctor", request => ExamineAsync(request, repair: false)),
-        new("POST", "/swarmnet/doctor", request => ExamineAsync(request, repair: true)),
+        new("GET", "/swarmnet/doctor", request => ExamineAsync(request, repair: false), Operate | Quiet),
+        new("POST", "/swarmnet/doctor", request => ExamineAsync(request, repair: true), Operate),
         OfNode("GET", "/swarmnet/node/wireguard", (request, probes) =>
             WriteAsync(request, probes.WireGuard()?.Paths ?? [], DoctorJson.Default.IReadOnlyListWireGuardPath)),
         OfNode("POST", "/swarmnet/node/facts", FactsAsync),
@@ -34,6 +35,13 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             return WriteAsync(request, result, DoctorJson.Default.ProbeResult);
         }),
     ];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api)
+    {
+        var doctor = new SwarmDoctor(api.AskNode, api.Options.Time);
+        api.Options.Node.Trial = doctor.TryAsync;
+        return new DoctorRoutes(api.Options.Node, api.Options.Engine, api.Cluster, doctor).All;
+    }
 
     /// <summary>Who asks while an examination is under way gets its result, and who goes away does not end it: so askers cannot multiply the nodes' work.</summary>
     private async Task ExamineAsync(ApiRequest request, bool repair)
@@ -80,7 +88,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
         {
             throw new ApiException(error is InvalidOperationException ? 409 : 400, error.Message);
         }
-    });
+    }, Admin | Quiet);
 
     private static ulong Token(ApiRequest request) => ulong.TryParse(request["token"], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var token)
         ? token

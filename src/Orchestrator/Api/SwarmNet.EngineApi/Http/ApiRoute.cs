@@ -1,3 +1,5 @@
+using SwarmNet.EngineApi.Access;
+
 namespace SwarmNet.EngineApi.Http;
 
 /// <summary>One route: method, path and handler.</summary>
@@ -9,20 +11,27 @@ internal sealed class ApiRoute
     /// <param name="method">HTTP method.</param>
     /// <param name="pattern">Path; <c>{id}</c> takes one segment, <c>{name*}</c> one or more (image names have slashes).</param>
     /// <param name="handler">Answers the request.</param>
-    public ApiRoute(string method, string pattern, Func<ApiRequest, Task> handler)
+    /// <param name="rights">See <see cref="Rights"/>.</param>
+    public ApiRoute(string method, string pattern, Func<ApiRequest, Task> handler, RouteRights rights = RouteRights.Admin)
     {
+        Rights = rights;
         Method = method;
         Handler = handler;
         segments = pattern.Split('/', StringSplitOptions.RemoveEmptyEntries);
     }
 
-    private ApiRoute(ApiRoute route, RouteScope scope) => (Method, Handler, segments, Scope, Decide) = (route.Method, route.Handler, route.segments, scope, route.Decide);
+    private ApiRoute(ApiRoute route, RouteScope scope) =>
+        (Method, Handler, segments, Scope, Decide, Rights) =
+            (route.Method, route.Handler, route.segments, scope, route.Decide, route.Rights);
 
     public string Method { get; }
 
     public string Pattern => "/" + string.Join('/', segments);
 
     public Func<ApiRequest, Task> Handler { get; }
+
+    /// <summary>Who may use the route, unless <see cref="RouteTable"/> lists it.</summary>
+    public RouteRights Rights { get; }
 
     /// <summary>Who answers.</summary>
     public RouteScope Scope { get; }

@@ -7,21 +7,35 @@ using Grpc.Core;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Manager;
+using SwarmNet.Manager.Control;
 using SwarmNet.Protocol;
+using static SwarmNet.Features.RemoteAccess.INodeClient;
 
 namespace SwarmNet.EngineApi.Reach;
 
 /// <summary>A manager as a client of the nodes' Engine API: one tunnel for each request.</summary>
-internal sealed class NodeClient(EngineApiOptions options, Func<ClusterAccess> cluster)
+internal sealed class NodeClient(string ownSocket, TimeProvider time, Func<ClusterAccess> cluster) : INodeClient
 {
-    public const int MaxAnswerBytes = 16 << 20;
-
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
 
-    /// <inheritdoc cref="AskNode"/>
+    public NodeClient(EngineApiOptions options, Func<ClusterAccess> cluster)
+        : this(options.SocketPath, options.Time, cluster)
+    {
+    }
+
+    /// <summary>Gives a manager's port a client for the features' work on the leader.</summary>
+    public static void AddTo(ManagerEndpoint port, string ownSocket)
+    {
+        var store = port.Options.Store;
+        var own = new ClusterAccess(store, new ControlApi(store), port.Options.Certificate().Identity.NodeId);
+        port.Items.Set<INodeClient>(
+            new NodeClient(ownSocket, port.Options.Time, () => own with { Tunnels = port.Items.Get<NodeTunnels>() }));
+    }
+
     public async Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken)
     {
-        using var deadline = new CancellationTokenSource(s_patience, options.Time);
+        using var deadline = new CancellationTokenSource(s_patience, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         using var request = Request(method, target);
         request.Content = body is null ? null : new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
@@ -37,9 +51,6 @@ internal sealed class NodeClient(EngineApiOptions options, Func<ClusterAccess> c
         }
     }
 
-    public static HttpRequestMessage Request(string method, string target) => new(new HttpMethod(method), "http://node" + target);
-
-    /// <summary>Sends a request and hands a good answer, with the socket under it, to <paramref name="take"/>. Throws as <see cref="AskNode"/>.</summary>
     public async Task SendAsync(string nodeId, HttpRequestMessage request, Func<HttpResponseMessage, Socket, Task> take, CancellationToken cancellationToken)
     {
         try
@@ -96,12 +107,6 @@ internal sealed class NodeClient(EngineApiOptions options, Func<ClusterAccess> c
         }
     }
 
-    public static async Task<JsonNode?> ReadAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
-    {
-        await answer.Content.LoadIntoBufferAsync(MaxAnswerBytes, cancellationToken);
-        return await answer.Content.ReadAsByteArrayAsync(cancellationToken) is { Length: > 0 } bytes ? NodeAnswer.Parse(bytes) : null;
-    }
-
     private async Task<NetworkStream> OpenAsync(string nodeId, ReachLevel needs, CancellationToken cancellationToken)
     {
         var own = cluster();
@@ -111,6 +116,6 @@ internal sealed class NodeClient(EngineApiOptions options, Func<ClusterAccess> c
         }
 
         // To ask itself a node needs neither a leader nor the policy's leave.
-        return await ConnectAsync(EngineApiServer.TunnelSocketBeside(options.SocketPath), cancellationToken);
+        return await ConnectAsync(EngineApiServer.TunnelSocketBeside(ownSocket), cancellationToken);
     }
 }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.Features.RemoteAccess;
 
 namespace SwarmNet.EngineApi.Reach;
 
@@ -25,7 +26,7 @@ internal static class NodeRelay
     {
         var asked = request.Http.Request;
         ReachTable.Demand(asked.Method, path);
-        using var message = NodeClient.Request(asked.Method, path + asked.QueryString);
+        using var message = INodeClient.Request(asked.Method, path + asked.QueryString);
         var isAttach = ReachTable.Segments(path) is ["containers", _, "attach"];
         if (isAttach || ReachTable.Segments(path) is ["exec", _, "start"])
         {

@@ -6,10 +6,10 @@ using SwarmNet.Engine;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.EngineApi.Reach;
 using SwarmNet.Features.Migration;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Linux;
@@ -52,6 +52,9 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
     private VolumeTransfers Transfers => _transfers ?? throw new ApiException(501, "this engine keeps no volumes");
 
     private NodeCertificate Certificate => options.Node.Certificate ?? throw new ApiException(503, "this node is not part of a swarm");
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
+        api.Options.OtherEngine is null ? new VolumeTransferRoutes(api.Options).All : [];
 
     private static Task AnswerAsync(ApiRequest request, string name, string value) => request.WriteJsonAsync(200, json =>
     {

@@ -5,6 +5,7 @@ using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
+using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.Swarm;
 
@@ -15,15 +16,17 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
     [
         new("POST", "/swarmnet/nodes/{id}/volumes/{name}/release", ReleaseAsync),
         new("DELETE", "/swarmnet/nodes/{id}/volumes/{name}", RemoveAsync),
-        new("GET", "/swarmnet/nodes/{id}/drain-warnings", WarnAsync),
-        new("GET", "/swarmnet/nodes/{id}/drain-moves", ShowDrainAsync),
+        new("GET", "/swarmnet/nodes/{id}/drain-warnings", WarnAsync, Everybody | Quiet),
+        new("GET", "/swarmnet/nodes/{id}/drain-moves", ShowDrainAsync, Everybody | Quiet),
         new("GET", "/swarmnet/cluster/volumes/{name}", request =>
-            AnswerAsync(request, new() { ["NodeID"] = VolumeMoves.Current(cluster().View, request["name"]).NodeId })),
+            AnswerAsync(request, new() { ["NodeID"] = VolumeMoves.Current(cluster().View, request["name"]).NodeId }), Everybody | Quiet),
         new("POST", "/swarmnet/cluster/volumes/{name}/move", MoveAsync),
-        new("GET", "/swarmnet/cluster/volumes/{name}/move", ShowMoveAsync),
+        new("GET", "/swarmnet/cluster/volumes/{name}/move", ShowMoveAsync, Everybody | Quiet),
         new("POST", "/swarmnet/cluster/volumes/{name}/import", ImportAsync),
         new("POST", "/swarmnet/cluster/volumes/{name}/failover", FailOverAsync),
     ];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new ClusterVolumeRoutes(api.Cluster, api.AskNode).All);
 
     private static Task AnswerAsync(ApiRequest request, JsonObject answer) => request.WriteJsonAsync(200, json => answer.WriteTo(json));
 

@@ -1,13 +1,16 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Features.FloatingAddresses;
+using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.Swarm;
 
 /// <summary>Not Docker's: who holds each floating address.</summary>
 internal sealed class FloatingRoutes(Func<ClusterAccess> cluster, TimeProvider time)
 {
-    public IEnumerable<ApiRoute> All => [new("GET", "/swarmnet/floating", ListAsync)];
+    public IEnumerable<ApiRoute> All => [new("GET", "/swarmnet/floating", ListAsync, Everybody | Quiet)];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new FloatingRoutes(api.Cluster, api.Options.Time).All);
 
     private Task ListAsync(ApiRequest request) =>
         request.WriteListAsync(FloatingOutcome.All(cluster().View, time.GetUtcNow()), static (json, outcome) =>

@@ -1,13 +1,17 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Features.ImageRelay;
+using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.Swarm;
 
 /// <summary>On which nodes an image without a registry is. Only the leader knows.</summary>
 internal sealed class ImageCopyRoutes(ISwarmNode node, Func<ClusterAccess> cluster)
 {
-    public IEnumerable<ApiRoute> All => [new("GET", "/swarmnet/images/{id}/copies", CopiesAsync)];
+    public IEnumerable<ApiRoute> All => [new("GET", "/swarmnet/images/{id}/copies", CopiesAsync, Everybody | Quiet)];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
+        ApiRoute.OfSwarm(new ImageCopyRoutes(api.Options.Node, api.Cluster).All, reads: RouteScope.Leader);
 
     private Task CopiesAsync(ApiRequest request)
     {

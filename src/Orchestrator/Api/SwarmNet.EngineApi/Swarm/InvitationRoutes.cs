@@ -4,6 +4,7 @@ using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.Features.Invitations;
 using SwarmNet.Protocol;
+using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.Swarm;
 
@@ -14,10 +15,12 @@ internal sealed class InvitationRoutes(Func<ClusterAccess> cluster, TimeProvider
 
     public IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/invitations", request => ListAsync(request, cluster(), time.GetUtcNow())),
+        new("GET", "/swarmnet/invitations", request => ListAsync(request, cluster(), time.GetUtcNow()), Admin | Quiet),
         new("POST", "/swarmnet/invitations/{role}", request => CreateAsync(request, cluster())),
         new("DELETE", "/swarmnet/invitations/{id}", request => RemoveAsync(request, cluster())),
     ];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new InvitationRoutes(api.Cluster, api.Options.Time).All);
 
     private static Task ListAsync(ApiRequest request, ClusterAccess access, DateTimeOffset now) => request.WriteListAsync(
         access.View.Cluster is { } cluster ? InvitationBook.Valid(cluster, now) : [], (json, invitation) => Write(json, invitation, null));

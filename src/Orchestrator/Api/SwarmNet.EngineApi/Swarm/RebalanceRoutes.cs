@@ -3,6 +3,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Features.Rebalancing;
 using SwarmNet.Protocol;
+using static SwarmNet.EngineApi.Access.RouteRights;
 using State = SwarmNet.Protocol.RebalanceStatus.Types.State;
 
 namespace SwarmNet.EngineApi.Swarm;
@@ -15,10 +16,12 @@ internal sealed class RebalanceRoutes(Func<ClusterAccess> cluster, TimeProvider 
 
     public IEnumerable<ApiRoute> All =>
     [
-        new("GET", Plan, request => ForecastAsync(request, cluster(), time.GetUtcNow())),
-        new("GET", One, request => WriteStatusAsync(request, ObjectLookup.Service(cluster().View, request["id"]))),
-        new("POST", One, request => BeginAsync(request, cluster())),
+        new("GET", Plan, request => ForecastAsync(request, cluster(), time.GetUtcNow()), Everybody | Quiet),
+        new("GET", One, request => WriteStatusAsync(request, ObjectLookup.Service(cluster().View, request["id"])), Everybody | Quiet),
+        new("POST", One, request => BeginAsync(request, cluster()), Deploy | Operate),
     ];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new RebalanceRoutes(api.Cluster, api.Options.Time).All);
 
     private static Task ForecastAsync(ApiRequest request, ClusterAccess cluster, DateTimeOffset now)
     {

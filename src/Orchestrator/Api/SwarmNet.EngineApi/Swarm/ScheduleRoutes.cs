@@ -4,6 +4,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.Features.Schedules;
 using SwarmNet.Protocol;
+using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.Swarm;
 
@@ -16,8 +17,10 @@ internal sealed class ScheduleRoutes(Func<ClusterAccess> cluster)
     [
         new("GET", Path, request => ObjectLookup.Service(cluster().View, request["id"]) is var service && service.Runs is null
             ? throw new ApiException(409, $"service {service.Spec.Annotations.Name} has no schedule")
-            : request.WriteListAsync(ListedRun.Of(service), Write)),
+            : request.WriteListAsync(ListedRun.Of(service), Write), Everybody | Quiet),
     ];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => new ScheduleRoutes(api.Cluster).All;
 
     /// <summary><c>run.running</c>, <c>run.complete</c> and the like are a run's number; for those that have not begun, how many they are.</summary>
     public static void Compare(Dictionary<string, string> attributes, Service before, Service after)

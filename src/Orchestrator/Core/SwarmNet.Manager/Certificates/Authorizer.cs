@@ -11,12 +11,13 @@ internal static class Authorizer
     public static Status NotLoaded => new(StatusCode.Unavailable, "This manager has not loaded its swarm yet.");
 
     /// <summary>The decision, pure. No roles: anybody, with or without a certificate.</summary>
-    /// <param name="path">The method, as <see cref="CallRoles"/> names it.</param>
+    /// <param name="rolesByPath">The result of <see cref="CallRoles.With"/>.</param>
+    /// <param name="path">The method.</param>
     /// <param name="peer">Who calls; null without a certificate.</param>
     /// <param name="cluster">The swarm.</param>
-    public static Status Check(string path, PeerIdentity? peer, Cluster? cluster)
+    public static Status Check(IReadOnlyDictionary<string, string[]> rolesByPath, string path, PeerIdentity? peer, Cluster? cluster)
     {
-        if (!CallRoles.ByPath.TryGetValue(path, out var roles))
+        if (!rolesByPath.TryGetValue(path, out var roles))
         {
             return Denied($"nobody may call {path}");
         }

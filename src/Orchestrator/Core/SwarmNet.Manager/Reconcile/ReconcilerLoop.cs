@@ -1,46 +1,17 @@
 using System.Diagnostics;
 using System.Threading.Channels;
-using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.Store;
 
 namespace SwarmNet.Manager.Reconcile;
 
 /// <summary>The edge of a reconciler: feeds it the store's changes and the time, stores its batches.</summary>
-internal sealed partial class ReconcilerLoop(ClusterStore store, IReconciler reconciler, TimeProvider time, ILogger logger)
+internal sealed class ReconcilerLoop(ClusterStore store, IReconciler reconciler, TimeProvider time)
 {
-    private static readonly TimeSpan RetryAfterFault = TimeSpan.FromSeconds(1);
-
     // A timer cannot wait for more than 49 days, and users choose longer delays.
     private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
 
-    /// <summary>Runs until cancelled or until this manager no longer leads. A fault of the reconciler restarts it from scratch.</summary>
+    /// <summary>Runs until it is cancelled or the store is gone. Each call starts the reconciler from scratch.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
-    {
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            try
-            {
-                await RunOnceAsync(cancellationToken);
-                return;
-            }
-            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (StoreException e) when (e.Error == StoreError.NotLeader)
-            {
-                // Leadership ends these loops from outside; until it does there is nothing to write.
-                await DelayAsync(cancellationToken);
-            }
-            catch (Exception e)
-            {
-                LogFault(logger, e, reconciler.GetType().Name);
-                await DelayAsync(cancellationToken);
-            }
-        }
-    }
-
-    private async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         using var watcher = store.Watch(change => reconciler.Wants(change), ClusterStore.LeaderWatchCapacity);
         reconciler.Reset(watcher.StartView, time.GetUtcNow());
@@ -109,18 +80,4 @@ internal sealed partial class ReconcilerLoop(ClusterStore store, IReconciler rec
         cancellationToken.ThrowIfCancellationRequested();
         return first != read || await read;
     }
-
-    private async Task DelayAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            await Task.Delay(RetryAfterFault, time, cancellationToken);
-        }
-        catch (OperationCanceledException)
-        {
-        }
-    }
-
-    [LoggerMessage(2001, LogLevel.Error, "{Reconciler} failed and starts again.")]
-    private static partial void LogFault(ILogger logger, Exception exception, string reconciler);
 }

@@ -65,15 +65,13 @@ internal sealed partial class ShutdownService(EngineService engine, IHostApplica
     private async Task GoAsync(Membership member)
     {
         LogGoing();
-        await member.Floating.HandOverAsync();
+        await Task.WhenAll(member.Parts.Select(part => part.WithdrawAsync()));
         member.Executor.IsGoing = true;
         member.Session.DescribeAgain();
         if (await UntilAsync(() => member.Session.Node?.Description?.IsShuttingDown == true, s_hearing))
         {
-            Task? copied = null;
-            await UntilAsync(
-                () => !member.Worker.HasLiveTasks && (copied ??= member.Leases?.LastCopyAsync() ?? Task.CompletedTask).IsCompleted,
-                s_moving);
+            var drained = new Lazy<Task>(() => Task.WhenAll(member.Parts.Select(part => part.DrainedAsync())));
+            await UntilAsync(() => !member.Worker.HasLiveTasks && drained.Value.IsCompleted, s_moving);
         }
 
         // Again at each look: a manager may still assign one.

@@ -60,12 +60,13 @@ internal sealed class Buildah(string storage, string work)
     /// <returns>Null on success, else buildah's error.</returns>
     public async Task<string?> TryRunAsync(string[] arguments, Func<string, Task>? output, CancellationToken cancellationToken)
     {
-        using var process = Process.Start(await PrepareAsync(arguments, cancellationToken))!;
+        await using var process =
+            ChildProgram.Start(await PrepareAsync(arguments, cancellationToken), reason => new ApiException(500, reason));
         var (buffer, tail) = (new char[MaxTailChars], "");
         try
         {
-            using var kill = cancellationToken.Register(process.StandardInput.Close);
-            while (await process.StandardOutput.ReadAsync(buffer, CancellationToken.None) is > 0 and var count)
+            using var kill = cancellationToken.Register(process.Input.Close);
+            while (await process.Output.ReadAsync(buffer, CancellationToken.None) is > 0 and var count)
             {
                 var text = new string(buffer, 0, count);
                 tail = tail[Math.Max(0, tail.Length - MaxTailChars)..] + text;
@@ -74,14 +75,15 @@ internal sealed class Buildah(string storage, string work)
         }
         finally
         {
-            process.StandardInput.Close();
+            process.Input.Close();
             await process.WaitForExitAsync(CancellationToken.None);
         }
 
         cancellationToken.ThrowIfCancellationRequested();
-        return process.ExitCode == 0 ? null
+        var (code, errors) = await process.EndAsync(cancellationToken);
+        return code == 0 ? null
             : tail.LastIndexOf("Error: ", StringComparison.Ordinal) is >= 0 and var at ? tail[(at + "Error: ".Length)..].Trim()
-            : $"buildah ended with status {process.ExitCode}: {tail.Trim().Split('\n')[^1]}";
+            : $"buildah ended with status {code}: {(errors.Beginning + tail).Trim().Split('\n')[^1]}";
     }
 
     /// <summary>As <see cref="TryRunAsync"/>, but throws <see cref="ApiException"/> with the error.</summary>

@@ -1,12 +1,17 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.DeadNodes;
 
 /// <summary>Workers that have been down for long are removed, where a label of the swarm or of the node says so.</summary>
 internal sealed class DeadNodesFeature : ExplainingFeature
 {
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("remove-dead-nodes");
+
+    public override IEnumerable<string> NodeCalls => ["/swarmnet.v1.FailedJoins/WithdrawJoin"];
+
     public override IEnumerable<IReconciler> Reconcilers() => [new DeadNodeRemover()];
 
     public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>

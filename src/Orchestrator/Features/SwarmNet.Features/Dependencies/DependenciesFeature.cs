@@ -1,8 +1,12 @@
+using SwarmNet.Grammar.Labels;
+
 namespace SwarmNet.Features.Dependencies;
 
 /// <summary>A new service waits for those in its label <c>swarmnet.depends-on</c>.</summary>
 internal sealed class DependenciesFeature : ManagerFeature
 {
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("depends-on");
+
     public override IEnumerable<IReconciler> Reconcilers() => [new StartGate()];
 
     public override void Revise(StoreTransaction transaction, Service service) =>

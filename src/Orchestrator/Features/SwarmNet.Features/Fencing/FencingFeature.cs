@@ -13,6 +13,10 @@ internal sealed class FencingFeature : ExplainingFeature
     private static readonly TimeSpan s_defaultHeartbeat = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_lookAgain = TimeSpan.FromMinutes(1);
 
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("fence-");
+
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) => [new TaskFence()];
+
     /// <summary>A new service inherits the wait for the tasks of a removed one of the same name.</summary>
     public override void Revise(StoreTransaction transaction, Service service)
     {

@@ -4,9 +4,11 @@ using SwarmNet.Agent.Tasks;
 namespace SwarmNet.Features.Fencing;
 
 /// <summary>The node's half of <c>swarmnet.fence-after</c>: it stops such tasks when no manager has answered for too long.</summary>
-internal static class TaskFence
+internal sealed class TaskFence : INodePart
 {
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(2);
+
+    public IAsyncDisposable Attach(RunningNode node) => Start(node.Worker, node.Session.Contact, TimeProvider.System);
 
     /// <summary>Watches until the result is disposed.</summary>
     public static ITimer Start(Worker worker, ManagerContact contact, TimeProvider time) => time.CreateTimer(

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Net;
 
 namespace SwarmNet.Features.FloatingAddresses;
@@ -12,27 +10,11 @@ internal static class ClaimCommand
     /// <summary>Throws <see cref="IOException"/> with the program's last line of errors unless it exits with 0.</summary>
     public static async Task RunAsync(string program, IPAddress address, CancellationToken cancellationToken)
     {
-        using var process = new Process { StartInfo = new(program, [address.ToString()]) { RedirectStandardError = true } };
-        var last = "";
-        process.ErrorDataReceived += (_, line) => last = string.IsNullOrWhiteSpace(line.Data) ? last : line.Data;
-        try
+        var (code, errors) = await ChildProgram.RunAsync(
+            new(program, [address.ToString()]), reason => new IOException(reason), cancellationToken);
+        if (code != 0)
         {
-            process.Start();
-        }
-        catch (Win32Exception e)
-        {
-            throw new IOException($"{program} cannot be started: {new Win32Exception(e.NativeErrorCode).Message}", e);
-        }
-
-        process.BeginErrorReadLine();
-        await using (cancellationToken.Register(() => process.Kill(entireProcessTree: true)))
-        {
-            await process.WaitForExitAsync(cancellationToken);
-        }
-
-        if (process.ExitCode != 0)
-        {
-            throw new IOException($"{program} has exited with {process.ExitCode}: {string.Concat(last.Take(MaxText))}".TrimEnd(':', ' '));
+            throw new IOException($"{program} has exited with {code}: {string.Concat(errors.LastLine.Take(MaxText))}".TrimEnd(':', ' '));
         }
     }
 }

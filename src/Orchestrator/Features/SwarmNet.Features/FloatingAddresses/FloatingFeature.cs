@@ -2,9 +2,11 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Floating;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.FloatingAddresses;
 
@@ -13,13 +15,23 @@ internal sealed class FloatingFeature : ExplainingFeature
 {
     private const string Subject = "floating address";
 
-    public static IEnumerable<Finding> Findings(StoreView view, DateTimeOffset now) =>
+    public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
         from outcome in FloatingOutcome.All(view, now)
         from trouble in outcome.Troubles
         let name = trouble.Node is null ? "" : Wording.Name(trouble.Node)
         select new Finding(
             trouble.Node is null ? Finding.Error : Finding.Warning, "floating", name,
             (name.Length > 0 ? $"{name}: " : "") + $"{Subject} {trouble.Text}", trouble.Remedy);
+
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("floating-");
+
+    public override IEnumerable<string> NodeCalls => ["/swarmnet.v1.FloatingReports/ReportFloating"];
+
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) =>
+    [
+        new FloatingNode(
+            host.SwarmState, host.NodeId, host.FloatingAddressCommand, host.Problems, host.Loggers.CreateLogger<FloatingNode>()),
+    ];
 
     public override IEnumerable<IReconciler> Reconcilers() => [new FloatingPlanner()];
 

@@ -14,7 +14,7 @@ using Obstacle = SwarmNet.Protocol.FloatingReport.Types.Obstacle;
 namespace SwarmNet.Features.FloatingAddresses;
 
 /// <summary>A node's part of floating addresses. It follows the last plan that it got, also after a restart without a manager.</summary>
-internal sealed partial class FloatingNode : ISessionFeature, IAsyncDisposable
+internal sealed partial class FloatingNode : INodePart, ISessionFeature
 {
     /// <summary>Other nodes stop routing to a daemon that is away for 13 s.</summary>
     private static readonly TimeSpan s_restart = TimeSpan.FromSeconds(12);
@@ -28,13 +28,13 @@ internal sealed partial class FloatingNode : ISessionFeature, IAsyncDisposable
     private readonly FloatingHostOptions _options;
     private readonly NodeProblems _problems;
     private readonly ILogger _logger;
-    private readonly ITimer _timer;
     private readonly Channel<bool> _due = Channel.CreateBounded<bool>(1);
     private volatile FloatingReport _report = new();
     private FloatingPlan? _plan;
     private FloatingPlan? _saved;
     private FloatingHost? _host;
     private ByteString? _hostKey;
+    private ITimer? _timer;
     private bool _hasEnded;
 
     /// <param name="folder">The swarm's state folder.</param>
@@ -51,16 +51,29 @@ internal sealed partial class FloatingNode : ISessionFeature, IAsyncDisposable
             Key = default,
             ClaimAsync = command is null ? null : (address, token) => ClaimCommand.RunAsync(command, address, token),
         };
-        _plan = _saved = DurableFile.Read(_path, TryParse, logger, "the node holds no floating address until a manager has answered");
-        Follow();
-        _timer = TimeProvider.System.CreateTimer(_ => Follow(), null, Polling.Delay(s_period, TimeProvider.System), s_period);
     }
 
     /// <summary>Null until the node has them.</summary>
-    public (NodeGossip Gossip, ManagerContact Contact)? Links { get; set; }
+    private (NodeGossip Gossip, ManagerContact Contact)? Links { get; set; }
+
+    /// <summary>Does not wait for the network, because the kernel keeps a held address only for a few more seconds.</summary>
+    public Task StartAsync()
+    {
+        _plan = _saved = DurableFile.Read(_path, TryParse, _logger, "the node holds no floating address until a manager has answered");
+        Follow();
+        _timer = TimeProvider.System.CreateTimer(_ => Follow(), null, Polling.Delay(s_period, TimeProvider.System), s_period);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>It must stop before gossip does, so it is disposed twice.</summary>
+    public IAsyncDisposable Attach(RunningNode node)
+    {
+        Links = (node.Gossip, node.Session.Contact);
+        return this;
+    }
 
     /// <summary>Takes the plan from the node's object in a session message. A node that has never had one reports nothing.</summary>
-    public void UsePlan(Node? node)
+    public void Use(Node? node)
     {
         lock (_lock)
         {
@@ -87,7 +100,7 @@ internal sealed partial class FloatingNode : ISessionFeature, IAsyncDisposable
     }
 
     /// <summary>Hands the addresses over, and gives the connections that were just opened a second to end.</summary>
-    public async Task HandOverAsync()
+    public async Task WithdrawAsync()
     {
         if (_host is { } host)
         {
@@ -103,7 +116,7 @@ internal sealed partial class FloatingNode : ISessionFeature, IAsyncDisposable
     /// <summary>The daemon is expected back, so the kernel keeps the addresses.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _timer.DisposeAsync();
+        await (_timer?.DisposeAsync() ?? ValueTask.CompletedTask);
         End(host => host.Suspend(s_restart));
     }
 

@@ -5,6 +5,8 @@ namespace SwarmNet.Features.HealthChecks;
 /// <summary>A container has one health check. The engine makes those that a label asks for.</summary>
 internal sealed class HealthChecksFeature : ManagerFeature
 {
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("health-");
+
     public override void Prepare(ServiceSpec spec)
     {
         var container = spec.Task?.Container;

@@ -36,7 +36,7 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
     public bool IsCopying(string imageId) => _nodes.Values.Any(node => node.IsOrderedToCopy(imageId));
 
     /// <summary>Keeps the nodes' orders up to date until the term ends.</summary>
-    public async Task OrderCopiesAsync()
+    public async Task OrderCopiesAsync(CancellationToken cancellationToken)
     {
         // The filter only wakes the loop, which reads the whole store.
         using var watcher = store.Watch(change =>
@@ -45,7 +45,10 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
                 && _replan.Writer.TryWrite(true);
             return false;
         });
-        await foreach (var _ in _replan.Reader.ReadAllAsync(ended))
+
+        // After a failure, the plan that was due is made again.
+        _replan.Writer.TryWrite(true);
+        await foreach (var _ in _replan.Reader.ReadAllAsync(cancellationToken))
         {
             foreach (var (id, orders) in Copies.Plan())
             {
@@ -55,7 +58,7 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
                 }
             }
 
-            await Task.Delay(s_gather * (1 + (_nodes.Count / NodesPerGather)), time, ended);
+            await Task.Delay(s_gather * (1 + (_nodes.Count / NodesPerGather)), time, cancellationToken);
         }
 
         static (NodeState?, bool?) StateOf(object? node) => ((node as Node)?.Status?.State, (node as Node)?.Description?.HasOwnEngine);

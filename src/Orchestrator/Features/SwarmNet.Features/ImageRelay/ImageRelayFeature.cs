@@ -5,8 +5,19 @@ using SwarmNet.Grammar.Labels;
 namespace SwarmNet.Features.ImageRelay;
 
 /// <summary>Nodes get images from each other, through the leader, when the registry fails or the image has none.</summary>
-internal sealed class ImageRelayFeature : ManagerFeature
+internal sealed class ImageRelayFeature : DaemonFeature
 {
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("local-image", "replaced-image");
+
+    public override IEnumerable<string> NodeCalls =>
+    [
+        "/swarmnet.v1.ImageBroker/ListenImageRequests",
+        "/swarmnet.v1.ImageBroker/OfferImages",
+        "/swarmnet.v1.ImageBroker/PublishImage",
+        "/swarmnet.v1.ImageBroker/FindImage",
+        "/swarmnet.v1.ImageBroker/FetchImage",
+    ];
+
     public override void Prepare(ServiceSpec spec)
     {
         // A client that knows nothing of the label has changed the image.
@@ -30,19 +41,19 @@ internal sealed class ImageRelayFeature : ManagerFeature
         }
     }
 
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) => host.Images is { } images ? [new PeerImages(images)] : [];
+
     public override void AddServices(IServiceCollection services, ManagerEndpoint port)
     {
-        port.Items.Set<Func<ImageBrokerService>>(Broker);
-        services.AddTransient(_ => Broker());
-
-        // Callers that race may each make one, but only the one that is kept is started.
-        ImageBrokerService Broker() => port.Term.Get(ended => new Lazy<ImageBrokerService>(() =>
-        {
-            var broker = new ImageBrokerService(port.Options.Store, port.Options.Time, ended);
-            _ = broker.OrderCopiesAsync();
-            return broker;
-        })).Value;
+        port.Items.Set<Func<ImageBrokerService>>(() => BrokerOf(port));
+        services.AddTransient(_ => BrokerOf(port));
     }
 
     public override void MapServices(WebApplication app) => app.MapGrpcService<ImageBrokerService>();
+
+    public override void Lead(ManagerEndpoint port, LeaderSupervisor supervisor) =>
+        supervisor.Start("copying of images", BrokerOf(port).OrderCopiesAsync);
+
+    private static ImageBrokerService BrokerOf(ManagerEndpoint port) =>
+        port.Term.Get(ended => new ImageBrokerService(port.Options.Store, port.Options.Time, ended));
 }

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using Grpc.Core;
+using SwarmNet.Agent.Executor;
+using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
 using SwarmNet.Engine.Images;
@@ -7,9 +9,9 @@ using SwarmNet.Engine.Registry;
 
 namespace SwarmNet.Features.ImageRelay;
 
-/// <summary>Images from and for the other nodes, through the manager of the current session. Give the same one to the session and to the executor.</summary>
+/// <summary>Images from and for the other nodes, through the manager of the current session.</summary>
 /// <param name="images">The images of this node.</param>
-internal sealed class PeerImages(ImageExchange images) : ISessionFeature
+internal sealed class PeerImages(ImageExchange images) : INodePart, ISessionFeature
 {
     // Half of what the manager allows: it may still count a transfer that was just given up here.
     private const int Lanes = ImageSharing.MaxTransfersPerNode / 2;
@@ -18,6 +20,9 @@ internal sealed class PeerImages(ImageExchange images) : ISessionFeature
 
     private readonly KeyedLock _lanes = new();
     private volatile ImageBrokerLink? _broker;
+
+    public ContainerExecutorOptions Configure(ContainerExecutorOptions options, NodeNetwork network) =>
+        options with { ImageFallback = TakeAsync };
 
     /// <inheritdoc/>
     public async Task RunSessionAsync(ChannelBase control, ChannelBase bulk, CancellationToken cancellationToken)

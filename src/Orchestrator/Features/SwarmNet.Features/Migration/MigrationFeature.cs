@@ -7,6 +7,8 @@ namespace SwarmNet.Features.Migration;
 /// <summary>The leader's part of <c>swarm migrate</c>: a node keeps its tasks and its role while it changes its daemon.</summary>
 internal sealed class MigrationFeature : ExplainingFeature
 {
+    public override IEnumerable<string> NodeCalls => ["/swarmnet.v1.NodeSwitch/AnnounceSwitch"];
+
     public override IEnumerable<IReconciler> Reconcilers() => [new SwitchFinisher()];
 
     public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>

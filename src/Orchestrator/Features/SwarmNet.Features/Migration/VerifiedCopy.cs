@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using SwarmNet.Linux;
@@ -151,17 +149,11 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
 
     private static (int Code, string Errors) Unconfined(string[] command)
     {
-        try
-        {
-            using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true })!;
-            var errors = process.StandardError.ReadToEnd();
-            process.WaitForExit();
-            return (process.ExitCode, errors);
-        }
-        catch (Win32Exception e)
-        {
-            throw new MigrationException($"Copying a volume needs flock, of the package util-linux: {e.Message}");
-        }
+        var (code, errors) = ChildProgram.RunAsync(
+            new(command[0], command[1..]),
+            reason => new MigrationException($"Copying a volume needs flock, of the package util-linux: {reason}"),
+            CancellationToken.None).GetAwaiter().GetResult();
+        return (code, errors.Beginning);
     }
 
     private static UInt128 Record(string path, FileStatus original, FileStatus copy)

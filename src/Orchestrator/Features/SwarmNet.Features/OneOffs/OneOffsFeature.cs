@@ -7,6 +7,8 @@ namespace SwarmNet.Features.OneOffs;
 /// <summary>A one-off command is a job that a client has made from a service, with the label <c>swarmnet.one-off-of</c>.</summary>
 internal sealed class OneOffsFeature : ManagerFeature
 {
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("one-off-");
+
     public override IEnumerable<IReconciler> Reconcilers() => [new OneOffReaper()];
 
     /// <summary>The names of the one-off jobs, by the name of their service. A job of another stack counts for nothing.</summary>

@@ -11,6 +11,8 @@ internal sealed class PolicyFeature : ExplainingFeature
 {
     private static readonly LabelDefinition[] s_lists = [KnownLabels.AcceptFrom, KnownLabels.EgressTo, KnownLabels.EgressLimit];
 
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("accept-from", "egress-", "policy-", "isolate");
+
     public override void Prepare(Cluster cluster)
     {
         if (KnownLabels.EgressLimit.TextIn(cluster.Spec?.Annotations?.Labels) is { } limit)

@@ -1,5 +1,6 @@
 using System.Net;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.PortScopes;
 
@@ -37,6 +38,8 @@ internal sealed class PortScopesFeature : ExplainingFeature
         bool IsKnown(string text) => !IPNetwork.TryParse(text, out var prefix) || prefix.PrefixLength == 0
             || IPAddress.IsLoopback(prefix.BaseAddress) || known.Exists(prefix.Contains);
     }
+
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("host-ip", "allow-from");
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => WithoutAddress(view, service);
 

@@ -1,4 +1,5 @@
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.Rebalancing;
 
@@ -6,6 +7,8 @@ namespace SwarmNet.Features.Rebalancing;
 internal sealed class RebalancingFeature : ExplainingFeature
 {
     private static readonly TimeSpan Forgotten = TimeSpan.FromDays(1);
+
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("rebalance");
 
     public override void Prepare(ServiceSpec spec) => RebalanceRules.Check(spec);
 

@@ -1,11 +1,22 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.RemoteAccess;
 
 /// <summary>Managers reach the Engine API of other nodes through tunnels that those nodes open.</summary>
-internal sealed class RemoteAccessFeature : ManagerFeature
+internal sealed class RemoteAccessFeature : DaemonFeature
 {
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("reach");
+
+    public override IEnumerable<string> NodeCalls => ["/swarmnet.v1.TunnelBroker/ListenTunnelRequests", "/swarmnet.v1.Tunnel/Carry"];
+
+    public override IEnumerable<string> ManagerCalls => ["/swarmnet.v1.TunnelBroker/RequestTunnel"];
+
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) =>
+        [new TunnelOpener(host.TunnelSocket, host.Loggers.CreateLogger<TunnelOpener>())];
+
     public override void AddServices(IServiceCollection services, ManagerEndpoint port)
     {
         var tunnels = new NodeTunnels(port.Options, () => port.LocalEndPoint);

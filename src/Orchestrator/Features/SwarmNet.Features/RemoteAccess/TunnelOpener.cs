@@ -8,7 +8,7 @@ using SwarmNet.Ca;
 namespace SwarmNet.Features.RemoteAccess;
 
 /// <summary>Calls back the managers that want this node's Engine API. Requests come with a session; the tunnels outlive it.</summary>
-internal sealed partial class TunnelOpener(string socketPath, ILogger logger) : ISessionFeature
+internal sealed partial class TunnelOpener(string socketPath, ILogger logger) : INodePart, ISessionFeature
 {
     private const int MaxTunnels = 512;
 

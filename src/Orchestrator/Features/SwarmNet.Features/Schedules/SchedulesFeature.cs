@@ -1,4 +1,5 @@
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Grammar.Labels;
 using State = SwarmNet.Protocol.JobRun.Types.State;
 
 namespace SwarmNet.Features.Schedules;
@@ -6,6 +7,8 @@ namespace SwarmNet.Features.Schedules;
 /// <summary>Jobs that run at given times and by hand, and not because they were created or updated.</summary>
 internal sealed class SchedulesFeature : ExplainingFeature
 {
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("schedule", "timezone");
+
     public override void Prepare(ServiceSpec spec) => Schedule.Check(spec);
 
     public override IEnumerable<IReconciler> Reconcilers() => [new ScheduleReconciler()];

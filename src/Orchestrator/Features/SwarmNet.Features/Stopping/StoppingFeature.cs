@@ -8,6 +8,8 @@ internal sealed class StoppingFeature : ExplainingFeature
 {
     private static string Label => KnownLabels.Stopped.Name;
 
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("stopped");
+
     public override void Revise(StoreTransaction transaction, Service service)
     {
         var value = ValueIn(service.Spec);

@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Features.Diagnostics;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Allocator;
 
 namespace SwarmNet.Features.Subnets;
@@ -19,6 +20,8 @@ internal sealed class SubnetsFeature : ExplainingFeature
     public const int MaxPrefixes = 256;
 
     private const string Recreate = "create the network again with a --subnet that no host has";
+
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("default-addr-pool-add", "reserved-subnets");
 
     public override void Prepare(Cluster cluster)
     {

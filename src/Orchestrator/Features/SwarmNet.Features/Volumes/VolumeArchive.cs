@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.IO.Hashing;
 using System.IO.Pipes;
@@ -16,7 +15,6 @@ internal static class VolumeArchive
 {
     private const int BlockBytes = 512;
     private const int BufferBytes = 256 << 10;
-    private const int MaxErrorLength = 500;
     private const int PipeBytes = 1 << 20;
     private const int SyncEveryBytes = 32 << 20;
     private const int CheckEveryBytes = 1 << 20;
@@ -39,45 +37,38 @@ internal static class VolumeArchive
     public static async Task WriteAsync(
         string folder, Stream target, bool isLive, CancellationToken cancellationToken, CancellationToken touched = default)
     {
-        using var tar = Start(
+        var start = StartOf(
             folder, "--create", "--format=posix", "--sparse", "--warning=no-file-ignored",
             $"--pax-option=delete=atime,delete=ctime,globexthdr.name=pax_global_header,{Comment}", ".");
-        Widen(tar.StandardOutput.BaseStream);
-        var errors = ReadErrorsAsync(tar);
-        try
+        await using var tar = ChildProgram.Start(start, Missing);
+        Widen(tar.Output.BaseStream);
+        var (hash, buffer) = (new XxHash128(), new byte[BufferBytes]);
+        while (await tar.Output.BaseStream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
         {
-            var (hash, buffer) = (new XxHash128(), new byte[BufferBytes]);
-            while (await tar.StandardOutput.BaseStream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
-            {
-                hash.Append(buffer.AsSpan(0, count));
-                await target.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
-            }
-
-            // tar(1): 1 means that a file changed while it was read.
-            await tar.WaitForExitAsync(cancellationToken);
-            if (isLive ? tar.ExitCode is not (0 or 1) : tar.ExitCode != 0 || (await errors).Length > 0)
-            {
-                throw new ApiException(500, $"the volume cannot be read: {await errors}");
-            }
-
-            touched.ThrowIfCancellationRequested();
-            await target.WriteAsync(Trailer(hash), cancellationToken);
-            await target.FlushAsync(cancellationToken);
+            hash.Append(buffer.AsSpan(0, count));
+            await target.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
         }
-        finally
+
+        // tar(1): 1 means that a file changed while it was read.
+        var (code, errors) = await tar.EndAsync(cancellationToken);
+        if (isLive ? code is not (0 or 1) : code != 0 || errors.Text.Length > 0)
         {
-            await StopAsync(tar, errors);
+            throw new ApiException(500, $"the volume cannot be read: {errors.Text}");
         }
+
+        touched.ThrowIfCancellationRequested();
+        await target.WriteAsync(Trailer(hash), cancellationToken);
+        await target.FlushAsync(cancellationToken);
     }
 
     /// <summary>Unpacks into an empty folder, and returns when all is on disk. An archive of another program has no checksum.</summary>
     public static async Task ReadAsync(
         Stream source, string folder, bool needsChecksum, Action<long>? progress, CancellationToken cancellationToken)
     {
-        using var tar = WriteConfinement.Start(folder, () => Start(
-            folder, "--extract", "--same-owner", "--same-permissions", "--warning=no-timestamp", "--warning=no-unknown-keyword"));
-        Widen(tar.StandardInput.BaseStream);
-        var errors = ReadErrorsAsync(tar);
+        var start = StartOf(
+            folder, "--extract", "--same-owner", "--same-permissions", "--warning=no-timestamp", "--warning=no-unknown-keyword");
+        await using var tar = ChildProgram.Start(start, Missing, launch => WriteConfinement.Start(folder, launch));
+        Widen(tar.Input);
         var (syncing, syncedAt, checkAt) = (Task.CompletedTask, 0L, 0L);
         try
         {
@@ -107,11 +98,11 @@ internal static class VolumeArchive
                 }
             }
 
-            await tar.StandardInput.BaseStream.DisposeAsync();
-            await tar.WaitForExitAsync(cancellationToken);
-            if (tar.ExitCode != 0 || (await errors).Length > 0)
+            await tar.Input.DisposeAsync();
+            var (code, errors) = await tar.EndAsync(cancellationToken);
+            if (code != 0 || errors.Text.Length > 0)
             {
-                throw new ApiException(400, $"the archive cannot be unpacked: {await errors}");
+                throw new ApiException(400, $"the archive cannot be unpacked: {errors.Text}");
             }
 
             var last = buffer.AsSpan(0, held);
@@ -128,7 +119,7 @@ internal static class VolumeArchive
         }
         finally
         {
-            await StopAsync(tar, errors);
+            await tar.StopAsync();
             await syncing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -168,56 +159,27 @@ internal static class VolumeArchive
         return block;
     }
 
-    private static Process Start(string folder, params string[] arguments)
-    {
-        var start = new ProcessStartInfo("tar", [.. s_common, $"--directory={folder}", .. arguments])
+    private static ProcessStartInfo StartOf(string folder, params string[] arguments) =>
+        new("tar", [.. s_common, $"--directory={folder}", .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-            RedirectStandardError = true,
             Environment = { ["TAR_OPTIONS"] = "", ["LC_ALL"] = "C" },
         };
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception e)
-        {
-            throw new ApiException(500, $"copying a volume needs GNU tar on the node: {e.Message}");
-        }
-    }
+
+    private static ApiException Missing(string reason) => new(500, $"copying a volume needs GNU tar on the node: {reason}");
 
     /// <summary>False when tar has exited. Its exit code tells whether it had reached the archive's end.</summary>
-    private static async ValueTask<bool> TryWriteAsync(Process tar, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
+    private static async ValueTask<bool> TryWriteAsync(ChildProgram tar, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
         try
         {
-            await tar.StandardInput.BaseStream.WriteAsync(bytes, cancellationToken);
+            await tar.Input.WriteAsync(bytes, cancellationToken);
             return true;
         }
         catch (IOException)
         {
             return false;
         }
-    }
-
-    /// <summary>The beginning of what a program writes to standard error.</summary>
-    public static async Task<string> ReadErrorsAsync(Process program)
-    {
-        var (start, rest) = (new char[MaxErrorLength], new char[4096]);
-        var length = await program.StandardError.ReadBlockAsync(start);
-        while (await program.StandardError.ReadAsync(rest) > 0)
-        {
-            // A full disk gives one line for each file.
-        }
-
-        return Wording.Plain(new string(start, 0, length)).Trim();
-    }
-
-    private static async Task StopAsync(Process tar, Task errors)
-    {
-        tar.Kill();
-        await tar.WaitForExitAsync();
-        await errors;
     }
 }

@@ -7,14 +7,14 @@ namespace SwarmNet.Features.Volumes;
 /// The IO of moves and standby copies: while this manager leads, it copies the volumes of the moves that <see cref="MoveRules"/> has made
 /// ready, and those for which a standby copy is due.
 /// </summary>
-/// <param name="manager">This node's store and ID; null while it is no manager.</param>
-/// <param name="managerChanged">Completes when that changes.</param>
+/// <param name="store">The leader's store.</param>
 /// <param name="carrierFor">Gives the connections for one attempt at a move from a node.</param>
 /// <param name="copyStandby">See <see cref="StandbyAttempts"/>.</param>
+/// <param name="report">Gets the unexpected failure of one copy. The others go on.</param>
 /// <param name="time">The clock.</param>
 internal sealed class VolumeMover(
-    Func<(ClusterStore Store, string NodeId)?> manager, Func<Task> managerChanged, Func<Node, VolumeMove, IVolumeCarrier> carrierFor,
-    Func<StandbyPlan, CancellationToken, Task> copyStandby, TimeProvider time)
+    ClusterStore store, Func<Node, VolumeMove, IVolumeCarrier> carrierFor,
+    Func<StandbyPlan, CancellationToken, Task> copyStandby, Action<Exception> report, TimeProvider time)
 {
     private const int AtOnce = 4;
 
@@ -23,27 +23,13 @@ internal sealed class VolumeMover(
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_stallTimeout = TimeSpan.FromMinutes(15);
 
-    public async Task RunAsync(CancellationToken cancellationToken)
-    {
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            var changed = managerChanged();
-            if (manager() is { } own)
-            {
-                await FollowAsync(own.Store, own.NodeId, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-
-            await changed.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
     /// <summary>Ends when the store is disposed. It polls while there are moves or standby copies, and sleeps otherwise.</summary>
-    private async Task FollowAsync(ClusterStore store, string ownId, CancellationToken cancellationToken)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var watcher = store.Watch(change =>
             change.After is Node { VolumeMoves.Count: > 0 } || StandbyPolicy.Of((change.After as Service)?.Spec) is not null);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var standbys = new StandbyAttempts(store, copyStandby, time);
+        var standbys = new StandbyAttempts(store, (plan, token) => GuardAsync(copyStandby(plan, token), token), time);
         Dictionary<string, Task> running = [];
         try
         {
@@ -54,21 +40,28 @@ internal sealed class VolumeMover(
                     // The view has all of it.
                 }
 
-                running.Where(one => one.Value.IsCompleted).ToList().ForEach(one => running.Remove(one.Key));
+                foreach (var (id, ended) in running.Where(one => one.Value.IsCompleted).ToList())
+                {
+                    running.Remove(id);
+                    if (ended.Exception?.InnerException is { } failure)
+                    {
+                        report(failure);
+                    }
+                }
+
                 var view = store.View;
                 var moves = VolumeMoves.Active(view).ToList();
-                var isLeader = view.Nodes.Get(ownId)?.ManagerStatus?.Leader == true;
                 var hasStandbys = view.Services.All.Any(service => StandbyPolicy.Of(service.Spec) is not null);
-                if (isLeader && hasStandbys)
+                if (hasStandbys)
                 {
                     standbys.StartDue(ending.Token);
                 }
 
-                foreach (var (source, move) in isLeader ? moves : [])
+                foreach (var (source, move) in moves)
                 {
                     if (running.Count < AtOnce && !running.ContainsKey(move.Id) && IsDue(view, source, move))
                     {
-                        running[move.Id] = MoveAsync(store, source, move, cancellationToken);
+                        running[move.Id] = MoveAsync(source, move, ending.Token);
                     }
                 }
 
@@ -92,8 +85,22 @@ internal sealed class VolumeMover(
     private static bool Change(StoreTransaction transaction, VolumeMove move, Action<VolumeMove> change) =>
         IsCopying(transaction.View, move) && VolumeMoves.Change(transaction, move.Id, (_, stored) => change(stored));
 
+    /// <summary>An unexpected exception is reported, and then counts as a failed attempt, which <c>why</c> shows.</summary>
+    private async Task GuardAsync(Task copying, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await copying;
+        }
+        catch (Exception failure) when (failure is not (ApiException or StoreException) && !cancellationToken.IsCancellationRequested)
+        {
+            report(failure);
+            throw new ApiException(500, $"the leader failed with {failure.GetType().Name}: {failure.Message}");
+        }
+    }
+
     /// <summary>Throws only when the store cannot be written. The move then stays as it is, for the next leader or the next look.</summary>
-    private async Task MoveAsync(ClusterStore store, Node source, VolumeMove move, CancellationToken cancellationToken)
+    private async Task MoveAsync(Node source, VolumeMove move, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var copier = carrierFor(source, move);
@@ -101,7 +108,7 @@ internal sealed class VolumeMover(
         try
         {
             await ConfirmAsync(store, move, 0, cancellationToken);
-            copying = CopyAsync(store, source, move, copier, ending.Token);
+            copying = GuardAsync(CopyAsync(store, source, move, copier, ending.Token), ending.Token);
             var (bytes, movedAt) = (0L, time.GetTimestamp());
             while (await Task.WhenAny(copying, Task.Delay(s_progressPeriod, time, ending.Token)) != copying)
             {

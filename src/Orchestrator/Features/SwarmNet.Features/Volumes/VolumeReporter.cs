@@ -14,7 +14,7 @@ namespace SwarmNet.Features.Volumes;
 /// Carries out this node's orders and reports its volumes: at the start of each session, after each change, and once a minute.
 /// One loop does both, so no report shows an order half done.
 /// </summary>
-internal sealed class VolumeReporter(VolumeStore store, IContainerEngine containers, TimeProvider time) : ISessionFeature
+internal sealed class VolumeReporter(VolumeStore store, IContainerEngine containers, TimeProvider time) : INodePart, ISessionFeature
 {
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
@@ -33,12 +33,12 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
         store?.Unreported.WaitAsync(names, cancellationToken) ?? Task.CompletedTask;
 
     /// <summary>Waits until the managers have stored a report, or cannot take any. Throws <see cref="TimeoutException"/>.</summary>
-    public Task FirstReportAsync() => _reported.Task.WaitAsync(UnreportedVolumes.Timeout, time);
+    public Task JoinedAsync() => _reported.Task.WaitAsync(UnreportedVolumes.Timeout, time);
 
     public void Describe(NodeDescription description) => description.MovesVolumes = true;
 
     /// <summary>Takes the orders from the node's object in a session message.</summary>
-    public void UseOrders(Node? node)
+    public void Use(Node? node)
     {
         if (node is not null && !node.VolumeOrders.SequenceEqual(_orders))
         {

@@ -1,6 +1,9 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Scheduler;
@@ -12,7 +15,29 @@ internal sealed class VolumesFeature : ExplainingFeature
 {
     private const int MaxRemovedBytes = 128 << 10;
 
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("volume-");
+
+    public override IEnumerable<string> NodeCalls =>
+        ["/swarmnet.v1.VolumeCatalog/ReportVolumes", "/swarmnet.v1.VolumeCatalog/RenewVolumeLeases"];
+
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) => host is { Volumes: { } store, Containers: IContainerEngine engine }
+        ? [new VolumeReporter(store, engine, TimeProvider.System), new LeaseKeeper(store, host.SwarmState)]
+        : [];
+
     public override IEnumerable<IReconciler> Reconcilers() => [new VolumeRecorder(), new VolumeReconciler()];
+
+    public override void Lead(ManagerEndpoint port, LeaderSupervisor supervisor)
+    {
+        const string Name = "copying of volumes";
+        if (port.Items.Get<INodeClient>() is { } nodes)
+        {
+            var time = port.Options.Time;
+            var mover = new VolumeMover(
+                port.Options.Store, (source, move) => new VolumeCopier(nodes, source, move), new StandbyCopier(nodes, time).CopyAsync,
+                failure => supervisor.Report(Name, failure), time);
+            supervisor.Start(Name, mover.RunAsync);
+        }
+    }
 
     public override TaskRoute? Route(StoreView view, SwarmTask task) => VolumeRouter.Route(view, task);
 

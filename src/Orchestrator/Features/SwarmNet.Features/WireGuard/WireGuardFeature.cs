@@ -19,6 +19,11 @@ internal sealed class WireGuardFeature : ManagerFeature
     public static bool HasAlias(Node node) =>
         IPAddress.TryParse(node.Wireguard?.Host.GossipAddr, out var address) && PeerMesh.AddressRange.Contains(address);
 
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("wireguard");
+
+    public override IEnumerable<string> NodeCalls =>
+        ["/swarmnet.v1.WireGuardDirectory/WatchWireGuard", "/swarmnet.v1.WireGuardDirectory/ReportWireGuard"];
+
     public override IEnumerable<IReconciler> Reconcilers() => [new WireGuardSwitch()];
 
     public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>

@@ -49,7 +49,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
         {
             Hostname = Options.Hostname ?? Environment.MachineName,
             GrantsHostAccess = true,
-            AnswersProbes = true,
+            AnswersProbes = Options.AnswersProbes,
             IsShuttingDown = IsGoing,
             MissingAddress = MissingAddress,
             DiskProblem = DiskProblem,

@@ -34,6 +34,9 @@ public sealed record ContainerExecutorOptions
     /// <summary>Gives the controller of a task that is not run as a container, and null for any other task.</summary>
     public Func<SwarmTask, ITaskController?>? OtherController { get; init; }
 
+    /// <summary>Whether the managers can check this node's overlay network before it gets tasks.</summary>
+    public bool AnswersProbes { get; init; }
+
     /// <summary>What this node reports as engine version.</summary>
     public string EngineVersion { get; init; } = "";
 

@@ -1,3 +1,4 @@
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Gossip;
 using SwarmNet.Manager.NewNodes;
@@ -52,7 +53,7 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
         [
             .. SwarmFindings.Quorum(survey.Nodes, hasLeader), .. paths, .. NodeFindings.Of(survey.Nodes, subnets, repair, now),
             .. SwarmFindings.Pools(view), .. CertificateFindings.OfRoot(view, now), .. UpgradeFindings.Of(view, survey.Nodes, ownId),
-            .. FloatingAddresses.FloatingFeature.Findings(view, now),
+            .. view.Features.OfType<ExplainingFeature>().SelectMany(feature => feature.Examine(view, now)),
             .. FirewallFindings.Of(survey), .. WireGuardFindings.OfSwitch(view),
         ];
         findings = [.. findings, .. OutcomeFindings.Of(survey.Nodes, findings)];

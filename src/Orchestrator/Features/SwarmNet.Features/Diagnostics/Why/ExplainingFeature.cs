@@ -1,7 +1,9 @@
+using SwarmNet.Features.Diagnostics.Doctor;
+
 namespace SwarmNet.Features.Diagnostics.Why;
 
-/// <summary>A feature that adds reasons to <c>why</c>.</summary>
-internal abstract class ExplainingFeature : ManagerFeature
+/// <summary>A feature that adds reasons to <c>why</c>, or findings to <c>doctor</c>.</summary>
+internal abstract class ExplainingFeature : DaemonFeature
 {
     public static IEnumerable<Reason> Collect(StoreView view, Func<ExplainingFeature, IEnumerable<Reason>> explain) =>
         view.Features.OfType<ExplainingFeature>().SelectMany(explain);
@@ -15,4 +17,6 @@ internal abstract class ExplainingFeature : ManagerFeature
 
     /// <summary>The network's creator also gets these as a warning.</summary>
     public virtual IEnumerable<Reason> Explain(StoreView view, Network network) => [];
+
+    public virtual IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) => [];
 }

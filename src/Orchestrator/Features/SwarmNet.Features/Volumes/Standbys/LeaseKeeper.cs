@@ -11,7 +11,7 @@ namespace SwarmNet.Features.Volumes.Standbys;
 /// The node's half of the fence of <c>swarmnet.volume-failover</c>. It renews its volumes' leases and passes their ends on to the
 /// containers' shims, which need no daemon to enforce them. The names are stored, so after a restart no container starts without a lease.
 /// </summary>
-internal sealed class LeaseKeeper(VolumeStore store, string stateFolder) : ISessionFeature, IAsyncDisposable
+internal sealed class LeaseKeeper(VolumeStore store, string stateFolder) : INodePart, ISessionFeature
 {
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
@@ -40,7 +40,7 @@ internal sealed class LeaseKeeper(VolumeStore store, string stateFolder) : ISess
     }
 
     /// <summary>For a host that is shutting down: ends when the leader wants no further standby copy of its volumes.</summary>
-    public Task LastCopyAsync()
+    public Task DrainedAsync()
     {
         _lastCopy = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _due.Writer.TryWrite(true);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using SwarmNet.Features.Migration;
 using SwarmNet.Linux;
@@ -62,11 +61,11 @@ internal static class Rsync
     public static async Task<(int Code, string Errors)> RunAsync(
         string folder, string? source, string[] command, RsyncPeer? peer, CancellationToken cancellationToken)
     {
-        using var process = WriteConfinement.Start(folder, () => Start(command), source is null ? [folder] : [folder, source]);
+        await using var process = ChildProgram.Start(
+            StartOf(command), Missing, launch => WriteConfinement.Start(folder, launch, source is null ? [folder] : [folder, source]));
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var (input, errors) = (process.StandardInput.BaseStream, VolumeArchive.ReadErrorsAsync(process));
-        var feeding = FeedAsync(peer?.Input ?? Stream.Null, input, ending.Token);
-        var draining = DrainAsync(process.StandardOutput.BaseStream, peer, cancellationToken);
+        var feeding = FeedAsync(peer?.Input ?? Stream.Null, process.Input, ending.Token);
+        var draining = DrainAsync(process.Output.BaseStream, peer, cancellationToken);
         try
         {
             var exit = process.WaitForExitAsync(cancellationToken);
@@ -81,21 +80,19 @@ internal static class Rsync
         }
         finally
         {
-            if (!process.HasExited)
-            {
-                process.Kill(entireProcessTree: true);
-            }
-
+            await process.StopAsync();
             await ending.CancelAsync();
-            await Task.WhenAll(feeding, draining, errors).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(feeding, draining, process.EndAsync(CancellationToken.None))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await draining;
-        var text = await errors;
-        return process.ExitCode is NotFound or Unavailable ? throw Missing(text)
+        var (code, errors) = await process.EndAsync(cancellationToken);
+        var text = errors.Text;
+        return code is NotFound or Unavailable ? throw Missing(text)
             : text.Contains("No space left on device", StringComparison.Ordinal)
                 ? throw new ApiException(507, $"the copy does not fit: {text}")
-            : (process.ExitCode, text);
+            : (code, text);
     }
 
     private static ApiException Missing(string error) => new(500, $"install rsync 3.2 or later on the node ({error})");
@@ -108,30 +105,18 @@ internal static class Rsync
         }
     }
 
-    private static Process Start(string[] command)
+    private static ProcessStartInfo StartOf(string[] command) => new(command[0], command[1..])
     {
-        try
-        {
-            return Process.Start(new ProcessStartInfo(command[0], command[1..])
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-                Environment = { ["LC_ALL"] = "C", ["HOME"] = "/nonexistent" },
-            })!;
-        }
-        catch (Win32Exception e)
-        {
-            throw Missing(e.Message);
-        }
-    }
+        RedirectStandardInput = true,
+        RedirectStandardOutput = true,
+        Environment = { ["LC_ALL"] = "C", ["HOME"] = "/nonexistent" },
+    };
 
     private static async Task<bool> TryLinkAsync(string folder, string copy, CancellationToken cancellationToken)
     {
-        using var process = Start(["cp", "--archive", "--link", "--no-target-directory", folder, copy]);
-        await VolumeArchive.ReadErrorsAsync(process);
-        await process.WaitForExitAsync(cancellationToken);
-        return process.ExitCode == 0;
+        var (code, _) = await ChildProgram.RunAsync(
+            StartOf(["cp", "--archive", "--link", "--no-target-directory", folder, copy]), Missing, cancellationToken);
+        return code == 0;
     }
 
     private static async Task FeedAsync(Stream source, Stream input, CancellationToken cancellationToken)

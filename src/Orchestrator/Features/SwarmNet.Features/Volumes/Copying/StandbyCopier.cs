@@ -5,14 +5,14 @@ using Google.Protobuf;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes.Standbys;
 
-namespace SwarmNet.EngineApi.Reach;
+namespace SwarmNet.Features.Volumes.Copying;
 
 /// <summary>
 /// Has a node take a snapshot, and connects its rsync to that of the target through both nodes' tunnels. Only differences travel, so no
 /// direct connection is tried. A node writes frames: a status of 16 bits, a length of 32, and that many bytes. Status 0 is rsync's output.
 /// Any other is an HTTP status with its message, and ends the stream.
 /// </summary>
-internal sealed class StandbyCopier(NodeClient nodes, TimeProvider time)
+internal sealed class StandbyCopier(INodeClient nodes, TimeProvider time)
 {
     private const int HeadBytes = 6;
     private const int MaxFrameBytes = 64 << 10;
@@ -31,11 +31,11 @@ internal sealed class StandbyCopier(NodeClient nodes, TimeProvider time)
     {
         var (source, start) = (plan.Source.Id, time.GetUtcNow());
         var volumes = string.Join(',', plan.Copies.Select(copy => $"{copy.Name}:{Uri.EscapeDataString(copy.Stamp!.Id)}"));
-        using var request = NodeClient.Request("POST", $"/swarmnet/volumes/{plan.Copies[0].Name}/snapshot?volumes={volumes}"
+        using var request = INodeClient.Request("POST", $"/swarmnet/volumes/{plan.Copies[0].Name}/snapshot?volumes={volumes}"
             + $"&period={(long)plan.Policy.Period.TotalMilliseconds}&freeze={(long)plan.Policy.Freeze.TotalMilliseconds}");
         JsonNode? snapshot = null;
         await OnAsync(source, nodes.SendAsync(
-            source, request, async (answer, _) => snapshot = await NodeClient.ReadAsync(answer, cancellationToken), cancellationToken));
+            source, request, async (answer, _) => snapshot = await INodeClient.ReadAsync(answer, cancellationToken), cancellationToken));
         var digests = NodeAnswer.Texts(NodeAnswer.At(snapshot, "Digests")).ToList();
         if (digests.Count != plan.Copies.Count)
         {
@@ -99,7 +99,7 @@ internal sealed class StandbyCopier(NodeClient nodes, TimeProvider time)
 
         async Task ConnectAsync(string nodeId, string action, Func<Stream, Task> use)
         {
-            using var request = NodeClient.Request("POST", $"/swarmnet/volumes/{name}/{action}");
+            using var request = INodeClient.Request("POST", $"/swarmnet/volumes/{name}/{action}");
             request.Headers.Connection.Add("Upgrade");
             request.Headers.Upgrade.ParseAdd("tcp");
             await nodes.SendAsync(

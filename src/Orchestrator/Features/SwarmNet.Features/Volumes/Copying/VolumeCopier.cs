@@ -4,16 +4,14 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using SwarmNet.Features.RemoteAccess;
-using SwarmNet.Features.Volumes;
-using SwarmNet.Protocol;
 
-namespace SwarmNet.EngineApi.Reach;
+namespace SwarmNet.Features.Volumes.Copying;
 
 /// <summary>
 /// Stages copies of one node's volumes on another. The target fetches them from the source if it can connect to it. Otherwise this
 /// manager relays them between the two nodes' tunnels, which is slower but needs no open port.
 /// </summary>
-internal sealed class VolumeCopier(NodeClient nodes, Node source, VolumeMove move) : IVolumeCarrier
+internal sealed class VolumeCopier(INodeClient nodes, Node source, VolumeMove move) : IVolumeCarrier
 {
     private const int MaxLineBytes = 8 << 10;
 
@@ -32,7 +30,7 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, VolumeMove mov
         cancellationToken);
 
     /// <summary>A volume's labels and options, as the parameter <c>like</c>.</summary>
-    public static async Task<string> LikeAsync(NodeClient nodes, string nodeId, string name, CancellationToken cancellationToken)
+    public static async Task<string> LikeAsync(INodeClient nodes, string nodeId, string name, CancellationToken cancellationToken)
     {
         var volume = await nodes.AskAsync(nodeId, "GET", $"/volumes/{name}", null, cancellationToken);
         return Uri.EscapeDataString(new JsonObject
@@ -99,7 +97,7 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, VolumeMove mov
     private async Task<string?> TryDirectAsync(string name, string like, CancellationToken cancellationToken)
     {
         var (id, hasBegun, before) = ("", false, Bytes);
-        using var offer = NodeClient.Request("POST", $"/swarmnet/volumes/{name}/offer?node={move.TargetId}");
+        using var offer = INodeClient.Request("POST", $"/swarmnet/volumes/{name}/offer?node={move.TargetId}");
         try
         {
             await nodes.SendAsync(source.Id, offer, (answer, _) => FetchAsync(answer), cancellationToken);
@@ -115,7 +113,7 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, VolumeMove mov
             var sourceLines = await LinesAsync(offered, cancellationToken);
             var port = Number(await NextAsync(sourceLines, cancellationToken), "Port");
             var address = Uri.EscapeDataString(source.Status.Addr);
-            using var fetch = NodeClient.Request(
+            using var fetch = INodeClient.Request(
                 "POST", $"/swarmnet/volumes/{name}/fetch?node={source.Id}&address={address}&port={port}&like={like}");
             try
             {
@@ -143,8 +141,8 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, VolumeMove mov
     private async Task<string> RelayAsync(string name, string like, CancellationToken cancellationToken)
     {
         var id = "";
-        using var export = NodeClient.Request("GET", $"/swarmnet/volumes/{name}/archive");
-        using var stage = NodeClient.Request("PUT", $"/swarmnet/volumes/{name}/archive?like={like}");
+        using var export = INodeClient.Request("GET", $"/swarmnet/volumes/{name}/archive");
+        using var stage = INodeClient.Request("PUT", $"/swarmnet/volumes/{name}/archive?like={like}");
         stage.Headers.ExpectContinue = true;
         await nodes.SendAsync(source.Id, export, async (archive, _) =>
         {
@@ -152,7 +150,7 @@ internal sealed class VolumeCopier(NodeClient nodes, Node source, VolumeMove mov
             await nodes.SendAsync(
                 move.TargetId,
                 stage,
-                async (answer, _) => id = NodeAnswer.Text(NodeAnswer.At(await NodeClient.ReadAsync(answer, cancellationToken), "ID")),
+                async (answer, _) => id = NodeAnswer.Text(NodeAnswer.At(await INodeClient.ReadAsync(answer, cancellationToken), "ID")),
                 cancellationToken);
         }, cancellationToken);
         return id;

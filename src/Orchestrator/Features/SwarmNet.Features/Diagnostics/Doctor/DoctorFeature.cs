@@ -1,0 +1,36 @@
+using SwarmNet.Agent.Executor;
+using SwarmNet.Agent.Network;
+
+namespace SwarmNet.Features.Diagnostics.Doctor;
+
+/// <summary><c>swarm doctor</c>, and the check of a node that joins. Managers reach the nodes' probes by remote access.</summary>
+internal sealed class DoctorFeature : DaemonFeature
+{
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) => [new Part()];
+
+    internal sealed class Part : INodePart
+    {
+        public NodeProbes? Probes { get; private set; }
+
+        public ContainerExecutorOptions Configure(ContainerExecutorOptions options, NodeNetwork network) =>
+            options with { AnswersProbes = true };
+
+        public IAsyncDisposable? Attach(RunningNode node)
+        {
+            Probes = new NodeProbes(node.Addresses.Local, node.Addresses.Gossip, () => node.Gossip.Node, TimeProvider.System)
+            {
+                AdvertisedTunnelAddress = node.Addresses.DataPath,
+                GossipFault = () => node.Gossip.Fault,
+                WireGuard = () => node.WireGuard,
+                TryAsTask = token => TaskProbe.RunAsync(node.Network, node.Session.Managers.Select(peer => peer.Addr), token),
+            };
+            return null;
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            Probes?.Dispose();
+            return ValueTask.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+namespace SwarmNet.Cluster.Tests;
+
+/// <summary>Daemons with another list of features, which the project SwarmNet.Composed makes from the product's assemblies.</summary>
+[Category("Kernel")]
+[Parallelizable]
+public sealed class CompositionTests
+{
+    private const string Server = "mkdir -p /www && echo $PAGE >/www/index.html && exec httpd -f -h /www";
+
+    private static string Composed => Path.Combine(TestContext.CurrentContext.TestDirectory, "SwarmNet.Composed");
+
+    [Test]
+    public async Task A_daemon_without_features_runs_a_swarm_and_refuses_their_labels()
+    {
+        await using var lab = await LabHarness.UpOfReleaseAsync(Composed, 2, "bare");
+        await lab.InitAsync(2);
+        (await lab.OnAsync("node1", "swarm", "network", "create", "--driver", "overlay", "back")).Ok();
+        await lab.ServeAsync(
+            "node1", "web", "2/2", "--replicas", "2", "--constraint", "node.role==worker", "--network", "back", "--publish", "8080:80",
+            "--env", "PAGE=one", "--stop-grace-period", "1s", "--update-monitor", "1s", "busybox", "sh", "-c", Server);
+        await lab.ServeAsync("node1", "client", "1/1", "--constraint", "node.role==manager", "--network", "back", "busybox", "sleep", "1d");
+
+        // Both requests cross from the manager to the worker.
+        await lab.PageAsync("http://10.77.0.11:8080", "one");
+        await LabHarness.UntilAsync(
+            async () => (await lab.InServiceAsync("client", "wget", "-qO-", "http://web")).Text == "one", "the overlay carries a request");
+
+        (await lab.OnAsync("node1", "swarm", "service", "update", "--no-resolve-image", "--env-add", "PAGE=two", "web")).Ok();
+        await lab.AnswerersAsync("http://10.77.0.11:8080", 1);
+        Assert.That(await lab.CurlAsync("http://10.77.0.11:8080", 4), Is.All.EqualTo("two"));
+
+        string[][] refused =
+        [
+            ["service", "update", "--detach", "--label-add", "swarmnet.accept-from=none", "web"],
+            ["service", "update", "--detach", "--container-label-add", "swarmnet.fence-after=30s", "web"],
+            ["network", "create", "--driver", "overlay", "--label", "swarmnet.isolate=deny", "closed"],
+            ["node", "update", "--label-add", "swarmnet.remove-dead-nodes=1h", "node2"],
+            ["update", "--floating-address", "10.77.0.100"],
+        ];
+        foreach (var command in refused)
+        {
+            var result = await lab.OnAsync("node1", ["swarm", .. command]);
+            Assert.That(result.ExitCode, Is.Not.Zero, string.Join(' ', command));
+            Assert.That(result.Error, Does.Contain("a feature that this daemon was built without"));
+        }
+
+        Assert.That(await ReadAsync(lab, "/swarmnet/floating"), Does.EndWith("404"));
+    }
+
+    [Test]
+    public async Task One_entry_adds_a_label_a_node_part_a_route_and_a_finding()
+    {
+        await using var lab = await LabHarness.UpOfReleaseAsync(Composed, 1, "greeting");
+        (await lab.OnAsync("node1", "swarm", "init", "--advertise-addr", "10.77.0.11")).Ok();
+        Assert.That(await DoctorAsync(), Does.Contain("node1 has no greeting"));
+        Assert.That((await GreetAsync("hi")).Error, Does.Contain("the label swarmnet.greeting is \"hi\""));
+
+        (await GreetAsync("ahoy")).Ok();
+        await LabHarness.UntilAsync(
+            async () => (await ReadAsync(lab, "/swarmnet/greeting", "-H", "Swarmnet-Read-Only: 1"))
+                .StartsWith("\"ahoy\"", StringComparison.Ordinal),
+            "a client that may only read gets the greeting");
+        Assert.That(await DoctorAsync(), Is.Not.Empty.And.Not.Contain("has no greeting"));
+
+        (await lab.OnAsync("node1", "swarm", "leave", "--force")).Ok();
+        var steps = await File.ReadAllLinesAsync(Path.Combine(lab.Folder, "node1", "state", "greeter.log"));
+        Assert.That(steps, Is.EqualTo(["start", "withdraw", "dispose"]));
+
+        async Task<string> DoctorAsync() => (await lab.OnAsync("node1", "swarm", "doctor")).Text;
+
+        Task<CommandResult> GreetAsync(string word) =>
+            lab.OnAsync("node1", "swarm", "node", "update", "--label-add", $"swarmnet.greeting={word}", "node1");
+    }
+
+    /// <summary>The body and then the status of a request to the first node.</summary>
+    private static async Task<string> ReadAsync(LabHarness lab, string path, params string[] flags) => (await CommandResult.RunAsync(
+        "curl", ["-s", "-w", "%{http_code}", .. flags, "--unix-socket", lab.Socket("node1"), "http://node" + path])).Text;
+}
