@@ -2,6 +2,7 @@ namespace SwarmNet.Cluster.Tests;
 
 /// <summary>Daemons with another list of features, which the project SwarmNet.Composed makes from the product's assemblies.</summary>
 [Category("Kernel")]
+[Category("Slow")]
 [Parallelizable]
 public sealed class CompositionTests
 {

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Tests.Migration;
@@ -68,7 +68,7 @@ public sealed class VerifiedCopyTests
         Copy.Run(isLive: true);
         var before = Describe("target");
         Directory.Move($"{_folder}/source", $"{_folder}/unmounted");
-        Assert.That(() => Copy.Run(isLive: false), Throws.TypeOf<MigrationException>());
+        Assert.That(() => Copy.Run(isLive: false), Throws.TypeOf<CopyException>());
         Assert.That(Describe("target"), Is.EqualTo(before));
     }
 

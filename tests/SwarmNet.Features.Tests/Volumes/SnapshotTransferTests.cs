@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Engine.Volumes;
-using SwarmNet.Features.Migration;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
@@ -99,7 +99,7 @@ public sealed class SnapshotTransferTests
         await OnAsync("mount -t tmpfs -o size=64M tmpfs disk", async () =>
         {
             Shell(Data, "head -c 40M /dev/urandom >large");
-            await Assert.ThrowsAsync<ApiException>(TakeAsync);
+            await Assert.CatchAsync<ApiException>(TakeAsync);
             Assert.That(Snapshot, Does.Not.Exist);
         });
     }

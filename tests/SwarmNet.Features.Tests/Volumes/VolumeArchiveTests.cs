@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Tests.Volumes;
@@ -93,7 +94,7 @@ public sealed class VolumeArchiveTests
             var archive = await File.ReadAllBytesAsync(Path.Combine(_root.FullName, "large.tar"));
             Assert.That(
                 () => UnpackAsync(archive, "small/volume/_data", needsChecksum: false),
-                Throws.TypeOf<ApiException>().With.Message.Contains("does not fit"));
+                Throws.TypeOf<CopyException>().With.Property("Fault").EqualTo(CopyFault.NoRoom).And.Message.Contains("does not fit"));
         }
         finally
         {

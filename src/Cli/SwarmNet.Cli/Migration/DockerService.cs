@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features.Migration;
 using SwarmNet.Features.Sockets;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 

@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Migration;
@@ -66,7 +67,7 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
             return journal.Managers is null ? journal with { WasManager = host.Request(MigrationAction.Ask, journal).IsTrue("WasManager") }
                 : journal;
         }
-        catch (Exception e) when (e is MigrationException or EngineException)
+        catch (Exception e) when (e is MigrationException or CopyException or EngineException)
         {
             (e is EngineException { Status: 501 } ? OutOfTurn : findings.Obstacles).Add(e.Message);
             return journal;

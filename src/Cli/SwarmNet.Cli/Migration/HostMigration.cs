@@ -1,6 +1,7 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 
 namespace SwarmNet.Cli.Migration;
 
@@ -23,7 +24,7 @@ internal sealed class HostMigration(Invocation invocation, MigratingHost host, J
         {
             return invocation.Flags.IsSet("back") ? migration.GoBack() : migration.Migrate();
         }
-        catch (MigrationException e)
+        catch (Exception e) when (e is MigrationException or CopyException)
         {
             throw new CliException(Protocol.Printable.Of(e.Message));
         }
@@ -127,7 +128,8 @@ internal sealed class HostMigration(Invocation invocation, MigratingHost host, J
         {
             MigrationOrder.Run(journal, first, perform, file.Save);
         }
-        catch (Exception e) when (e is CliException or MigrationException or EngineException or EngineUnreachableException or IOException)
+        catch (Exception e)
+            when (e is CliException or MigrationException or CopyException or EngineException or EngineUnreachableException or IOException)
         {
             throw new CliException($"{Protocol.Printable.Of(e.Message)}\n{remedy}");
         }

@@ -8,6 +8,7 @@ using SwarmNet.Cli.Specs;
 using SwarmNet.Daemon;
 using SwarmNet.Features.Migration;
 using SwarmNet.Features.Sockets;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Migration;
@@ -91,7 +92,7 @@ internal sealed class MigratingHost : IDisposable
                     return true;
                 }
             }
-            catch (Exception e) when (e is EngineException or EngineUnreachableException or MigrationException)
+            catch (Exception e) when (e is EngineException or EngineUnreachableException or MigrationException or CopyException)
             {
                 error = e.Message;
             }

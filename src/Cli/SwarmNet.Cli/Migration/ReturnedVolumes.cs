@@ -1,5 +1,6 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 
 namespace SwarmNet.Cli.Migration;
 

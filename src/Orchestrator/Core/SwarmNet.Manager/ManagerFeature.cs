@@ -81,6 +81,11 @@ public abstract class ManagerFeature
     /// <summary>What the feature adds to the nodes' assignments; called once for each term of leadership.</summary>
     public virtual Dispatcher.IAssignmentExtension? ExtendAssignments(ClusterStore store) => null;
 
+    /// <summary>Clears, in a copy of a node, the feature's fields whose changes need no new session message to that node.</summary>
+    public virtual void ClearReported(Node copy)
+    {
+    }
+
     /// <summary>Called in the transaction that removes a node.</summary>
     public virtual void Remove(StoreTransaction transaction, Node node)
     {
@@ -106,6 +111,9 @@ public abstract class ManagerFeature
     public virtual void MapServices(WebApplication app)
     {
     }
+
+    /// <summary>What a stored object uses of this feature that older nodes would mishandle, beyond the levels of its labels.</summary>
+    internal virtual IEnumerable<Upgrades.ClusterFeature> Uses(Google.Protobuf.IMessage? value) => [];
 
     /// <summary>The known labels whose names begin with <c>swarmnet.</c> and one of these texts.</summary>
     protected static IEnumerable<LabelDefinition> LabelsStartingWith(params string[] starts) =>

@@ -4,6 +4,7 @@ using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.Features.Backups;
 using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Protocol;
 using Target = SwarmNet.Protocol.NodeMigration.Types.Target;
 
@@ -41,7 +42,7 @@ internal sealed class Migrating(NodePlace place, HostEngine engine, Founding fou
 
             return false;
         }
-        catch (Exception e) when (e is MigrationException or BackupException)
+        catch (Exception e) when (e is MigrationException or CopyException or BackupException)
         {
             throw new ApiException(400, e.Message);
         }

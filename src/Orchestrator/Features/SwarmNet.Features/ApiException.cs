@@ -1,7 +1,7 @@
 namespace SwarmNet.Features;
 
 /// <summary>An error with the HTTP status and the text that Docker clients expect.</summary>
-public sealed class ApiException(int status, string message) : Exception(message)
+public class ApiException(int status, string message) : Exception(message)
 {
     /// <summary>HTTP status code.</summary>
     public int Status { get; } = status;

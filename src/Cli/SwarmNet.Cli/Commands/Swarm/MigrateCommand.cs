@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Migration;
 using SwarmNet.Daemon;
 using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands;
@@ -101,7 +102,7 @@ internal static class MigrateCommand
         {
             return DockerMigration.Of(DockerState.Read(folder, AskUnlockKey), TimeProvider.System.GetUtcNow());
         }
-        catch (MigrationException e)
+        catch (Exception e) when (e is MigrationException or CopyException)
         {
             throw new CliException(Printable.Of(e.Message));
         }

@@ -81,12 +81,13 @@ internal sealed class NodeClient(string ownSocket, TimeProvider time, Func<Clust
         }
         catch (RpcException e)
         {
-            throw e.StatusCode == StatusCode.PermissionDenied ? new ApiException(403, e.Reason()) : new ApiException(503, $"node {NameOf(nodeId)} cannot be reached: {e.Reason()}");
+            throw e.StatusCode == StatusCode.PermissionDenied ? new ApiException(403, e.Reason())
+                : new NoAnswerException(503, $"node {NameOf(nodeId)} cannot be reached: {e.Reason()}");
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SocketException or JsonException or ObjectDisposedException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw new ApiException(502, $"node {NameOf(nodeId)} gave no usable answer: {NodeAnswer.Sentence(e.Reason())}");
+            throw new NoAnswerException(502, $"node {NameOf(nodeId)} gave no usable answer: {NodeAnswer.Sentence(e.Reason())}");
         }
     }
 

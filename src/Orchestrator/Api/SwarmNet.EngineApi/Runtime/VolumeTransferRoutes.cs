@@ -6,7 +6,6 @@ using SwarmNet.Engine;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.Features.Migration;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Copying;
@@ -98,7 +97,7 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         {
             await run(new RsyncPeer(connection.Input.AsStream(leaveOpen: true), (bytes, token) => WriteAsync(0, bytes, token)));
         }
-        catch (Exception e) when (e is ApiException or IOException or LinuxException or ContainerException or MigrationException)
+        catch (Exception e) when (e is ApiException or IOException or LinuxException or ContainerException)
         {
             (status, message) = ((e as ApiException)?.Status ?? 500, NodeAnswer.Sentence(e.Message));
         }

@@ -116,7 +116,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
                 throw RpcError.Unavailable("This manager knows no manager's address yet.");
             }
 
-            if (message is not null && (sent is null || SessionMessages.Differ(sent, message)))
+            if (message is not null && (sent is null || SessionMessages.Differ(sent, message, _store.View.Features)))
             {
                 await messages.SendAsync(message, ending.Token);
                 sent = message;

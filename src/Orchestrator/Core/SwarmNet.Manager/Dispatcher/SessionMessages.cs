@@ -27,26 +27,26 @@ internal static class SessionMessages
     }
 
     /// <summary>Whether the node should hear about it: what it reported itself, its status and versions do not count.</summary>
-    public static bool Differ(SessionMessage before, SessionMessage after)
+    public static bool Differ(SessionMessage before, SessionMessage after, IReadOnlyList<ManagerFeature> features)
         => !before.Managers.Equals(after.Managers)
             || !before.NetworkBootstrapKeys.Equals(after.NetworkBootstrapKeys)
             || before.HeartbeatsAsked != after.HeartbeatsAsked
             || !before.RootCa.Equals(after.RootCa)
             || !before.Node.Attachments.Equals(after.Node.Attachments)
-            || (!ReferenceEquals(before.Node, after.Node) && !Stable(before.Node).Equals(Stable(after.Node)));
+            || (!ReferenceEquals(before.Node, after.Node) && !Stable(before.Node, features).Equals(Stable(after.Node, features)));
 
-    private static Node Stable(Node node)
+    private static Node Stable(Node node, IReadOnlyList<ManagerFeature> features)
     {
         var stable = SharedParts.WithoutAttachments(node);
         stable.Meta = null;
         stable.Status = null;
         stable.Description = null;
-        stable.Wireguard = null;
-        stable.FloatingReport = null;
         stable.Outages.Clear();
-        stable.Volumes.Clear();
-        stable.Volumes.AddRange(node.Volumes.Where(one => one.LeaseSeconds > 0).Select(one => new NodeVolume { Name = one.Name }));
-        stable.VolumeMoves.Clear();
+        foreach (var feature in features)
+        {
+            feature.ClearReported(stable);
+        }
+
         return stable;
     }
 }

@@ -70,9 +70,9 @@ internal sealed record Filter(Func<SwarmTask, Func<NodeInfo, bool>?> Prepare, Fu
         return newest;
     }
 
-    /// <summary>Whether a task with this label may run on the node. A Docker Engine may ignore these labels, except for a fence.</summary>
+    /// <summary>Whether a task with this label may run on the node. A Docker Engine may ignore these labels, but no protection.</summary>
     private static bool Honours(LabelDefinition label, Node node) => FeatureLevel.Of(node) is var level
-        && ((level == FeatureLevel.DockerEngine && label != KnownLabels.FenceAfter) || level >= label.Level);
+        && ((level == FeatureLevel.DockerEngine && !label.IsProtection) || level >= label.Level);
 
     private static string Nodes(int count) => count == 1 ? "1 node" : $"{count} nodes";
 

@@ -3,7 +3,6 @@ using Google.Protobuf.Collections;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Files;
-using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Upgrades;
@@ -21,8 +20,6 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
 
     public static ClusterFeature GrantedSecrets { get; } = new("a grant with secrets", FeatureLevel.Deployments, FeatureScope.Managers);
 
-    public static ClusterFeature Invitations { get; } = new("a join token with limits", FeatureLevel.Second, FeatureScope.Managers);
-
     public static ClusterFeature ExternalCa { get; } = new("an external CA", FeatureLevel.Second, FeatureScope.Managers);
 
     public static ClusterFeature RootRotation { get; } = new("a root rotation", FeatureLevel.Second, FeatureScope.SwarmNetNodes);
@@ -38,36 +35,19 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
     public static ClusterFeature WireGuardOverIPv6 { get; } =
         new("WireGuard to a node with only IPv6", FeatureLevel.WireGuardOverIPv6, FeatureScope.Managers);
 
-    /// <summary>An earlier leader would declare the node down meanwhile, and start its tasks without their data.</summary>
-    public static ClusterFeature Migration { get; } = new("a migration of a node", FeatureLevel.Migration, FeatureScope.Managers);
-
-    /// <summary>A node that cannot read one list applies no further change of its policy.</summary>
-    public static ClusterFeature EgressExceptions { get; } =
-        new("an egress list with internet or except:", FeatureLevel.PolicyLimits, FeatureScope.SwarmNetNodes);
-
-    /// <summary>The client's node decides too, and an earlier release would deny it.</summary>
-    public static ClusterFeature NetworkClients { get; } =
-        new($"a network's label {KnownLabels.AcceptFrom}", FeatureLevel.PolicyLimits, FeatureScope.SwarmNetNodes);
-
-    /// <summary>It holds for every task, so a node that cannot enforce it could run none.</summary>
-    public static ClusterFeature EgressLimit { get; } =
-        new("a limit on the swarm's egress", FeatureLevel.PolicyLimits, FeatureScope.AllNodes);
-
     /// <summary>An earlier leader would roll it out at once.</summary>
     public static ClusterFeature HeldUpdate { get; } = new("an update that waits", FeatureLevel.Deployments, FeatureScope.Managers);
 
-    /// <summary>The features that a stored object uses.</summary>
+    /// <summary>What a stored object uses of the core. <see cref="ManagerFeature.Uses"/> adds the rest.</summary>
     public static IEnumerable<ClusterFeature> UsedBy(IMessage? value) => value switch
     {
         Cluster cluster => Of(cluster),
         Service service => OfLabels(service.Spec?.Annotations?.Labels).Concat(OfLabels(service.Spec?.Task?.Container?.Labels))
             .Concat(Reconcile.ServiceStates.IsOnHold(service) ? [HeldUpdate] : []),
-        Node { Migration: not null } node => [Migration, .. OfLabels(node.Spec?.Annotations?.Labels)],
         Node { Wireguard.Host.IsIpv6Only: true } node => [WireGuardOverIPv6, .. OfLabels(node.Spec?.Annotations?.Labels)],
         Node node => OfLabels(node.Spec?.Annotations?.Labels),
-        Network network when IngressGrowth.HasGrown(network) => [LargerIngress, .. OfIsolation(network)],
+        Network network when IngressGrowth.HasGrown(network) => [LargerIngress],
         Network { Spec.DriverConfig.Name: "bridge" } network when !Control.NetworkRules.IsPredefined(network) => [Bridges],
-        Network network => OfIsolation(network),
         _ when StoredFile.Of(value) is { } file && (file.IsSuperseded || file.Number > 1) => [FileVersions],
         _ => [],
     };
@@ -86,19 +66,13 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
         [
             (cluster.Grants.Count > 0, Grants),
             (cluster.Grants.Any(grant => grant.Secrets.Count > 0), GrantedSecrets),
-            (cluster.Invitations.Count > 0, Invitations),
             (cluster.Spec?.CaConfig?.ExternalCas.Count > 0, ExternalCa),
             (cluster.RootCa?.RootRotation is not null, RootRotation),
             (cluster.WireguardPhase != WireGuardPhase.Off
                 || KnownLabels.WireGuard.TextIn(cluster.Spec?.Annotations?.Labels) == "true", WireGuard),
-            (KnownLabels.EgressLimit.TextIn(cluster.Spec?.Annotations?.Labels) is not null, EgressLimit),
         ];
         return features.Where(entry => entry.IsUsed).Select(entry => entry.Feature).Concat(OfLabels(cluster.Spec?.Annotations?.Labels));
     }
-
-    private static IEnumerable<ClusterFeature> OfIsolation(Network network) =>
-        KnownLabels.AcceptFrom.TextIn(network.Spec?.Annotations?.Labels) is not null ? [NetworkClients]
-        : StoreView.HoldsPolicy(network) ? [new($"the label {KnownLabels.Isolate}", KnownLabels.Isolate.Level, FeatureScope.Managers)] : [];
 
     private static IEnumerable<ClusterFeature> OfLabels(MapField<string, string>? labels)
     {
@@ -108,12 +82,6 @@ internal sealed record ClusterFeature(string Name, uint Level, FeatureScope Scop
             if (LabelRegistry.Find(name)?.Level is > FeatureLevel.First and var level)
             {
                 yield return new($"the label {name}", level, FeatureScope.Managers);
-            }
-
-            if (name == KnownLabels.EgressTo.Name
-                && (text.Contains("internet", StringComparison.Ordinal) || text.Contains("except:", StringComparison.Ordinal)))
-            {
-                yield return EgressExceptions;
             }
 
             // A node fails a task with a duration that it cannot read.

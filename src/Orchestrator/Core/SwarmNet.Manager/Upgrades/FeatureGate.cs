@@ -39,7 +39,7 @@ public static class FeatureGate
     /// <param name="after">The object after the change; null for a removed one.</param>
     internal static void CheckChange(StoreView view, IMessage? before, IMessage? after)
     {
-        foreach (var feature in ClusterFeature.UsedBy(after).Except(ClusterFeature.UsedBy(before)))
+        foreach (var feature in UsedBy(view, after).Except(UsedBy(view, before)))
         {
             Require(view, feature);
         }
@@ -100,7 +100,10 @@ public static class FeatureGate
 
     private static IEnumerable<ClusterFeature> InUse(StoreView view) => view.Clusters.All.Concat<IMessage>(view.Networks.All)
         .Concat(view.Services.All).Concat(view.Nodes.All).Concat(view.Secrets.All).Concat(view.Configs.All)
-        .SelectMany(ClusterFeature.UsedBy).Distinct();
+        .SelectMany(value => UsedBy(view, value)).Distinct();
+
+    private static IEnumerable<ClusterFeature> UsedBy(StoreView view, IMessage? value) =>
+        view.Features.SelectMany(feature => feature.Uses(value)).Concat(ClusterFeature.UsedBy(value));
 
     private static List<Node> Lagging(StoreView view, ClusterFeature feature) =>
         [.. view.Nodes.All.Where(node => !feature.Admits(FeatureLevel.Of(node), IsManager(node)))];

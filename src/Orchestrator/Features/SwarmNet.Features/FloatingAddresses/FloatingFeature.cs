@@ -35,6 +35,8 @@ internal sealed class FloatingFeature : ExplainingFeature
 
     public override IEnumerable<IReconciler> Reconcilers() => [new FloatingPlanner()];
 
+    public override void ClearReported(Node copy) => copy.FloatingReport = null;
+
     public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>
         services.AddTransient(_ => port.Term.Get(_ => new FloatingReportService(port.Options.Store)));
 

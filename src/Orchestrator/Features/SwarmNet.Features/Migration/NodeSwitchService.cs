@@ -53,7 +53,7 @@ internal sealed class NodeSwitchService(ClusterStore store) : NodeSwitch.NodeSwi
     {
         var begun = node.Migration?.Target ?? Target.None;
         var isContinued = begun != Target.None && (target == begun || target == Target.None);
-        return isContinued ? null : FeatureGate.Obstacle(view, ClusterFeature.Migration);
+        return isContinued ? null : FeatureGate.Obstacle(view, MigrationFeature.Switch);
     }
 
     private static string? NeedingOwnEngine(StoreView view, Node node) => view.TasksOfNode(node.Id)

@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Migration;
@@ -75,7 +76,8 @@ internal sealed class StagedVolumes(string root)
                 var copy = new VerifiedCopy(volume.DataIn(dockerRoot), staged.Path, Path.Combine(Folder, ".records", volume.Name));
                 bytes += volume.IsCopied() ? copy.Run(isLive) : 0;
             }
-            catch (Exception e) when (e is MigrationException or LinuxException && isLive && !Directory.Exists(volume.DataIn(dockerRoot)))
+            catch (Exception e)
+                when (e is MigrationException or CopyException or LinuxException && isLive && !Directory.Exists(volume.DataIn(dockerRoot)))
             {
                 // It was removed meanwhile, as an anonymous volume is with its task.
             }

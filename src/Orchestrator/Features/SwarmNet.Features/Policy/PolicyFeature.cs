@@ -3,6 +3,7 @@ using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Dispatcher;
+using SwarmNet.Manager.Upgrades;
 
 namespace SwarmNet.Features.Policy;
 
@@ -64,9 +65,14 @@ internal sealed class PolicyFeature : ExplainingFeature
     public override (uint Level, string Name)? Requires(StoreView view, SwarmTask task) =>
         ServicePolicies.LevelFor(view, task) is { } level ? (level, "network policy") : null;
 
+    internal override IEnumerable<ClusterFeature> Uses(IMessage? value) => PolicyLevels.UsedBy(value);
+
     public override IAssignmentExtension ExtendAssignments(ClusterStore store) => new PolicyAssignments(store);
 
     public override IEnumerable<IReconciler> Reconcilers() => [new PolicyEnforcer()];
+
+    public override IEnumerable<Reason> ExplainPath(StoreView view, Service client, Service server, Network network) =>
+        PolicyReasons.Between(view, client, server, network) is { } reason ? [reason] : [];
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => PolicyReasons.Of(view, service);
 }

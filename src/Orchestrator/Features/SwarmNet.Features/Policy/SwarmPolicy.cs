@@ -1,5 +1,4 @@
 using SwarmNet.Agent.Network.Policy;
-using SwarmNet.Features.OneOffs;
 using SwarmNet.Overlay.Policy;
 using static SwarmNet.Features.Policy.ServicePolicies;
 
@@ -24,7 +23,7 @@ internal sealed class SwarmPolicy
     /// <param name="previous">Its parts are used again where nothing has changed, so that streams compare references.</param>
     public SwarmPolicy(StoreView view, SwarmPolicy previous)
     {
-        (Index, _oneOffs) = (view.Index, OneOffsFeature.ByService(view));
+        (Index, _oneOffs) = (view.Index, OneOffClients.ByService(view));
         List<Member> members = [.. MembersOf(view, previous)];
         List<Annotations> removed = [.. members.Where(member => view.Services.Get(member.Id) is null).Select(member => member.Labels)];
         members.ForEach(member => _labels[member.Id] = member.Labels);
@@ -32,7 +31,7 @@ internal sealed class SwarmPolicy
         {
             Mark(network, IsolationOf(network));
             Networks[network.Id].AcceptFrom = ClientsOf(view, network, removed) is { Count: > 0 } clients
-                ? OneOffsFeature.WithOneOffs(PolicyText.Format(clients), _oneOffs)
+                ? OneOffClients.WithOneOffs(PolicyText.Format(clients), _oneOffs)
                 : "";
         }
 
@@ -91,7 +90,7 @@ internal sealed class SwarmPolicy
         if (!Services.TryGetValue(name, out var policy))
         {
             policy = Services[name] = Describe(view, member.Id, member.Labels, member.Networks, ports, removed);
-            policy.AcceptFrom = OneOffsFeature.WithOneOffs(policy.AcceptFrom, _oneOffs);
+            policy.AcceptFrom = OneOffClients.WithOneOffs(policy.AcceptFrom, _oneOffs);
             var withoutResolver = member.Tasks.FindAll(task => task.Networks.Count == 0);
             policy.AsksNameServers = withoutResolver.Count > 0;
             policy.NameServers.Add(withoutResolver

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.IO.Hashing;
 using System.IO.Pipes;
 using System.Text;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Volumes;
@@ -133,8 +134,8 @@ internal static class VolumeArchive
         var disk = new DriveInfo(Path.GetFullPath(Path.Combine(folder, "..", "..")));
         if (Math.Min(disk.TotalSize / 20, MaxReserveBytes) is var reserve && disk.AvailableFreeSpace < reserve)
         {
-            throw new ApiException(
-                507, $"the volume does not fit: it would leave the node less than {Wording.Bytes(reserve)} of free space");
+            throw new CopyException(
+                $"the volume does not fit: it would leave the node less than {Wording.Bytes(reserve)} of free space", CopyFault.NoRoom);
         }
     }
 

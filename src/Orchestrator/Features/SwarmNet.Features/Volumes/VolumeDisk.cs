@@ -2,7 +2,7 @@ using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
-using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 
 namespace SwarmNet.Features.Volumes;
 

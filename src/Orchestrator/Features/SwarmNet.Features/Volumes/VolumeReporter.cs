@@ -4,7 +4,7 @@ using SwarmNet.Agent.Executor;
 using SwarmNet.Agent.Session;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
-using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 
@@ -94,7 +94,7 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
         }
     }
 
-    private static bool IsOfDisk(Exception e) => e is IOException or UnauthorizedAccessException or LinuxException or MigrationException;
+    private static bool IsOfDisk(Exception e) => e is IOException or UnauthorizedAccessException or LinuxException or CopyException;
 
     private void Wake() => _due.Writer.TryWrite(true);
 

@@ -2,7 +2,7 @@ using System.IO.Hashing;
 using System.Text;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
-using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Linux;
 
@@ -162,7 +162,7 @@ internal sealed class VolumeTransfers
             await Rsync.ReceiveAsync(folder, basis is null ? null : _store.Find(basis)?.Path, isThorough, peer, cancellationToken);
             if (await Task.Run(() => VerifiedCopy.DigestOf(folder, cancellationToken), CancellationToken.None) != digest)
             {
-                throw new ApiException(422, $"the copy of volume {stamp.Name} differs from its snapshot");
+                throw new CopyException($"the copy of volume {stamp.Name} differs from its snapshot", CopyFault.Differs);
             }
 
             DurableFile.SyncTree(folder);

@@ -41,6 +41,15 @@ internal sealed class VolumesFeature : ExplainingFeature
 
     public override TaskRoute? Route(StoreView view, SwarmTask task) => VolumeRouter.Route(view, task);
 
+    /// <summary>Of its volumes, a node must hear only which ones need a lease.</summary>
+    public override void ClearReported(Node copy)
+    {
+        var leased = copy.Volumes.Where(one => one.LeaseSeconds > 0).Select(one => new NodeVolume { Name = one.Name }).ToList();
+        copy.Volumes.Clear();
+        copy.Volumes.AddRange(leased);
+        copy.VolumeMoves.Clear();
+    }
+
     public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>
         services.AddTransient(_ => port.Term.Get(_ => new VolumeCatalogService(port.Options.Store, port.Options.ConfirmRead)));
 

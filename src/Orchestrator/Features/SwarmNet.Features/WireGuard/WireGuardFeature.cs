@@ -26,6 +26,8 @@ internal sealed class WireGuardFeature : ManagerFeature
 
     public override IEnumerable<IReconciler> Reconcilers() => [new WireGuardSwitch()];
 
+    public override void ClearReported(Node copy) => copy.Wireguard = null;
+
     public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>
         services.AddTransient(_ => port.Term.Get(ended => new WireGuardDirectoryService(port.Options.Store, ended)));
 

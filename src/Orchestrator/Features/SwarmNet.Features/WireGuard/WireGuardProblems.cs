@@ -13,6 +13,9 @@ internal sealed class WireGuardProblems(NodeProblems problems, TimeProvider time
     private Dictionary<string, long> _unreachedSince = [];
     private string? _fault;
 
+    public static string OpenPort { get; } = $"allow {PeerMeshOptions.DefaultPort}/udp into the nodes that are not behind NAT and out of "
+        + "all nodes, in their own firewalls and in those of their providers";
+
     /// <summary>The nodes that are not down, and do not answer in the tunnel.</summary>
     public static IEnumerable<WireGuardMember> Unreached(WireGuardPlan plan, PeerMesh? mesh)
     {
@@ -33,7 +36,7 @@ internal sealed class WireGuardProblems(NodeProblems problems, TimeProvider time
         problems.Report(
             "WireGuard paths",
             names.Count == 0 ? null : $"there is none to {Finding.Names(names)}",
-            $"{WireGuardFindings.OpenPort}, and ping (ICMP echo) on the link {PeerMeshOptions.DefaultLinkName}");
+            $"{OpenPort}, and ping (ICMP echo) on the link {PeerMeshOptions.DefaultLinkName}");
         var isNew = fault is not null && fault != _fault;
         _fault = fault;
         return isNew;

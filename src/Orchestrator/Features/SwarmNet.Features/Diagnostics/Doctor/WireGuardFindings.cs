@@ -7,9 +7,6 @@ namespace SwarmNet.Features.Diagnostics.Doctor;
 /// <summary>What the doctor says of WireGuard. Pure.</summary>
 internal static class WireGuardFindings
 {
-    public static string OpenPort { get; } = $"allow {PeerMeshOptions.DefaultPort}/udp into the nodes that are not behind NAT and out of "
-        + "all nodes, in their own firewalls and in those of their providers";
-
     public static IEnumerable<Finding> OfSwitch(StoreView view)
     {
         var isWanted = WireGuardFeature.IsWanted(view.Cluster?.Spec);
@@ -26,10 +23,11 @@ internal static class WireGuardFindings
 
     /// <summary>Null unless these paths lead through the tunnel. A node that has just joined may not have told its phase yet.</summary>
     public static string? RemedyFor(PathGroup group) =>
-        group.Paths.All(path => SendsThroughTunnel(path.From) || SendsThroughTunnel(path.To)) ? OpenPort : null;
+        group.Paths.All(path => SendsThroughTunnel(path.From) || SendsThroughTunnel(path.To)) ? WireGuardProblems.OpenPort : null;
 
     /// <summary>Null unless the gossip of these nodes leads through the tunnel.</summary>
-    public static string? GossipRemedyFor(IEnumerable<ExaminedNode> nodes) => nodes.Any(SendsThroughTunnel) ? OpenPort : null;
+    public static string? GossipRemedyFor(IEnumerable<ExaminedNode> nodes) =>
+        nodes.Any(SendsThroughTunnel) ? WireGuardProblems.OpenPort : null;
 
     /// <summary>Workers have chosen these texts.</summary>
     public static List<NodeWireGuardPaths>? PathsOf(IEnumerable<ExaminedNode> nodes) => nodes

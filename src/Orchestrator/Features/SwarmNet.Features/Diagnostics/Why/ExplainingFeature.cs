@@ -18,5 +18,8 @@ internal abstract class ExplainingFeature : DaemonFeature
     /// <summary>The network's creator also gets these as a warning.</summary>
     public virtual IEnumerable<Reason> Explain(StoreView view, Network network) => [];
 
+    /// <summary>What decides whether one service can connect to another on a network.</summary>
+    public virtual IEnumerable<Reason> ExplainPath(StoreView view, Service client, Service server, Network network) => [];
+
     public virtual IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) => [];
 }

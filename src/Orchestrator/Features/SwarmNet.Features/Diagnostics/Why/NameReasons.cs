@@ -52,7 +52,8 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
             reasons.Add(new(Wording.List(behind.Select(task => Wording.Name(view, task))), $"is not on {NameOf(live[0].Network)} yet: an update has not replaced it", $"see `swarm why {_client}`"));
         }
 
-        var rules = live.Select(match => Policy.PolicyReasons.Between(view, from, match.Service, match.Network)).OfType<Reason>().ToList();
+        var rules = live.SelectMany(match =>
+            ExplainingFeature.Collect(view, feature => feature.ExplainPath(view, from, match.Service, match.Network)).Take(1)).ToList();
         return Page(
             rules.Count == live.Count && rules.TrueForAll(rule => !rule.IsNote) ? "resolves, but connections are denied" : "resolves",
             reasons.Concat(rules.DistinctBy(rule => (rule.Subject, rule.Text))));

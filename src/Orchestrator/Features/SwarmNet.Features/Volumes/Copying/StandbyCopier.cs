@@ -16,7 +16,6 @@ internal sealed class StandbyCopier(INodeClient nodes, TimeProvider time)
 {
     private const int HeadBytes = 6;
     private const int MaxFrameBytes = 64 << 10;
-    private const int Differs = 422;
 
     public static byte[] Frame(int status, ReadOnlySpan<byte> bytes)
     {
@@ -53,7 +52,7 @@ internal sealed class StandbyCopier(INodeClient nodes, TimeProvider time)
             {
                 await JoinAsync(plan, copy.Name, query, cancellationToken);
             }
-            catch (ApiException failure) when (failure.Status == Differs)
+            catch (CopyException failure) when (failure.Fault == CopyFault.Differs)
             {
                 // A program can change a file and keep its size and time.
                 await JoinAsync(plan, copy.Name, query + "&thorough=1", cancellationToken);
@@ -67,9 +66,9 @@ internal sealed class StandbyCopier(INodeClient nodes, TimeProvider time)
         {
             await call;
         }
-        catch (ApiException failure) when (failure.Status != 502 && failure.Status != 503)
+        catch (ApiException failure) when (failure is not NoAnswerException)
         {
-            throw new ApiException(failure.Status, $"{nodes.NameOf(nodeId)}: {failure.Message}");
+            throw CopyException.OfNode(failure.Status, $"{nodes.NameOf(nodeId)}: {failure.Message}");
         }
     }
 
@@ -117,10 +116,14 @@ internal sealed class StandbyCopier(INodeClient nodes, TimeProvider time)
             var (status, count) = (BinaryPrimitives.ReadUInt16BigEndian(buffer), BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(2)));
             var bytes = count is >= 0 and <= MaxFrameBytes ? buffer.AsMemory(0, count) : throw new IOException("the transfer broke off");
             await from.ReadExactlyAsync(bytes, cancellationToken);
+            if (status == 200)
+            {
+                return;
+            }
+
             if (status != 0)
             {
-                _ = status == 200 ? 0 : throw new ApiException(status, NodeAnswer.Sentence(Encoding.UTF8.GetString(bytes.Span)));
-                return;
+                throw CopyException.OfNode(status, NodeAnswer.Sentence(Encoding.UTF8.GetString(bytes.Span)));
             }
 
             try

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Volumes.Standbys;
@@ -91,7 +91,7 @@ internal static class Rsync
         var text = errors.Text;
         return code is NotFound or Unavailable ? throw Missing(text)
             : text.Contains("No space left on device", StringComparison.Ordinal)
-                ? throw new ApiException(507, $"the copy does not fit: {text}")
+                ? throw new CopyException($"the copy does not fit: {text}", CopyFault.NoRoom)
             : (code, text);
     }
 

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
-using SwarmNet.Features.Migration;
+using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 
@@ -80,13 +80,13 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         {
             throw new ApiException(504, $"the last changes could not be staged within a freeze of {policy.Freeze.TotalSeconds} s");
         }
-        catch (ApiException failure) when (failure.Status == 507)
+        catch (CopyException failure) when (failure.Fault == CopyFault.NoRoom)
         {
             // The tasks need the room more.
             names.ForEach(name => FileTree.Remove(FolderOf(name)));
             throw;
         }
-        catch (Exception e) when (e is MigrationException or ContainerException or LinuxException or IOException)
+        catch (Exception e) when (e is ContainerException or LinuxException or IOException)
         {
             throw new ApiException(500, e.Message);
         }

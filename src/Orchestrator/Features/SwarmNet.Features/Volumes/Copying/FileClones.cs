@@ -2,7 +2,7 @@ using SwarmNet.Linux;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
-namespace SwarmNet.Features.Migration;
+namespace SwarmNet.Features.Volumes.Copying;
 
 /// <summary>Copies files by reflink, which shares their blocks and takes little time whatever their size.</summary>
 internal static class FileClones

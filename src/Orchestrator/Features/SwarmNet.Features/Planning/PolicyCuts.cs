@@ -2,11 +2,11 @@ using System.Net;
 using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Features.Diagnostics.Traffic;
-using SwarmNet.Features.Planning;
+using SwarmNet.Features.Policy;
 using SwarmNet.Overlay.Policy;
 using static SwarmNet.Features.Policy.ServicePolicies;
 
-namespace SwarmNet.Features.Policy;
+namespace SwarmNet.Features.Planning;
 
 /// <summary>What a planned change of the policy would interrupt.</summary>
 internal static class PolicyCuts

@@ -1,6 +1,6 @@
 using SwarmNet.Linux;
 
-namespace SwarmNet.Features.Migration;
+namespace SwarmNet.Features.Volumes.Copying;
 
 /// <summary>
 /// The status of a file. Any change of its content or attributes changes <see cref="ChangedNs"/>, which no program can set.
@@ -47,7 +47,7 @@ internal static class FileListing
 
         return entries;
 
-        MigrationException Unreadable(string path) => new($"{folder}{path} is missing or cannot be read.");
+        CopyException Unreadable(string path) => new($"{folder}{path} is missing or cannot be read.");
     }
 
     /// <summary>The room that the entries take, with hard links counted once.</summary>

@@ -1,9 +1,9 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using SwarmNet.Linux;
-using Listing = System.Collections.Generic.Dictionary<string, SwarmNet.Features.Migration.FileStatus>;
+using Listing = System.Collections.Generic.Dictionary<string, SwarmNet.Features.Volumes.Copying.FileStatus>;
 
-namespace SwarmNet.Features.Migration;
+namespace SwarmNet.Features.Volumes.Copying;
 
 /// <summary>
 /// Makes a folder equal to another with rsync, and compares the two byte by byte. rsync trusts sizes and modification times, which a
@@ -43,7 +43,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     public TimeSpan Margin { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// One pass. Unless <paramref name="isLive"/>, the target is equal and on disk, or this throws <see cref="MigrationException"/>.
+    /// One pass. Unless <paramref name="isLive"/>, the target is equal and on disk, or this throws <see cref="CopyException"/>.
     /// </summary>
     /// <returns>The size of the files that were copied.</returns>
     public long Run(bool isLive, CancellationToken cancellationToken = default)
@@ -72,7 +72,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         var equal = originals.Keys.Where(path => IsKnown(path) || IsEqual(path, originals[path], copies, isLive)).ToList();
         if (!isLive && FindDifference(originals, copies, equal) is { } difference)
         {
-            throw new MigrationException(
+            throw new CopyException(
                 $"The copy of {source}{difference} differs from it. Stop what still writes there, and run the command again.");
         }
 
@@ -81,7 +81,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
             && copies.TryGetValue(path, out var copy) && !HasSameMetadata(path, originals[path], copy, isLive)
             && FileListing.StatusOf(source + path) == originals[path]) is { } lost)
         {
-            throw new MigrationException(
+            throw new CopyException(
                 $"The owner, mode or attributes of {source}{lost} are not kept in {target}. "
                 + "Give the data root a file system that keeps them.");
         }
@@ -109,7 +109,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
 
         if (FindChange(originals) is { } changed)
         {
-            throw new MigrationException($"{source}{changed} changed during the freeze: stop what writes there from outside a container");
+            throw new CopyException($"{source}{changed} changed during the freeze: stop what writes there from outside a container");
         }
 
         bool IsKnown(string path) => IsRecorded(path, originals, copies, known);
@@ -151,7 +151,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     {
         var (code, errors) = ChildProgram.RunAsync(
             new(command[0], command[1..]),
-            reason => new MigrationException($"Copying a volume needs flock, of the package util-linux: {reason}"),
+            reason => new CopyException($"Copying a volume needs flock, of the package util-linux: {reason}"),
             CancellationToken.None).GetAwaiter().GetResult();
         return (code, errors.Beginning);
     }
@@ -248,7 +248,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
             // A live file can shrink while it is read. An error that stays must show before Docker is stopped.
             if (!isLive || code != PartialTransfer || attempt == 3)
             {
-                throw new MigrationException($"{source} could not be copied to {target}: {string.Join(' ', errors.Split('\n').Take(2))}");
+                throw new CopyException($"{source} could not be copied to {target}: {string.Join(' ', errors.Split('\n').Take(2))}");
             }
         }
     }
