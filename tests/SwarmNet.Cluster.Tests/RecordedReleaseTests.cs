@@ -20,7 +20,7 @@ public sealed class RecordedReleaseTests
     private static readonly string[] _volatile =
     [
         "Version", "UpdatedAt", "State", "Status", "ManagerStatus", "Description", "NetworkSettings", "Containers", "Source",
-        "FeatureLevel", "WireGuard",
+        "FeatureLevel", "WireGuard", "FloatingAddresses",
     ];
 
     private static string Folder => Path.Combine(TestContext.CurrentContext.TestDirectory, "State");
@@ -30,7 +30,7 @@ public sealed class RecordedReleaseTests
 
     [Test]
     public void Every_release_has_a_recording() =>
-        Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a", "0-2-0", "4a0be1aa", "423edcf8" }));
+        Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a", "0-2-0", "4a0be1aa", "423edcf8", "def45cdd" }));
 
     [TestCaseSource(nameof(Releases))]
     public async Task The_state_folder_and_the_backup_open_with_all_their_content(string release)
@@ -63,6 +63,13 @@ public sealed class RecordedReleaseTests
 
             var hasMoves = recorded.Values.Any(name => name.StartsWith("/reads-", StringComparison.Ordinal));
             await (hasMoves ? AssertProtectionsHoldAsync(lab, recorded.Keys) : Task.CompletedTask);
+            var hasStandby = Recorded(host, "services").AsArray().Any(service => (string?)service!["Spec"]!["Name"] == "copied");
+            if (hasStandby)
+            {
+                (await lab.SwarmAsync("node1", "volume", "failover", "copied")).Ok();
+                await AssertSiteIsBackAsync(lab);
+            }
+
             Assert.That(Directory.GetFiles(Path.Combine(host, "state"), "*.damaged*", SearchOption.AllDirectories), Is.Empty);
 
             (await lab.SwarmAsync("node1", ["leave", "--force"])).Ok();
@@ -74,6 +81,11 @@ public sealed class RecordedReleaseTests
                 // The backup knows no generations, so the task waits for the lost node, which might have a later one.
                 (await lab.SwarmAsync("node1", "node", "rm", "--force", "node2")).Ok();
                 await AssertProtectionsHoldAsync(lab, recorded.Keys);
+            }
+
+            if (hasStandby)
+            {
+                await AssertSiteIsBackAsync(lab);
             }
         }
         catch
@@ -130,6 +142,18 @@ public sealed class RecordedReleaseTests
         Assert.That((await lab.SwarmAsync("node1", "ps", "-aq", "-f", "name=^reads-left")).Ok().Text, Is.Empty);
         Assert.That((await lab.SwarmAsync("node1", "why", "reads-left")).Output, Does.Contain("is waiting for volume left"));
         Assert.That((await lab.SwarmAsync("node1", "why", "reads-arrived", "--from", "web")).Output, Does.Contain("policy denies web"));
+    }
+
+    /// <summary>The host holds the floating address, and runs the pinned image on what was the standby copy.</summary>
+    private static async Task AssertSiteIsBackAsync(LabHarness lab)
+    {
+        await LabHarness.UntilAsync(
+            async () => (await lab.OnAsync("node1", "ip", "-o", "address", "show", "to", "10.77.0.99")).Ok().Text.Length > 0,
+            "the host has the floating address");
+        await LabHarness.UntilAsync(
+            async () => (await lab.SwarmAsync("node1", "ps", "-q", "-f", "name=^copied")).Lines is [var id]
+                && (await lab.SwarmAsync("node1", "logs", id)).Text == "in a pinned image\nin a standby copy",
+            "a task reads the standby copy", state: async () => (await lab.SwarmAsync("node1", "why", "copied")).Output);
     }
 
     private static async Task AssertSameAsync(LabHarness lab, string host, IEnumerable<string> kinds)

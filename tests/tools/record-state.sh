@@ -2,7 +2,8 @@
 # Records what a release writes to disk, for the tests that later releases open it: record-state.sh SWARM NAME.
 # Run it once for each release, with that release's program. The archive State/release-NAME.tar.xz holds:
 #   state/        the state folder of a single manager whose containers were running. If the release can, it uses WireGuard, and has a
-#                 network policy, the current copy of a moved volume and the old copy of another.
+#                 network policy, the current copy of a moved volume and the old copy of another. It also holds a floating address, and
+#                 has the standby copy and the pinned image of a service whose host is down.
 #   swarm.backup  a backup of the same moment
 #   api/          what the release itself answered about every object
 set -euo pipefail
@@ -25,6 +26,7 @@ has_logged() { [ "$(on service logs --raw web | grep -c 'a later secret')" = 2 ]
 is_running() { [ "$(on service ls -f name=web --format '{{.Replicas}}')" = 2/2 ]; }
 is_down() { [ "$(on node inspect --format '{{.Status.State}}' node2)" = down ]; }
 has_read() { [ "$(on service logs --raw reads-arrived)" = "after the move" ]; }
+has_standby() { on why copied | grep 'has a standby copy on node1' >/dev/null; }
 has_snapshot() { find "$node/state/swarm/raft/snapshots" -name '*.snap' ! -name '0000000000000000.snap' | grep -q .; }
 
 # The certificates are valid for as long as the root is.
@@ -92,6 +94,19 @@ if on volume --help | grep '^  move ' >/dev/null; then
         on volume move "$volume" "$to"
         echo "after the move" >"/var/lib/swarmnet-labs/$lab/$to/state/volumes/$volume/_data/file"
     done
+    if on volume --help | grep '^  failover ' >/dev/null; then
+        on update --floating-address 10.77.0.99
+        echo "in a pinned image" >"$work/pinned"
+        tar cC "$work" show pinned | on import - localhost/pinned
+        echo "in a standby copy" >"$work/file"
+        tar cC "$work" file | on volume import --node node2 copied
+        on service create --quiet --name copied --label swarmnet.volume-copy-every=1h --mount source=copied,target=/data \
+            --stop-grace-period 0s localhost/pinned /show /pinned /data/file
+        wait_for has_standby
+
+        # From here on, only the pin leads to the service's image.
+        on tag show localhost/pinned
+    fi
     "$swarm" lab stop --name $lab --power-off node2
     wait_for is_down
     for volume in arrived left; do

@@ -1,6 +1,6 @@
 namespace SwarmNet.Cluster.Tests.Upgrades;
 
-/// <summary>Standby copies and a floating address beside hosts of the latest release, which knows neither.</summary>
+/// <summary>Standby copies and a floating address beside hosts of release 423edcf8, which knows neither.</summary>
 [Category("Kernel")]
 [Category("Long")]
 public sealed class FailoverUpgradeTests

@@ -7,20 +7,21 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 
 /// <summary>Three managers and two workers of an earlier release are upgraded host by host, under request load.</summary>
 /// <remarks>
-/// The resolver of a74896d is part of its daemon, so its clients ask the VIP by address. The latest release also runs over WireGuard, with
-/// a network policy and a moved volume, and its hosts go back and forward again.
+/// The resolver of a74896d is part of its daemon, so its clients ask the VIP by address. Releases that have WireGuard run over it, with
+/// a network policy and a moved volume, and their hosts go back and forward again. The latest also runs a <see cref="StandbySite"/>.
 /// </remarks>
 [Category("Kernel")]
 [Category("Long")]
 [NonParallelizable]
 [TestFixture(Latest, "0.2.0", true, Category = "LatestRelease")]
+[TestFixture("423edcf8", "0.2.0", true)]
 [TestFixture("4a0be1aa", "0.2.0", true)]
 [TestFixture("3f2d159", "0.2.0", true)]
 [TestFixture("6700f8a", "0.1.0+6700f8a", true)]
 [TestFixture("a74896d", "0.1.0+a74896d", false)]
 public sealed class RollingUpgradeTests(string release, string version, bool resolvesWithoutDaemon)
 {
-    private const string Latest = "423edcf8";
+    private const string Latest = "def45cdd";
     private const string Echo = "nc -ll -p 81 -e sh -c 'echo $(hostname) $NODE; exec cat'";
     private const string NodeVariable = "NODE={{.Node.Hostname}}";
 
@@ -29,7 +30,10 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
 
     private LabHarness _lab = null!;
     private ProtectedLedger? _ledger;
+    private StandbySite? _site;
     private int _steps;
+
+    private bool HasWireGuard => release is Latest or "423edcf8";
 
     private string OldBinary => Path.Combine(LabHarness.Repository, "artifacts", "releases", release, "swarm");
 
@@ -61,7 +65,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             await ChangeEverythingAsync("old-leader", await ElectAsync("node1", "node2"));
             await ChangeEverythingAsync("new-leader", await ElectAsync("node3"));
             await AssertSkewIsShownAsync();
-            if (release != Latest)
+            if (!HasWireGuard)
             {
                 Assert.That((await lab.SwarmAsync("node3", "update", "--wireguard")).Error, Does.Contain("needs feature level"));
             }
@@ -69,6 +73,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             // An old manager now serves what it has replicated from the new leader, and from a snapshot of that.
             await ChangeEverythingAsync("old-again", await ElectAsync("node1", "node2"));
             await UpgradeAsync("node4");
+            await (_site?.AssertCopiesGoOnAsync() ?? Task.CompletedTask);
             await UpgradeAsync("node2");
             await ChangeEverythingAsync("new-again", await ElectAsync("node2", "node3"));
             await UpgradeAsync("node1");
@@ -84,6 +89,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
                 await _ledger.MoveAsync();
             }
 
+            await (_site?.AssertCopiesGoOnAsync() ?? Task.CompletedTask);
             await WireGuardTests.SwitchAsync(lab, s_hosts, isOn: true);
             Note($"{await held.AssertKeptAsync(_ => true)} connections lasted");
             var (mesh, vip) = await load.StopAsync(s_hosts);
@@ -102,6 +108,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
                 Assert.That(doctor.Output, Does.Not.Contain("different versions"));
                 Assert.That(Directory.GetFiles(Path.Combine(lab.Folder, "node5", "state"), "*.damaged", SearchOption.AllDirectories), Is.Empty);
             });
+            await (_site?.AssertFailsOverAsync() ?? Task.CompletedTask);
         }
         catch
         {
@@ -132,10 +139,16 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             await RunAsync(host, "run", "-d", "-p", HeldConnections.StandalonePort, "-e", $"NODE={host}", "busybox", "sh", "-c", Echo);
         }
 
-        if (release == Latest)
+        if (HasWireGuard)
         {
             await WireGuardTests.SwitchAsync(_lab, s_hosts, isOn: true);
             await (_ledger = new ProtectedLedger(_lab)).CreateAsync();
+        }
+
+        if (release == Latest)
+        {
+            _site = new StandbySite(_lab);
+            await _site.CreateAsync(OldBinary);
         }
 
         foreach (var host in s_hosts)
@@ -157,6 +170,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
         await SettleAsync(manager);
         await UseDockerThroughEachManagerAsync();
         await (_ledger?.AssertKeptAsync() ?? Task.CompletedTask);
+        await (_site?.AssertKeptAsync() ?? Task.CompletedTask);
     }
 
     private async Task GoBackAndForwardAsync(params string[] hosts)
@@ -174,6 +188,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
         }
 
         await _ledger!.AssertKeptAsync();
+        await (_site?.AssertCopiesGoOnAsync() ?? Task.CompletedTask);
         foreach (var host in hosts)
         {
             await UpgradeAsync(host);
