@@ -169,7 +169,10 @@ public sealed class MainJobTests(string engine)
         (await _lab!.LabAsync(30, "stop", "--power-off", "node3")).Ok();
         await LabHarness.UntilAsync(
             async () => (await _lab!.OnAsync("node1", "swarm", "node", "ls", "--format", "{{.Hostname}} {{.Status}}")).Lines.Contains("node3 Down"), "node3 is Down");
-        Assert.That((await _lab.SwarmAsync("node1", "node", "inspect", "--format", "{{.Status.Message}}", "node3")).Ok().Text, Does.Contain("neither gossip nor the leader"));
+
+        // Gossip usually finds the dead host first. On a busy machine, the heartbeat's timeout may.
+        var reason = (await _lab.SwarmAsync("node1", "node", "inspect", "--format", "{{.Status.Message}}", "node3")).Ok().Text;
+        Assert.That(reason, Does.StartWith("heartbeat failure"));
         string[] list = ["swarm", "service", "ps", "--filter", "desired-state=running", "--format", "{{.Node}}", "web"];
         await LabHarness.UntilAsync(
             async () => !(await _lab!.OnAsync("node1", list)).Ok().Lines.Contains("node3"), "no task is meant to run on node3");

@@ -39,7 +39,7 @@ public sealed class ManagersTests
     public async Task Every_command_works_on_a_follower_and_without_a_quorum_says_what_is_wrong()
     {
         await using var lab = await LabHarness.SwarmAsync(4, "follow", managers: 3);
-        await lab.NodesAsync("node2", ["node1 Ready Leader", "node2 Ready Reachable", "node3 Ready Reachable", "node4 Ready"]);
+        await AllAreReadyAsync(lab, "node2");
         await StepAsync(ListsAreTheSameAsync, lab);
         await StepAsync(ServicesLiveOnFollowersAsync, lab);
         await StepAsync(TokensAndNodesAsync, lab);
@@ -54,6 +54,12 @@ public sealed class ManagersTests
         TestContext.Out.WriteLine($"{clock.Elapsed.TotalSeconds,5:F1} s {step.Method.Name}");
     }
 
+    /// <summary>Any manager may lead, because a busy machine causes elections. The steps use two managers, so one is a follower.</summary>
+    private static Task AllAreReadyAsync(LabHarness lab, string manager) => LabHarness.UntilAsync(
+        async () => (await lab.NodesAsync(manager)).Select(line => line.Split(' ', 2)[^1]).Order(StringComparer.Ordinal).ToList()
+            is ["Ready", "Ready Leader", "Ready Reachable", "Ready Reachable"],
+        $"{manager} shows a leader, two followers and a worker", state: async () => string.Join(", ", await lab.NodesAsync(manager)));
+
     private static async Task JoinAsync(LabHarness lab)
     {
         (await lab.SwarmAsync("node1", "init", "--advertise-addr", "10.77.0.11")).Ok();
@@ -64,7 +70,7 @@ public sealed class ManagersTests
         await lab.JoinAsync("node4", worker, "10.77.0.12:2377", "worker");
         foreach (var node in _managers)
         {
-            await lab.NodesAsync(node, ["node1 Ready Leader", "node2 Ready Reachable", "node3 Ready Reachable", "node4 Ready"]);
+            await AllAreReadyAsync(lab, node);
         }
 
         foreach (var node in _managers.Append("node4"))
@@ -158,7 +164,8 @@ public sealed class ManagersTests
         Assert.That(
             (await lab.SwarmAsync("node3", "info", "--format", "{{.Swarm.ControlAvailable}} {{.Swarm.Nodes}} {{.Swarm.Managers}} {{len .Swarm.RemoteManagers}} {{.Swarm.Error}}")).Ok().Text,
             Is.EqualTo("true 4 3 3 "));
-        Assert.That((await lab.SwarmAsync("node3", "node", "inspect", "self", "--pretty")).Ok().Text, Does.Contain(" Raft Status:\t\tReachable\n Leader:\t\tNo\n"));
+        var follower = await lab.LeaderAsync(_managers) == "node3" ? "node2" : "node3";
+        Assert.That((await lab.SwarmAsync(follower, "node", "inspect", "self", "--pretty")).Ok().Text, Does.Contain(" Raft Status:\t\tReachable\n Leader:\t\tNo\n"));
     }
 
     private static async Task ServicesLiveOnFollowersAsync(LabHarness lab)
@@ -205,9 +212,11 @@ public sealed class ManagersTests
 
     private static async Task TheStockClientAsync(LabHarness lab)
     {
+        await AllAreReadyAsync(lab, "node2");
+        var leader = await lab.LeaderAsync("node2");
         Assert.That(
             (await lab.DockerAsync("node2", "node", "ls", "--format", "{{.Hostname}} {{.ManagerStatus}}")).Ok().Lines.Select(line => line.TrimEnd()),
-            Is.EqualTo(new[] { "node1 Leader", "node2 Reachable", "node3 Reachable", "node4" }));
+            Is.EqualTo(_managers.Select(node => node == leader ? $"{node} Leader" : $"{node} Reachable").Append("node4")));
         var create = (await lab.DockerAsync("node2", "service", "create", "--name", "stock", "--replicas", "2", "busybox", "sh", "-c", "echo from $HOSTNAME; exec sleep 1d")).Ok();
         Assert.That(create.Output, Does.Contain("converged"), "the client's own verification");
         await LabHarness.UntilAsync(
