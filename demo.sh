@@ -1,28 +1,59 @@
 #!/usr/bin/env bash
 # Builds SwarmNet, starts a lab of three hosts on this machine and plays a swarm's main job on it, showing each command's output.
 # Without the .NET SDK it takes the file artifacts/swarm/swarm as it is.
-#   ./demo.sh          leaves nothing behind
-#   ./demo.sh --keep   leaves the lab up and says how to use it
+# It installs crun, busybox-static and curl if they are missing.
+#   ./demo.sh            removes the lab at the end
+#   ./demo.sh --keep     leaves the lab up and says how to use it
+#   ./demo.sh --native   compiles the native file that releases ship, which takes several minutes longer
 set -u
 cd "$(dirname "$0")" || exit 1
-keep=0
-case "${1:-}" in
-    --keep) keep=1 ;;
-    '') ;;
-    *) sed -n '2,5p' "$0" | sed 's/^# \{0,1\}//'; exit 2 ;;
-esac
+keep=0 native=0
+for option; do
+    case $option in
+        --keep) keep=1 ;;
+        --native) native=1 ;;
+        *) sed -n '2,/^set -u/s/^# \{0,1\}//p' demo.sh; exit 2 ;;
+    esac
+done
 [ "$(id -u)" = 0 ] || { echo "The demo makes network namespaces: run it as root." >&2; exit 1; }
 
 lab=demo
-export PATH="$PWD/artifacts/swarm:$PATH" DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+folder=$PWD/artifacts/swarm
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+with_progress() { # with_progress COMMAND...: shows its lines with the time so far, and a sign of life when it is silent
+    local line
+    "$@" 2>&1 | while :; do
+        if IFS= read -r -t 15 line; then
+            line=${line% -> /*.dll}
+        elif [ $? -gt 128 ]; then
+            line="  still working ..."
+        else
+            break
+        fi
+        [[ $line == *"Restored /"* || -z $line ]] || printf '%4d s %s\n' $SECONDS "$line"
+    done
+    return "${PIPESTATUS[0]}"
+}
 scripts/install-packages.sh crun busybox-static curl || exit 1
-if command -v dotnet >/dev/null; then
-    echo "building the native file, which takes some minutes the first time ..."
-    scripts/publish.sh || exit 1
-elif [ ! -x artifacts/swarm/swarm ]; then
-    echo "There is no file artifacts/swarm/swarm, and no .NET 10 SDK to build it (https://dotnet.microsoft.com/download)." >&2
-    exit 1
+if ! command -v dotnet >/dev/null; then
+    if [ ! -x "$folder/swarm" ]; then
+        echo "There is no file artifacts/swarm/swarm, and no .NET 10 SDK to build it (https://dotnet.microsoft.com/download)." >&2
+        exit 1
+    fi
+elif [ $native = 1 ]; then
+    echo "Compiling the native file, which takes five minutes or more the first time."
+    with_progress scripts/publish.sh || exit 1
+else
+    echo "Building SwarmNet."
+    with_progress dotnet build src/Cli/SwarmNet.Cli -c Release -v m -clp:NoSummary -p:RunAnalyzers=false || exit 1
+    folder=$PWD/src/Cli/SwarmNet.Cli/bin/Release/net10.0
+    # The managed program finds .NET by itself only in the default place.
+    export DOTNET_ROOT=${DOTNET_ROOT:-$(dotnet --list-runtimes | sed -n '1s#.*\[\(.*\)/shared/.*#\1#p')}
+    # The demo is too short to gain from compiling methods a second time.
+    export DOTNET_TC_CallCountThreshold=0x2000
 fi
+export PATH=$folder:$PATH
+mkdir -p artifacts
 
 bold="" plain=""
 [ -t 1 ] && bold=$(tput bold 2>/dev/null || true) plain=$(tput sgr0 2>/dev/null || true)
@@ -32,7 +63,7 @@ finish() {
     if [ $keep = 1 ] && [ $failures = 0 ]; then
         echo
         echo "The lab \"$lab\" stays up. Use it, for example:"
-        echo "  export PATH=\"$PWD/artifacts/swarm:\$PATH\""
+        echo "  export PATH=\"$folder:\$PATH\"${DOTNET_ROOT:+ DOTNET_ROOT=\"$DOTNET_ROOT\"}"
         echo "  swarm lab status --name $lab"
         echo "  swarm lab exec --name $lab node1 -- swarm service ls"
         echo "  docker -H unix:///var/lib/swarmnet-labs/$lab/node1/run/swarm.sock node ls"
@@ -92,11 +123,12 @@ on node1 -- swarm service ps web
 on node1 -- swarm service inspect --pretty web
 
 say "Every node answers on 8080, and all three replicas take turns"
+ask_six_times() { quiet outside -- sh -c "for _ in 1 2 3 4 5 6; do curl -s -m 5 http://10.77.0.1$1:8080; done"; }
 for n in 1 2 3; do
     echo "${bold}\$ curl http://10.77.0.1$n:8080 (from a client outside, six times)${plain}"
-    for _ in 1 2 3 4 5 6; do quiet outside -- curl -s -m 5 "http://10.77.0.1$n:8080"; done | sort | uniq -c
+    ask_six_times $n | sort | uniq -c
 done
-answers() { for n in 1 2 3; do for _ in 1 2 3 4 5 6; do quiet outside -- curl -s -m 5 "http://10.77.0.1$n:8080"; done; done | sort -u | wc -l; }
+answers() { for n in 1 2 3; do ask_six_times $n; done | sort -u | wc -l; }
 check "three different replicas answered" [ "$(answers)" = 3 ]
 
 say "Names and the virtual address, seen from a client task"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Installs what the tests need, builds, runs the tests, and ends with "N passed, N failed" alone on a line.
+# Except with --quick, it installs about 45 Debian packages, among them Docker Engine, QEMU and Chromium, and leaves them installed.
 #   ./test.sh                     all tests but the long ones (root)
 #   ./test.sh --changed           what the difference from the main branch can affect, without a native compilation (root)
 #   ./test.sh --quick             what needs no root, no Docker and no virtual machine, and is not slow
@@ -13,11 +14,25 @@ set -u
 cd "$(dirname "$0")" || exit 1
 give_up() { echo "$*" >&2; echo "0 passed, 1 failed"; exit 1; }
 lacks() { echo "$*" >&2; exit 1; }
+packages=(
+    crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io
+    docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools wireguard-go tcpdump apparmor zstd jq
+    tzdata musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl ethtool rclone fuse3
+    bind9-utils podman rsync haproxy strace openssh-client openssl
+)
+announce_packages() {
+    local missing
+    missing=$(scripts/install-packages.sh --list "${packages[@]}")
+    [ -n "$missing" ] || return 0
+    echo "This run installs these Debian packages, and leaves them installed: $missing"
+    echo "Some start a service, such as Docker Engine, and single tests install a few more. ./test.sh --quick installs nothing."
+    if [ -t 0 ] && [ -t 1 ]; then
+        echo "Press Ctrl+C within 10 s to stop."
+        sleep 10
+    fi
+}
 install_tools() {
-    scripts/install-packages.sh crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io \
-        docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools wireguard-go tcpdump apparmor zstd jq tzdata \
-        musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl ethtool rclone fuse3 \
-        bind9-utils podman rsync haproxy strace openssh-client openssl || lacks "Packages are missing."
+    scripts/install-packages.sh "${packages[@]}" || lacks "Packages are missing."
     scripts/unpack-packages.sh resolved systemd-resolved || lacks "systemd-resolved is missing."
     # Part of Debian 12's qemu, a package of its own elsewhere.
     [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || lacks "virtiofsd is missing."
@@ -46,6 +61,7 @@ asked=${SWARMNET_TEST_FILTER:-}
 if [ $# = 0 ] && [ -z "$asked" ]; then
     case $mode in whole) benchmarks=allocations ;; long) benchmarks=smoke ;; esac
 fi
+# The same as in tests/quick.runsettings, which plain `dotnet test` uses.
 fast='TestCategory!=Kernel&TestCategory!=Peers&TestCategory!=Guest&TestCategory!=Slow'
 filter='TestCategory!=Long'
 [ $upgrade = 0 ] || filter="($filter|TestCategory=LatestRelease)"
@@ -79,6 +95,7 @@ if [ $mode != quick ]; then
     [ "$(id -u)" = 0 ] || give_up "The tests make network namespaces and containers: run them as root, or those that need no root: ./test.sh --quick"
     [ "$(uname -m)" = x86_64 ] || give_up "Some tests run in a virtual machine for x86_64, and this machine is $(uname -m). Those that need none: ./test.sh --quick"
     command -v apt-get >/dev/null || give_up "The tests take their tools from Debian's or Ubuntu's packages. Those that need none: ./test.sh --quick"
+    announce_packages
     install_tools </dev/null & # beside the build, which needs none of them
     installing=$!
 fi
@@ -163,8 +180,11 @@ slowest() {
 
 guests() { # guests PROJECT...: the guest tests of all in one virtual machine; GuestRun waits for them
     local name start=$SECONDS
-    tests/tools/vm-run.sh --timeout 2800 -- bash -c 'for name; do
-        while [[ $name =~ Agent|Cluster && -n ${SWARMNET_SHIM:-} && ! -e $SWARMNET_SHIM ]]; do sleep 1; done
+    tests/tools/vm-run.sh --timeout 1800 --progress "$results/*.said" -- bash -c 'for name; do
+        while [[ $name =~ Agent|Cluster && -n ${SWARMNET_SHIM:-} && ! -e $SWARMNET_SHIM ]]; do
+            echo "waiting for the native file" >>"$SWARMNET_GUEST_RESULTS/$name.said"
+            sleep 1
+        done
         DOTNET_TieredPGO=0 DOTNET_EnableDiagnostics=0 dotnet "tests/$name/bin/Release/net10.0/$name.dll" "$SWARMNET_GUEST_RESULTS/$name.jsonl" >"$SWARMNET_GUEST_RESULTS/$name.said" 2>&1
         echo "the guest tests ended with $?" >>"$SWARMNET_GUEST_RESULTS/$name.said"
         mv "$SWARMNET_GUEST_RESULTS/$name.said" "$SWARMNET_GUEST_RESULTS/$name.ended"

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Installs the Debian or Ubuntu packages named as arguments that are missing. Quiet when all are there. Nothing is ever removed: what cannot be
-# installed beside the packages that this machine has is an error.
+# installed beside the packages that this machine has is an error. With --list as the first argument, it only prints the missing ones.
 set -eu
+lists=0
+[ "${1:-}" != --list ] || { lists=1; shift; }
 has() { # whether a package is there, or its programs are from elsewhere (Docker's own packages instead of docker.io)
     case "$1" in
         docker.io) command -v dockerd && command -v docker ;;
@@ -11,6 +13,7 @@ has() { # whether a package is there, or its programs are from elsewhere (Docker
 missing=()
 for p in "$@"; do has "$p" || missing+=("$p"); done
 [ ${#missing[@]} -gt 0 ] || exit 0
+[ $lists = 0 ] || { echo "${missing[*]}"; exit 0; }
 if [ "$(id -u)" != 0 ]; then
     echo "These packages are missing: ${missing[*]}. Install them as root: apt-get install ${missing[*]}" >&2
     exit 1

@@ -7,6 +7,7 @@ namespace SwarmNet.Testing;
 /// <summary>The host's side: starts the guest when the first outcome is asked for, once per process.</summary>
 internal static class GuestRun
 {
+    /// <summary>The guest is stopped when no test has ended for so long.</summary>
     private const int LimitSeconds = 1800;
 
     /// <summary>A folder, where somebody has started the guest already, for several assemblies: X.Tests.ended comes when X.Tests.jsonl is complete.</summary>
@@ -69,7 +70,11 @@ internal static class GuestRun
         string file = Path.Combine(Path.GetTempPath(), $"swarmnet-guest-{Environment.ProcessId}-{Guid.NewGuid():N}.jsonl");
         string dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
         var start = new ProcessStartInfo(
-            Runner(), [.. options, "--timeout", LimitSeconds.ToString(), "--", dotnet, typeof(GuestRun).Assembly.Location, file, .. pattern])
+            Runner(),
+            [
+                .. options, "--timeout", LimitSeconds.ToString(), "--progress", file,
+                "--", dotnet, typeof(GuestRun).Assembly.Location, file, .. pattern,
+            ])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -8,6 +8,7 @@
 #   --mem SIZE        guest memory (default 1G)
 #   --cpus N          number of CPUs (default 1)
 #   --timeout SECS    hard limit for the whole run, boot included (default 600; exit code 124)
+#   --progress GLOB   the limit starts again whenever one of these files changes its size, so it limits the time without progress
 #   --modules "A B"   modules to load before the command (all others load on demand: request_module works)
 #   --newer-kernel    Debian 12's optional Linux 6.12, which has tcx, in place of its 6.1
 #   --kernel-log      print the guest kernel log to stderr at the end
@@ -23,10 +24,11 @@
 # Debian or Ubuntu packages needed: qemu-system-x86 kmod busybox-static iproute2 procps (and an apt that can download the kernel's packages); virtiofsd where
 # QEMU comes without it.
 set -u
-mem=1G cpus=1 limit=600 modules= klog=0 keep=0 prepare=0 kernel=kernel names=(linux-image-cloud-amd64 linux-image-virtual)
+mem=1G cpus=1 limit=600 progress= modules= klog=0 keep=0 prepare=0 kernel=kernel names=(linux-image-cloud-amd64 linux-image-virtual)
 while [ $# -gt 0 ]; do case "$1" in
   --mem) mem=$2; shift 2;; --cpus) cpus=$2; shift 2;; --timeout) limit=$2; shift 2;;
   --modules) modules=$2; shift 2;; --kernel-log) klog=1; shift;; --keep) keep=1; shift;; --prepare) prepare=1; shift;;
+  --progress) progress=$2; shift 2;;
   --newer-kernel) kernel=kernel-6.12 names=(linux-image-6.12-cloud-amd64); shift;;
   -h|--help) sed -n '2,/^set -u/p' "$0" | sed '$d;s/^# \{0,1\}//'; exit 0;;
   --) shift; break;; -*) echo "vm-run: unknown option $1" >&2; exit 2;; *) break;;
@@ -120,10 +122,15 @@ tail -q -s 0.1 -c +1 -f --pid=$vm "$run/err" >&2 & t2=$!
 cleanup() { kill -KILL $vm 2>/dev/null; wait $vm 2>/dev/null; kill -KILL $fs 2>/dev/null; wait $fs $t1 $t2 2>/dev/null
   if [ $keep = 1 ]; then echo "vm-run: kept $run" >&2; else rm -rf "$run"; fi; }
 trap 'cleanup; exit 130' INT TERM HUP
-rc=
+rc= sizes= looked=0 advanced=0
 while kill -0 $vm 2>/dev/null; do
   if [ -s "$run/rc" ]; then rc=$(cat "$run/rc"); break; fi
-  if [ $SECONDS -ge "$limit" ]; then rc=124; echo "vm-run: time limit of ${limit}s" >&2; break; fi
+  if [ -n "$progress" ] && [ $SECONDS != $looked ]; then
+    looked=$SECONDS before=$sizes
+    sizes=$(compgen -G "$progress" | xargs -r -d '\n' stat -c '%n %s' 2>/dev/null)
+    [ "$sizes" = "$before" ] || advanced=$SECONDS
+  fi
+  if [ $((SECONDS - advanced)) -ge "$limit" ]; then rc=124; echo "vm-run: time limit of ${limit}s${progress:+ without progress}" >&2; break; fi
   sleep 0.05
 done
 [ -z "$rc" ] && [ -s "$run/rc" ] && rc=$(cat "$run/rc")
