@@ -149,7 +149,8 @@ public sealed class RegistryTests
         await ShowsAsync($"container inspect --format '{{{{.HostConfig.Privileged}}}}' $({docker} ps -aq --filter name=^probe)", "true");
 
         Task ShowsAsync(string line, string text) => LabHarness.UntilAsync(
-            async () => (await lab.OnAsync("node1", "sh", "-c", $"{docker} {line}")).Output.Contains(text, StringComparison.Ordinal), $"{line} shows {text}");
+            async () => (await lab.OnAsync("node1", "sh", "-c", $"{docker} {line}")).Output.Contains(text, StringComparison.Ordinal), $"{line} shows {text}",
+            state: () => DockerAsync("node1", "service ps --no-trunc probe"));
 
         async Task<string> DockerAsync(string node, string line) => (await lab.OnAsync(node, "sh", "-c", $"{docker} {line}")).Ok().Text;
     }

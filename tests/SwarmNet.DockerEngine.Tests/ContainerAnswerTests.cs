@@ -45,7 +45,7 @@ public sealed class ContainerAnswerTests
         Assert.That((container.Hostname, container.Config.Spec.Hosts.Single(), PauseRequest.KeptIn(container.Labels) is not null), Is.EqualTo(("h1", "10.1.1.1 db", hasPause)));
     }
 
-    private static JsonObject Answer(string runtime, string owner, string? files)
+    internal static JsonObject Answer(string runtime, string owner, string? files)
     {
         var labels = new JsonObject { ["swarmnet.owner"] = owner };
         if (files is not null)

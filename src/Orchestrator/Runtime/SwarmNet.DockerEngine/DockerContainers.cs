@@ -20,6 +20,8 @@ namespace SwarmNet.DockerEngine;
 /// </summary>
 public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposable
 {
+    private static readonly TimeSpan s_createGrace = TimeSpan.FromSeconds(30);
+
     private readonly DockerEngineOptions _options;
     private readonly DockerApi _engine;
     private readonly NamespaceRuntime _runtime;
@@ -145,8 +147,14 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
             PauseRequest.Share(request);
         }
 
-        var made = await _engine.AskAsync(HttpMethod.Post, "/containers/create?name=" + Uri.EscapeDataString(config.Name), cancellationToken, request);
-        return await LookForAsync(EngineMessage.Text(made?["Id"]), cancellationToken) ?? throw new ContainerException($"container {config.Name} was removed at once", ContainerError.NotFound);
+        // The engine makes the container even if its client has gone. A caller that did not learn of it would find its name taken.
+        cancellationToken.ThrowIfCancellationRequested();
+        using var ending = new CancellationTokenSource();
+        await using var grace = cancellationToken.Register(() => ending.CancelAfter(s_createGrace));
+        var path = "/containers/create?name=" + Uri.EscapeDataString(config.Name);
+        var made = await _engine.AskAsync(HttpMethod.Post, path, ending.Token, request);
+        return await LookForAsync(EngineMessage.Text(made?["Id"]), ending.Token)
+            ?? throw new ContainerException($"container {config.Name} was removed at once", ContainerError.NotFound);
     }
 
     /// <inheritdoc />
