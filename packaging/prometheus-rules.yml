@@ -64,6 +64,22 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Port {{ $labels.server_port }} finds no task. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmFloatingAddressNotHeld
+        expr: >-
+          max without (instance) (swarmnet_floating_address_held == 0
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node holds the floating address {{ $labels.address }}. Run `swarm why`."
+      - alert: SwarmFloatingAddressProblem
+        expr: >-
+          max without (instance) (swarmnet_floating_address_problems > 0
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The floating address {{ $labels.address }} or one of its candidates has a problem. Run `swarm why`."
       - alert: SwarmJobFailed
         expr: >-
           max without (instance) (swarmnet_service_job_failed == 1

@@ -14,13 +14,98 @@ public sealed class ElectionTests
         {
             var (lan, holder) = Settled(seed, 3, probes);
             holder.IsFrozen = true;
-            lan.Run(2.6, () => Assert.That(lan.Holders, Has.Count.AtMost(1), $"seed {seed}"));
+            lan.Run(3.6, () => Assert.That(lan.Holders, Has.Count.AtMost(1), $"seed {seed}"));
             var next = lan.Holders.Single();
             Assert.That((next != holder, lan.Routers[0]), Is.EqualTo((true, next)), $"seed {seed}");
 
             holder.IsFrozen = false;
             lan.Run(5, () => Assert.That(lan.Holders.Single(), Is.SameAs(next), $"seed {seed}"));
         }
+    }
+
+    [Test]
+    public void A_dead_holder_is_replaced_without_waiting_for_a_late_kernel()
+    {
+        foreach (var seed in Seeds(50))
+        {
+            var (lan, holder) = Settled(seed, 3);
+            Kill(holder);
+            lan.Run(2.6);
+            Assert.That(lan.Holders, Has.Count.EqualTo(1), $"seed {seed}");
+        }
+    }
+
+    [Test]
+    public void A_host_that_claims_in_a_partition_and_dies_does_not_keep_the_traffic([Values(2, 3, 5)] int hosts, [Values] bool wasHolder)
+    {
+        foreach (var seed in Seeds(5))
+        {
+            var (lan, holder) = Settled(seed, hosts, probes: false);
+            var alone = wasHolder ? holder : lan.Hosts.First(host => host != holder);
+            alone.Side = 1;
+            lan.Run(4 + lan.Random.Next(30));
+
+            // A claim may take 30 s.
+            lan.Provider = alone;
+            Kill(alone);
+            lan.Run(21);
+            Assert.That(lan.Provider, Is.SameAs(lan.Holders.Single()), $"seed {seed}");
+        }
+    }
+
+    [Test]
+    public void Only_the_larger_side_repeats_its_claim_and_only_until_all_are_back([Values] bool cutsHolderOff)
+    {
+        var (lan, holder) = Settled(1, 3, probes: false);
+        var alone = cutsHolderOff ? holder : lan.Hosts.First(host => host != holder);
+        alone.Side = 1;
+        lan.Run(10);
+        lan.Run(100, () => Assert.That(lan.Provider, Is.Not.SameAs(alone)));
+
+        alone.Side = 0;
+        lan.Run(2);
+        var claims = lan.Hosts.Sum(host => host.Claims);
+        lan.Run(310);
+        Assert.That(lan.Hosts.Sum(host => host.Claims), Is.EqualTo(claims).And.LessThan(10));
+    }
+
+    [Test]
+    public void A_holder_claims_again_after_its_restart()
+    {
+        var (lan, holder) = Settled(1, 1, probes: false);
+        lan.Suspend(holder, TimeSpan.FromSeconds(12));
+        lan.Provider = null;
+        lan.Start(holder);
+        lan.Run(1);
+        Assert.That(lan.Provider, Is.SameAs(holder));
+    }
+
+    [Test]
+    public void Hosts_of_one_name_notice_that_and_elect_one_holder([Values(2, 3)] int namesakes, [Values] bool probes)
+    {
+        foreach (var seed in Seeds(30))
+        {
+            var lan = new SimLan(seed, 3, probes, namesakes);
+            lan.Run(8, () => Assert.That(lan.Holders, Has.Count.AtMost(1), $"seed {seed}"));
+            Assert.That(lan.Hosts.Count(host => host.Election!.Namesake is not null), Is.EqualTo(namesakes), $"seed {seed}");
+            Kill(lan.Holders.Single());
+            lan.Run(4, () => Assert.That(lan.Holders, Has.Count.AtMost(1), $"seed {seed}"));
+            Assert.That(lan.Holders, Has.Count.EqualTo(1), $"seed {seed}");
+        }
+    }
+
+    [Test]
+    public void The_previous_key_counts_only_during_the_overlap([Values(59, 60)] int seconds)
+    {
+        var (old, changed) = (new KeyRing("old"u8.ToArray()), new KeyRing("old"u8.ToArray()));
+        var fresh = new KeyRing("new"u8.ToArray());
+        var now = TimeSpan.FromSeconds(seconds);
+        changed.Change("new"u8.ToArray(), TimeSpan.FromSeconds(60));
+        Assert.That(new[] { Hears(old, changed), Hears(changed, old) }, Is.All.EqualTo(seconds < 60));
+        Assert.That(new[] { Hears(fresh, changed), Hears(changed, fresh) }, Is.All.True);
+
+        bool Hears(KeyRing receiver, KeyRing sender) => sender.Sign(new(1, 2, 3, Fitness.Willing), IPAddress.Loopback, now)
+            .Any(packet => receiver.Verify(packet, now) is not null);
     }
 
     [Test]
@@ -58,7 +143,7 @@ public sealed class ElectionTests
         lan.Run(20, () => Assert.That(lan.Holders.Single(), Is.SameAs(holder)));
 
         lan.Suspend(holder, TimeSpan.FromSeconds(12));
-        lan.Run(12.7, () => Assert.That(lan.Holders, Has.Count.AtMost(1)));
+        lan.Run(probes ? 12.7 : 13.3, () => Assert.That(lan.Holders, Has.Count.AtMost(1)));
         Assert.That(lan.Holders.Single(), Is.Not.SameAs(holder));
     }
 
@@ -166,7 +251,7 @@ public sealed class ElectionTests
     public void Only_so_many_hosts_are_remembered()
     {
         var election = new Election(0, 0, holds: false, probes: true, TimeSpan.Zero);
-        var heard = Enumerable.Range(1, 100).Count(host => election.Hear(new((ulong)host, 0, 0, Fitness.Willing), TimeSpan.Zero));
+        var heard = Enumerable.Range(1, 100).Count(host => election.Hear(new((ulong)host, 1, 0, Fitness.Willing), TimeSpan.Zero));
         Assert.That(heard, Is.EqualTo(FloatingHost.MaxPeers));
     }
 
@@ -176,6 +261,8 @@ public sealed class ElectionTests
         lan.Run(6 + lan.Random.NextDouble(), () => Assert.That(lan.Holders, Has.Count.AtMost(1)));
         return (lan, lan.Holders.Single());
     }
+
+    private static void Kill(SimHost host) => (host.Election, host.LeaseUntil) = (null, default);
 
     private static void Disturb(SimLan lan, SimHost host)
     {

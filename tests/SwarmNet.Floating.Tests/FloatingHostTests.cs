@@ -105,6 +105,51 @@ public sealed class FloatingHostTests(string prefix, int prefixLength)
         Assert.That(failing.Status[0], Has.Property("IsHeld").False.And.Property("Obstacle").EqualTo(FloatingObstacle.Failure));
     }
 
+    [Test]
+    public async Task A_duplicate_name_and_a_wrong_key_are_named()
+    {
+        FloatingHost[] hosts = [Open(0, name: "twin"), Open(1, name: "twin")];
+        await UntilAsync(() => hosts.Count(IsHolder) == 1 && hosts[0].Status[0].Problem == $"the peer {Own(1)} is also named twin");
+
+        var key = "another secret of the hosts"u8.ToArray();
+        hosts[0].ChangeKey(key, TimeSpan.Zero);
+        await UntilAsync(() => hosts[0].Status[0].Problem == $"the peer {Own(1)} signs its heartbeats with another key");
+        await UntilAsync(() => hosts[1].Status[0].Obstacle == FloatingObstacle.WrongKey);
+
+        hosts[1].ChangeKey(key, TimeSpan.Zero);
+        await UntilAsync(() => hosts.All(host => host.Status[0].Obstacle == FloatingObstacle.DuplicateName) && HasIt(0) != HasIt(1));
+    }
+
+    [Test]
+    public async Task The_address_is_no_source_after_the_host_has_got_its_own_again([Values] bool hadSubnet)
+    {
+        var own = new AddressEntry { Link = Link, Address = Own(0), PrefixLength = prefixLength, AddressFlags = AddressFlags.NoDad };
+        var single = own with { PrefixLength = 8 * Own(0).GetAddressBytes().Length };
+        if (!hadSubnet)
+        {
+            Replace(own);
+        }
+
+        var host = Open(0);
+        await UntilAsync(() => IsHolder(host));
+        Replace(hadSubnet ? own : single);
+
+        // A host that had a subnet is corrected at the next renewal.
+        await UntilAsync(() => !hadSubnet || Source().Equals(Own(0)));
+        Assert.That(Source(), Is.EqualTo(Own(0)));
+        await AssertAnswersAsync(0);
+
+        void Replace(AddressEntry old) => Change(0, new RtnetlinkBatch().DeleteAddress(old).AddAddress(single)
+            .ReplaceRoute(new RouteEntry { Destination = IPNetwork.Parse($"{prefix}0/{prefixLength}"), Link = Link }));
+
+        IPAddress Source()
+        {
+            using var socket = _namespaces[0].CreateSocket(Floating.AddressFamily, SocketType.Dgram);
+            socket.Connect(Own(2), 9);
+            return ((IPEndPoint)socket.LocalEndPoint!).Address;
+        }
+    }
+
     private static bool IsHolder(FloatingHost host) => host.Status[0].IsHeld;
 
     private static async Task UntilAsync(Func<bool> condition)
@@ -118,10 +163,10 @@ public sealed class FloatingHostTests(string prefix, int prefixLength)
 
     private IPAddress Own(int host) => IPAddress.Parse($"{prefix}{host + 1}");
 
-    private FloatingHost Open(int number, Func<IPAddress, CancellationToken, Task>? claim = null)
+    private FloatingHost Open(int number, Func<IPAddress, CancellationToken, Task>? claim = null, string? name = null)
     {
-        _hosts.Add(
-            FloatingHost.Open(new() { Name = $"{number}", Key = new byte[16], Namespace = _namespaces[number], ClaimAsync = claim }));
+        _hosts.Add(FloatingHost.Open(
+            new() { Name = name ?? $"{number}", Key = new byte[16], Namespace = _namespaces[number], ClaimAsync = claim }));
         _hosts[^1].Apply(new FloatingAddress(Floating, [Own(1 - number)]));
         return _hosts[^1];
     }

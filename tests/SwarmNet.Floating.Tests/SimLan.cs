@@ -28,12 +28,15 @@ internal sealed class SimLan
 {
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);
 
+    // How late a kernel may remove an address. With two addresses, 1060 ms were measured.
+    private const int ExpiryDelayMs = 1100;
+
     private readonly bool _probes;
 
-    public SimLan(int seed, int hosts, bool probes = true)
+    public SimLan(int seed, int hosts, bool probes = true, int namesakes = 0)
     {
         (Random, _probes) = (new Random(seed), probes);
-        Hosts = [.. Enumerable.Range(0, hosts).Select(_ => new SimHost((ulong)Random.NextInt64()))];
+        Hosts = [.. Enumerable.Range(0, hosts).Select(number => new SimHost(number < namesakes ? 1UL << 62 : (ulong)Random.NextInt64()))];
         Hosts.ForEach(Start);
     }
 
@@ -47,6 +50,9 @@ internal sealed class SimLan
 
     /// <summary>A firewall drops all heartbeats.</summary>
     public bool IsDeaf { get; set; }
+
+    /// <summary>Where a cloud sends the traffic: to the host that has claimed last, on either side.</summary>
+    public SimHost? Provider { get; set; }
 
     public bool HasStranger { get; set; }
 
@@ -107,12 +113,13 @@ internal sealed class SimLan
 
         if (duties.HasFlag(Duties.Renew))
         {
-            host.LeaseUntil = Now + Election.Lease + TimeSpan.FromMilliseconds(Random.Next(250));
+            host.LeaseUntil = Now + Election.Lease + TimeSpan.FromMilliseconds(Random.Next(ExpiryDelayMs));
         }
 
         if (duties.HasFlag(Duties.Claim))
         {
             (host.Election.IsReady, host.Claims) = (true, host.Claims + 1);
+            Provider = host;
         }
 
         if (duties.HasFlag(Duties.Announce))

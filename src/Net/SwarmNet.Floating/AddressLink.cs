@@ -52,12 +52,30 @@ internal sealed class AddressLink(IPAddress address, Rtnetlink routes, FloatingH
     public IPAddress? FindNeighbourAddress() => routes.GetAddresses(Index)
         .FirstOrDefault(own => own.Address.AddressFamily == address.AddressFamily && !IsMarked(own))?.Address;
 
-    /// <summary>The address is deprecated from the start, so that the host never chooses it as a source.</summary>
-    public void Renew(TimeSpan lease) => routes.Execute(new RtnetlinkBatch().ReplaceAddress(Entry() with
+    /// <summary>The host must never choose the address as a source. Deprecation ensures that for IPv6, and the scope for IPv4.</summary>
+    public void Renew(TimeSpan lease)
     {
-        AddressFlags = AddressFlags.NoPrefixRoute | (_isIPv6 ? AddressFlags.NoDad : 0),
-        LifetimeSeconds = (0, (uint)lease.TotalSeconds),
-    }));
+        var batch = new RtnetlinkBatch();
+        var scope = AddressScope.Universe;
+        if (!_isIPv6)
+        {
+            var present = routes.GetAddresses(Index).Where(entry => entry.Address.AddressFamily == address.AddressFamily).ToList();
+            scope = ScopeAmong(present);
+
+            // Replacing an address does not change its scope.
+            if (present.Exists(entry => IsLease(entry) && entry.AddressScope != scope))
+            {
+                batch.DeleteAddress(Entry(), ignoreMissing: true);
+            }
+        }
+
+        routes.Execute(batch.ReplaceAddress(Entry() with
+        {
+            AddressScope = scope,
+            AddressFlags = AddressFlags.NoPrefixRoute | (_isIPv6 ? AddressFlags.NoDad : 0),
+            LifetimeSeconds = (0, (uint)lease.TotalSeconds),
+        }));
+    }
 
     public void Drop()
     {
@@ -101,6 +119,14 @@ internal sealed class AddressLink(IPAddress address, Rtnetlink routes, FloatingH
             _ = LibC.sendto(socket.Number, packet, announcement.Packet.Length, 0, (sockaddr*)destination, to.Length);
         }
     }
+
+    /// <summary>
+    /// IPv4 takes the link's first global address as the source, unless another's subnet has the gateway (<c>inet_select_addr</c>). It
+    /// skips the scope "host". But that scope lists an address first, where other programs look for the host's own. So the address is
+    /// global as long as it comes after an address with a subnet.
+    /// </summary>
+    private static AddressScope ScopeAmong(List<AddressEntry> present) =>
+        present is [{ PrefixLength: < 32, AddressScope: AddressScope.Universe }, ..] ? AddressScope.Universe : AddressScope.Host;
 
     private static bool IsMarked(AddressEntry entry) =>
         entry.LifetimeSeconds is (0, _) && entry.PrefixLength == 8 * entry.Address.GetAddressBytes().Length;

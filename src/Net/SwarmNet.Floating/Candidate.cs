@@ -17,6 +17,7 @@ internal sealed class Candidate : IDisposable
     private static readonly TimeSpan s_failureMemory = TimeSpan.FromMinutes(10);
 
     private readonly FloatingHostOptions _options;
+    private readonly KeyRing _keys;
     private readonly AddressLink _link;
     private readonly Election _election;
     private readonly Action<IPAddress, byte[]> _send;
@@ -26,13 +27,16 @@ internal sealed class Candidate : IDisposable
     private (IDisposable Table, TimeSpan Until)? _relay;
     private (Task Call, CancellationTokenSource Ending)? _claim;
     private (string Text, TimeSpan Until, Fitness Fitness)? _failure;
+    private (IPAddress From, TimeSpan At)? _wrongKey;
     private TimeSpan? _claimAt;
     private IPAddress? _neighbour;
     private MacAddress? _user;
     private bool _isProbing;
 
-    public Candidate(FloatingAddress wanted, FloatingHostOptions options, Rtnetlink routes, Action<IPAddress, byte[]> send, TimeSpan now)
+    public Candidate(
+        FloatingAddress wanted, FloatingHostOptions options, KeyRing keys, Rtnetlink routes, Action<IPAddress, byte[]> send, TimeSpan now)
     {
+        _keys = keys;
         (Wanted, _options, _send, _link) = (wanted, options, send, new AddressLink(wanted.Address, routes, options));
         var host = BitConverter.ToUInt64(SHA256.HashData(Encoding.UTF8.GetBytes($"{wanted.Address} {options.Name}")));
         _election = new Election(host, (uint)Random.Shared.Next(), _link.TryResume(), probes: options.ClaimAsync is null, now);
@@ -47,12 +51,21 @@ internal sealed class Candidate : IDisposable
 
     public TimeSpan Due => _election.Due;
 
-    public void Hear(Heartbeat heartbeat, IPAddress from, TimeSpan now)
+    /// <summary>False unless the packet has a valid signature.</summary>
+    public bool Hear(ReadOnlySpan<byte> packet, IPAddress from, TimeSpan now)
     {
+        if (_keys.Verify(packet, now) is not { } heartbeat)
+        {
+            NoteWrongKey(from, now);
+            return false;
+        }
+
         if (_election.Hear(heartbeat, now))
         {
             _callers[heartbeat.Host] = (from, now);
         }
+
+        return true;
     }
 
     /// <summary>A failure of the kernel makes the host unable for a while, so that another takes the address.</summary>
@@ -83,7 +96,7 @@ internal sealed class Candidate : IDisposable
         }
 
         (obstacle, problem) = _failure is { } failure ? (FloatingObstacle.Failure, failure.Text)
-            : obstacle == FloatingObstacle.None && _election.IsInUse ? (FloatingObstacle.InUse, $"the machine {_user} answers for it")
+            : obstacle == FloatingObstacle.None ? FindConflict(now)
             : (obstacle, problem);
         Status = new(Wanted.Address, _election.IsReady, obstacle, problem);
     }
@@ -112,6 +125,37 @@ internal sealed class Candidate : IDisposable
     {
         EndClaim();
         EndRelay();
+    }
+
+    /// <summary>A wrong key is named before an address in use, because it makes the holder look like a foreign machine.</summary>
+    private (FloatingObstacle, string) FindConflict(TimeSpan now)
+    {
+        if (_wrongKey is var (peer, at) && now - at < Election.Lease)
+        {
+            return (FloatingObstacle.WrongKey, $"the peer {peer} signs its heartbeats with another key");
+        }
+
+        if (_election.IsInUse)
+        {
+            return (FloatingObstacle.InUse, $"the machine {_user} answers for it");
+        }
+
+        if (_election.Namesake is { } namesake && _callers.TryGetValue(namesake, out var caller))
+        {
+            return (FloatingObstacle.DuplicateName, $"the peer {caller.From} is also named {_options.Name}");
+        }
+
+        return (FloatingObstacle.None, "");
+    }
+
+    /// <summary>Anybody can send such a packet, so it only changes the status. A peer that is changing keys also sends valid ones.</summary>
+    private void NoteWrongKey(IPAddress from, TimeSpan now)
+    {
+        var namesAnother = _wrongKey is var (peer, at) && !peer.Equals(from) && now - at < Election.Lease;
+        if (!namesAnother && Wanted.Peers.Contains(from) && !_callers.Values.Any(caller => caller.From.Equals(from)))
+        {
+            _wrongKey = (from, now);
+        }
     }
 
     private void Do(Duties duties, TimeSpan now)
@@ -217,7 +261,12 @@ internal sealed class Candidate : IDisposable
     private void Send(Heartbeat heartbeat, TimeSpan now)
     {
         _callers.Where(caller => now - caller.Value.At > Election.Lease).ToList().ForEach(caller => _callers.Remove(caller.Key));
-        var packet = heartbeat.Write(Wanted.Address, _options.Key.Span);
-        Wanted.Peers.Union(_callers.Values.Select(caller => caller.From)).ToList().ForEach(peer => _send(peer, packet));
+        foreach (var packet in _keys.Sign(heartbeat, Wanted.Address, now))
+        {
+            foreach (var peer in Wanted.Peers.Union(_callers.Values.Select(caller => caller.From)))
+            {
+                _send(peer, packet);
+            }
+        }
     }
 }

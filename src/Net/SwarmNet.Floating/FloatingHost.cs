@@ -22,6 +22,7 @@ public sealed class FloatingHost : IDisposable
     private readonly Dictionary<IPAddress, Candidate> _candidates = [];
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly FloatingHostOptions _options;
+    private readonly KeyRing _keys;
     private readonly Socket _socket;
     private readonly Rtnetlink _routes;
     private readonly Thread _thread;
@@ -34,6 +35,7 @@ public sealed class FloatingHost : IDisposable
     private FloatingHost(FloatingHostOptions options, Socket socket)
     {
         (_options, _socket, _routes) = (options, socket, Rtnetlink.Open(options.Namespace));
+        _keys = new KeyRing(options.Key);
         _thread = new Thread(Run) { Name = "floating", IsBackground = true };
         _thread.Start();
     }
@@ -82,11 +84,27 @@ public sealed class FloatingHost : IDisposable
             _wanted = [.. addresses.Select(one => one.Address)];
             foreach (var one in addresses)
             {
-                _candidates[one.Address] = _candidates.GetValueOrDefault(one.Address) ?? new Candidate(one, _options, _routes, Send, Now);
+                _candidates[one.Address] =
+                    _candidates.GetValueOrDefault(one.Address) ?? new Candidate(one, _options, _keys, _routes, Send, Now);
                 _candidates[one.Address].Wanted = one;
             }
 
             Step();
+        }
+    }
+
+    /// <summary>
+    /// Changes the key. The previous one is also used and accepted for <paramref name="overlap"/>, so no address moves if all hosts
+    /// change within that time. At most three earlier keys are kept.
+    /// </summary>
+    public void ChangeKey(ReadOnlyMemory<byte> key, TimeSpan overlap)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(key.Length, 16);
+        ArgumentOutOfRangeException.ThrowIfLessThan(overlap, TimeSpan.Zero);
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_isStopped, this);
+            _keys.Change(key, Now + overlap);
         }
     }
 
@@ -181,11 +199,10 @@ public sealed class FloatingHost : IDisposable
             {
                 var from = _socket.LocalEndPoint!;
                 var length = _socket.ReceiveFrom(packet, ref from);
-                if (Heartbeat.TryRead(packet[..length], _options.Key.Span, out var address, out var heartbeat)
+                if (Heartbeat.UnverifiedAddress(packet[..length]) is { } address
                     && _candidates.TryGetValue(address, out var candidate) && from is IPEndPoint { Address: var sender })
                 {
-                    candidate.Hear(heartbeat, sender.IsIPv4MappedToIPv6 ? sender.MapToIPv4() : sender, Now);
-                    hasHeard = true;
+                    hasHeard |= candidate.Hear(packet[..length], sender.IsIPv4MappedToIPv6 ? sender.MapToIPv4() : sender, Now);
                 }
             }
             catch (SocketException)

@@ -19,6 +19,12 @@ public enum FloatingObstacle
 
     /// <summary>The kernel or <see cref="FloatingHostOptions.ClaimAsync"/> has failed.</summary>
     Failure,
+
+    /// <summary>A peer signs its heartbeats with another key, so the two hosts do not hear each other.</summary>
+    WrongKey,
+
+    /// <summary>A peer has this host's name. The hosts still elect one holder.</summary>
+    DuplicateName,
 }
 
 /// <summary>How an address stands on this host.</summary>

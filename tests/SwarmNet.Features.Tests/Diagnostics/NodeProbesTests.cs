@@ -4,6 +4,7 @@ using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Linux;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Netlink;
+using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Probes;
 using static Tmds.Linux.LibC;
 
@@ -32,6 +33,30 @@ public sealed class NodeProbesTests
         time.Advance(TimeSpan.FromMinutes(3));
         Assert.That(() => probes.Collect(0), Throws.InvalidOperationException);
         ProbeTunnel.Open(host, _address, 4789).Dispose();
+    }
+
+    [Test]
+    public async Task Pings_through_the_tunnel_are_answered_until_the_peer_has_stopped_its_own()
+    {
+        var (time, peerAddress) = (new ManualTime(), IPAddress.Parse("192.0.2.2"));
+        using NetworkNamespace host = NetworkNamespace.CreateUnpinned(), peerHost = NetworkNamespace.CreateUnpinned();
+        using Rtnetlink links = Rtnetlink.Open(host), peerLinks = Rtnetlink.Open(peerHost);
+        links.Execute(
+            new RtnetlinkBatch().AddLink(new VethSpec { Name = "eth0", Peer = new VethPeer { Name = "eth0", Namespace = peerHost } }));
+        foreach (var (side, address) in new[] { (links, _address), (peerLinks, peerAddress) })
+        {
+            side.Execute(new RtnetlinkBatch().SetUp("eth0")
+                .AddAddress(new AddressEntry { Link = side.GetLink("eth0").Index, Address = address, PrefixLength = 24 }));
+        }
+
+        using var probes = new NodeProbes(_address, _address, () => null, new ManualTime(), host);
+        using var peer = new NodeProbes(peerAddress, peerAddress, () => null, time, peerHost);
+        var brief = TimeSpan.FromMilliseconds(100);
+        Assert.That(await peer.PingTunnelsAsync([_address], 4789, brief), Is.EqualTo([false]));
+        time.Advance(TimeSpan.FromSeconds(7));
+        Assert.That(await probes.PingTunnelsAsync([peerAddress], 4789, TimeSpan.FromSeconds(30)), Is.EqualTo([true]));
+        time.Advance(TimeSpan.FromSeconds(7));
+        Assert.That(await probes.PingTunnelsAsync([peerAddress], 4789, brief), Is.EqualTo([false]));
     }
 
     [Test]

@@ -39,13 +39,16 @@ internal sealed class Election
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
 
-    // Linux may round the end of an address's lifetime up by a quarter of a second (ADDRCONF_TIMER_FUZZ).
-    private static readonly TimeSpan s_fuzz = TimeSpan.FromMilliseconds(250);
+    // Linux may round the end of an address's lifetime up by a quarter of a second (ADDRCONF_TIMER_FUZZ). It also removes addresses at
+    // most once a second (ADDRCONF_TIMER_FUZZ_MAX), by a coarse timer. Probes find such a late address, and other hosts have to wait.
+    private static readonly TimeSpan s_usualFuzz = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_worstFuzz = TimeSpan.FromMilliseconds(1150);
     private static readonly TimeSpan s_probeGap = TimeSpan.FromMilliseconds(70);
     private static readonly TimeSpan s_supportAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_maxAnnouncementGap = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<ulong, Peer> _peers = [];
+    private readonly ClaimSchedule _claims = new();
     private readonly int _probes;
     private TimeSpan _steppedAt;
     private TimeSpan _quietUntil;
@@ -65,7 +68,10 @@ internal sealed class Election
     public Election(ulong host, uint run, bool holds, bool probes, TimeSpan now)
     {
         (Said, Holds, IsReady, _probes) = (new(host, run, 0, Fitness.Unable), holds, holds, probes ? 3 : 0);
-        (_steppedAt, _quietUntil, _announcementGap) = (now, now + Lease + s_fuzz, s_maxAnnouncementGap);
+        (_steppedAt, _quietUntil, _announcementGap) = (now, now + Lease + Fuzz, s_maxAnnouncementGap);
+
+        // Another host may have claimed the address between the two runs.
+        _mustClaim = holds && !probes;
     }
 
     public bool Holds { get; private set; }
@@ -88,16 +94,33 @@ internal sealed class Election
     public TimeSpan Due => _peers.Values.Select(peer => peer.Until).Append(_quietUntil).Append(Holds ? _announceAt : _sendAt)
         .Where(time => time > _steppedAt).Append(_sendAt).Min();
 
+    /// <summary>A peer that has this host's name; null if there is none.</summary>
+    public ulong? Namesake => _peers.Keys.Where(HasOwnName).Select(host => (ulong?)host).FirstOrDefault();
+
+    private TimeSpan Fuzz => _probes > 0 ? s_usualFuzz : s_worstFuzz;
+
     private IEnumerable<Heartbeat> Heard => _peers.Values.Select(peer => peer.Last);
 
     /// <summary>False if the heartbeat is ignored: this host's own, an overtaken one, or one host too many.</summary>
     public bool Hear(Heartbeat heartbeat, TimeSpan now)
     {
         var old = _peers.GetValueOrDefault(heartbeat.Host);
-        if (heartbeat.Host == Said.Host || (old is null && _peers.Count >= MaxPeers)
+        var isOwn = heartbeat.Run == Said.Run && HasOwnName(heartbeat.Host);
+        if (isOwn || (old is null && _peers.Count >= MaxPeers)
             || (old?.Last.Run == heartbeat.Run && old.Last.Sequence >= heartbeat.Sequence))
         {
             return false;
+        }
+
+        if (heartbeat.Host == Said.Host)
+        {
+            // Hosts of one name would have one rank, and neither would give way. The upper half still shows the name.
+            Said = Said with { Host = Said.Host ^ (Said.Run | 1) };
+        }
+
+        if (old is null)
+        {
+            _claims.PeerFound();
         }
 
         // A host that was out of reach, or has held the address too, may have drawn the traffic to itself.
@@ -105,7 +128,7 @@ internal sealed class Election
         _mustClaim |= Holds && (old is null || (hasYielded && heartbeat.Host != Predecessor?.Host));
         Predecessor = hasYielded && heartbeat.Host == Predecessor?.Host ? null : Predecessor;
         var lease = TimeSpan.FromSeconds(heartbeat.LeaseSeconds);
-        _peers[heartbeat.Host] = new Peer(heartbeat, old?.Since ?? now, now, now + lease + s_fuzz);
+        _peers[heartbeat.Host] = new Peer(heartbeat, old?.Since ?? now, now, now + lease + Fuzz);
         return true;
     }
 
@@ -132,7 +155,12 @@ internal sealed class Election
         }
 
         _steppedAt = now;
-        _peers.Where(peer => peer.Value.Until <= now).ToList().ForEach(peer => _peers.Remove(peer.Key));
+        foreach (var (host, _) in _peers.Where(peer => peer.Value.Until <= now).ToList())
+        {
+            _peers.Remove(host);
+            _claims.PeerLost(_peers.Count, now);
+        }
+
         var own = Describe(fitness, now);
         duties |= !Holds ? Stand(own with { Fitness = fitness }, now) : MustYield(own) ? Drop() : Duties.None;
         if (Holds)
@@ -152,6 +180,8 @@ internal sealed class Election
 
     /// <summary>Of two holders, the one stays that more hosts were hearing, so a host that was cut off gives way.</summary>
     private static (Fitness, bool, byte, ulong) RankOf(Heartbeat holder) => (holder.Fitness, holder.IsReady, holder.Support, holder.Host);
+
+    private bool HasOwnName(ulong host) => host >> 32 == Said.Host >> 32;
 
     private Heartbeat Describe(Fitness fitness, TimeSpan now) => new(Said.Host, Said.Run, Said.Sequence, IsInUse ? Fitness.Unable : fitness)
     {
@@ -213,6 +243,9 @@ internal sealed class Election
     private Duties Hold(TimeSpan now)
     {
         var duties = Duties.None;
+
+        // Where probes work, so do the repeated announcements.
+        _mustClaim |= _probes == 0 && _claims.TakeDue(now);
         if (_mustClaim)
         {
             (duties, _mustClaim, _announceAt, _announcementGap) = (Duties.Claim, false, now, Interval);

@@ -60,6 +60,10 @@ internal readonly record struct Heartbeat(ulong Host, uint Run, uint Sequence, F
         return true;
     }
 
+    /// <summary>The address that a packet is about, without a check of its signature; null if it is no heartbeat.</summary>
+    public static IPAddress? UnverifiedAddress(ReadOnlySpan<byte> packet) =>
+        packet.Length == Length && packet[0] == Version ? ReadAddress(packet[21..]) : null;
+
     public byte[] Write(IPAddress address, ReadOnlySpan<byte> key)
     {
         var packet = new byte[Length];

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
@@ -14,6 +15,7 @@ namespace SwarmNet.Overlay.Probes;
 public sealed class ProbeTunnel : IDisposable
 {
     private const string Name = "probe0";
+    private const int ClosedPort = 9;
 
     private readonly NetworkNamespace _namespace;
     private readonly Rtnetlink _links;
@@ -69,6 +71,34 @@ public sealed class ProbeTunnel : IDisposable
 
     /// <summary>A socket that exchanges frames with those that have the same token. Dispose it before the tunnel.</summary>
     public ProbeSocket Listen(ulong token) => new(this, _namespace, token);
+
+    /// <summary>
+    /// Whether a frame gets to another host's tunnel and back. That host answers only after it has pinged this one. Its kernel answers,
+    /// by refusing a TCP connection, so a busy process causes no loss. The tunnel may be used or disposed before the task has ended.
+    /// </summary>
+    /// <param name="vtep">The other host's tunnel end.</param>
+    /// <param name="timeout">How long to wait for the answer.</param>
+    public async Task<bool> PingAsync(IPAddress vtep, TimeSpan timeout)
+    {
+        if (Toward(vtep) is not { } inner)
+        {
+            return false;
+        }
+
+        using Socket socket = _namespace.CreateSocket(AddressFamily.InterNetwork, SocketType.Stream);
+        Task connecting = socket.ConnectAsync(inner, ClosedPort);
+        await connecting.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (connecting.IsCompleted)
+        {
+            return connecting.Exception?.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+        }
+
+        // On a busy machine the timer may overtake the answer.
+        bool isAnswered = socket.Poll(0, SelectMode.SelectWrite);
+        socket.Close();
+        await connecting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return isAnswered;
+    }
 
     /// <summary>Removes the device, so that the next one can be made at once: a namespace ends some time after its last descriptor.</summary>
     public void Dispose()

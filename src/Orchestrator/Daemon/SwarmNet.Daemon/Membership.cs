@@ -127,7 +127,7 @@ internal sealed class Membership : IAsyncDisposable
             }));
             worker.Reporter = session;
             executor.Attachments!.Session = session;
-            var node = new RunningNode(file.Addresses, network, wireGuard, gossip, executor, database, worker, session);
+            var node = new RunningNode(file.Addresses, network, wireGuard, gossip, executor, database, worker, session, parts);
             foreach (var part in parts)
             {
                 if (part.Attach(node) is { } attached)

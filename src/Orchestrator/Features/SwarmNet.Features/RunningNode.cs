@@ -16,4 +16,5 @@ internal sealed record RunningNode(
     ContainerExecutor Executor,
     TaskDatabase Database,
     Worker Worker,
-    AgentSession Session);
+    AgentSession Session,
+    IReadOnlyList<INodePart> Parts);

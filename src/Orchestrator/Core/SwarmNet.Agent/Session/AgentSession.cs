@@ -248,6 +248,7 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
             if (!_isConnected)
             {
                 (_isConnected, Refusal) = (true, null);
+                Contact.IsRemoved = false;
                 began = _options.Time.GetTimestamp();
                 _managers.ObserveIfKnown(peer, RemoteManagers.Observation);
                 SessionBegan(_logger, peer.Addr, message.SessionId);
@@ -317,12 +318,17 @@ public sealed partial class AgentSession : IStatusReporter, IAsyncDisposable
         _managers.ObserveIfKnown(peer, -RemoteManagers.Observation);
         SessionEnded(_logger, peer.Addr, failure.Reason());
         Refusal = failure is RpcException { StatusCode: StatusCode.AlreadyExists } copy ? copy.Status.Detail : Refusal;
+        Contact.IsRemoved |= IsRemoval(failure);
         _renewer.LookAtClock();
         if (_options.IsJoining && !_established.Task.IsCompleted && IsTlsFailure(failure))
         {
             _established.TrySetException(new CaException($"rpc error: code = {StatusCode.Unavailable} desc = {failure.Reason()}", StatusCode.Unavailable, failure));
         }
     }
+
+    /// <summary>SwarmKit's protocol has no code for this, and managers of all releases use these words.</summary>
+    private static bool IsRemoval(Exception failure) => failure is RpcException { StatusCode: StatusCode.PermissionDenied } refusal
+        && refusal.Status.Detail.Contains("was removed from swarm", StringComparison.Ordinal);
 
     private static bool IsTlsFailure(Exception? failure) => failure is not null && (failure is AuthenticationException || IsTlsFailure(failure.InnerException));
 

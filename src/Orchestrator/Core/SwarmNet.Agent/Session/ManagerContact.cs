@@ -12,6 +12,9 @@ public sealed class ManagerContact(TimeProvider time)
     /// <summary>The period that the leader asked for last; zero before that.</summary>
     public TimeSpan HeartbeatPeriod => new(Volatile.Read(ref _periodTicks));
 
+    /// <summary>Whether a manager has refused the last session because the node was removed from the swarm.</summary>
+    public bool IsRemoved { get; internal set; }
+
     /// <summary>Notes the answer to a heartbeat that was sent at the timestamp <paramref name="sentAt"/>.</summary>
     public void Answered(long sentAt, TimeSpan period)
     {

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -17,7 +16,7 @@ internal sealed class FloatingFeature : ExplainingFeature
 
     public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
         from outcome in FloatingOutcome.All(view, now)
-        from trouble in outcome.Troubles
+        from trouble in outcome.AllTroubles
         let name = trouble.Node is null ? "" : Wording.Name(trouble.Node)
         select new Finding(
             trouble.Node is null ? Finding.Error : Finding.Warning, "floating", name,
@@ -47,7 +46,7 @@ internal sealed class FloatingFeature : ExplainingFeature
         _ = FloatingLabels.Constraints(cluster);
         if (FloatingLabels.Addresses(cluster).Count > 0 && cluster.FloatingKey.IsEmpty)
         {
-            cluster.FloatingKey = ByteString.CopyFrom(RandomNumberGenerator.GetBytes(32));
+            cluster.FloatingKey = FloatingKeys.NewKey();
         }
     }
 
@@ -83,10 +82,26 @@ internal sealed class FloatingFeature : ExplainingFeature
                 .Select(address => new Reason(Wording.Name(node), $"holds the {Subject} {address}") { IsNote = true }),
         ];
 
-    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
-        !IsInUse(view) || !NetworkRules.HasIngressPort(service.Spec) ? [] : FloatingOutcome.All(view, now).Select(outcome =>
-            outcome.Troubles is [{ Node: null } trouble, ..] ? ReasonOf(trouble)
-                : new Reason(Subject, $"{outcome.Address} is held by {Wording.Name(outcome.Holder!)}") { IsNote = true });
+    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now)
+    {
+        var isPublished = NetworkRules.HasIngressPort(service.Spec) || service.Spec.Endpoint?.Ports.Any(HostModeService.IsHostMode) == true;
+        return isPublished && IsInUse(view) ? FloatingOutcome.All(view, now).Select(outcome => ReasonOf(outcome, service)) : [];
+    }
+
+    private static Reason ReasonOf(FloatingOutcome outcome, Service service)
+    {
+        if (outcome.Troubles.Find(one => one.Node is null || one.Node.Id == outcome.Holder?.Id) is { } trouble)
+        {
+            return ReasonOf(trouble);
+        }
+
+        if (outcome.Unserved.Find(one => one.ServiceId == service.Id) is { } ports)
+        {
+            return new Reason(Subject, $"the {Subject} {ports.Text}", ports.Remedy) { IsNote = !ports.IsTrouble };
+        }
+
+        return new Reason(Subject, $"{outcome.Address} is held by {Wording.Name(outcome.Holder!)}") { IsNote = true };
+    }
 
     private static bool IsInUse(StoreView view) => view.Cluster is { FloatingKey.IsEmpty: false };
 

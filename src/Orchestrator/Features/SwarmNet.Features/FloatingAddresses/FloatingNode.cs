@@ -6,6 +6,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Session;
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Floating;
 using SwarmNet.Linux;
 using Area = SwarmNet.Protocol.NodeProblem.Types.Area;
@@ -35,6 +36,8 @@ internal sealed partial class FloatingNode : INodePart, ISessionFeature
     private FloatingHost? _host;
     private ByteString? _hostKey;
     private ITimer? _timer;
+    private TunnelWatch? _tunnel;
+    private Task _pinging = Task.CompletedTask;
     private bool _hasEnded;
 
     /// <param name="folder">The swarm's state folder.</param>
@@ -61,7 +64,7 @@ internal sealed partial class FloatingNode : INodePart, ISessionFeature
     {
         _plan = _saved = DurableFile.Read(_path, TryParse, _logger, "the node holds no floating address until a manager has answered");
         Follow();
-        _timer = TimeProvider.System.CreateTimer(_ => Follow(), null, Polling.Delay(s_period, TimeProvider.System), s_period);
+        _timer = TimeProvider.System.CreateTimer(_ => Tick(), null, Polling.Delay(s_period, TimeProvider.System), s_period);
         return Task.CompletedTask;
     }
 
@@ -69,6 +72,11 @@ internal sealed partial class FloatingNode : INodePart, ISessionFeature
     public IAsyncDisposable Attach(RunningNode node)
     {
         Links = (node.Gossip, node.Session.Contact);
+        if (node.Parts.OfType<DoctorFeature.Part>().FirstOrDefault()?.Probes is { } probes)
+        {
+            _tunnel = new TunnelWatch(probes, _logger);
+        }
+
         return this;
     }
 
@@ -78,6 +86,7 @@ internal sealed partial class FloatingNode : INodePart, ISessionFeature
         lock (_lock)
         {
             _plan = node is null ? _plan : node.FloatingPlan;
+            _fitness.IsPlanConfirmed |= node is not null;
             Follow();
             _ = (_plan is not null || node?.FloatingReport is not null) && _due.Writer.TryWrite(true);
         }
@@ -125,7 +134,8 @@ internal sealed partial class FloatingNode : INodePart, ISessionFeature
         try
         {
             return FloatingPlan.Parser.ParseFrom(bytes) is { Key.Length: >= 16 } plan
-                && plan.Addresses.SelectMany(one => one.Peers.Append(one.Address)).All(text => IPAddress.IsValid(text)) ? plan : null;
+                && plan.Addresses.SelectMany(one => one.Peers.Append(one.Address)).Concat(plan.TunnelPeers)
+                    .All(text => IPAddress.IsValid(text)) ? plan : null;
         }
         catch (InvalidProtocolBufferException)
         {
@@ -147,6 +157,18 @@ internal sealed partial class FloatingNode : INodePart, ISessionFeature
         }
     }
 
+    private void Tick()
+    {
+        lock (_lock)
+        {
+            Follow();
+            if (!_hasEnded && _tunnel is not null && _pinging.IsCompleted)
+            {
+                _pinging = _tunnel.PingAsync(_plan);
+            }
+        }
+    }
+
     private void Follow()
     {
         lock (_lock)
@@ -156,7 +178,13 @@ internal sealed partial class FloatingNode : INodePart, ISessionFeature
                 return;
             }
 
-            _fitness.Observe(TimeProvider.System.GetElapsedTime(_started), Serves(), Links?.Contact.Silence ?? TimeSpan.Zero);
+            if (Links?.Contact.IsRemoved == true)
+            {
+                _plan = null;
+            }
+
+            var silence = Links?.Contact.Silence ?? TimeSpan.Zero;
+            _fitness.Observe(TimeProvider.System.GetElapsedTime(_started), Serves(), silence, _tunnel?.Misses ?? 0);
             if (_plan is null && _saved is null && _host is null)
             {
                 return;
@@ -171,7 +199,12 @@ internal sealed partial class FloatingNode : INodePart, ISessionFeature
                 Problem = failure ?? status.Problem,
             }) ?? _plan?.Addresses.Select(one =>
                 new FloatingReport.Types.State { Address = one.Address, Obstacle = Obstacle.Failure, Problem = failure ?? "" });
-            Publish(new FloatingReport { Addresses = { states ?? [] } });
+            Publish(new FloatingReport
+            {
+                Addresses = { states ?? [] },
+                TunnelAddress = _tunnel?.Address ?? "",
+                IsTunnelBlocked = _fitness.IsTunnelBlocked,
+            });
         }
 
         static string? Try(Action step)
@@ -194,26 +227,39 @@ internal sealed partial class FloatingNode : INodePart, ISessionFeature
 
     private void Apply()
     {
-        if (_host is not null && (_plan is null ? _host.Status.Count == 0 : !_plan.Key.Equals(_hostKey)))
+        if (_plan is { Addresses.Count: > 0 })
+        {
+            UseKey(_plan.Key);
+        }
+        else if (_host is { Status.Count: 0 })
         {
             _host.Dispose();
             _host = null;
-        }
-
-        if (_host is null && _plan is not null)
-        {
-            (_host, _hostKey) = (FloatingHost.Open(_options with { Key = _plan.Key.Memory }), _plan.Key);
-            Watch(_host);
         }
 
         var addresses =
             from one in _plan?.Addresses ?? []
             select new FloatingAddress(IPAddress.Parse(one.Address), [.. one.Peers.Select(IPAddress.Parse)])
             {
-                Fitness = _plan!.IsLastResort ? Fitness.LastResort : _fitness.OfCandidate,
-                FitnessAsHolder = _plan.IsLastResort ? Fitness.LastResort : _fitness.OfHolder,
+                Fitness = _fitness.For(_plan!, one, asHolder: false),
+                FitnessAsHolder = _fitness.For(_plan!, one, asHolder: true),
             };
         _host?.Apply([.. addresses]);
+    }
+
+    private void UseKey(ByteString key)
+    {
+        if (_host is null)
+        {
+            _host = FloatingHost.Open(_options with { Key = key.Memory });
+            Watch(_host);
+        }
+        else if (key != _hostKey)
+        {
+            _host.ChangeKey(key.Memory, FloatingKeys.Overlap);
+        }
+
+        _hostKey = key;
     }
 
     private void Watch(FloatingHost host) => host.Changed.ContinueWith(

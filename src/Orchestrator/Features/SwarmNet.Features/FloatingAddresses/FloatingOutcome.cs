@@ -20,6 +20,13 @@ internal sealed record FloatingOutcome(string Address, Node? Holder, bool IsRefu
     // A holder that has died is declared down within this time.
     private static readonly TimeSpan s_overlap = TimeSpan.FromSeconds(20);
 
+    /// <summary>The host-mode ports that do not answer at the address.</summary>
+    public List<UnservedPorts> Unserved { get; init; } = [];
+
+    /// <summary>Its troubles, and the unserved ports that count as one.</summary>
+    public IEnumerable<FloatingTrouble> AllTroubles =>
+        Troubles.Concat(Unserved.Where(one => one.IsTrouble).Select(one => new FloatingTrouble(Holder, one.Text, one.Remedy)));
+
     public string? HolderName => Holder is null ? null : Wording.Plain(Wording.Name(Holder));
 
     /// <summary>What is wrong with the address as a whole, and what helps; null if nothing is.</summary>
@@ -64,11 +71,20 @@ internal sealed record FloatingOutcome(string Address, Node? Holder, bool IsRefu
                     $"allow {port} between the nodes")
                 : new FloatingTrouble(one.Node, $"{address}: {one.State.Problem}", RemedyFor(one.State.Obstacle)));
 
+        var tunnelPort = $"{TunnelPeers.PortOf(view)}/udp";
+        troubles.AddRange(
+            from one in nodes
+            where one.Node.FloatingReport?.IsTunnelBlocked == true
+            select new FloatingTrouble(
+                one.Node, $"{address} cannot be served by {Wording.Name(one.Node)}, because no other node answers through its tunnel",
+                $"allow {tunnelPort} between the nodes; `swarm doctor` shows which paths fail"));
+
         // More nodes are asked as long as some lack the subnet.
         var isRefused = !hasHolder && nodes.Count > 0 && nodes.TrueForAll(one => one.State.Obstacle is Obstacle.InUse or Obstacle.NoNetwork)
-            && FloatingPlanner.Plans(view).Keys.Select(view.Nodes.Get)
-                .All(node => node!.Status?.State == NodeState.Down || node.FloatingPlan is not null);
-        return new(address, holders.FirstOrDefault().Node, isRefused, troubles);
+            && FloatingPlanner.Plans(view).Where(plan => plan.Value.Addresses.Count > 0).Select(plan => view.Nodes.Get(plan.Key))
+                .All(node => node!.Status?.State == NodeState.Down || node.FloatingPlan is { Addresses.Count: > 0 });
+        var holder = holders.FirstOrDefault().Node;
+        return new(address, holder, isRefused, troubles) { Unserved = holder is null ? [] : UnservedPorts.At(view, address, holder) };
     }
 
     private static string RemedyFor(Obstacle obstacle) => obstacle switch
@@ -76,6 +92,8 @@ internal sealed record FloatingOutcome(string Address, Node? Holder, bool IsRefu
         Obstacle.NoNetwork => "choose an address of the hosts' subnet, or set floating-address-command in their daemon.json",
         Obstacle.InUse => "choose a free address, or take it from that machine",
         Obstacle.LinkDown => "check that link and its cable",
+        Obstacle.WrongKey => "restore that peer's connection to the managers, which send it the key",
+        Obstacle.DuplicateName => "switch off the host that is a clone of this node",
         _ => "correct the cause on that node; it tries again by itself",
     };
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Grpc.Core;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
@@ -35,6 +36,13 @@ internal sealed class FloatingReportService(ClusterStore store) : FloatingReport
                     HeldSince = state.IsHeld ? before?.HeldSince ?? transaction.Now : null,
                 }).ToList();
             var stored = states.Count > 0 ? new FloatingReport { Addresses = { states } } : null;
+            if (node.FloatingPlan is not null && IPAddress.TryParse(report.TunnelAddress, out var tunnelEnd))
+            {
+                stored ??= new FloatingReport();
+                stored.TunnelAddress = tunnelEnd.ToString();
+                stored.IsTunnelBlocked = report.IsTunnelBlocked;
+            }
+
             if (!Equals(stored, node.FloatingReport))
             {
                 transaction.Update(new Node(node) { FloatingReport = stored });

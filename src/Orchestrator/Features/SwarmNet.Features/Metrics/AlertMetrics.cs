@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using SwarmNet.Ca;
 using SwarmNet.Engine;
+using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Features.Volumes;
 using RunState = SwarmNet.Protocol.JobRun.Types.State;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
@@ -35,6 +36,10 @@ internal sealed class AlertMetrics : IDisposable
             from state in (Reachability[])[Reachability.Reachable, Reachability.Unreachable]
             select new Measurement<double>(
                 view.Nodes.All.Count(node => node.ManagerStatus?.Reachability == state), new Tag("state", Wording.Of(state)))));
+        Gauge("swarmnet.floating_address.held", null, "1 if a node holds a floating address.", OfStore(view =>
+            OfFloating(view, time.GetUtcNow(), outcome => outcome.Holder is null ? 0 : 1)));
+        Gauge("swarmnet.floating_address.problems", null, "Problems of a floating address and its candidates.", OfStore(view =>
+            OfFloating(view, time.GetUtcNow(), outcome => outcome.AllTroubles.Count())));
         Gauge("swarmnet.certificate.remaining", "s", "Time until a certificate expires.", () =>
             OfCertificates(certificate(), (_, end) => end - time.GetUtcNow()));
         Gauge("swarmnet.certificate.lifetime", "s", "Time for which a certificate was issued.", () =>
@@ -80,6 +85,9 @@ internal sealed class AlertMetrics : IDisposable
             new(measure(own.NotBefore, own.NotAfter).TotalSeconds, new Tag("kind", "node")),
             new(measure(root.NotBefore, root.NotAfter).TotalSeconds, new Tag("kind", "root")),
         ];
+
+    private static IEnumerable<Measurement<double>> OfFloating(StoreView view, DateTimeOffset now, Func<FloatingOutcome, int> measure) =>
+        FloatingOutcome.All(view, now).Select(outcome => new Measurement<double>(measure(outcome), new Tag("address", outcome.Address)));
 
     private static Measurement<double>[] Usage(string folder)
     {

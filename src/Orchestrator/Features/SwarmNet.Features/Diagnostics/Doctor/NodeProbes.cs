@@ -12,7 +12,7 @@ namespace SwarmNet.Features.Diagnostics.Doctor;
 
 /// <summary>
 /// This node's part in surveys of the paths between nodes, which a manager leads and names by a random token. They share one <see cref="ProbeTunnel"/>,
-/// which is there only while one of them is. Thread-safe.
+/// which is there only while one of them is, or while the node pings others. Thread-safe.
 /// </summary>
 /// <param name="tunnelAddress">This node's tunnel end.</param>
 /// <param name="advertise">Where others reach its gossip.</param>
@@ -30,6 +30,7 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
     /// <summary>Of a survey whose manager does not come back.</summary>
     private static readonly TimeSpan _lifetime = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan _sweepPeriod = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan _pingMemory = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _portPatience = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -37,6 +38,7 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
     private readonly int _sharedMtu = LinkWith(tunnelAddress, host)?.Mtu ?? 0;
     private ProbeTunnel? _tunnel;
     private ITimer? _sweeper;
+    private long? _pingedAt;
     private bool _isDisposed;
 
     /// <summary>This node's tunnel end.</summary>
@@ -134,6 +136,19 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
             IPEndPoint.TryParse(port.EndPoint, out var target) && await (port.IsUdp ? PingAsync(target) : ConnectAsync(target)).ConfigureAwait(false)));
     }
 
+    /// <summary>Pings these tunnel ends, and answers their pings. Throws <see cref="IOException"/> if the tunnel cannot be made.</summary>
+    internal Task<bool[]> PingTunnelsAsync(IEnumerable<IPAddress> ends, ushort port, TimeSpan timeout)
+    {
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            _pingedAt = time.GetTimestamp();
+            _sweeper ??= time.CreateTimer(_ => Sweep(), null, _sweepPeriod, _sweepPeriod);
+            var tunnel = _tunnel ??= ProbeTunnel.Open(host, tunnelAddress, AdvertisedTunnelAddress, port);
+            return Task.WhenAll(ends.Select(end => tunnel.PingAsync(end, timeout)).ToList());
+        }
+    }
+
     /// <summary>What has arrived so far. Throws <see cref="InvalidOperationException"/> when the survey is not open: a restart must not look like a loss.</summary>
     public ProbeResult Collect(ulong token)
     {
@@ -171,7 +186,8 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
         lock (_lock)
         {
             _surveys.Where(survey => _isDisposed || time.GetElapsedTime(survey.Value.Opened) >= _lifetime).ToList().ForEach(survey => Close(survey.Key));
-            if (_surveys.Count == 0)
+            var isPinging = !_isDisposed && _pingedAt is { } pingedAt && time.GetElapsedTime(pingedAt) < _pingMemory;
+            if (_surveys.Count == 0 && !isPinging)
             {
                 _sweeper?.Dispose();
                 _tunnel?.Dispose();
