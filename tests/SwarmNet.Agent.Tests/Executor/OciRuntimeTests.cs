@@ -83,6 +83,7 @@ public class OciRuntimeTests
         await using var node = await TestNode.StartAsync(options => options with { RuntimePath = OciRuntime.FindOnPath(runtime) });
         var config = new ContainerConfig
         {
+            Name = "web",
             Spec = new ContainerSpec { Image = "busybox", Args = { "sleep", "1000" } },
             Host = new HostOptions { NetworkMode = "none", Domainname = "example.test" },
         };
@@ -92,6 +93,7 @@ public class OciRuntimeTests
             await node.Engine.StartAsync(id, CancellationToken.None);
 
             Assert.That(await ReadAsync(node, id, "/proc/sys/kernel/domainname"), Is.EqualTo("example.test"));
+            Assert.That(await ReadAsync(node, "web", "/proc/sys/kernel/domainname"), Is.EqualTo("example.test"), "by its name");
         }
         finally
         {

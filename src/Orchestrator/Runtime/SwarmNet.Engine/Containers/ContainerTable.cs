@@ -5,6 +5,8 @@ namespace SwarmNet.Engine.Containers;
 /// <summary>The containers of an engine, by id and by name, and their events.</summary>
 internal sealed class ContainerTable
 {
+    private const int IdLength = 64;
+
     private readonly ConcurrentDictionary<string, Container> _containers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _reserved = new(StringComparer.Ordinal); // IDs of containers being created, by name
     private readonly Lock _naming = new();
@@ -17,9 +19,10 @@ internal sealed class ContainerTable
     /// <summary>Completes at the next addition or removal.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
-    /// <summary>The container of that id.</summary>
+    /// <summary>The container of that id or name. The id of a removed container never finds one that is named like it.</summary>
     /// <exception cref="ContainerException">There is none.</exception>
-    public Container Get(string id) => _containers.GetValueOrDefault(id) ?? throw ContainerException.NoSuch(id);
+    public Container Get(string id) =>
+        _containers.GetValueOrDefault(id) ?? (id.Length is 0 or IdLength ? null : Named(id)) ?? throw ContainerException.NoSuch(id);
 
     public Container? Named(string name) => _containers.Values.FirstOrDefault(c => c.File.Config.Name == name);
 
