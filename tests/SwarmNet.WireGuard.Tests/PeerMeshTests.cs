@@ -33,6 +33,20 @@ public sealed class PeerMeshTests
     }
 
     [Test]
+    public async Task An_own_endpoint_with_another_port_gives_a_hint_until_a_peer_answers()
+    {
+        await using var lab = new NatLab(1, 2);
+        lab.Describe = member => member.Number == 1 ? member with { Endpoints = [new(NatLab.Announced(1), 51820)] } : member;
+        lab.Meshes[1].Apply(lab.PlanOf(1));
+        Assert.That(lab.Meshes[1].Hint, Does.Contain(":51820, but the mesh listens on port 7945"));
+
+        lab.Describe = member => member;
+        lab.Meshes[2].Apply(lab.PlanOf(2));
+        await lab.AllUpAsync();
+        Assert.That(lab.Meshes[1].Hint, Is.Null);
+    }
+
+    [Test]
     [Category("Long")]
     public async Task Paths_return_after_a_relay_has_died_and_a_public_address_has_changed()
     {

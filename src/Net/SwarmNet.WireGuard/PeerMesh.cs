@@ -80,6 +80,24 @@ public sealed class PeerMesh : IAsyncDisposable, IPathActions
     /// <summary>Why the plan is not in force; null when it is. It is tried again every two seconds.</summary>
     public string? Fault => _fault;
 
+    /// <summary>A likely mistake in the plan while no peer answers; otherwise null.</summary>
+    public string? Hint
+    {
+        get
+        {
+            // It is no fault, because a router may forward one port to another.
+            PeerMeshMember? self = _settled?.Self;
+            IPEndPoint? other = self?.Endpoints.Append(self.LanEndpoint).FirstOrDefault(one => one is not null && one.Port != Options.Port);
+            if (other is null || GetPaths().Any(static path => path.IsUp == true))
+            {
+                return null;
+            }
+
+            return $"No peer answers. This host's member has the endpoint {other}, but the mesh listens on port {Options.Port}: "
+                + "correct the endpoint or PeerMeshOptions.Port, or forward the port.";
+        }
+    }
+
     /// <summary>
     /// The key in use: the plan's private key, or its next one once the peers have followed the change. Null before the first plan.
     /// </summary>
