@@ -6,6 +6,11 @@ namespace SwarmNet.Docs.Tests;
 /// <summary>What docs/architecture.md promises about the projects.</summary>
 public sealed class ArchitectureTests
 {
+    private const string Features = "src/Orchestrator/Features/SwarmNet.Features";
+
+    private static readonly ILookup<string, string> s_featureTypes =
+        Files(Features, "*.cs").ToLookup(FeatureOf, file => Path.GetFileNameWithoutExtension(file));
+
     /// <summary>A project may reference its own group and those before it.</summary>
     private static readonly string[] s_groups = ["Net", "Raft", "Hosting", "Core", "Runtime", "Features", "Api", "Daemon", "Cli"];
 
@@ -39,12 +44,52 @@ public sealed class ArchitectureTests
     }
 
     [Test]
+    public void Only_the_list_and_the_work_outside_a_membership_name_features_in_the_daemon()
+    {
+        // The network stands on WireGuard. The others serve the host, and have no entry in the list.
+        string[] free = ["WireGuard", "Sockets", "Metrics", "Hosts", "Backups"];
+        var named =
+            from file in Files("src/Orchestrator/Daemon", "*.cs")
+            let name = Path.GetFileNameWithoutExtension(file)
+            where name != "FeatureList"
+            from feature in FeaturesNamedIn(file).Except(name == "Membership" ? ["WireGuard"] : free)
+            select $"{name}: {feature}";
+        Assert.That(named, Is.SubsetOf(
+        [
+            "Joining: DeadNodes", "MembershipProblem: Diagnostics", "Migrating: Migration", "Migrating: Volumes", "SwarmNode: Migration",
+            "ShutdownService: Draining",
+        ]));
+    }
+
+    [Test]
+    public void The_manager_names_no_service_field_or_label_of_a_feature()
+    {
+        const string Names = @"(ImageBroker|TunnelBroker|VolumeCatalog|\.Floating\w+|\.Volume(?:Moves|Orders)|\.Invitations|\.Migration\b"
+            + @"|KnownLabels\.(?!All|CertGrace|MoveTimeout|WireGuard)\w+)";
+        var naming = Files("src/Orchestrator/Core/SwarmNet.Manager", "*.cs").Where(file => Matches([file], Names).Count > 0);
+
+        // The core honours a migrating node and a stopped service, and the store indexes the objects that have a network policy.
+        Assert.That(naming.Select(Path.GetFileName), Is.SubsetOf(["Constraint.cs", "NodeLiveness.cs", "ServiceStates.cs", "StoreView.cs"]));
+    }
+
+    [Test]
     public void No_class_is_spread_over_more_than_two_files()
     {
         var spread = Files("src/Orchestrator", "*.csproj").SelectMany(project =>
             Matches(Files(Path.GetDirectoryName(project)!, "*.cs"), @"partial class (\w+)").CountBy(name => name).Where(type => type.Value > 2));
         Assert.That(spread.Select(type => type.Key), Is.EqualTo(["ControlApi"]));
     }
+
+    /// <summary>The folders of the Features project that a file imports, or by which it qualifies a type.</summary>
+    private static IEnumerable<string> FeaturesNamedIn(string file)
+    {
+        var qualifiers = Regex.Matches(File.ReadAllText(file), @"(?<![\w.])([A-Z]\w+)(?:\.\w+)+")
+            .Where(match => match.Value.Split('.')[1..].Any(s_featureTypes[match.Groups[1].Value].Contains))
+            .Select(match => match.Groups[1].Value);
+        return Matches([file], @"\bFeatures\.(\w+)").Where(s_featureTypes.Contains).Union(qualifiers);
+    }
+
+    private static string FeatureOf(string file) => Path.GetRelativePath(Path.Combine(Package.Repository, Features), file).Split('/')[0];
 
     private static IEnumerable<string> Files(string folder, string pattern) =>
         Directory.EnumerateFiles(Path.Combine(Package.Repository, folder), pattern, SearchOption.AllDirectories)
